@@ -21,8 +21,9 @@ export interface Finding {
 }
 
 export interface Step {
-  readonly label: "fix" | "check" | "allow";
+  readonly label: "fix" | "yaml" | "check" | "allow";
   readonly advice?: string | undefined;
+  /** For `yaml`, the lines of a manifest. */
   readonly commands: readonly string[];
 }
 
@@ -62,7 +63,7 @@ export function findingMarkdown({ summary, evidence, steps }: Finding): string {
     evidence.map((line) => `- ${safe(line)}`).join("\n"),
     ...steps.flatMap(({ label, advice = "", commands }) => [
       `_${label}:_ ${safe(advice)}`.trimEnd(),
-      commands.length > 0 && commandBlock(commands),
+      commands.length > 0 && commandBlock(commands, label === "yaml" ? "yaml" : "sh"),
     ]),
   ]
     .filter(Boolean)

@@ -183,9 +183,13 @@ function withCause(
   same: readonly { cell: SurveyCell; cause: Cause }[],
 ): ServiceFinding {
   const cells = [...new Set(same.map(({ cell }) => cell))];
-  // The last failure is the hardest, so its fix covers the most.
-  const { cause } = same.at(-1)!;
-  const words = causeWords(cause);
+  // The last failure is the hardest, so its fix covers the most, unless another showed a second cause.
+  const { cause } = same.findLast((one) => one.cause.fix.isJoint) ?? same.at(-1)!;
+  const words = causeWords(
+    cause,
+    same.every((one) => one.cause.suspected),
+  );
+  const { commands, manifest = [] } = cause.fix;
   return {
     ...about(service, cells, words.label),
     anchor: anchorOf("cause", `${service.id}.${keyOf(cause)}`),
@@ -193,7 +197,11 @@ function withCause(
     summary: `${symptom(service, cells)}: ${words.cause}.`,
     evidence: [words.evidence],
     steps: [
-      { label: "fix", advice: clauses(words.fix, words.warning), commands: cause.fix.commands },
+      { label: "fix", advice: clauses(words.fix, words.warning), commands },
+      ...manifest.map(({ object, yaml }): Step => ({
+        label: "yaml",
+        commands: `# ${object}\n${yaml}`.trimEnd().split("\n"),
+      })),
       checkStep(result, cells),
     ],
   };

@@ -70,7 +70,7 @@ export function cellLabel(cell: SurveyCell): string {
         return `✓ recovered, ${cell.requests.failed} failed`;
       return `✓ ${impactOf(cell) ?? (cell.requests?.sent ? "0 failed" : "recovered")}`;
     case "broken":
-      return `✗ ${impactOf(cell) ?? "broken"}`;
+      return `✗ ${impactOf(cell) ?? (cell.killedPods ? `${cell.killedPods} killed` : "broken")}`;
     case "inconclusive":
     case "aborted":
       return `? ${cell.state}`;
@@ -161,9 +161,10 @@ function forecastReason(outage: ForecastOutage): string {
 /** `checkout drops requests in a rollout`, for cells of one service. What was only forecast is never said to have happened. */
 export function symptom(service: SurveyService, cells: readonly SurveyCell[]): string {
   const { id, measures } = service;
-  const verbOf = ({ state, requests }: SurveyCell): string => {
+  const verbOf = ({ state, requests, killedPods }: SurveyCell): string => {
     if (state === "forecast-down") return "would go down";
     if (state !== "broken") return "is at risk";
+    if (killedPods && !requests?.failed) return "doesn't stop in time";
     return requests?.failed && measures !== "targets" ? `drops ${measures}` : "misses its limits";
   };
   const parts = [

@@ -96,8 +96,8 @@ export function codeBlock(text: string): string {
 }
 
 /** The same for commands that have to be pasted whole, however long they are. */
-export function commandBlock(commands: readonly string[]): string {
-  return fenced("sh", commands.map(visible).join("\n"));
+export function commandBlock(commands: readonly string[], language = "sh"): string {
+  return fenced(language, commands.map(visible).join("\n"));
 }
 
 export function textBlock(text: string): string {

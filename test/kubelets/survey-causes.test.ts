@@ -1,8 +1,10 @@
 import { all } from "../e2e/sample.ts";
-import { useCluster } from "./cluster/index.ts";
+import { addImages, useCluster } from "./cluster/index.ts";
 import { shop } from "./survey/first-namespace.ts";
-import { expectSurvey } from "./survey/harness.ts";
+import { expectSurvey, type ExpectedService } from "./survey/harness.ts";
 import { namespaceOf, zoneLabel, type TestService } from "./survey/services.ts";
+import { servers, workloadObjects, type Server, type ServerName } from "./survey/shop/index.ts";
+import { sharedObjects } from "./survey/shop/manifests.ts";
 
 const nodeSelectorTerms = [{ matchExpressions: [{ key: zoneLabel, operator: "In", values: ["zone-a"] }] }];
 const inOneZone = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
@@ -33,9 +35,40 @@ const variants: readonly [what: string, failure: string, TestService][] = [
     "zone-lost",
     { cause: "one-zone", kind: "StatefulSet", pod: { affinity: inOneZone, topologySpreadConstraints: [] } },
   ],
-  ["a StatefulSet of one", "rollout", { cause: "one-replica", kind: "StatefulSet", replicas: 1 }],
+  ["a StatefulSet of one", "rollout", { cause: "one-replica", onlyAdvice: true, kind: "StatefulSet", replicas: 1 }],
   ["a budget with maxUnavailable: 0", "evicted", { cause: "budget-blocks", budget: { maxUnavailable: 0 } }],
   ["the strategy Recreate", "rollout", { cause: "rollout-stops-all", spec: { strategy: { type: "Recreate" } } }],
+];
+
+const { front, search, reviews, catalog, cart } = servers;
+const shortGrace = { terminationGracePeriodSeconds: 5 };
+const idle = "import time; time.sleep(3600)";
+
+/** Servers that others wrote. */
+const shutdowns: readonly [what: string, ServerName, Server, ExpectedService][] = [
+  [
+    "nginx in an image that stops it with SIGTERM",
+    "front",
+    {
+      ...front,
+      image: {
+        ...front.image,
+        name: "docker.io/test/nginx-sigterm:1",
+        config: { ...front.image.config, StopSignal: "SIGTERM" },
+      },
+      container: {},
+    },
+    { cause: "exits-with-requests", also: ["no-prestop"] },
+  ],
+  [
+    "Express under npm start",
+    "cart",
+    { ...cart, container: { lifecycle: cart.container!.lifecycle! } },
+    { cause: "no-sigterm", also: ["exits-with-requests"], onlyAdvice: true },
+  ],
+  ["Express behind a shell", "search", search, { cause: "no-sigterm", onlyAdvice: true }],
+  ["a preStop sleep that takes all of the grace period", "reviews", reviews, { cause: "killed-after-grace" }],
+  ["gunicorn behind a TCP probe", "catalog", catalog, { cause: "slow-start-tcp-probe" }],
 ];
 
 describe("a survey names the cause, and its printed fix turns the cell green", function () {
@@ -48,7 +81,25 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
     return expectSurvey(namespaceOf({ checkout, orders, payments }), ...only);
   });
 
+  it("or advises, for a Python worker without a Service that is killed", async () => {
+    const container = {
+      command: ["python3", "-c", idle],
+      readinessProbe: { exec: { command: ["true"] }, timeoutSeconds: 5 },
+    };
+    await addImages(catalog.image);
+    const objects = () => workloadObjects("catalog", { image: catalog.image, container, pod: shortGrace });
+    await expectSurvey({ objects, expected: { catalog: { cause: "no-sigterm", onlyAdvice: true } } }, "--only=evicted");
+  });
+
   if (!all) return;
+
+  for (const [what, name, server, expected] of shutdowns) {
+    it(`${expected.onlyAdvice ? "or advises, " : ""}for ${what}`, async () => {
+      await addImages(server.image);
+      const objects = () => [...sharedObjects(), ...workloadObjects(name, server)];
+      await expectSurvey({ objects, expected: { [name]: expected } }, "--only=evicted", "--set=rate=20/s");
+    });
+  }
 
   for (const [what, failure, web] of variants)
     it(`for ${what}`, () => expectSurvey(namespaceOf({ web }), `--only=${failure}`));

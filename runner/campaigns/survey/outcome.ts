@@ -3,6 +3,7 @@ import { exitCodes, mostSevere, type Bar } from "../../core/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { EndedRun } from "../gate/result.ts";
 import { groupSubject, workloadSubject, type Lack } from "../health.ts";
+import { countKilledPods, isGraceful } from "./causes/timeline.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
 import { stateOfSkipped } from "./planning/plan.ts";
 
@@ -18,10 +19,14 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
   const link = judged && { run: `../${ended.run}` };
   const skipped = skipReasonOf(ended);
   if (skipped) return { ...skippedCell(cell, skipped), ...link };
+  // Whatever such a pod was working on is lost, though no probe may have been waiting for it.
+  const killedPods = judged && isGraceful(cell.failure) ? countKilledPods(judged) : 0;
+  const state = stateOf(ended);
   return {
     ...cell,
     ...link,
-    state: stateOf(ended),
+    state: killedPods > 0 && state === "held" ? "broken" : state,
+    ...(killedPods > 0 && { killedPods }),
     headline:
       judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
         ? judged.verdict.summary

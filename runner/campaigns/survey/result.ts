@@ -163,6 +163,8 @@ export interface SurveyCell extends PlannedCell {
   readonly untilUndo?: true;
   /** Until all its replicas were back. */
   readonly recovery?: Bar;
+  /** How many pods were killed at the end of their grace period. That breaks the cell, even if its run held. */
+  readonly killedPods?: number;
   readonly causes: readonly Cause[];
 }
 

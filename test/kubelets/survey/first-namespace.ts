@@ -39,6 +39,7 @@ export const shop = {
   orders: { cause: "budget-blocks", budget: { minAvailable: 2 } },
   cart: {
     cause: "liveness-needs-dependency",
+    onlyAdvice: true,
     args: ["--upstream=http://payments/"],
     container: {
       // Otherwise it would be in a crash loop before the survey, if payments starts after it.

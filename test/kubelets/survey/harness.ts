@@ -16,6 +16,8 @@ export interface ExpectedService {
   readonly cause?: Cause["code"];
   /** Other true names for the same weakness: a pod without a probe is both ready too early and ready when it hangs. */
   readonly also?: readonly Cause["code"][];
+  /** No command can safely fix it, so none may be printed. */
+  readonly onlyAdvice?: true;
   readonly dependencies?: Readonly<Record<string, Dependency["strength"]>>;
 }
 
@@ -71,8 +73,12 @@ export async function expectSurvey(
     ]),
   ];
 
-  const unchecked = new Set(result.cells.filter(({ causes }) => causes.length > 0).map(({ id }) => id));
-  for (const { commands, check } of printedFixes(output)) {
+  const fixable = result.cells.filter(({ service, causes }) => causes.length > 0 && !expected[service]?.onlyAdvice);
+  const unchecked = new Set(fixable.map(({ id }) => id));
+  // Two causes of one cell share their commands.
+  const fixes = new Map(printedFixes(output).map((fix) => [JSON.stringify(fix), fix]));
+  for (const { commands, check } of fixes.values()) {
+    if (commands.length === 0) continue;
     try {
       for (const command of commands) await user.shell(`timeout 300 sh -c ${quoted(command)}`);
       for (const cell of selected((await survey(user, out, check)).result)) {
@@ -121,7 +127,11 @@ export function describeCell({ id, state, causes, headline, skipped }: SurveyCel
 }
 
 /** Each cell has to be green, or to name the planted weakness and nothing else. */
-function causeMismatches(name: string, { cause, also = [] }: ExpectedService, result: SurveyResult): string[] {
+function causeMismatches(
+  name: string,
+  { cause, also = [], onlyAdvice }: ExpectedService,
+  result: SurveyResult,
+): string[] {
   const cells = selected(result).filter(({ service }) => service === name);
   if (cells.length === 0) return [`${name} was not surveyed`];
   // Taking away what no request uses proves nothing, so that cell must not be green.
@@ -131,7 +141,7 @@ function causeMismatches(name: string, { cause, also = [] }: ExpectedService, re
   const isRight = ({ id, state, causes }: SurveyCell): boolean =>
     causes.length === 0
       ? state === (unused.includes(id) ? "inconclusive" : "held")
-      : causes.every(({ code }) => code === cause || also.includes(code));
+      : causes.every(({ code, fix }) => (code === cause || also.includes(code)) && !(onlyAdvice && fix.commands[0]));
   const isFound = cause === undefined || cells.some(({ causes }) => causes.some(({ code }) => code === cause));
   return [
     ...(isFound ? [] : [`${name}: ${cause} was not found`]),

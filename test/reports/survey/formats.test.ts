@@ -90,6 +90,20 @@ describe("a survey in the terminal", () => {
     );
   });
 
+  it("shows the lines for the manifest between a fix and its check, as do the other formats", () => {
+    const fix = {
+      commands: ["kubectl patch"],
+      manifest: [{ object: "deployment/web", yaml: "spec:\n  replicas: 2\n" }],
+    };
+    const survey = surveyOf([row("web", { evicted: broken(1, { code: "one-replica", fix }) })]);
+    assert.match(
+      surveyText(survey),
+      / kubectl patch\n {2}yaml {4}# deployment\/web\n {10}spec:\n {12}replicas: 2\n {2}check /,
+    );
+    assert.ok(surveyMarkdown(survey).includes("```yaml\n# deployment/web\nspec:\n  replicas: 2\n```"));
+    assert.ok(surveyPage(survey).includes("># deployment/web\nspec:\n  replicas: 2</pre>"));
+  });
+
   it("quotes a check so that the shell passes the cell's name on unchanged", () => {
     const text = surveyText(surveyOf([row("it's $HOME", { rollout: broken(1) })], { command: "printf %s," }));
     assert.equal(

@@ -17,6 +17,22 @@ export interface FailedCell {
   readonly run?: JudgedRun | undefined;
 }
 
+/** How a container ended in `pods` pods. */
+export interface Shutdown {
+  readonly container: string;
+  readonly pods: number;
+  readonly exitCode?: number;
+  /** The grace period, if it was killed at the end of that. */
+  readonly killedAfterSeconds?: number;
+  /** The name of the application's process, such as `nginx`, if it is known. */
+  readonly program?: string;
+  /** It is behind a Service, and has no preStop hook. */
+  readonly lacksPreStop?: true;
+}
+
+/** Why a second or a moved pod may do harm. `unknown`: it serves no HTTP, so it may be anything. */
+export type StateSign = "operator" | "datastore" | "volume" | "statefulset" | "singleton" | "unknown";
+
 /** What in a workload's configuration broke a cell, with the figures that show it. */
 export type Diagnosis =
   /** Requests began to fail within `withinMs` after `pods` pods were told to stop. */
@@ -25,9 +41,30 @@ export type Diagnosis =
       readonly container: string;
       /** It has a hook, but the kubelet couldn't run it. */
       readonly hookFailed?: true;
+      /** It has a hook, which only sleeps for this long. */
+      readonly sleepSeconds?: number;
       readonly pods: number;
       readonly withinMs: number;
     }
+  | ({
+      readonly code: "exits-with-requests";
+      /** `failures`: requests were cut off. `exit-code`: it died of the signal. `no-wait`: clients hold connections. */
+      readonly seen: "failures" | "exit-code" | "no-wait";
+    } & Shutdown)
+  | ({
+      readonly code: "no-sigterm";
+      /** The program that gets the signal, and neither acts on it nor passes it on. */
+      readonly stopsAt: string;
+      /** It started the application. Otherwise it is the application, which as PID 1 needs a handler. */
+      readonly isWrapper: boolean;
+    } & Shutdown)
+  | ({
+      readonly code: "killed-after-grace";
+      /** Its preStop hook sleeps for this long, which leaves it no time. */
+      readonly sleepSeconds?: number;
+    } & Shutdown)
+  /** Requests failed for up to `forMs` after `pods` new pods had passed a probe that only connects. */
+  | { readonly code: "slow-start-tcp-probe"; readonly container: string; readonly pods: number; readonly forMs: number }
   /** Requests failed for up to `forMs` after `pods` new pods became ready. */
   | {
       readonly code: "ready-before-listening";
@@ -67,10 +104,20 @@ export type Diagnosis =
 export interface Fix {
   /** Shell commands, to be run in this order. Empty if no command is sure to fix it. */
   readonly commands: readonly string[];
-  /** `sleep-program`: the image must have one. `pod-restart`: the workload doesn't replace its pods by itself. */
-  readonly needs?: readonly ("sleep-program" | "pod-restart")[];
+  /** The same changes as YAML for the manifest of each `object`, such as `deployment/checkout`. */
+  readonly manifest?: readonly { readonly object: string; readonly yaml: string }[];
+  /**
+   * `sleep-program`: the image must have one. `pod-restart`: the workload doesn't replace its pods by itself.
+   * `independent-path`: the new probe requests a path that may call a dependency.
+   */
+  readonly needs?: readonly ("sleep-program" | "pod-restart" | "independent-path")[];
+  /** The cell has another cause. The commands fix both, and there are none if they can't. */
+  readonly isJoint?: true;
+  /** There is no command, because the workload may hold state. */
+  readonly state?: StateSign;
   /** What manages the changed object, and will put the old setting back. */
   readonly overwrittenBy?: { readonly kind: "helm" | "argocd" | "flux" | "operator"; readonly name: string };
 }
 
-export type Cause = Diagnosis & { readonly fix: Fix };
+/** `suspected`: the evidence fits it, but gives it no clear majority. */
+export type Cause = Diagnosis & { readonly suspected?: true; readonly fix: Fix };

@@ -28,9 +28,11 @@ import {
   type World,
 } from "../../../platform/index.ts";
 import type { FailedCell } from "./cause.ts";
+import type { Processes } from "./processes.ts";
 
 interface WorkloadObject extends KubernetesObject {
-  readonly spec?: NonNullable<V1Deployment["spec"]> & Pick<NonNullable<V1StatefulSet["spec"]>, "updateStrategy">;
+  readonly spec?: NonNullable<V1Deployment["spec"]> &
+    Pick<NonNullable<V1StatefulSet["spec"]>, "updateStrategy" | "volumeClaimTemplates">;
 }
 
 interface Autoscaler extends KubernetesObject {
@@ -54,6 +56,10 @@ export interface Server {
   readonly container: V1Container;
   readonly port: number;
   readonly path: string;
+  /** Undefined if neither a name, a number nor a probe tells. */
+  readonly protocol?: ServicePort["protocol"];
+  /** Its Service keeps each client with one pod. */
+  readonly isSticky?: boolean;
   /** A probe's handler that makes the same request; absent unless a healthy pod is known to pass it. */
   readonly request?: Pick<V1Probe, "httpGet"> | undefined;
 }
@@ -78,6 +84,8 @@ export interface Configuration {
   readonly volumes: readonly (V1PersistentVolume | undefined)[];
   /** 34 for Kubernetes 1.34; 0 if unknown. */
   readonly minorVersion: number;
+  /** What runs in some of its containers, by their names. */
+  readonly processes?: ReadonlyMap<string, Processes>;
 }
 
 const builtIn = [resources.deployments, resources.statefulsets, resources.daemonsets];
@@ -103,7 +111,7 @@ export async function readConfiguration(world: World, cell: FailedCell): Promise
   if (!template) return undefined;
 
   const [server, nodes = [], budgets, [autoscaler], events, volumes, version] = await Promise.all([
-    run && readServer(world, cell, template, pods),
+    readServer(world, cell, template, pods),
     unlessForbidden(client.all(resources.nodes, {}, placeOf)),
     list<V1PodDisruptionBudget>(
       resources.poddisruptionbudgets,
@@ -183,7 +191,14 @@ async function readServer(
   const container = port && containerOn(port.targetPort, template);
   if (!container) return undefined;
   const path = cell.path ?? port.readiness?.path ?? "/";
-  return { container, port: port.targetPort, path, request: await passingRequest(world, namespace, pods, port, path) };
+  return {
+    container,
+    port: port.targetPort,
+    path,
+    protocol: port.protocol,
+    isSticky: service.spec?.sessionAffinity === "ClientIP",
+    request: cell.run && (await passingRequest(world, namespace, pods, port, path)),
+  };
 }
 
 export function isReady({ status }: V1Pod): boolean {
@@ -202,7 +217,7 @@ async function passingRequest(
   const client = await world.pods();
   const way = (await client.hasProxy(namespace)) ? "proxy" : "direct";
   const isTls = protocol === "https";
-  const healthChecks = [{ port, timeoutMs: 3000, http: { path, isTls } }];
+  const healthChecks = [{ port, timeoutMs: 2000, http: { path, isTls } }];
   const answers = await Promise.all(
     pods
       .filter(isReady)

@@ -3,8 +3,10 @@ import type { Cause, FailedCell } from "./cause.ts";
 import { readConfiguration, type Configuration } from "./configuration.ts";
 import { handoverCauses } from "./handover.ts";
 import { livenessCauses, readinessCauses } from "./health-checks.ts";
+import { readProcesses } from "./processes.ts";
 import { redundancyCauses } from "./redundancy.ts";
-import { timelineOf, type Timeline } from "./timeline.ts";
+import { killCauses, wasKilled } from "./shutdown.ts";
+import { isGraceful, timelineOf, type Timeline } from "./timeline.ts";
 
 /**
  * Why a cell isn't green; empty unless its workload's configuration and its run agree on a cause. Call it right after
@@ -13,9 +15,18 @@ import { timelineOf, type Timeline } from "./timeline.ts";
  * @throws KubernetesFailure if the API doesn't answer
  */
 export async function findCauses(world: World, cell: FailedCell): Promise<Cause[]> {
-  if (cell.run?.verdict.value === "held" && cell.dependency === undefined) return [];
   const configuration = await readConfiguration(world, cell);
-  return configuration ? causesOf(cell, configuration, cell.run && timelineOf(cell.run)) : [];
+  if (!configuration) return [];
+  const timeline = cell.run && timelineOf(cell.run);
+  if (!timeline || !isGraceful(cell.failure)) return causesOf(cell, configuration, timeline);
+  const killed = timeline.stops.flatMap(({ exits = [] }) => exits.filter(wasKilled));
+  const serving = timeline.failures.length > 0 ? configuration.server?.container.name : undefined;
+  const containers = [serving ?? [], killed.map(({ container }) => container)].flat();
+  return causesOf(
+    cell,
+    { ...configuration, processes: await readProcesses(world, configuration, containers) },
+    timeline,
+  );
 }
 
 export function causesOf(
@@ -26,8 +37,10 @@ export function causesOf(
   if (dependency !== undefined) return timeline ? livenessCauses(dependency, configuration, timeline) : [];
   // While no pod is left, failed requests say nothing about hooks and probes.
   const causes = redundancyCauses(failure, configuration, timeline);
-  if (causes.length > 0 || !timeline) return causes;
+  if (!timeline) return causes;
+  const kills = isGraceful(failure) ? killCauses(configuration, timeline) : [];
+  if (causes.length > 0) return [...causes, ...kills];
   return failure === "pod-frozen"
     ? readinessCauses(configuration, timeline)
-    : handoverCauses(failure, configuration, timeline);
+    : [...handoverCauses(failure, configuration, timeline, kills.length > 0), ...kills];
 }

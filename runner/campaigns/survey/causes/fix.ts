@@ -1,4 +1,5 @@
-/** Builds the kubectl commands of a fix. */
+/** Builds the kubectl commands of a fix, and the same changes as lines for a manifest. */
+import { Document, visit } from "yaml";
 import { ownershipOf, type KubernetesObject, type V1Container, type V1Probe } from "../../../platform/index.ts";
 import { kubectl } from "../../../undoing/index.ts";
 import type { Fix } from "./cause.ts";
@@ -10,43 +11,80 @@ export function command({ environment, namespace }: Configuration, ...words: str
   return kubectl(environment, "-n", namespace, ...words);
 }
 
-/** Replaces lists as a whole, and removes keys that are null. */
-export function mergePatch(configuration: Configuration, ref: string, spec: object): string {
-  return command(configuration, "patch", ref, "--type=merge", "-p", JSON.stringify({ spec }));
+/** A change of an object's spec, in which null removes a key. */
+export interface Patch {
+  /** `deployment/checkout` */
+  readonly ref: string;
+  readonly spec: object;
+  /** `merge` replaces lists as a whole. `strategic` finds a container by its name, and leaves the others alone. */
+  readonly type: "merge" | "strategic";
 }
 
-/** Commands that change the workload, followed by one that waits until its pods have the change. */
-export function workloadFix(configuration: Configuration, ...commands: string[]): Fix {
+export function mergePatch(ref: string, spec: object): Patch {
+  return { ref, spec, type: "merge" };
+}
+
+/** A patch, or a command that no manifest can express. */
+export type Step = Patch | string;
+
+export function fixOf(configuration: Configuration, steps: readonly Step[]): Fix {
+  const commandOf = ({ ref, spec, type }: Patch): string =>
+    command(configuration, "patch", ref, ...(type === "merge" ? ["--type=merge"] : []), "-p", JSON.stringify({ spec }));
+  const manifest = steps.flatMap((step) => (typeof step === "string" ? [] : { object: step.ref, yaml: yamlOf(step) }));
+  return {
+    commands: steps.map((step) => (typeof step === "string" ? step : commandOf(step))),
+    ...(manifest.length > 0 && { manifest }),
+  };
+}
+
+function yamlOf({ spec }: Patch): string {
+  const document = new Document({ spec }, { aliasDuplicateObjects: false, version: "1.1" });
+  visit(document, {
+    Scalar(_key, scalar) {
+      if (scalar.value === null) scalar.comment = " remove";
+    },
+  });
+  return document.toString({ lineWidth: 0, directives: false });
+}
+
+/** Steps that change the workload, followed by a command that waits until its pods have the change. */
+export function workloadFix(configuration: Configuration, ...steps: Step[]): Fix {
   const { object, ref } = configuration;
   if (!object?.spec) return noFix;
   const { paused, updateStrategy } = object.spec;
   const isManual = paused === true || updateStrategy?.type === "OnDelete" || !!updateStrategy?.rollingUpdate?.partition;
   return isManual
-    ? { commands, needs: ["pod-restart"], ...managerOf(object) }
-    : { commands: [...commands, command(configuration, "rollout", "status", ref)], ...managerOf(object) };
+    ? { ...fixOf(configuration, steps), needs: ["pod-restart"], ...managerOf(object) }
+    : { ...fixOf(configuration, [...steps, command(configuration, "rollout", "status", ref)]), ...managerOf(object) };
 }
 
-/** A strategic merge patch, which finds the container by its name and leaves the others alone. */
+/** New values for keys of a container, and of its pod. */
+export interface ContainerChange {
+  readonly container: object;
+  readonly pod?: object;
+  readonly needs?: Fix["needs"];
+}
+
+/** One patch for all changes, so that they take one rollout. */
 export function containerFix(
   configuration: Configuration,
   { name }: V1Container,
-  change: object,
-  ofPod: object = {},
+  ...changes: (ContainerChange | undefined)[]
 ): Fix {
+  const known = changes.filter((change) => change !== undefined);
+  if (known.length === 0) return noFix;
   const list = configuration.template.containers.some((one) => one.name === name) ? "containers" : "initContainers";
-  const patch = { spec: { template: { spec: { ...ofPod, [list]: [{ name, ...change }] } } } };
-  return workloadFix(configuration, command(configuration, "patch", configuration.ref, "-p", JSON.stringify(patch)));
+  const changed: object = Object.assign({ name }, ...known.map(({ container }) => container));
+  const spec = { template: { spec: Object.assign({}, ...known.map(({ pod }) => pod), { [list]: [changed] }) } };
+  const fix = workloadFix(configuration, { ref: configuration.ref, spec, type: "strategic" });
+  const needs = [...known.flatMap((change) => change.needs ?? []), ...(fix.needs ?? [])];
+  return needs.length > 0 ? { ...fix, needs } : fix;
 }
 
 /** A probe or a hook may have only one handler, so a patch has to remove what the old one has beyond the new. */
 export function replaceHandler(old: V1Probe | undefined, handler: V1Probe & { sleep?: object }): object {
   const removed = (["exec", "httpGet", "tcpSocket", "grpc"] as const).filter((key) => old?.[key]);
-  const nulls = (keys: readonly string[]) => Object.fromEntries(keys.map((key) => [key, null]));
-  return {
-    ...nulls(removed),
-    ...handler,
-    ...(handler.httpGet && { httpGet: { ...nulls(Object.keys(old?.httpGet ?? {})), ...handler.httpGet } }),
-  };
+  return { ...Object.fromEntries(removed.map((key) => [key, null])), ...handler };
 }
 
 export function managerOf({ metadata }: KubernetesObject): Pick<Fix, "overwrittenBy"> {

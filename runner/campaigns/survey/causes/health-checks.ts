@@ -1,27 +1,47 @@
-/** Readiness probes that miss a pod that hangs, and liveness probes that restart a healthy one. */
-import { probePortOf, containersOf, type V1Container, type V1Probe } from "../../../platform/index.ts";
-import type { Cause, Fix } from "./cause.ts";
+/**
+ * Readiness probes that miss a pod that hangs, and liveness probes that restart a healthy one. A fix may add a probe,
+ * make one quicker, or turn a TCP probe into a request on the same port. It never takes away anything that is checked.
+ */
+import { containerOn, probePortOf, containersOf, type V1Container, type V1Probe } from "../../../platform/index.ts";
+import type { Cause } from "./cause.ts";
 import type { Configuration, PodEvent, Server } from "./configuration.ts";
-import { containerFix, noFix, replaceHandler } from "./fix.ts";
+import { containerFix, noFix, replaceHandler, type ContainerChange } from "./fix.ts";
 import { failuresFrom, propagationMs, type Timeline } from "./timeline.ts";
 
 /** The most forgiving first. */
 const timings = [
-  { periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 3 },
-  { periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 2 },
+  { periodSeconds: 2, failureThreshold: 3 },
+  { periodSeconds: 2, failureThreshold: 2 },
+  { periodSeconds: 1, failureThreshold: 2 },
 ];
+const requestTimeoutsSeconds = [2, 1];
+/** Five minutes, after which the kubelet restarts the container. */
+const startupTiming = { periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150 };
 
 /** The longest that a probe takes to give up on a process that hangs. Its checks don't overlap. */
 function detectionMs({ periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }: V1Probe): number {
   return (periodSeconds + (failureThreshold - 1) * Math.max(periodSeconds, timeoutSeconds) + timeoutSeconds) * 1000;
 }
 
-function timingWithin(limitMs: number): V1Probe | undefined {
-  return timings.find((timing) => detectionMs(timing) + propagationMs <= limitMs);
+/** Never slower than the old probe, and never with a shorter timeout, which a healthy pod might miss. */
+function timingWithin(limitMs: number, old: V1Probe | undefined): V1Probe | undefined {
+  const { periodSeconds = 10, timeoutSeconds: oldTimeout = 1, failureThreshold = 3 } = old ?? {};
+  const maxMs = Math.min(limitMs - propagationMs, old ? detectionMs(old) : Infinity);
+  return (!old || old.tcpSocket ? requestTimeoutsSeconds : [oldTimeout])
+    .flatMap((timeout) =>
+      timings.map((timing) => ({
+        periodSeconds: Math.min(timing.periodSeconds, periodSeconds),
+        timeoutSeconds: Math.max(timeout, oldTimeout),
+        failureThreshold: Math.min(timing.failureThreshold, failureThreshold),
+      })),
+    )
+    .find((timing) => detectionMs(timing) <= maxMs);
 }
 
 export function readinessCauses(configuration: Configuration, timeline: Timeline): Cause[] {
-  const { failures, injectedMs, unreadyMs, limitMs } = timeline;
+  const { injectedMs, unreadyMs, limitMs } = timeline;
+  // Readiness only steers new connections.
+  const failures = timeline.failures.filter(({ via }) => via === undefined);
   const { server, template } = configuration;
   const untilMs = failuresFrom(injectedMs, failures).at(-1)?.toMs ?? 0;
   const forMs = Math.round(untilMs - injectedMs);
@@ -39,7 +59,11 @@ export function readinessCauses(configuration: Configuration, timeline: Timeline
       container: name,
       probe: kind,
       forMs,
-      fix: readinessFix(configuration, { ...server, container }, "answers", limitMs),
+      fix: containerFix(
+        configuration,
+        container,
+        readinessChange({ ...server, container }, healthCheckOf({ ...server, container }) ?? server.request, limitMs),
+      ),
     },
   ];
   if (!probe || probe.tcpSocket) return blind(probe ? "tcp" : "none");
@@ -48,37 +72,62 @@ export function readinessCauses(configuration: Configuration, timeline: Timeline
   const asksServer = probePortOf(probe, container) === server.port;
   if (forMs > detectsMs + propagationMs) return asksServer || Number.isFinite(unreadyMs) ? [] : blind("other");
   if (detectsMs + propagationMs <= limitMs) return [];
-  const timing = timingWithin(limitMs);
-  // A probe that checks something else, and never failed, may not fail at any pace.
-  const fix =
-    timing && (asksServer || Number.isFinite(unreadyMs))
-      ? containerFix(configuration, container, { readinessProbe: timing })
-      : readinessFix(configuration, server, "answers", limitMs);
+  const timing = timingWithin(limitMs, probe);
+  // A probe that asks something else, and never failed, may not fail at any pace.
+  const port = probePortOf(probe, container);
+  const asksProcess = port !== undefined && containerOn(port, template)?.name === server.container.name;
+  const mayFail = asksProcess || Number.isFinite(unreadyMs);
+  const fix = containerFix(
+    configuration,
+    container,
+    timing && mayFail ? { container: { readinessProbe: timing } } : undefined,
+  );
   return [{ code: "slow-readiness", container: name, detectsMs, forMs, fix }];
 }
 
-/** @param proves that the port is open, that the process answers on it, or that it serves the cell's very request */
-export function readinessFix(
-  configuration: Configuration,
-  { container, port, request }: Server,
-  proves: "listens" | "answers" | "serves",
-  limitMs = Infinity,
-): Fix {
-  // The application's own health check is cheaper than a real request, and needs no dependency.
+/** The application's own health check on that port. It is cheaper than a real request, and needs no dependency. */
+function healthCheckOf({ container, port }: Server): V1Probe | undefined {
   const { httpGet, grpc } =
     [container.livenessProbe, container.startupProbe].find(
       (probe) => probePortOf(probe, container) === port && !probe?.tcpSocket,
     ) ?? {};
   // Headers may hold a secret, which must not get into a report.
-  const own = httpGet && !httpGet.httpHeaders ? { httpGet } : grpc && { grpc };
-  const handler = { listens: own ?? request ?? { tcpSocket: { port } }, answers: own ?? request, serves: request }[
-    proves
-  ];
-  const timing = timingWithin(limitMs);
-  if (!handler || !timing) return noFix;
-  return containerFix(configuration, container, {
-    readinessProbe: { ...replaceHandler(container.readinessProbe, handler), ...timing },
-  });
+  return httpGet && !httpGet.httpHeaders ? { httpGet } : grpc && { grpc };
+}
+
+function needsOf({ request }: Server, handler: V1Probe): Pick<ContainerChange, "needs"> {
+  return handler === request ? { needs: ["independent-path"] } : {};
+}
+
+function readinessChange(
+  server: Server,
+  handler: V1Probe | undefined,
+  limitMs = Infinity,
+): ContainerChange | undefined {
+  const { container, port } = server;
+  const old = container.readinessProbe;
+  const isCovered = !old || (old.tcpSocket && probePortOf(old, container) === port);
+  const timing = timingWithin(limitMs, old);
+  if (!handler || !isCovered || !timing) return undefined;
+  return { container: { readinessProbe: { ...replaceHandler(old, handler), ...timing } }, ...needsOf(server, handler) };
+}
+
+function startupChange(server: Server, handler: V1Probe | undefined): ContainerChange | undefined {
+  if (!handler || server.container.startupProbe) return undefined;
+  return { container: { startupProbe: { ...handler, ...startupTiming } }, ...needsOf(server, handler) };
+}
+
+/**
+ * Keeps a new pod out of its Service for longer.
+ *
+ * @param until its port is open, its process answers there, or it serves the cell's very request
+ */
+export function startChange(server: Server, until: "listens" | "answers" | "serves"): ContainerChange | undefined {
+  const { request, port } = server;
+  // As a readiness probe, a real request would take all pods out of the Service whenever a dependency fails.
+  if (until === "serves") return startupChange(server, request) ?? readinessChange(server, request);
+  const handler = healthCheckOf(server) ?? request ?? (until === "listens" ? { tcpSocket: { port } } : undefined);
+  return readinessChange(server, handler) ?? startupChange(server, handler);
 }
 
 /** Only the kubelet's word counts: a container that crashes without its dependency restarts too. */
@@ -90,13 +139,8 @@ export function livenessCauses(dependency: string, configuration: Configuration,
       // A repeated event also counts what happened before this run.
       .reduce((sum, { firstTimestamp, count = 1 }) => sum + (isDuring(firstTimestamp, timeline) ? count : 1), 0);
     if (!probe || restarts === 0) return [];
-    const { server } = configuration;
-    const port = probePortOf(probe, container) ?? (server?.container.name === name ? server.port : undefined);
-    const fix =
-      port === undefined || probe.tcpSocket
-        ? noFix
-        : containerFix(configuration, container, { livenessProbe: replaceHandler(probe, { tcpSocket: { port } }) });
-    return [{ code: "liveness-needs-dependency", container: name, dependency, restarts, fix }];
+    // Only the application can offer a check that needs no dependency, and still notices a deadlock.
+    return [{ code: "liveness-needs-dependency", container: name, dependency, restarts, fix: noFix }];
   });
 }
 

@@ -1,9 +1,11 @@
 /** Settings that leave no pod to serve, or let none go. They show in the cluster's state, so they need no run. */
 import { isDaemon } from "../../../core/index.ts";
+import type { V1PodDisruptionBudget } from "../../../platform/index.ts";
 import type { Cause, Fix } from "./cause.ts";
 import { isReady, type Configuration } from "./configuration.ts";
-import { command, managerOf, mergePatch, noFix, workloadFix } from "./fix.ts";
-import { pinOf, spreadCommand } from "./spread.ts";
+import { command, fixOf, managerOf, mergePatch, noFix, workloadFix } from "./fix.ts";
+import { pinOf, spreadStep } from "./spread.ts";
+import { stateSignOf } from "./state.ts";
 import type { Timeline } from "./timeline.ts";
 
 export function redundancyCauses(
@@ -26,27 +28,20 @@ function oneReplica(configuration: Configuration): Cause {
   return { code: "one-replica", ...(autoscaler !== undefined && { autoscaler }), fix: secondReplicaFix(configuration) };
 }
 
-/** Whether its template names a volume that pods on two nodes may be unable to mount. */
-function hasExclusiveVolume({ template, volumes }: Configuration): boolean {
-  return (
-    (template.volumes ?? []).some((one) => one.persistentVolumeClaim) &&
-    !volumes.every((volume) => volume?.spec?.accessModes?.some((mode) => mode.endsWith("Many")))
-  );
-}
-
 function secondReplicaFix(configuration: Configuration): Fix {
   const { autoscaler, ref } = configuration;
-  if (!configuration.object || hasExclusiveVolume(configuration)) return noFix;
-  const commands = [
+  const state = stateSignOf(configuration);
+  if (state) return { ...noFix, state };
+  const steps = [
     autoscaler &&
-      mergePatch(configuration, `hpa/${autoscaler.metadata?.name}`, {
+      mergePatch(`hpa/${autoscaler.metadata?.name}`, {
         minReplicas: 2,
         maxReplicas: Math.max(2, autoscaler.spec.maxReplicas),
       }),
-    spreadCommand(configuration, { replicas: 2 }) ?? command(configuration, "scale", ref, "--replicas=2"),
+    spreadStep(configuration, { replicas: 2 }) ?? mergePatch(ref, { replicas: 2 }),
   ];
   return {
-    ...workloadFix(configuration, ...commands.filter((one) => one !== undefined)),
+    ...workloadFix(configuration, ...steps.filter((one) => one !== undefined)),
     ...(autoscaler && managerOf(autoscaler)),
   };
 }
@@ -57,9 +52,11 @@ function oneZone(configuration: Configuration): Cause[] {
   const [zone, ...others] = new Set(ready.map(({ spec }) => nodes.find(({ name }) => name === spec?.nodeName)?.zone));
   if (!zone || others.length > 0 || ready.length < configuration.replicas) return [];
   const pinnedBy = volumes.some((volume) => volume?.spec?.nodeAffinity) ? "volumes" : pinOf(configuration);
-  const mayMove = pinnedBy !== "volumes" && !volumes.includes(undefined) && !hasExclusiveVolume(configuration);
-  const spread = mayMove && spreadCommand(configuration);
-  const fix = spread ? workloadFix(configuration, spread) : noFix;
+  const state = pinnedBy === "volumes" ? "volume" : stateSignOf(configuration);
+  // The pods of a StatefulSet keep their names when they move, and have nothing else to lose.
+  const mayMove = state === undefined || state === "statefulset";
+  const spread = mayMove && spreadStep(configuration);
+  const fix = spread ? workloadFix(configuration, spread) : { ...noFix, ...(!mayMove && { state }) };
   return [{ code: "one-zone", zone, replicas: ready.length, ...(pinnedBy && { pinnedBy }), fix }];
 }
 
@@ -70,21 +67,31 @@ function blockingBudgets(configuration: Configuration): Cause[] {
     const { expectedPods = 0, disruptionsAllowed = 0, currentHealthy = 0 } = status ?? {};
     if (expectedPods === 0 || disruptionsAllowed > 0 || currentHealthy < expectedPods) return [];
     const setting = minAvailable === undefined ? `maxUnavailable: ${maxUnavailable}` : `minAvailable: ${minAvailable}`;
-    // Letting the only pod go would turn a refusal into an outage.
-    const before = replicas === 1 ? secondReplicaFix(configuration) : undefined;
-    const commands = [
-      ...(before?.commands ?? []),
-      mergePatch(configuration, `pdb/${name}`, {
-        ...(minAvailable !== undefined && { minAvailable: null }),
-        maxUnavailable: 1,
-      }),
-      command(configuration, "wait", `pdb/${name}`, "--for=condition=DisruptionAllowed"),
-    ];
-    // The API evicts no pod that has two budgets, whatever they allow.
-    const fix =
-      budgets.length > 1 || before?.commands.length === 0 ? noFix : { ...before, commands, ...managerOf(budget) };
-    return [{ code: "budget-blocks", budget: name, setting, replicas, fix }];
+    return [{ code: "budget-blocks", budget: name, setting, replicas, fix: budgetFix(configuration, budget) }];
   });
+}
+
+function budgetFix(configuration: Configuration, budget: V1PodDisruptionBudget): Fix {
+  const { budgets, replicas } = configuration;
+  // Such a budget may guard a quorum or a primary.
+  const state = stateSignOf(configuration);
+  if (state) return { ...noFix, state };
+  // The API evicts no pod that has two budgets, whatever they allow. A shared one may guard another workload's only pod.
+  if (budgets.length > 1 || (budget.status?.expectedPods ?? 0) > replicas) return noFix;
+  // Letting the only pod go would turn a refusal into an outage.
+  const before = replicas === 1 ? secondReplicaFix(configuration) : noFix;
+  if (replicas === 1 && before.commands.length === 0) return noFix;
+  const ref = `pdb/${budget.metadata?.name}`;
+  const { commands, manifest = [] } = fixOf(configuration, [
+    mergePatch(ref, { ...(budget.spec?.minAvailable !== undefined && { minAvailable: null }), maxUnavailable: 1 }),
+    command(configuration, "wait", ref, "--for=condition=DisruptionAllowed"),
+  ]);
+  return {
+    ...before,
+    commands: [...before.commands, ...commands],
+    manifest: [...(before.manifest ?? []), ...manifest],
+    ...managerOf(budget),
+  };
 }
 
 function stopsAll(configuration: Configuration, timeline: Timeline | undefined): Cause[] {
@@ -94,13 +101,13 @@ function stopsAll(configuration: Configuration, timeline: Timeline | undefined):
   if (timeline && timeline.stops.filter(({ atMs }) => atMs < Math.min(...timeline.readyMs)).length < replicas)
     return [];
   const strategy = { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 0, maxSurge: "25%" } };
+  // A surge is one more pod, if only for a while.
+  const state = stateSignOf(configuration);
   return [
     {
       code: "rollout-stops-all",
       setting: type === "Recreate" ? "type: Recreate" : `maxUnavailable: ${maxUnavailable}`,
-      fix: hasExclusiveVolume(configuration)
-        ? noFix
-        : workloadFix(configuration, mergePatch(configuration, ref, { strategy })),
+      fix: state ? { ...noFix, state } : workloadFix(configuration, mergePatch(ref, { strategy })),
     },
   ];
 }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { matchesSelector, type V1NodeSelector } from "../../../platform/index.ts";
 import { zoneLabel, type Configuration } from "./configuration.ts";
-import { command, mergePatch } from "./fix.ts";
+import { command, mergePatch, type Step } from "./fix.ts";
 
 type Terms = V1NodeSelector["nodeSelectorTerms"];
 
@@ -81,7 +81,7 @@ function withoutPlaces(terms: Terms | undefined): Terms | undefined {
  * @param also more changes to the workload's spec
  * @returns undefined if there is no second zone that its pods are known to fit
  */
-export function spreadCommand(configuration: Configuration, also?: object): string | undefined {
+export function spreadStep(configuration: Configuration, also?: object): Step | undefined {
   const { object, template, ref, minorVersion } = configuration;
   const unpinned = unpinPatch(configuration);
   if (!unpinned) return undefined;
@@ -100,7 +100,7 @@ export function spreadCommand(configuration: Configuration, also?: object): stri
   // As after a zone's outage: the rule is there, but nothing moves running pods.
   if (!also && Object.keys(unpinned).length === 0 && isDeepStrictEqual(before, after))
     return command(configuration, "rollout", "restart", ref);
-  return mergePatch(configuration, ref, {
+  return mergePatch(ref, {
     ...also,
     template: { spec: { ...unpinned, topologySpreadConstraints: after } },
   });

@@ -1,3 +1,4 @@
+import type { Milestone } from "../../../journal/index.ts";
 import type { JudgedRun, JudgedStream } from "../../../judging/index.ts";
 
 /** A short time in which requests failed. */
@@ -6,14 +7,37 @@ export interface FailedWindow {
   readonly toMs: number;
   /** `closed`: refused or reset. `silent`: no answer. `error`: something listened, and gave a bad answer. */
   readonly how: "closed" | "silent" | "error";
+  /** On kept connections, or at an entry URL. Absent for new connections to the Service. */
+  readonly via?: "kept" | "entry";
+  /** A kept connection was reset during a request. One that is closed in good order is only opened again. */
+  readonly wasCut?: true;
+}
+
+export interface Exit {
+  readonly container: string;
+  /** To within a second. */
+  readonly atMs: number;
+  readonly exitCode: number;
+  /** The grace period, if it was killed at the end of that. */
+  readonly killedAfterSeconds?: number;
+}
+
+/** The end of an old pod. */
+export interface Stop {
+  readonly pod: string;
+  /** When it was told to stop. */
+  readonly atMs: number;
+  /** When its kubelet reported it unready or gone. */
+  readonly downMs: number;
+  /** Of the containers whose end its kubelet reported. */
+  readonly exits?: readonly Exit[];
 }
 
 /** What a run shows about requests and pods. Times count from its first fault. */
 export interface Timeline {
   /** In order. */
   readonly failures: readonly FailedWindow[];
-  /** When each old pod was told to stop, and when its kubelet reported it unready or gone. */
-  readonly stops: readonly { readonly pod: string; readonly atMs: number; readonly downMs: number }[];
+  readonly stops: readonly Stop[];
   /** When each new pod became ready. */
   readonly readyMs: readonly number[];
   /** When a pod that was hit first became unready; infinite if none did. */
@@ -28,6 +52,9 @@ export interface Timeline {
   readonly limitMs: number | undefined;
 }
 
+/** Whether pods get their grace period in this failure. */
+export const isGraceful = (failure: string): boolean => failure === "evicted" || failure === "rollout";
+
 const windowMs = 250;
 
 /** Undefined if the run broke nothing. */
@@ -40,21 +67,21 @@ export function timelineOf({ run, probes, milestones, faults, slos }: JudgedRun)
   const pods = [...Map.groupBy(changes, ({ detail }) => detail?.["uid"]).values()].map((own) => ({
     name: own[0]!.subject,
     isNew: own[0]!.state === "created",
+    exits: own.filter(({ state }) => state === "exited"),
     firstMs: (...states: string[]) => own.find(({ state }) => states.includes(state))?.seen ?? Infinity,
   }));
   const old = pods.filter(({ isNew }) => !isNew);
   const faultMs = Date.parse(run.firstFaultAt);
   return {
     failures: clients
-      .flatMap(({ streams }) => streams.flatMap(({ segments }) => segments))
-      .filter(({ value }) => value === "bad")
-      .flatMap(windowsOf)
+      .flatMap(({ name, streams }) => streams.flatMap((stream) => failuresOf(name, stream)))
       .sort((a, b) => a.fromMs - b.fromMs),
     stops: old
-      .map(({ name, firstMs }) => ({
+      .map(({ name, firstMs, exits }) => ({
         pod: name,
         atMs: firstMs("terminating", "gone"),
         downMs: firstMs("not ready", "gone"),
+        exits: exits.map((exit) => exitOf(exit, firstMs("terminating"))),
       }))
       .filter(({ atMs }) => Number.isFinite(atMs)),
     readyMs: pods.flatMap(({ isNew, firstMs }) => (isNew ? [firstMs("ready")] : [])).filter(Number.isFinite),
@@ -66,6 +93,34 @@ export function timelineOf({ run, probes, milestones, faults, slos }: JudgedRun)
       .filter(({ probe }) => clients.some(({ name }) => name === probe))
       .flatMap(({ slo }) => slo.recoversWithin ?? slo.longestOutage ?? [])[0],
   };
+}
+
+/** Those with a container that was killed at the end of its grace period. */
+export function countKilledPods({ milestones }: JudgedRun): number {
+  return new Set(milestones.filter(({ detail }) => detail?.["wasKilled"]).map(({ detail }) => detail!["uid"])).size;
+}
+
+/** A kubelet reports exits only once all containers have ended, so the cluster's own times may be the better ones. */
+function exitOf({ seen, detail = {} }: Milestone, stopMs: number): Exit {
+  const { container, exitCode, finishedAt, requestedAt, graceSeconds, wasKilled } = detail;
+  const atMs = stopMs + Math.max(0, Date.parse(String(finishedAt)) - Date.parse(String(requestedAt)));
+  return {
+    container: String(container),
+    atMs: atMs < seen ? atMs : seen,
+    exitCode: Number(exitCode),
+    ...(wasKilled === true && { killedAfterSeconds: Number(graceSeconds) }),
+  };
+}
+
+function failuresOf(probe: string, { segments, requests }: JudgedStream): FailedWindow[] {
+  const via = probe === "kept" ? "kept" : probe.startsWith("entry-") ? "entry" : undefined;
+  const resets = via === "kept" ? (requests?.slices ?? []).filter(({ failed }) => failed["reset"]) : [];
+  const wasCut = ({ how, fromMs, toMs }: FailedWindow): boolean =>
+    how === "closed" && resets.some(({ atMs, forMs }) => toMs >= atMs - forMs / 2 && fromMs <= atMs + forMs / 2);
+  return segments
+    .filter(({ value }) => value === "bad")
+    .flatMap(windowsOf)
+    .map((window) => ({ ...window, ...(via && { via }), ...(wasCut(window) && { wasCut: true }) }));
 }
 
 function windowsOf({ fromMs, toMs, failure }: JudgedStream["segments"][number]): FailedWindow[] {

@@ -1,79 +1,10 @@
 import assert from "node:assert/strict";
-import { containerOn } from "../../../../runner/platform/kubernetes/service-ports.ts";
 import { execFileSync } from "node:child_process";
 import { causeWords } from "../../../../reports/words/survey-causes.ts";
 import type { Cause } from "../../../../runner/campaigns/index.ts";
 import { zoneLabel, type Configuration } from "../../../../runner/campaigns/survey/causes/configuration.ts";
-import { causesOf } from "../../../../runner/campaigns/survey/causes/find-causes.ts";
-import type { FailedWindow, Timeline } from "../../../../runner/campaigns/survey/causes/timeline.ts";
-import type { V1Container, V1PodSpec } from "../../../../runner/platform/index.ts";
-
-const httpGet = { path: "/healthz", port: 8080 };
-const probed = { readinessProbe: { httpGet, periodSeconds: 1 } };
-
-interface Setup extends Partial<Configuration> {
-  readonly app?: Partial<V1Container>;
-  readonly pod?: Partial<V1PodSpec>;
-  readonly spec?: object;
-  readonly metadata?: object;
-  readonly on?: readonly string[];
-}
-
-function configured({ app = probed, pod, spec, metadata = {}, on = ["a", "b"], ...rest }: Setup): Configuration {
-  const container = { name: "app", ports: [{ containerPort: 8080 }], ...app };
-  const template = { containers: [{ name: "logs" }, container], ...pod };
-  return {
-    environment: { kubernetes: { kubeconfig: "/my files/config", context: "staging" } } as Configuration["environment"],
-    namespace: "shop",
-    ref: "deployment/web",
-    object: { metadata, spec: { selector: { matchLabels: { app: "web" } }, template: { spec: template }, ...spec } },
-    template,
-    replicas: on.length,
-    pods: on.map((nodeName) => ({
-      spec: { ...template, nodeName },
-      status: { conditions: [{ type: "Ready", status: "True" }] },
-    })),
-    server: {
-      container: containerOn(8080, template)!,
-      port: 8080,
-      path: "/",
-      request: { httpGet: { path: "/", port: 8080 } },
-    },
-    nodes: ["a", "b"].map((name) => ({ name, zone: name, labels: { [zoneLabel]: name, pool: name, os: "linux" } })),
-    budgets: [],
-    autoscaler: undefined,
-    events: [],
-    volumes: [],
-    minorVersion: 34,
-    ...rest,
-  };
-}
-
-function failing(fromMs: number, toMs: number, how: FailedWindow["how"] = "closed"): FailedWindow[] {
-  return Array.from({ length: (toMs - fromMs) / 250 }, (_, n) => ({
-    fromMs: fromMs + n * 250,
-    toMs: fromMs + (n + 1) * 250,
-    how,
-  }));
-}
-
-function find(failure: string, setup: Setup, seen?: Partial<Timeline>): Cause[] {
-  const quiet = {
-    failures: [],
-    stops: [],
-    readyMs: [],
-    unreadyMs: Infinity,
-    injectedMs: 0,
-    hit: ["web-1"],
-    fault: { fromMs: 0, toMs: 20_000 },
-    limitMs: 15_000,
-  };
-  return causesOf(
-    { failure, dependency: failure === "db" ? "db" : undefined },
-    configured(setup),
-    seen && { ...quiet, ...seen },
-  );
-}
+import type { FailedWindow } from "../../../../runner/campaigns/survey/causes/timeline.ts";
+import { failing, find, httpGet, probed } from "./configured.ts";
 
 /** At 2 s a new pod is ready, and an old one is told to stop. */
 const handover = (exitsAfterMs: number, failures: FailedWindow[]) => ({
@@ -99,12 +30,12 @@ const restarted = (atMs?: number) => ({
   events: event("Killing", "Container app failed liveness probe, will be restarted", atMs),
 });
 const hooked = { ...probed, lifecycle: { preStop: { exec: { command: ["sleep", "5"] } } } };
-const budget = (spec: object, currentHealthy = 2) => ({
+const budget = (spec: object, currentHealthy = 2, expectedPods = 2) => ({
   budgets: [
     {
       metadata: { name: "web" },
       spec,
-      status: { expectedPods: 2, desiredHealthy: 2, currentHealthy, disruptionsAllowed: 0 },
+      status: { expectedPods, desiredHealthy: 2, currentHealthy, disruptionsAllowed: 0 },
     },
   ],
 });
@@ -119,7 +50,6 @@ describe("the cause of a broken cell", () => {
     ["a pod drains well without a hook", undefined, "rollout", {}, handover(5000, [])],
     ["a request times out while a pod drains", undefined, "rollout", {}, handover(5000, failing(2000, 2250, "silent"))],
     ["requests fail all the time", undefined, "rollout", {}, handover(500, failing(0, 20_000))],
-    ["the old pod and the new could both be at fault", undefined, "rollout", { app: {} }, dropped],
     [
       "a pod without a probe starts slowly",
       "ready-before-listening",
@@ -225,7 +155,7 @@ describe("the fix of a broken cell", () => {
   });
 
   it("adds a replica before it lets a budget give up the only one", () => {
-    assert.match(script("evicted", { on: ["a"], ...budget({ maxUnavailable: 0 }) }), /"replicas":2.*pdb\/web/s);
+    assert.match(script("evicted", { on: ["a"], ...budget({ maxUnavailable: 0 }, 1, 1) }), /"replicas":2.*pdb\/web/s);
   });
 
   const unsafe: [string, ...Parameters<typeof find>][] = [
@@ -240,6 +170,8 @@ describe("the fix of a broken cell", () => {
         volumes: [{ spec: { accessModes: ["ReadWriteOnce"] } }],
       },
     ],
+    ["a budget that also covers another workload", "evicted", budget({ minAvailable: 3 }, 3, 3)],
+    ["a liveness probe that needs a dependency", "db", restarted(), {}],
     ["a custom workload", "rollout", { ref: "rollout/web", object: undefined }, dropped],
     [
       "a path that a kubelet wouldn't accept",

@@ -109,6 +109,19 @@ describe("a survey", () => {
     assert.equal(all[0]!.run, `../${checkpoint.cells[0]!.run}`);
   });
 
+  it("breaks a cell whose run held, if a pod was killed at the end of its grace period", () => {
+    const exited = { facet: "pod", subject: "a-1", state: "exited", notYet: 0, seen: 1, source: "kubernetes" } as const;
+    const labelOf = (failure: "rollout" | "pod-killed", detail: object) => {
+      const judged = { ...heldRun, probes: [], milestones: [{ ...exited, detail: { uid: "1", ...detail } }] };
+      return cellLabel(
+        cellOfRun({ id: "a", service: "a", failure }, { run: "a", exitCode: 0, tookMs: 1, judged, error: "" }),
+      );
+    };
+    assert.equal(labelOf("rollout", { exitCode: 137, wasKilled: true }), "✗ 1 killed");
+    assert.equal(labelOf("rollout", { exitCode: 143 }), "✓ recovered");
+    assert.equal(labelOf("pod-killed", { exitCode: 137, wasKilled: true }), "✓ recovered");
+  });
+
   const cases: [string, Play, string][] = [
     ["passes when every cell holds", {}, "held held held: 0"],
     ["goes on after a broken and a refused cell", { codes: { a: 1, b: 3 } }, "broken refused held: 1"],
