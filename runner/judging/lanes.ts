@@ -1,6 +1,6 @@
 import { mostObserversApart, quantilesInPlace, rounded, type Bar } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
-import { failedIn } from "../platform/index.ts";
+import { failedIn, failingAddress, sumByAddress, whyFailed } from "../platform/index.ts";
 import type { JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
 import { ObservationColumns, type Observation } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
@@ -12,7 +12,7 @@ import { countedRequests } from "./traffic/latencies.ts";
 const maxSlices = 300;
 
 export function judgedProbe(
-  { name, kind, everyMs, streams, stands, destination, expectsAlert, traits }: ProbeHistory,
+  { name, kind, everyMs, streams, stands, destination, expectsAlert, traits, pods }: ProbeHistory,
   { rules, faults }: Pick<History, "rules" | "faults">,
 ): JudgedProbe {
   if (expectsAlert)
@@ -28,10 +28,31 @@ export function judgedProbe(
       : streams
     ).map((stream) => {
       const badBefore = rules >= 4 && faults.length > 0 ? badBeforeFault(stream) : 0;
-      return { ...judgedStream(stream, everyMs, traits.hidesLatency), ...(badBefore > 0 && { badBefore }) };
+      const judged = judgedStream(stream, everyMs, traits.hidesLatency);
+      return { ...judged, ...(pods && byPod(pods, stream, judged)), ...(badBefore > 0 && { badBefore }) };
     }),
     ...(stands === undefined ? {} : { stands }),
     ...destination,
+  };
+}
+
+function byPod(
+  pods: readonly string[],
+  { requests }: StreamHistory,
+  { segments }: JudgedStream,
+): Pick<JudgedStream, "pods" | "segments"> {
+  const windows = requests?.windows ?? [];
+  const sums = new Map(sumByAddress(windows).map((one) => [one.address, one]));
+  const podByReason = new Map(windows.filter(failedIn).map((one) => [whyFailed([one]), failingAddress([one])]));
+  return {
+    pods: pods.map((name) => {
+      const { failed = 0, of = 0 } = sums.get(name) ?? {};
+      return { name, good: of - failed, bad: failed };
+    }),
+    segments: segments.map((one) => {
+      const pod = podByReason.get(one.why);
+      return pod === undefined ? one : { ...one, pod };
+    }),
   };
 }
 

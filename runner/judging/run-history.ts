@@ -68,6 +68,8 @@ export interface ProbeHistory {
   readonly timeoutMs: number;
   readonly delayMs?: number;
   readonly stands?: string;
+  /** The names of those that it keeps connections to. */
+  readonly pods?: readonly string[];
   readonly destination?: { readonly service?: string; readonly internalHost?: string };
   /** Its bad answers and outages are an alert that fires, as an SLO demands. */
   readonly expectsAlert?: true;

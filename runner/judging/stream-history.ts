@@ -10,7 +10,7 @@ import {
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import { valueOf, type EntryBodies, type RawObservation } from "../journal/index.ts";
-import { describeLocation, destinationOf } from "../kinds/index.ts";
+import { describeLocation, destinationOf, routeOf } from "../kinds/index.ts";
 import { connectionFailureOf, spacingOf } from "../platform/index.ts";
 import { ObservationColumns, type Observation, type Stall } from "./observations.ts";
 import { findOutages, toldIn, type Outages, type Told } from "./outages.ts";
@@ -98,6 +98,7 @@ export function probesOf(
   return [...names].map((name) => {
     const spec = specs[name];
     const streams = [...(raw.get(name) ?? [])];
+    const pods = spec && routeOf(spec)?.pods?.map((pod) => pod.name);
     const stands = spec && describeLocation(spec);
     const everyMs = spec?.every ?? usualDistance(streams.map(([, { observations }]) => observations.toArray()));
     const timeoutMs = raised?.probes.includes(name)
@@ -111,6 +112,7 @@ export function probesOf(
       everyMs,
       ...(stands === undefined ? {} : { stands }),
       ...(spec && { destination: destinationOf(spec, environment.kubernetes !== undefined) }),
+      ...(pods && { pods }),
       timeoutMs,
       ...(delayMs > 0 ? { delayMs } : {}),
       ...(expectsAlert(scenario, name) && { expectsAlert: true }),

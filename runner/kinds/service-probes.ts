@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { ProbeSpec } from "../../scenarios/schema.ts";
 import { parseService, serviceHelp, serviceHost, serviceSchema, type ServiceRef } from "../../scenarios/service.ts";
 import type { PodMesh } from "../core/index.ts";
-import { policyTypes } from "../platform/index.ts";
+import { policyTypes, type PodAddress } from "../platform/index.ts";
 import type { Probe } from "./probe.ts";
 import { inNamespaces } from "./rbac.ts";
 import type { ServiceSupport } from "./service-requests.ts";
@@ -19,6 +19,8 @@ export interface ServiceRoute {
   readonly clusterIp?: string;
   /** What may keep its requests from arriving, with the remedy. */
   readonly obstacle?: string;
+  /** Each is asked at its own address, on connections that are kept. */
+  readonly pods?: readonly PodAddress[];
 }
 
 export function routeOf(spec: ProbeSpec): ServiceRoute | undefined {

@@ -1,9 +1,10 @@
 /** What `http`, `tcp` and `grpc` probes ask a Service. */
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { ProbeSpec } from "../../scenarios/schema.ts";
 import { ExpectedError } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import type { ServicePort } from "../platform/index.ts";
+import type { PodAddress, ServicePort } from "../platform/index.ts";
 import type { FoundService } from "./services.ts";
 
 export interface ServiceSupport {
@@ -21,11 +22,16 @@ export interface ServiceSupport {
    * @param spec without `service`
    * @throws ExpectedError if it can't ask it
    */
-  aim(
-    spec: ProbeSpec,
-    service: FoundService,
-    environment: Environment,
-  ): { spec: ProbeSpec; asks: string; onlyAsks?: string; caveat?: string };
+  aim(spec: ProbeSpec, service: FoundService, environment: Environment): Aimed;
+}
+
+interface Aimed {
+  readonly spec: ProbeSpec;
+  readonly asks: string;
+  readonly onlyAsks?: string;
+  readonly caveat?: string;
+  /** To be asked at their own addresses. */
+  readonly pods?: readonly PodAddress[];
 }
 
 const tcpService: ServiceSupport = {
@@ -59,6 +65,10 @@ export const httpService: ServiceSupport = {
       .regex(/^\/\S*$/, { error: "give a path such as /health" })
       .optional()
       .describe("With `service`: the path and query; by default those of the application's readiness probe"),
+    perPod: z
+      .boolean()
+      .optional()
+      .describe("With `service`: keeps connections to each of its pods until that closes them, as a proxy's pool does"),
     tcpFallback: z
       .boolean()
       .optional()
@@ -67,12 +77,16 @@ export const httpService: ServiceSupport = {
   validate(written) {
     const detour = written["via"] === "node-local" ? "via" : "proxy";
     if (detour in written) return [detour, "firedrill finds the route to a Service itself; remove it, or give url"];
+    const clash = written["perPod"] === true && ["observers", "connection"].find((key) => key in written);
+    if (clash) return [clash, "perPod keeps its connections, and asks from one place; remove one of the two"];
     const specific = ["method", "body", "expect"].find((key) => key in written);
     return specific && !("path" in written) ? [specific, "give path as well, such as path: /health"] : undefined;
   },
   prefers: ({ protocol }) => protocol === "http" || protocol === "h2c",
 
-  aim({ path, tcpFallback, ...spec }, service, environment) {
+  aim({ perPod, ...written }, service, environment) {
+    if (perPod === true) return aimPerPod(written, service, environment);
+    const { path, tcpFallback, ...spec } = written;
     const { name, host, port, protocol, readiness } = service;
     const origin = `${protocol === "https" ? "https" : "http"}://${host}:${port}`;
     const request = {
@@ -106,6 +120,40 @@ export const httpService: ServiceSupport = {
     return defaultRequest(request, origin, service);
   },
 };
+
+/** An empty `HealthCheckRequest`, which asks about the whole server. */
+const grpcHealthCheck = {
+  method: "POST",
+  http2: true,
+  headers: { "content-type": "application/grpc", te: "trailers" },
+  body: "\0".repeat(5),
+};
+
+function aimPerPod(written: ProbeSpec, service: FoundService, environment: Environment): Aimed {
+  const { name, host, port, mesh, pods, readiness } = service;
+  const request = { ...written, connection: "keep-alive" };
+  const aimed = httpService.aim(request, service, environment);
+  // A mesh's proxy chooses the pods and keeps the connections to them, for its callers as for us.
+  if (mesh) return { ...aimed, asks: `${aimed.asks}, on connections that are kept` };
+  if (aimed.spec.kind === "tcp")
+    throw new ExpectedError(`perPod needs requests, and nothing shows that Service ${name} speaks HTTP; give path`);
+  if (pods.length === 0) throw new ExpectedError(`Service ${name} has no ready pod to keep connections to`);
+  const isGrpc = aimed.spec.kind === "grpc";
+  const spec: ProbeSpec = isGrpc
+    ? { ...request, ...grpcHealthCheck, url: `http://${host}:${port}/grpc.health.v1.Health/Check` }
+    : aimed.spec;
+  // A pod may fail its readiness check on purpose while it drains, and go on serving its callers.
+  const isHealthCheck =
+    readiness?.path !== undefined &&
+    (written["path"] ?? readiness.path) === readiness.path &&
+    isDeepStrictEqual(written["expect"], { status: "2xx" });
+  return {
+    ...aimed,
+    spec: { ...spec, ...(isHealthCheck && { expect: { status: ["2xx", "3xx", "4xx", "5xx"] } }) },
+    asks: `${aimed.asks}, on connections that are kept to each pod`,
+    pods,
+  };
+}
 
 function defaultRequest(spec: ProbeSpec, origin: string, { readiness, mesh }: FoundService) {
   const url = origin + (readiness?.path ?? "/");

@@ -24,6 +24,7 @@ import {
   servicePortsOf,
   withWorkloadOwners,
   type KubernetesClient,
+  type PodAddress,
   type ServicePort,
   type V1Pod,
   type V1Service,
@@ -40,6 +41,8 @@ export interface FoundService extends Omit<ServicePort, "name"> {
   readonly addresses: readonly string[];
   /** Those of its pods, which may listen on others too. */
   readonly declaredPorts: readonly number[];
+  /** Its ready pods; only those of the workload, if it was found by one and leads to any of them. */
+  readonly pods: readonly PodAddress[];
   readonly isHeadless: boolean;
   readonly isReady: boolean;
   /** The setting that keeps each client with some of its pods. */
@@ -187,6 +190,12 @@ export async function findService(
   }
   const endpoints = endpointsOf(name, backends);
   const isHeadless = clusterIP === "None";
+  const own = pods.filter((one) => ref.workload !== undefined && isOwnedBy(one, ref.workload));
+  const addressOf = (uid: string): string | undefined => {
+    const addresses = endpoints.flatMap(({ podUid, ready, address }) => (ready && podUid === uid ? address : []));
+    // With two families, a pod has an endpoint in each.
+    return addresses.find((one) => one.includes(":") === clusterIP.includes(":")) ?? addresses[0];
+  };
   const otherPorts = ref.port === undefined ? ports.filter((one) => one !== chosen) : [];
   return {
     ...chosen,
@@ -195,6 +204,10 @@ export async function findService(
     host: serviceHost({ namespace, name }),
     port: isHeadless ? chosen.targetPort : chosen.port,
     addresses: isHeadless ? endpoints.map(({ address }) => address) : clusterIPs,
+    pods: (own.length > 0 ? own : pods).flatMap((one) => {
+      const address = one.ready && !one.terminating ? addressOf(one.uid) : undefined;
+      return address === undefined ? [] : { name: one.name, address, port: chosen.targetPort };
+    }),
     isHeadless,
     isReady: endpoints.some(({ ready }) => ready),
     pinnedBy: pinnedBy(service),

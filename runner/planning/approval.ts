@@ -3,6 +3,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { hashOf, type Plan, type PlannedFault } from "../core/index.ts";
 import { approvalRule, platformIdentity, sharedSettings, type Environment } from "../environment/index.ts";
 import type { Approval } from "../journal/index.ts";
+import { routeOf } from "../kinds/index.ts";
 import type { Identity } from "../platform/index.ts";
 
 export interface GivenApproval extends Approval {
@@ -115,7 +116,12 @@ export function drillFingerprint(scenario: Scenario, environment: Environment): 
 function whatItDoes(scenario: Scenario): unknown {
   // An approval is for the faults' full time, which undoEarly can only shorten.
   const { title: _title, why: _why, failsWhen: _tests, undoEarly: _undoEarly, ...drill } = trackedDrill(scenario);
-  return drill;
+  // It is for a Service, whichever pods are behind that at the time.
+  const probes = Object.entries(drill.probes).map(([name, spec]) => {
+    const { pods, ...serviceRoute } = routeOf(spec) ?? {};
+    return [name, pods ? { ...spec, serviceRoute } : spec];
+  });
+  return { ...drill, probes: Object.fromEntries(probes) };
 }
 
 /**

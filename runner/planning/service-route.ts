@@ -43,7 +43,7 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
 
   const { says, observers, host: reached = host, ...route } = await chooseRoute(written, service, context);
-  const { spec, asks, onlyAsks, caveat } = kind.service!.aim(
+  const { spec, asks, onlyAsks, caveat, pods } = kind.service!.aim(
     settings,
     { ...service, host: reached },
     world.environment,
@@ -56,7 +56,11 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
     ]);
   await requireMeshAccess({ ...spec, optional: written.optional }, service, route, world);
   return {
-    spec: { ...spec, ...(observers && { observers }), serviceRoute: { service: `${namespace}/${name}`, ...route } },
+    spec: {
+      ...spec,
+      ...(observers && { observers }),
+      serviceRoute: { service: `${namespace}/${name}`, ...route, ...(pods && { pods }) },
+    },
     says: `${asks}, ${says}${alternatives.length > 0 ? `; not asked: ${listed(alternatives)}` : ""}`,
     onlyAsks,
     warnings: [
@@ -74,7 +78,7 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
       ...(missesGrpc
         ? [`makes no gRPC call to port ${service.grpcPorts[0]} of Service ${name}; add a grpc probe`]
         : []),
-      ...(pinnedBy ? [`may only reach some pods of Service ${name}, because of its ${pinnedBy}`] : []),
+      ...(pinnedBy && !pods ? [`may only reach some pods of Service ${name}, because of its ${pinnedBy}`] : []),
       ...(service.mesh && !route.mesh && written["mesh"] === undefined
         ? ["asks from outside the mesh, without the routes and retries that meshed clients have"]
         : []),

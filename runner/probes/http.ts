@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { observersSchema, placesOf } from "../../scenarios/observers.ts";
+import type { ProbeSpec } from "../../scenarios/schema.ts";
 import {
   goesThroughProxy,
   headHasNoBody,
@@ -17,10 +18,11 @@ import {
   inCluster,
   matchesNode,
   requireRequests,
+  routeOf,
   vantageSchema,
   withService,
 } from "../kinds/index.ts";
-import { hostsOfRequest, requestWarnings, valueOfWindow, type RequestWindow, type Sender } from "../platform/index.ts";
+import { hostsOfRequest, requestWarnings, slowEveryMs, valueOfWindow, type PerPod, type RequestWindow, type Sender } from "../platform/index.ts";
 import { matchingNodes } from "./shared/watches.ts";
 import { nodeSenders } from "./shared/kubernetes/node-proxies.ts";
 import { hitsEveryNodeProxy } from "./shared/hit-targets.ts";
@@ -80,9 +82,10 @@ const probe = defineProbe<Spec>({
   sideEffect: ({ method }) => (isReadOnly(method) ? undefined : `sends ${method} requests`),
   defaults,
   address: ({ url }) => url,
-  streamRate({ rate: all, via, observers, select = {} }, { kubernetes }) {
+  streamRate(spec, { kubernetes }) {
+    const { via, observers, select = {} } = spec;
     const nodes = via === "node-local" && !observers ? (kubernetes?.nodes ?? []) : [];
-    return all / Math.max(1, nodes.filter((node) => matchesNode(node, select)).length);
+    return countedRate(spec) / Math.max(1, nodes.filter((node) => matchesNode(node, select)).length);
   },
 
   preflight(spec, { name, inventory }) {
@@ -100,7 +103,7 @@ const probe = defineProbe<Spec>({
     const http = await context.world.http();
     const shape = requestSchema.keyof().options;
     const request = Object.fromEntries(shape.map((key) => [key, spec[key]])) as z.output<typeof requestSchema>;
-    const through = (proxy: string | undefined): Sender => http.sender({ ...request, proxy });
+    const through = (proxy: string | undefined): Sender => http.sender({ ...request, proxy, perPod: perPodOf(spec) });
     const { hostAddress = "localhost" } = context;
     const ownProxy = `${hostAddress.includes(":") ? `[${hostAddress}]` : hostAddress}:${spec.proxyPort}`;
     const senders =
@@ -116,13 +119,21 @@ const probe = defineProbe<Spec>({
 
 export default withService(probe, httpService);
 
+function perPodOf(spec: ProbeSpec & Spec): PerPod | undefined {
+  const pods = routeOf(spec)?.pods;
+  return pods && { pods, perSecond: spec.rate };
+}
+
+/** What the slow requests to its pods leave of the rate. Those only count if they are lost. */
+function countedRate(spec: ProbeSpec & Spec): number {
+  const perPod = perPodOf(spec);
+  return spec.rate - (perPod ? (1_000 * perPod.pods.length) / slowEveryMs(perPod) : 0);
+}
+
 /** The request rate per node; throws if some windows would have no request. */
-function share(
-  { rate: all, every: everyMs = defaults.everyMs }: Spec & { every?: number | undefined },
-  nodes: number,
-  name: string,
-): number {
-  const perSecond = all / nodes;
+function share(spec: ProbeSpec & Spec, nodes: number, name: string): number {
+  const { every: everyMs = defaults.everyMs } = spec;
+  const perSecond = countedRate(spec) / nodes;
   requireRequests(name, perSecond, everyMs, nodes > 1 ? ` for each of ${nodes} nodes` : "");
   return perSecond;
 }

@@ -9,10 +9,11 @@ lab: none
 parameters:
   namespace: { names: namespace, description: the workload's namespace }
   workload: { names: workload, description: the workload to hit }
-  service: { names: service, optional: true, requiredBy: [requests], description: its Service; follows from the workload }
+  service: { names: service, optional: true, requiredBy: [requests, kept], description: its Service; follows from the workload }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
-  rate: { default: 50/s, description: how many requests are sent }
+  rate: { default: 50/s, description: how many requests are sent on new connections }
+  kept-rate: { optional: true, requiredBy: [kept], description: 'how many are sent on connections that are kept to each pod; by default none' }
   timeout: { default: 2s, description: how long a request may take }
   no-failures: { optional: true, default: true, description: no request may fail; leave it empty to set availability }
   availability: { optional: true, description: the share of requests that must succeed }
@@ -22,6 +23,7 @@ parameters:
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, tcpFallback: true, rate: $rate, timeout: $timeout }
+  kept: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, perPod: true, rate: $kept-rate, timeout: $timeout }
   workload: { kind: workload-available, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
 
 baseline: { for: 2s, within: 30s }
@@ -32,6 +34,8 @@ faults:
 slos:
   # Broken if a pod exits as soon as it gets SIGTERM, or is ready before it listens.
   - { name: requests keep succeeding, probe: requests, always: $no-failures, availability: $availability }
+  # Broken if a pod exits with requests in flight. A preStop sleep doesn't steer these away.
+  - { name: requests on kept connections keep succeeding, probe: kept, always: $no-failures, availability: $availability }
   - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within }
 
 abort:

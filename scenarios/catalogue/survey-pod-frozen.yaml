@@ -12,7 +12,8 @@ parameters:
   service: { names: service, description: its Service; follows from the workload }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
-  rate: { default: 50/s, description: how many requests are sent }
+  rate: { default: 50/s, description: how many requests are sent on new connections }
+  kept-rate: { optional: true, requiredBy: [kept], description: 'how many are sent on connections that are kept to each pod; by default none' }
   timeout: { default: 2s, description: how long a request may take }
   container: { optional: true, description: the container to freeze; by default the application's }
   frozen-for: { optional: true, description: how long it hangs; by default until the limit is known to be met or missed }
@@ -22,6 +23,7 @@ parameters:
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, rate: $rate, timeout: $timeout }
+  kept: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, perPod: true, rate: $kept-rate, timeout: $timeout }
   workload: { kind: workload-available, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
 
 baseline: { for: 2s, within: 30s }
@@ -31,6 +33,7 @@ faults:
 
 slos:
   - { name: requests are routed around it, probe: requests, recoversWithin: $served-again-within }
+  - { name: kept connections move to the other pods, probe: kept, longestOutage: $served-again-within }
   - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within, outageUntilUndo: expected }
 
 abort:

@@ -9,10 +9,11 @@ lab: none
 parameters:
   namespace: { names: namespace, description: the workload's namespace }
   workload: { names: workload, description: the workload to hit }
-  service: { names: service, optional: true, requiredBy: [requests, served], description: its Service; follows from the workload }
+  service: { names: service, optional: true, requiredBy: [requests, kept, served], description: its Service; follows from the workload }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
-  rate: { default: 50/s, description: how many requests are sent }
+  rate: { default: 50/s, description: how many requests are sent on new connections }
+  kept-rate: { optional: true, requiredBy: [kept], description: 'how many are sent on connections that are kept to each pod; by default none' }
   timeout: { default: 2s, description: how long a request may take }
   zone: { default: any, description: the zone whose pods are killed }
   served-again-within: { default: 5s, description: how long requests may keep failing }
@@ -22,6 +23,7 @@ parameters:
 
 probes:
   requests: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, tcpFallback: true, rate: $rate, timeout: $timeout }
+  kept: { kind: http, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, perPod: true, rate: $kept-rate, timeout: $timeout }
   workload: { kind: workload-available, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
   served: { kind: endpoints, every: 250ms, timeout: 2s, select: { namespace: $namespace, names: [$service] } }
 
@@ -33,6 +35,8 @@ faults:
 slos:
   # A kill loses what is in flight, and what is sent before the endpoints follow.
   - { name: requests move to the other pods, probe: requests, recoversWithin: $served-again-within }
+  # A pod that is deleted without a grace period may still serve them for some seconds.
+  - { name: kept connections move to the other pods, probe: kept, longestOutage: $served-again-within }
   # A replacement that starts within that limit must not hide that no pod was left.
   - { name: the service always has an address, probe: served, always: true }
   - { name: all replicas are available, probe: workload, recoversWithin: $recovers-within }

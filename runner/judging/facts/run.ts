@@ -55,6 +55,7 @@ const segments = list(
       .enum(connectionFailures)
       .optional()
       .describe("How the connection failed, if it did: `closed` is refused or reset, `silent` is without an answer"),
+    pod: text.optional().describe("For a probe with `perPod`: the pod whose kept connections failed, if it was only one"),
     late: z.literal(true).optional().describe("The answers were good, but had to wait for the end of an outage"),
     firing: z.literal(true).optional().describe("The answers were bad because an expected alert was firing"),
   }),
@@ -72,6 +73,9 @@ const stream = z.object({
   requests: z
     .object({ lateMs: number.describe("The longest that firedrill was late in sending one"), ...requestFigures })
     .optional(),
+  pods: list(z.object({ name: text, good: number, bad: number }))
+    .optional()
+    .describe("For a probe with `perPod`: the requests on connections to each pod. The rest went through the Service"),
   reasons: list(z.object({ why: recorded, count: number })).describe("Of bad and unknown answers, most frequent first"),
 });
 

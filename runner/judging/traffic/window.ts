@@ -48,8 +48,9 @@ export class OpenWindow {
     return this.#dueMs.push(dueMs) - 1;
   }
 
-  sentTo(index: number, address: string): void {
-    this.#addresses.set(index, address);
+  sentTo(index: number, address: string | undefined): void {
+    if (address === undefined) this.#addresses.delete(index);
+    else this.#addresses.set(index, address);
   }
 
   /** @param sentMs the last send that left enough time to read earlier answers */

@@ -1,11 +1,4 @@
-import {
-  connect as connectTcp,
-  isIP,
-  type LookupFunction,
-  type OnReadOpts,
-  type Socket,
-  type TcpNetConnectOpts,
-} from "node:net";
+import { connect as connectTcp, isIP, type LookupFunction, type TcpNetConnectOpts } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { readsBody } from "../../../scenarios/traffic.ts";
 import { messageOf, quoteFor, type Clock, type Mask } from "../../core/index.ts";
@@ -19,9 +12,11 @@ import { explainFailure } from "./errors.ts";
 import { expectationOf, type Checked } from "./expectation.ts";
 import { openSessions } from "./http2.ts";
 import { requestBuilder, serializer } from "./message.ts";
+import { openPerPod } from "./per-pod.ts";
 import {
   mostHeard,
   type HeardAnswer,
+  type PodAddress,
   type Reply,
   type Requester,
   type RequestSpec,
@@ -30,6 +25,7 @@ import {
 } from "./request.ts";
 import {
   headerOf,
+  type Connect,
   type Connections,
   type Failure,
   type HttpRequest,
@@ -219,14 +215,28 @@ function connectionsFor(
   bodyLimit: (status: number) => number,
 ): Connections {
   const url = new URL(spec.url);
-  const openPool = (own: LookupFunction): Connections => {
-    const pool = { connect: connector(spec, own, tls, clock), reuse: spec.connection, maxBodyBytes: bodyLimit, clock };
+  const { perPod, method } = spec;
+  const serialize = serializer(spec);
+  const openPool = (connect: Connect): Connections => {
+    const pool = { connect, reuse: spec.connection, maxBodyBytes: bodyLimit, clock };
     return spec.http2
       ? openSessions({ ...pool, origin: url.origin })
-      : openConnections({ ...pool, method: spec.method, serialize: serializer(spec) });
+      : openConnections({ ...pool, method, serialize, resendsUnread: perPod !== undefined });
   };
   const { port } = targetOf(url, spec.proxy);
-  return acrossAddresses(lookup, openPool, workingFamilies(port, clock));
+  const usable = workingFamilies(port, clock);
+  const byName = acrossAddresses(lookup, (own) => openPool(connector(spec, own, tls, clock)), usable);
+  if (!perPod) return byName;
+  const connectors = new Map(perPod.pods.map((pod) => [pod, connector(spec, lookup, tls, clock, pod)]));
+  return openPerPod({
+    ...perPod,
+    service: byName,
+    origin: spec.http2 ? url.origin : undefined,
+    serialize,
+    clock,
+    connect: (pod, onread) => connectors.get(pod)!(onread),
+    openPool,
+  });
 }
 
 /** A resumed TLS session shows no certificate, so it goes on working after new clients have begun to reject the server. */
@@ -237,10 +247,11 @@ function connector(
   lookup: LookupFunction,
   { servername: serverName, ...certificates }: Login["tls"],
   clock: Clock,
-): (onread?: OnReadOpts) => Socket {
+  pod?: PodAddress,
+): Connect {
   const url = new URL(address);
   const to: TcpNetConnectOpts = {
-    ...targetOf(url, proxy),
+    ...(pod ? { host: pod.address, port: pod.port } : targetOf(url, proxy)),
     lookup,
     // One address per connection: silently trying the next one would hide that the first is dead.
     autoSelectFamily: false,

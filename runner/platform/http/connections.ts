@@ -23,6 +23,8 @@ interface ConnectionsOptions {
   serialize(request: HttpRequest): string;
   readonly method: string;
   readonly reuse: "mixed" | "keep-alive" | "close";
+  /** Resends a request of any method, but only if the server can't have read it. */
+  readonly resendsUnread?: boolean;
   maxBodyBytes(status: number): number;
   readonly clock: Clock;
 }
@@ -51,6 +53,11 @@ interface Connection {
 }
 
 const mostIdle = 1_024;
+/**
+ * A server that closes a connection with a request unread resets it. If it is closed without a reset, and later than this
+ * round trip, the server had read the request.
+ */
+const roundTripMs = 50;
 
 /**
  * HTTP/1.1 connections to one server, for requests of one method.
@@ -63,10 +70,11 @@ export function openConnections({
   serialize,
   method,
   reuse,
+  resendsUnread = false,
   maxBodyBytes,
   clock,
 }: ConnectionsOptions): Connections {
-  const mayResend = isReadOnly(method);
+  const mayResend = resendsUnread || isReadOnly(method);
   const open = new Set<Connection>();
   // The most recently used one is taken first, so that surplus ones age and are closed by the server.
   const idle: Connection[] = [];
@@ -102,7 +110,10 @@ export function openConnections({
         connection.exchange?.sentTo?.(address);
       })
       .on("error", (error) => end(connection, failureOf(error)))
-      .on("end", () => end(connection, connection.reader.ended()))
+      .on("end", () => {
+        if (resendsUnread) connection.resendUntilMs -= idleCloseRaceMs - roundTripMs;
+        end(connection, connection.reader.ended());
+      })
       .on("close", () => end(connection));
     open.add(connection);
     return connection;
@@ -148,9 +159,10 @@ export function openConnections({
     const { exchange } = connection;
     if (!exchange) return;
     connection.exchange = undefined;
-    if ("outcome" in result && result.outcome === "reset" && clock.now() <= connection.resendUntilMs)
+    if (!("outcome" in result)) exchange.onResult(result, exchange.wasResent);
+    else if (result.outcome === "reset" && clock.now() <= connection.resendUntilMs)
       dispatch(Object.assign(exchange, { connection: start(), wasResent: true }));
-    else exchange.onResult(result, exchange.wasResent);
+    else exchange.onResult({ ...result, isOnNewConnection: connection.state !== "used" }, exchange.wasResent);
   }
 
   function end(connection: Connection, result: HttpAnswer | Failure = closedEarly): void {

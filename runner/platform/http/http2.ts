@@ -175,7 +175,8 @@ export function openSessions({ connect, origin, reuse, maxBodyBytes, clock }: Se
       const lostRace =
         isConnectionLost && wasIdle && isReadOnly(request.method) && clock.now() - nowMs <= idleCloseRaceMs;
       const mayResend = wasRefused ? exchange.resends < maxRefusals : lostRace && exchange.resends === 0;
-      if (!mayResend || response.status !== 0 || failure.outcome !== "reset") return finish(failure);
+      if (!mayResend || response.status !== 0 || failure.outcome !== "reset")
+        return finish({ ...failure, isOnNewConnection: session.state !== "used" });
       session.isRetired = true;
       if (!leave()) return;
       exchange.resends += 1;
@@ -229,7 +230,7 @@ export function openSessions({ connect, origin, reuse, maxBodyBytes, clock }: Se
 /** HTTP/2 forbids the headers that are about a connection (RFC 9113, 8.2.2), and Node throws on them. */
 const http1Only = /^(?:host|connection|keep-alive|proxy-connection|transfer-encoding|upgrade|http2-settings)$/;
 
-function headersOf({ method, path, headers }: HttpRequest): OutgoingHttpHeaders {
+export function headersOf({ method, path, headers }: HttpRequest): OutgoingHttpHeaders {
   const all: OutgoingHttpHeaders = { ":method": method, ":path": path, ":authority": headers["host"] };
   for (const [name, value] of Object.entries(headers))
     if (name === "te" ? value === "trailers" : !http1Only.test(name)) all[name] = value.trim();

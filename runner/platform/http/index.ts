@@ -1,9 +1,11 @@
 /** HTTP requests to services, and their outcomes. */
 export {
   failedIn,
+  failingAddress,
   failuresOf,
   hostsOfRequest,
   mostHeard,
+  slowEveryMs,
   spacingOf,
   sumByAddress,
   valueOfWindow,
@@ -17,6 +19,8 @@ export {
   type HeardAnswer,
   type Hole,
   type Outcome,
+  type PerPod,
+  type PodAddress,
   type Reply,
   type RequestDetails,
   type Requester,

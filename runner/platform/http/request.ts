@@ -2,7 +2,25 @@ import type { z } from "zod";
 import type { requestSchema } from "../../../scenarios/traffic.ts";
 import { ascending, quantile, type Answer, type ConnectionFailure } from "../../core/index.ts";
 
-export type RequestSpec = z.output<typeof requestSchema>;
+export type RequestSpec = z.output<typeof requestSchema> & { readonly perPod?: PerPod | undefined };
+
+export interface PodAddress {
+  readonly name: string;
+  readonly address: string;
+  readonly port: number;
+}
+
+/** The pods behind a request's host, each of which gets connections of its own. */
+export interface PerPod {
+  readonly pods: readonly PodAddress[];
+  /** For all of them together, including the slow requests. */
+  readonly perSecond: number;
+}
+
+/** How often each pod gets a slow request. They take at most half of the rate. */
+export function slowEveryMs({ pods, perSecond }: PerPod): number {
+  return Math.max(500, (2_000 * pods.length) / perSecond);
+}
 
 /** With these headers, a proxy such as linkerd sends a request anywhere, whatever its URL says. */
 const routes: ReadonlySet<string> = new Set(["l5d-dtab", "l5d-ctx-dtab", "dtab-local"]);
@@ -64,8 +82,8 @@ export interface HeardAnswer {
 /** Responses are held until their counterparts arrive, and there may be many. */
 export const mostHeard = 65_536;
 
-/** Learns which address a request goes to, if the name has several. */
-export type SentTo = (address: string) => void;
+/** Learns which address a request goes to, if the name has several, or which pod. Undefined takes that back. */
+export type SentTo = (address: string | undefined) => void;
 
 /** What else is known about a request, besides its outcome. */
 export interface RequestDetails {
@@ -158,7 +176,7 @@ export interface RequestWindow {
   readonly resent?: number;
   /** The original error of each kind of failure that its stream had not seen before. */
   readonly errors?: Readonly<Record<string, string>>;
-  /** Only while the name has several addresses. */
+  /** Only while the name has several addresses. With {@link PerPod}, by the pods' names. */
   readonly byAddress?: Readonly<Record<string, [ok: number, failed: number]>>;
   /** The harness's longest delay in sending one. */
   readonly lateMs: number;
@@ -233,8 +251,14 @@ export function sumByAddress(windows: readonly RequestWindow[]): { address: stri
 /** The most frequent failure, with the address if it is the only one of several that failed: `refused at 10.0.1.7`. */
 export function whyFailed(windows: readonly RequestWindow[]): string {
   const kind = mostFailed(failuresOf(windows)) ?? "";
+  const address = failingAddress(windows);
+  return address === undefined ? kind : `${kind} at ${address}`;
+}
+
+/** Undefined unless exactly one failed. */
+export function failingAddress(windows: readonly RequestWindow[]): string | undefined {
   const failing = sumByAddress(windows).filter(({ failed }) => failed > 0);
-  return failing.length === 1 ? `${kind} at ${failing[0]!.address}` : kind;
+  return failing.length === 1 ? failing[0]!.address : undefined;
 }
 
 const connectionFailures: Readonly<Record<string, ConnectionFailure>> = {

@@ -1,4 +1,5 @@
 /** What the connections of HTTP/1.1 and of HTTP/2 have in common. */
+import type { OnReadOpts, Socket } from "node:net";
 import type { Outcome, SentTo } from "./request.ts";
 
 /** A request with its placeholders filled in. */
@@ -26,7 +27,12 @@ export interface Failure {
   readonly error?: Error;
   /** What came instead of HTTP, one character per byte. */
   readonly received?: string;
+  /** The server had never answered on its connection. */
+  readonly isOnNewConnection?: boolean;
 }
+
+/** Opens a connection, which can hand over what it reads. */
+export type Connect = (onread?: OnReadOpts) => Socket;
 
 export type OnResult = (result: HttpResponse | Failure, wasResent: boolean) => void;
 

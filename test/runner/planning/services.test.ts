@@ -114,6 +114,33 @@ describe("a probe that names a Service", () => {
     });
   });
 
+  it("keeps connections to each pod with perPod, where a failing readiness check is no lost request", async () => {
+    const { spec } = await resolved({ perPod: true });
+    const pods = web.map((name) => ({ name, address: name, port: 3000 }));
+    assert.partialDeepStrictEqual(spec, { connection: "keep-alive", observers: { pods: 1 }, serviceRoute: { pods } });
+    assert.deepEqual(spec["expect"], { status: ["2xx", "3xx", "4xx", "5xx"] });
+    assert.deepEqual((await resolved({ perPod: true, path: "/cart" })).spec["expect"], { status: "2xx" });
+
+    const grpc = { containers: [{ ...app, readinessProbe: { grpc: { port: 3000 } } }] };
+    assert.partialDeepStrictEqual((await resolved({ perPod: true }, grpc)).spec, {
+      url: "http://web.shop.svc:80/grpc.health.v1.Health/Check",
+      http2: true,
+      serviceRoute: { pods },
+    });
+    const inMesh = (await resolved({ perPod: true }, { containers: meshed })).spec;
+    assert.deepEqual([inMesh["connection"], routeOf(inMesh)!.pods], ["keep-alive", undefined]);
+    assert.throws(() => resolved({ perPod: true, observers: "each-zone" }), /remove one of the two/);
+  });
+
+  it("keeps its approval with perPod when the pods change", async () => {
+    const printWith = async (pods: string[]) => {
+      const { spec } = await resolved({ perPod: true }, { services: { web: pods } });
+      const drill = { ...drillWith({ p: { kind: "http", service: "shop/web" } }), probes: { p: spec } };
+      return drillFingerprint(drill, bareWorld({}, {}).environment);
+    };
+    assert.equal(await printWith(web), await printWith(["web-2"]));
+  });
+
   it("is refused if Linkerd would deny its path, unless it expects that", async () => {
     const denying = { containers: meshed, defaultPolicy: "deny" };
     await assert.rejects(async () => resolved({ path: "/cart" }, denying), /doesn't allow GET \/cart.*\nkubectl apply/);

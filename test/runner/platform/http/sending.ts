@@ -1,7 +1,7 @@
 import { createMask, realClock } from "../../../../runner/core/index.ts";
 import type { Login } from "../../../../runner/platform/credentials/index.ts";
 import { httpSender, type SenderOptions } from "../../../../runner/platform/http/client.ts";
-import type { Sender } from "../../../../runner/platform/http/request.ts";
+import type { RequestSpec, Sender } from "../../../../runner/platform/http/request.ts";
 import { lookupBy } from "../../../../runner/platform/network.ts";
 import { requestSchema } from "../../../../scenarios/traffic.ts";
 import { afterTest } from "../../../scratch.ts";
@@ -29,7 +29,11 @@ export function withLogin(login: Partial<Login> = {}): Pick<SenderOptions, "cred
 
 /** A sender for this test, for which every name is loopback, and time stands still. */
 export function openSender(spec: object, options: Partial<SenderOptions> = {}): Sender {
-  const sender = httpSender(requestSchema.parse(spec), {
+  return senderFor(requestSchema.parse(spec), options);
+}
+
+export function senderFor(spec: RequestSpec, options: Partial<SenderOptions>): Sender {
+  const sender = httpSender(spec, {
     lookup: lookupBy({ addresses: async () => ["127.0.0.1"] }, realClock),
     userAgent: "test",
     patterns: { matches: async (pattern, text) => new RegExp(pattern, "u").test(text) },

@@ -1,0 +1,135 @@
+/** Connections that stay with each pod of a Service, as those of a proxy's or a client library's pool do. */
+import type { OnReadOpts, Socket } from "node:net";
+import type { Clock } from "../../core/index.ts";
+import { closedEarly } from "./errors.ts";
+import { slowEveryMs, type PerPod, type PodAddress, type SentTo } from "./request.ts";
+import { sendSlowly, type Delayed, type SlowOptions } from "./slow-request.ts";
+import { headerOf, type Connect, type Connections, type HttpRequest, type OnResult } from "./transport.ts";
+
+export interface PerPodOptions extends PerPod, Pick<SlowOptions, "serialize" | "origin"> {
+  /** Takes the requests of a pod that has left, as a caller would reconnect. */
+  readonly service: Connections;
+  readonly clock: Clock;
+  connect(pod: PodAddress, onread?: OnReadOpts): Socket;
+  openPool(connect: Connect): Connections;
+}
+
+/** So that a slow request has reached the server before the previous one ends. */
+const overlapMs = 250;
+/** A graceful shutdown has to wait for it. */
+const maxDelayMs = 2_000;
+/** The address of a pod that has ended may swallow packets. */
+const connectWithinMs = 300;
+
+/**
+ * The pods take turns. Each is asked at its own address for as long as it keeps connections open, and has a slow request
+ * in flight all that time.
+ */
+export function openPerPod(options: PerPodOptions): Connections {
+  /** The pods that have dropped a slow request. Each such loss takes the place of the next request. */
+  const losses: string[] = [];
+  const pods = options.pods.map((pod) => followPod(pod, options, () => losses.push(pod.name)));
+  // At a low rate, the first round may take longer than a baseline. None begins until it is over.
+  const uncounted = options.perSecond < 2 * pods.length ? pods.length : 0;
+  let turn = 0;
+  return {
+    send(request, onResult, isBehind, sentTo) {
+      for (const pod of pods) pod.sendSlowIfDue(request);
+      const lostAt = losses.shift();
+      const report: OnResult = turn < uncounted ? () => onResult({ outcome: "unknown" }, false) : onResult;
+      if (lostAt === undefined) return pods[turn++ % pods.length]!.send(request, report, isBehind, sentTo);
+      sentTo?.(lostAt);
+      onResult(closedEarly, false);
+      return () => {};
+    },
+    closeIdle: () => [...pods, options.service].forEach((one) => one.closeIdle()),
+    close: () => [...pods, options.service].forEach((one) => one.close()),
+  };
+}
+
+function followPod(pod: PodAddress, options: PerPodOptions, onDropped: () => void) {
+  const { service, clock } = options;
+  const everyMs = slowEveryMs(options);
+  /**
+   * `new`: it hasn't answered yet, so every failure counts. `away`: it has asked us to leave, or failed; a request that
+   * isn't counted finds out whether it is back. `gone`: its address may be another pod's by now.
+   */
+  let state: "new" | "kept" | "away" | "gone" = "new";
+  /** Undefined until the server has answered a slow request. */
+  let delayed: Delayed | undefined;
+  let slowDueMs = -Infinity;
+  const slowSockets = new Set<Socket>();
+  const pool = options.openPool((onread) => {
+    const socket = options.connect(pod, onread);
+    if (state === "new") return socket;
+    const cancel = clock.schedule(clock.now() + connectWithinMs, () => socket.connecting && socket.destroy());
+    return socket.once("connect", cancel).once("close", cancel);
+  });
+
+  function leave(): void {
+    if (state === "gone") return;
+    state = "away";
+    pool.closeIdle();
+  }
+
+  async function sendSlow(request: HttpRequest): Promise<void> {
+    const isCheck = state === "away";
+    const isTrial = delayed === undefined;
+    const socket = options.connect(pod);
+    slowSockets.add(socket);
+    const delayMs = Math.min(everyMs + overlapMs, maxDelayMs);
+    const result = await sendSlowly({ ...options, socket, request, delayMs, delayed: isCheck ? "nothing" : (delayed ?? "body") });
+    slowSockets.delete(socket);
+    if (isCheck) {
+      if (result.outcome !== "answered") state = "gone";
+      else if (result.keepsAlive && state === "away") state = "kept";
+    } else if (result.outcome === "answered") {
+      // It didn't wait for the body, so nothing is in flight.
+      if (delayed !== "head" && result.next === "head") slowDueMs = -Infinity;
+      delayed = result.next;
+    }
+    // A server that can't read such a request hangs up on the first one.
+    else if (result.outcome === "dropped" && isTrial && delayed === undefined) delayed = "nothing";
+    else if (result.outcome === "dropped") onDropped();
+  }
+
+  return {
+    sendSlowIfDue(request: HttpRequest): void {
+      const nowMs = clock.now();
+      if (nowMs < slowDueMs || !(state === "away" || (state === "kept" && delayed !== "nothing"))) return;
+      slowDueMs = nowMs + everyMs;
+      void sendSlow(request);
+    },
+    send(request: HttpRequest, onResult: OnResult, isBehind?: boolean, sentTo?: SentTo): () => void {
+      if (state === "away" || state === "gone") return service.send(request, onResult, isBehind);
+      sentTo?.(pod.name);
+      let cancelResent: (() => void) | undefined;
+      const onDirect: OnResult = (result, wasResent) => {
+        if ("status" in result) {
+          if (/\bclose\b/i.test(headerOf(result, "connection") ?? "")) leave();
+          else if (state === "new") state = "kept";
+        } else if (result.isOnNewConnection && state !== "new") {
+          // Callers open new connections through the Service, which no longer leads to a pod that is stopping.
+          leave();
+          sentTo?.(undefined);
+          cancelResent = service.send(request, (again) => onResult(again, true));
+          return;
+        }
+        onResult(result, wasResent);
+      };
+      const cancel = pool.send(request, onDirect, isBehind);
+      return () => {
+        if (cancelResent) return cancelResent();
+        cancel();
+        // It has timed out. The kernel would go on accepting connections for a frozen process.
+        if (state === "kept") leave();
+      };
+    },
+    closeIdle: () => pool.closeIdle(),
+    close(): void {
+      state = "gone";
+      pool.close();
+      for (const socket of slowSockets) socket.destroy();
+    },
+  };
+}

@@ -1,0 +1,177 @@
+import assert from "node:assert/strict";
+import { createServer, type RequestListener, type Server } from "node:http";
+import { createServer as createHttp2Server, type Http2Session } from "node:http2";
+import type { Socket } from "node:net";
+import { realClock } from "../../../../runner/core/index.ts";
+import { requestSchema } from "../../../../scenarios/traffic.ts";
+import { eventually } from "../../../eventually.ts";
+import { afterTest } from "../../../scratch.ts";
+import { listen } from "../../loopback.ts";
+import { senderFor } from "./sending.ts";
+
+interface Pod {
+  readonly port: number;
+  /** What the kernel does for a process that ends. */
+  exit(): void;
+  /** Whether a request has been on its way for long enough to count as lost. */
+  hasSlowRequest(): boolean;
+  readonly sockets: ReadonlyMap<Socket, number>;
+}
+
+async function podOf(server: Server | ReturnType<typeof createHttp2Server>): Promise<Pod> {
+  const sockets = new Map<Socket, number>();
+  const openedMs: number[] = [];
+  server.prependListener("connection", (socket: Socket) => {
+    openedMs.push(performance.now());
+    sockets.set(socket, performance.now());
+    socket.on("close", () => sockets.delete(socket));
+  });
+  const exit = (): void => {
+    server.close();
+    for (const socket of sockets.keys()) socket.destroy();
+  };
+  afterTest(exit);
+  // The first connection is the one that is kept, and the second finds out how to delay a request.
+  const hasSlowRequest = (): boolean =>
+    [...sockets.values()].some((ms) => ms >= (openedMs[2] ?? Infinity) && performance.now() - ms > 200);
+  return { port: await listen(server), exit, hasSlowRequest, sockets };
+}
+
+const answer: RequestListener = (_, response) => void response.end("ok");
+/** As Go's server does, and with headers that aren't those of Node.js. */
+const afterBody: RequestListener = (request, response) =>
+  void request.resume().on("end", () => response.setHeader("connection", "keep-alive").end("ok"));
+
+/** Asks the pod `old` and a sound one, which also stands for their Service. */
+async function ask(old: Pod, spec: object = {}, newServer: () => Parameters<typeof podOf>[0] = () => createServer(answer)) {
+  const other = await podOf(newServer());
+  const pods = Object.entries({ old, other }).map(([name, { port }]) => ({ name, address: "127.0.0.1", port }));
+  const request = requestSchema.parse({ url: `http://web.test:${other.port}/`, connection: "keep-alive", ...spec });
+  const sender = senderFor({ ...request, perPod: { pods, perSecond: 50 } }, { clock: realClock });
+  const results: string[] = [];
+  const cancels = new Map<() => void, string>();
+  const timer = setInterval(() => {
+    let [to, cancel] = ["the Service", (): void => {}];
+    cancel = sender.send(
+      (outcome) => (cancels.delete(cancel), results.push(`${outcome as string} at ${to}`)),
+      false,
+      (pod) => (to = pod ?? "the Service"),
+    );
+    cancels.set(cancel, to);
+  }, 20);
+  afterTest(() => clearInterval(timer));
+  const count = (result: string): number => results.filter((one) => one === result).length;
+  return {
+    count,
+    /** Gives up on what a pod hasn't answered. */
+    timeOut: (pod: string) => cancels.forEach((to, cancel) => to === pod && cancel()),
+    /** Once the pod has been left. */
+    async failures(): Promise<string[]> {
+      await eventually("requests go to the Service", () => count("ok at the Service") >= 15);
+      return [...new Set(results.filter((one) => !one.startsWith("ok")))];
+    },
+  };
+}
+
+describe("requests on connections that are kept to each pod", function () {
+  this.timeout(20_000);
+  const busy = (pod: Pod) => eventually("a slow request is in flight", () => pod.hasSlowRequest());
+
+  for (const [server, listener] of Object.entries({ "Node.js": answer, "a server that awaits the body": afterBody }))
+    it(`fail if ${server} just exits, however quickly it answers`, async () => {
+      const old = await podOf(createServer(listener));
+      const asked = await ask(old);
+      await busy(old);
+      old.exit();
+      assert.deepEqual(await asked.failures(), ["reset at old"]);
+      assert.ok(asked.count("ok at old") > 0 && asked.count("ok at other") > 0);
+    });
+
+  it("succeed with server.close(), and let it finish", async () => {
+    const server = createServer(answer);
+    const old = await podOf(server);
+    const asked = await ask(old);
+    await busy(old);
+    await new Promise((closed) => server.close(closed));
+    assert.deepEqual(await asked.failures(), []);
+  });
+
+  it("succeed if a library ends its half of the connections that have no request yet", async () => {
+    const server = createServer(answer);
+    const old = await podOf(server);
+    const asked = await ask(old);
+    await busy(old);
+    for (const socket of old.sockets.keys()) socket.end();
+    await new Promise((closed) => server.close(closed));
+    assert.deepEqual(await asked.failures(), []);
+  });
+
+  it("leave a pod that answers with Connection: close, and return once it keeps them again", async () => {
+    let isDraining = false;
+    const old = await podOf(
+      createServer((_, response) => response.writeHead(200, isDraining ? { connection: "close" } : {}).end()),
+    );
+    const asked = await ask(old);
+    await busy(old);
+    isDraining = true;
+    assert.deepEqual(await asked.failures(), []);
+    await eventually("its connections are closed", () => old.sockets.size === 0);
+    const before = asked.count("ok at old");
+    isDraining = false;
+    await eventually("it is asked again", () => asked.count("ok at old") > before);
+  });
+
+  it("are sent again if they meet an idle connection's close, but not if the server had read them", async () => {
+    for (const [workMs, expected] of [
+      [0, []],
+      [150, ["reset at old"]],
+    ] as const) {
+      let isStopping = false;
+      const server = createServer((request, response) => {
+        // Neither slow request would be awaited by this server.
+        if (!isStopping) return void response.setHeader("connection", "keep-alive").end();
+        server.close();
+        if (workMs === 0) request.socket.resetAndDestroy();
+        else setTimeout(() => request.socket.destroy(), workMs);
+      });
+      const asked = await ask(await podOf(server), { method: "POST" });
+      await eventually("it is asked", () => asked.count("ok at old") > 5);
+      isStopping = true;
+      assert.deepEqual(await asked.failures(), expected);
+    }
+  });
+
+  it("leave a frozen pod at their first timeout, although it still accepts connections", async () => {
+    let unanswered: number | undefined;
+    const old = await podOf(createServer((_, response) => (unanswered === undefined ? response.end() : unanswered++)));
+    const asked = await ask(old);
+    await busy(old);
+    unanswered = 0;
+    await eventually("requests hang", () => unanswered! > 3);
+    asked.timeOut("old");
+    assert.deepEqual(await asked.failures(), []);
+  });
+
+  it("keep failing for a pod that has never answered, so that no baseline is found without it", async () => {
+    const old = await podOf(createServer(answer));
+    old.exit();
+    const asked = await ask(old);
+    await eventually("it is refused", () => asked.count("refused at old") > 5);
+    assert.equal(asked.count("ok at the Service"), 0);
+  });
+
+  for (const isGraceful of [true, false])
+    it(`${isGraceful ? "succeed after" : "fail without"} a GOAWAY, over HTTP/2`, async () => {
+      const newServer = () => createHttp2Server((request, response) => request.resume().on("end", () => response.end()));
+      const sessions: Http2Session[] = [];
+      const server = newServer().on("session", (session) => sessions.push(session));
+      const old = await podOf(server);
+      const asked = await ask(old, { http2: true, method: "POST", body: "\0\0\0\0\0" }, newServer);
+      await busy(old);
+      if (isGraceful) {
+        server.close();
+        for (const session of sessions) session.close();
+      } else old.exit();
+      assert.deepEqual(await asked.failures(), isGraceful ? [] : ["reset at old"]);
+    });
+});
