@@ -31,6 +31,7 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
       judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
         ? judged.verdict.summary
         : error,
+    ...(judged && keptOf(judged)),
     tookMs,
     ...(judged && figuresOf(judged)),
     causes: [],
@@ -55,14 +56,14 @@ function stateOf({ exitCode, judged }: CellRun): CellState {
 }
 
 /** What the survey's drills call the probe that has the traffic. */
-const trafficProbes = ["requests", "writes"];
+const trafficProbes = ["requests", "kept", "writes"];
 
 function figuresOf({
   probes,
   slos,
   targets,
 }: JudgedRun): Pick<SurveyCell, "requests" | "outage" | "untilUndo" | "recovery"> {
-  const streams = probes.find(({ name }) => trafficProbes.includes(name))?.streams ?? [];
+  const streams = probes.flatMap((probe) => (trafficProbes.includes(probe.name) ? probe.streams : []));
   const failed = streams.reduce((sum, { bad }) => sum + bad, 0);
   const sent = streams.reduce((sum, { good }) => sum + good, failed);
   // While only some pods fail, lucky requests split one outage into many short ones. The time to recover spans them.
@@ -79,6 +80,14 @@ function figuresOf({
     ...(untilUndo && { untilUndo }),
     ...(recovery && { recovery }),
   };
+}
+
+function keptOf({ probes }: JudgedRun): Pick<SurveyCell, "kept"> {
+  const [stream] = probes.find(({ name }) => name === "kept")?.streams ?? [];
+  if (!stream) return {};
+  const counts = ({ good, bad }: { good: number; bad: number }) => ({ sent: good + bad, failed: bad });
+  const pods = stream.pods?.map((pod) => ({ name: pod.name, ...counts(pod) }));
+  return { kept: { ...counts(stream), ...(pods && { pods }) } };
 }
 
 function longest(bars: readonly Bar[]): Bar | undefined {

@@ -157,6 +157,15 @@ export interface SurveyCell extends PlannedCell {
   readonly tookMs?: number;
   /** Requests, connections or writes, as the service's `measures` says. Absent if none were measured. */
   readonly requests?: { readonly sent: number; readonly failed: number };
+  /**
+   * Those of them that were sent on kept connections, and how many of these went to each pod that served at the start.
+   * In a mesh, its proxy chooses the pods.
+   */
+  readonly kept?: {
+    readonly sent: number;
+    readonly failed: number;
+    readonly pods?: readonly { readonly name: string; readonly sent: number; readonly failed: number }[];
+  };
   /** The longest time for which they failed. */
   readonly outage?: Bar;
   /** They kept failing until firedrill undid the fault, so a real failure would last longer. */

@@ -104,3 +104,18 @@ export function requestRate({ rate }: Settings, replicas: number, { traffic }: E
   const perSecond = Math.min(Math.max(defaultRate, minRatePerReplica * replicas), traffic?.maxRate ?? Infinity);
   return { perSecond, rate: perSecond === defaultRate ? undefined : `${Math.floor(perSecond * 60)}/m` };
 }
+
+/**
+ * The parameters for requests on new connections, and for half as many on kept ones. Both are lowered to fit the limit.
+ *
+ * @param minPerSecond of those on new connections, even if that leaves none for kept ones
+ */
+export function bothRates(settings: Settings, replicas: number, environment: Environment, minPerSecond = 0) {
+  const { perSecond, rate } = requestRate(settings, replicas, environment);
+  const max = environment.traffic?.maxRate ?? Infinity;
+  const perMinute = (some: number): string => `${Math.floor(some * 60)}/m`;
+  // The guard refuses a rate that is set above the limit.
+  if (1.5 * perSecond <= max || perSecond > max) return { rate, "kept-rate": perMinute(perSecond / 2) };
+  if (max / 1.5 < minPerSecond) return { rate, "kept-rate": undefined };
+  return { rate: perMinute(max / 1.5), "kept-rate": perMinute(max / 3) };
+}

@@ -44,10 +44,13 @@ export function startMs(pod: V1PodSpec | undefined, object: V1Deployment | undef
   return containerStartMs + (Math.max(0, ...waits) + (object?.spec?.minReadySeconds ?? 0)) * 1_000;
 }
 
-/** Until a pod has ended, as far as its preStop hooks tell. */
+/** For a pod to finish its requests and exit, for the kubelet to report that, and for a run to look again. */
+const exitMs = 3_000;
+
+/** Until a pod is gone, as far as its preStop hooks tell. One that ignores SIGTERM takes its whole grace period. */
 export function stopMs(pod: V1PodSpec | undefined): number {
   const sleeps = (pod?.containers ?? []).map(({ lifecycle: { preStop } = {} }) =>
     Number(preStop?.sleep?.seconds ?? /\bsleep (\d+)/.exec(preStop?.exec?.command?.join(" ") ?? "")?.[1] ?? 0),
   );
-  return (Math.max(0, ...sleeps) + 1) * 1_000;
+  return Math.max(0, ...sleeps) * 1_000 + exitMs;
 }

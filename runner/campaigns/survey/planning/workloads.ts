@@ -10,6 +10,7 @@ import type { FailureId, ForecastOutage, SkipReason } from "../result.ts";
 import { measurementOf, type Measurement } from "./endpoint.ts";
 import type { Platform } from "./read.ts";
 import {
+  bothRates,
   limitReason,
   maxPerZone,
   minRatePerReplica,
@@ -113,7 +114,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   };
   // Without requests or a readiness probe, only time shows whether a new pod works.
   const isUnchecked = !measured.endpoint && !found.podSpec?.containers.every(({ readinessProbe }) => readinessProbe);
-  const stableFor = settings["stable-for"] ?? (isUnchecked ? "30s" : undefined);
+  const stableFor = settings["stable-for"] ?? (isUnchecked ? "30s" : outlasting(settings.timeout));
   const maxDown = mostDown(environment.limits.podsOfWorkload, desired);
   const cellOf = (
     failure: FailureId,
@@ -122,10 +123,13 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
     const isRollout = failure === "rollout";
     const watchFor = failure === "pod-frozen" ? undefined : stableFor;
     const policy = isRollout && workload ? policyReason([workloadTarget(workload, takes)], view) : podPolicy;
+    const minRate = failure === "pod-frozen" ? minRatePerReplica * serving.length : 0;
+    // A TCP connection that is closed between two queries has lost none.
+    const rates = measured.measures === "requests" && bothRates(settings, serving.length, environment, minRate);
     return {
       failure,
       drill: `survey-${failure}`,
-      set: { ...common, ...set, "stable-for": watchFor, ...(takes >= desired && { "max-down": "all" }) },
+      set: { ...common, ...rates, ...set, "stable-for": watchFor, ...(takes >= desired && { "max-down": "all" }) },
       estimatedMs: runOverheadMs + estimatedMs + (parseDuration(watchFor ?? "") ?? 0),
       excluded: policy ?? (problem === undefined ? excluded : { code: "refused", detail: problem }),
       forecast,
@@ -157,6 +161,12 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
       cellOf("zone-lost", zoneLost(subject)),
     ],
   };
+}
+
+/** A request that an old pod has left hanging only fails at its timeout. The drills' default covers 2 s. */
+function outlasting(timeout: string | undefined): string | undefined {
+  const timeoutMs = parseDuration(timeout ?? "") ?? 0;
+  return timeoutMs > 2_000 ? formatDuration(timeoutMs + 1_000) : undefined;
 }
 
 function notApplicable(detail: string | undefined): SkipReason | undefined {
