@@ -8,8 +8,10 @@ import {
   idleCloseRaceMs,
   minOpenIntervalMs,
   provenForMs,
+  roundTripMs,
   spareEveryMs,
   spareLifeMs,
+  wasAllRead,
   type Connections,
   type Failure,
   type HttpRequest,
@@ -23,7 +25,7 @@ interface ConnectionsOptions {
   serialize(request: HttpRequest): string;
   readonly method: string;
   readonly reuse: "mixed" | "keep-alive" | "close";
-  /** Resends a request of any method, but only if the server can't have read it. */
+  /** Resends a request of any method, but only if the server hasn't read it. */
   readonly resendsUnread?: boolean;
   maxBodyBytes(status: number): number;
   readonly clock: Clock;
@@ -33,6 +35,7 @@ interface Exchange {
   readonly text: string;
   readonly onResult: OnResult;
   readonly sentTo: SentTo | undefined;
+  readonly sentMs: number;
   connection: Connection;
   wasResent: boolean;
 }
@@ -53,11 +56,6 @@ interface Connection {
 }
 
 const mostIdle = 1_024;
-/**
- * A server that closes a connection with a request unread resets it. If it is closed without a reset, and later than this
- * round trip, the server had read the request.
- */
-const roundTripMs = 50;
 
 /**
  * HTTP/1.1 connections to one server, for requests of one method.
@@ -74,7 +72,7 @@ export function openConnections({
   maxBodyBytes,
   clock,
 }: ConnectionsOptions): Connections {
-  const mayResend = resendsUnread || isReadOnly(method);
+  const resendWithinMs = resendsUnread ? Infinity : isReadOnly(method) ? idleCloseRaceMs : -Infinity;
   const open = new Set<Connection>();
   // The most recently used one is taken first, so that surplus ones age and are closed by the server.
   const idle: Connection[] = [];
@@ -110,10 +108,7 @@ export function openConnections({
         connection.exchange?.sentTo?.(address);
       })
       .on("error", (error) => end(connection, failureOf(error)))
-      .on("end", () => {
-        if (resendsUnread) connection.resendUntilMs -= idleCloseRaceMs - roundTripMs;
-        end(connection, connection.reader.ended());
-      })
+      .on("end", () => onEnd(connection))
       .on("close", () => end(connection));
     open.add(connection);
     return connection;
@@ -146,6 +141,17 @@ export function openConnections({
       idle.push(connection);
     } else connection.socket.destroySoon();
     settle(connection, answer);
+  }
+
+  function onEnd(connection: Connection): void {
+    const { exchange, reader, socket } = connection;
+    const answer = reader.ended();
+    if (answer || !resendsUnread || !exchange || clock.now() <= exchange.sentMs + roundTripMs)
+      return end(connection, answer);
+    wasAllRead(socket, (wasRead) => {
+      if (wasRead) connection.resendUntilMs = -Infinity;
+      end(connection);
+    });
   }
 
   function dispatch(exchange: Exchange): void {
@@ -204,8 +210,15 @@ export function openConnections({
       const reused = reuse === "mixed" ? takeMixed(nowMs) : takeIdle(nowMs);
       const connection = reused ?? (isBehind && reuse !== "close" ? startSparingly(nowMs) : start());
       if (!connection) return (onResult({ outcome: "unknown" }, false), () => {});
-      if (reused && mayResend) reused.resendUntilMs = nowMs + idleCloseRaceMs;
-      const exchange: Exchange = { text: serialize(request), onResult, sentTo, connection, wasResent: false };
+      if (reused) reused.resendUntilMs = nowMs + resendWithinMs;
+      const exchange: Exchange = {
+        text: serialize(request),
+        onResult,
+        sentTo,
+        sentMs: nowMs,
+        connection,
+        wasResent: false,
+      };
       dispatch(exchange);
       return () => {
         if (exchange.connection.exchange !== exchange) return;

@@ -78,7 +78,13 @@ function followPod(pod: PodAddress, options: PerPodOptions, onDropped: () => voi
     const socket = options.connect(pod);
     slowSockets.add(socket);
     const delayMs = Math.min(everyMs + overlapMs, maxDelayMs);
-    const result = await sendSlowly({ ...options, socket, request, delayMs, delayed: isCheck ? "nothing" : (delayed ?? "body") });
+    const result = await sendSlowly({
+      ...options,
+      socket,
+      request,
+      delayMs,
+      delayed: isCheck ? "nothing" : (delayed ?? "body"),
+    });
     slowSockets.delete(socket);
     if (isCheck) {
       if (result.outcome !== "answered") state = "gone";

@@ -7,7 +7,7 @@ import type { Socket } from "node:net";
 import type { Clock } from "../../core/index.ts";
 import { AnswerReader, NoHttp } from "./answer.ts";
 import { headersOf } from "./http2.ts";
-import { headerOf, type HttpRequest } from "./transport.ts";
+import { headerOf, roundTripMs, wasAllRead, type HttpRequest } from "./transport.ts";
 
 /** The part whose end is sent late. */
 export type Delayed = "body" | "head" | "nothing";
@@ -32,8 +32,6 @@ export interface SlowOptions {
   readonly origin: string | undefined;
 }
 
-/** A connection that is closed sooner may have been closed before the request arrived. */
-const roundTripMs = 100;
 const answerWithinMs = 3_000;
 
 interface Progress {
@@ -58,7 +56,7 @@ export async function sendSlowly(options: SlowOptions): Promise<SlowResult> {
       after(delayMs, () => ((isComplete = true), sendRest()));
     },
     isComplete: () => isComplete,
-    hasArrived: () => clock.now() - begunMs > roundTripMs,
+    hasArrived: () => clock.now() - begunMs > 2 * roundTripMs,
     after,
     finish,
   };
@@ -105,10 +103,16 @@ function overHttp1({ socket, request, delayed, serialize }: SlowOptions, progres
     .on("end", () => {
       if (answered(reader.ended())) return;
       if (!progress.hasArrived()) return progress.finish({ outcome: "unanswered" });
-      if (delayed !== "head" || progress.isComplete()) return progress.finish({ outcome: "dropped" });
-      // Libraries such as terminus take this connection for idle, and close their half. Only a full close fails a write.
-      socket.prependListener("error", () => progress.finish({ outcome: "dropped" })).write("x");
-      progress.after(roundTripMs, () => socket.write("x", () => progress.after(0, () => socket.destroy())));
+      // Sending the rest would have failed if the first part hadn't been read.
+      if (progress.isComplete()) return progress.finish({ outcome: "dropped" });
+      wasAllRead(socket, (wasRead) => {
+        if (!wasRead) return progress.finish({ outcome: "unanswered" });
+        if (delayed !== "head") return progress.finish({ outcome: "dropped" });
+        // Libraries such as terminus take this connection for idle, and close only their half, so they go on reading.
+        progress.after(roundTripMs, () =>
+          wasAllRead(socket, (isReading) => progress.finish({ outcome: isReading ? "unanswered" : "dropped" })),
+        );
+      });
     });
 }
 

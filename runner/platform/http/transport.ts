@@ -73,3 +73,14 @@ export const provenForMs = 1_000;
  * connection closes later than this, the server had the request, and dropped it.
  */
 export const idleCloseRaceMs = 250;
+
+/** Within a cluster. A connection that is closed sooner after a request may have been closed before that arrived. */
+export const roundTripMs = 50;
+
+/**
+ * For a socket whose server has just closed it, a round trip or more after our last write. The server's kernel answers
+ * data that was never read with a reset, which fails the next write. Unlike a time limit, that holds on a busy machine.
+ */
+export function wasAllRead(socket: Socket, done: (wasRead: boolean) => void): void {
+  socket.write("x", (error) => done(!error));
+}

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createHttp2Server, type Http2Session } from "node:http2";
-import type { Socket } from "node:net";
+import { Server as NetServer, type Socket } from "node:net";
 import { realClock } from "../../../../runner/core/index.ts";
 import { requestSchema } from "../../../../scenarios/traffic.ts";
 import { eventually } from "../../../eventually.ts";
@@ -43,7 +43,11 @@ const afterBody: RequestListener = (request, response) =>
   void request.resume().on("end", () => response.setHeader("connection", "keep-alive").end("ok"));
 
 /** Asks the pod `old` and a sound one, which also stands for their Service. */
-async function ask(old: Pod, spec: object = {}, newServer: () => Parameters<typeof podOf>[0] = () => createServer(answer)) {
+async function ask(
+  old: Pod,
+  spec: object = {},
+  newServer: () => Parameters<typeof podOf>[0] = () => createServer(answer),
+) {
   const other = await podOf(newServer());
   const pods = Object.entries({ old, other }).map(([name, { port }]) => ({ name, address: "127.0.0.1", port }));
   const request = requestSchema.parse({ url: `http://web.test:${other.port}/`, connection: "keep-alive", ...spec });
@@ -122,17 +126,17 @@ describe("requests on connections that are kept to each pod", function () {
   });
 
   it("are sent again if they meet an idle connection's close, but not if the server had read them", async () => {
-    for (const [workMs, expected] of [
-      [0, []],
-      [150, ["reset at old"]],
+    for (const [close, expected] of [
+      ["resetAndDestroy", []],
+      ["destroy", ["reset at old"]],
     ] as const) {
       let isStopping = false;
       const server = createServer((request, response) => {
         // Neither slow request would be awaited by this server.
         if (!isStopping) return void response.setHeader("connection", "keep-alive").end();
-        server.close();
-        if (workMs === 0) request.socket.resetAndDestroy();
-        else setTimeout(() => request.socket.destroy(), workMs);
+        NetServer.prototype.close.call(server);
+        // The kernel resets a connection that is closed with data unread, however late that is.
+        setTimeout(() => request.socket[close](), 300);
       });
       const asked = await ask(await podOf(server), { method: "POST" });
       await eventually("it is asked", () => asked.count("ok at old") > 5);
@@ -162,7 +166,8 @@ describe("requests on connections that are kept to each pod", function () {
 
   for (const isGraceful of [true, false])
     it(`${isGraceful ? "succeed after" : "fail without"} a GOAWAY, over HTTP/2`, async () => {
-      const newServer = () => createHttp2Server((request, response) => request.resume().on("end", () => response.end()));
+      const newServer = () =>
+        createHttp2Server((request, response) => request.resume().on("end", () => response.end()));
       const sessions: Http2Session[] = [];
       const server = newServer().on("session", (session) => sessions.push(session));
       const old = await podOf(server);
