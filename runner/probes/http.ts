@@ -22,7 +22,15 @@ import {
   vantageSchema,
   withService,
 } from "../kinds/index.ts";
-import { hostsOfRequest, requestWarnings, slowEveryMs, valueOfWindow, type PerPod, type RequestWindow, type Sender } from "../platform/index.ts";
+import {
+  hostsOfRequest,
+  requestWarnings,
+  slowEveryMs,
+  valueOfWindow,
+  type PerPod,
+  type RequestWindow,
+  type Sender,
+} from "../platform/index.ts";
 import { matchingNodes } from "./shared/watches.ts";
 import { nodeSenders } from "./shared/kubernetes/node-proxies.ts";
 import { hitsEveryNodeProxy } from "./shared/hit-targets.ts";

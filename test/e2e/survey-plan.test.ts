@@ -237,7 +237,7 @@ describe("the plan of a survey, on a real API server", function () {
 
   it("keeps to traffic.maxRate, and freezes no pod that so few requests could miss", async () => {
     const seen = await plan({}, { traffic: { hosts: ["*.svc"], maxRate: "5/s", maxRequests: 100_000 } });
-    assert.equal(cell("web/rollout", seen).entry!.set["rate"], "300/m");
+    assert.partialDeepStrictEqual(cell("web/rollout", seen).entry!.set, { rate: "200/m", "kept-rate": "100/m" });
     assert.equal(outcomes("web", seen), "runs runs runs over-limits runs");
   });
 

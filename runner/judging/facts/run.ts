@@ -55,7 +55,9 @@ const segments = list(
       .enum(connectionFailures)
       .optional()
       .describe("How the connection failed, if it did: `closed` is refused or reset, `silent` is without an answer"),
-    pod: text.optional().describe("For a probe with `perPod`: the pod whose kept connections failed, if it was only one"),
+    pod: text
+      .optional()
+      .describe("For a probe with `perPod`: the pod whose kept connections failed, if it was only one"),
     late: z.literal(true).optional().describe("The answers were good, but had to wait for the end of an outage"),
     firing: z.literal(true).optional().describe("The answers were bad because an expected alert was firing"),
   }),
