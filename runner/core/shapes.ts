@@ -157,9 +157,11 @@ export const dependencyUseSchema = z
   .object({
     id: text.describe("The id of the target"),
     name: text,
-    attempts: number.describe(
-      "Packets that would have opened a connection or carried data, or else the lookups of a name that didn't resolve. firedrill's own checks don't count",
-    ),
+    attempts: number
+      .optional()
+      .describe(
+        "Packets that would have opened a connection or carried data, or else the lookups of a name that didn't resolve. firedrill's own checks don't count. Left out with a NetworkPolicy, which counts nothing",
+      ),
     start: z
       .enum(["ready", "not-ready", "crashed", "not-restarted"])
       .optional()
@@ -167,6 +169,7 @@ export const dependencyUseSchema = z
     keptState: flag.describe(
       "A new pod might fare worse: its init containers, sidecars or emptyDir volumes did not start afresh",
     ),
+    kept: z.enum(["containers", "volumes"]).optional().describe("With `keptState`: `volumes` if nothing else was kept"),
   })
   .meta({ id: "dependencyUse" });
 export type DependencyUse = z.output<typeof dependencyUseSchema>;

@@ -11,6 +11,8 @@ import {
   type PlanContext,
 } from "../kinds/index.ts";
 import { directDestination } from "./shared/dependencies/destination.ts";
+import { byPolicy, isPolicyLeft } from "./shared/dependencies/by-policy.ts";
+import { lapsesInPods, planInPods } from "./shared/dependencies/pods.ts";
 import { inPods } from "./shared/dependencies/in-pods.ts";
 import { attemptsIn, dependencyScripts } from "./shared/dependencies/scripts.ts";
 import {
@@ -28,9 +30,10 @@ const about = {
   summary: "makes one dependency of pods or machines fail",
   description:
     "A Service, a host name or an address range is refused, hangs, doesn't resolve or is slow, for the targets alone. Open connections are hit too, and callers still get their answers.",
-  undoneBy: "removing the packet rules",
+  undoneBy: "removing the packet rules or the NetworkPolicy",
   notes: [
     "In pods, it needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
+    "Where that isn't allowed, `mode: hang` uses a NetworkPolicy. The network plugin has to enforce it, no other policy may select the pods for egress, and their image needs a shell with `nc`, `bash` or `curl`. The run is inconclusive if an open connection outlasts the policy.",
     "On machines, it needs `reach` and nftables, and no rights in Kubernetes.",
     "The run is inconclusive if no target tries to reach the dependency, if the dependency gets a new address, or if the workload gets a new pod.",
   ],
@@ -73,12 +76,22 @@ const podPermissions = {
 
 const meansPods = (select: Select): boolean => selectsPods(select) || select.node !== undefined;
 const hasPods = (record: FaultPlan["undo"] | undefined): boolean => record?.["pods"] !== undefined;
-const halfFor = (record: UndoRecord | null) => (hasPods(record) ? inPods : onMachines);
+const hasPolicy = (record: FaultPlan["undo"] | undefined): boolean => record?.["types"] !== undefined;
+const wayOf = (record: UndoRecord | null) => (hasPolicy(record) ? byPolicy : hasPods(record) ? inPods : onMachines);
 
 export default defineFault<Failure>({
   ...about,
   selects: [...new Set([...podSelects, ...machineSelects])],
   permissions: { ...podPermissions, eitherPlatform: true },
+  conditionalPermissions: [
+    {
+      neededFor: "dependencies of pods that can't get packet rules",
+      iam: [],
+      rbac: [inNamespaces("networking.k8s.io", ["networkpolicies"], ["get", "list", "create", "delete"])],
+      whenSet: ({ mode, select = {}, via }) => mode === "hang" && via !== "ephemeral-container" && meansPods(select),
+      whenPlanned: ({ undo }) => hasPolicy(undo),
+    },
+  ],
   requirements: (select) => (meansPods(select) ? { needs: ["kubernetes"], permissions: podPermissions } : onMachines),
 
   async plan(spec, context) {
@@ -88,7 +101,7 @@ export default defineFault<Failure>({
     if (conflict !== undefined) throw new ExpectedError(`fault ${id}: ${conflict}`);
     if (hitsPods && (select.tags ?? select.leader ?? select.follower) !== undefined)
       throw new ExpectedError(`fault ${id}: tags, leader and follower select machines, so they don't go with pods`);
-    const plan = await (hitsPods ? inPods : onMachines).plan(spec, context);
+    const plan = await (hitsPods ? planInPods(spec, context) : onMachines.plan(spec, context));
     return {
       ...plan,
       settings: storedFailure.parse(spec),
@@ -97,11 +110,11 @@ export default defineFault<Failure>({
   },
 
   claims: claimsPods,
-  preflight: (plan, context) => halfFor(plan.undo).preflight!(plan, context),
-  inject: (plan, context) => halfFor(plan.undo).inject(plan, context),
+  preflight: (plan, context) => wayOf(plan.undo).preflight!(plan, context),
+  inject: (plan, context) => wayOf(plan.undo).inject(plan, context),
 
   async observe(plan, context) {
-    const checks = await halfFor(plan.undo).observe!(plan, context);
+    const checks = await wayOf(plan.undo).observe!(plan, context);
     // Requests need not reach every replica.
     const counts = storedFailure.parse(plan.settings).requireUse === false || checks.some(({ took }) => took);
     return checks.map((check) => {
@@ -110,11 +123,12 @@ export default defineFault<Failure>({
     });
   },
 
-  finalCheck: async (plan, context) => (hasPods(plan.undo) ? inPods.finalCheck(plan, context) : []),
-  undo: (record, context) => halfFor(record).undo!(record, context),
-  fromTags: (fault, things) => (things[0]?.type === "pods" ? inPods : onMachines).fromTags!(fault, things),
+  finalCheck: async (plan, context) => (hasPods(plan.undo) ? lapsesInPods(plan, context) : []),
+  undo: (record, context) => wayOf(record).undo!(record, context),
+  fromTags: (fault, things) =>
+    (things.some(isPolicyLeft) ? byPolicy : things[0]?.type === "pods" ? inPods : onMachines).fromTags!(fault, things),
   reaches: (record, environment) => (hasPods(record) ? [] : onMachines.reaches!(record, environment)),
-  byHand: (record, environment, run) => halfFor(record).byHand!(record, environment, run),
+  byHand: (record, environment, run) => wayOf(record).byHand!(record, environment, run),
 });
 
 /** ssh calls the machine, and callers are spared. An agent or a kubelet calls out, like any application. */

@@ -10,19 +10,8 @@ import {
   type PlanContext,
   type EffectCheck,
 } from "../kinds/index.ts";
-import { isConflict, isGone, isPassing, resources, type V1NetworkPolicy, type V1Pod } from "../platform/index.ts";
-import {
-  alreadyAnnotated,
-  annotationsFor,
-  forgetPods,
-  isOwn,
-  kubectl,
-  noAnnotations,
-  ownAmong,
-  patiently,
-  readLeft,
-  type TagContext,
-} from "../undoing/index.ts";
+import { resources, type V1NetworkPolicy, type V1Pod } from "../platform/index.ts";
+import { alreadyAnnotated } from "../undoing/index.ts";
 import {
   checksSchema,
   findCheck,
@@ -32,9 +21,15 @@ import {
   type ConnectionCheck,
   type PolicyType,
 } from "./shared/kubernetes/network-policies.ts";
-import { claimsPods, objectName, requireAdmitted } from "./shared/undo-records.ts";
+import { claimsPods } from "./shared/undo-records.ts";
 import { podNames, readPod } from "./shared/kubernetes/pods.ts";
-import { preflightMarks } from "./shared/kubernetes/dry-runs.ts";
+import {
+  createPolicy,
+  namespacesOf,
+  policyRecord,
+  preflightPolicy,
+  undoesPolicy,
+} from "./shared/kubernetes/temporary-policy.ts";
 
 type Direction = "both" | "ingress" | "egress";
 const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
@@ -42,19 +37,6 @@ const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
   ingress: ["Ingress"],
   egress: ["Egress"],
 };
-
-/**
- * Stored on each pod, and on each policy created afterwards: a policy is in the namespace of its pods, which may be
- * gone by the undo.
- */
-const left = z.strictObject({
-  types: z.array(z.string()),
-  pods: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() })),
-});
-const record = left.extend({ fault: z.string(), lastsMs: z.number() });
-
-/** The label that our policy selects on. The pods' own labels may also match pods that were not picked. */
-const cutOff = "firedrill.dev/cut-off";
 
 export default defineFault<{ direction: Direction }>({
   summary: "cuts Kubernetes pods off with a NetworkPolicy",
@@ -127,63 +109,15 @@ export default defineFault<{ direction: Direction }>({
 
   claims: claimsPods,
 
-  async preflight(plan, context) {
-    const known = record.parse(plan.undo);
-    const client = await context.world.kubernetes();
-    await preflightMarks(plan, context, { labels: { [cutOff]: objectName(known.fault, context) } });
-    const options = { signal: context.signal, dryRun: true };
-    for (const namespace of namespacesOf(known.pods)) {
-      const policy = policyFor(known, context);
-      await requireAdmitted("it", () => client.create(resources.networkpolicies, namespace, policy, options), context);
-    }
-  },
-
-  async inject({ undo }, context) {
-    const known = record.parse(undo);
-    const { fault, lastsMs, types } = known;
-    const { signal } = context;
-    const gone: string[] = [];
-    const client = await context.world.kubernetes();
-    const name = objectName(fault, context);
-    for (const { namespace, name: pod, uid } of known.pods) {
-      try {
-        const annotations = annotationsFor(fault, lastsMs, { types, pods: [{ namespace, name: pod, uid }] }, context);
-        const patch = { metadata: { uid, annotations, labels: { [cutOff]: name } } };
-        await patiently(context, () =>
-          client.merge({ resource: resources.pods, namespace, name: pod }, patch, { signal }),
-        );
-      } catch (error) {
-        if (!isGone(error) && !isConflict(error)) throw error;
-        gone.push(uid);
-        context.spare([uid], `${pod} is gone`);
-      }
-    }
-    await forgetPods(known, gone, context);
-    const pods = known.pods.filter(({ uid }) => !gone.includes(uid));
-    for (const namespace of namespacesOf(pods)) {
-      const inIt = pods.filter((pod) => pod.namespace === namespace);
-      const policy = policyFor({ ...known, pods: inIt }, context);
-      try {
-        await context.strike(
-          inIt.map(({ uid }) => uid),
-          () => patiently(context, () => client.create(resources.networkpolicies, namespace, policy, { signal })),
-        );
-      } catch (error) {
-        // An earlier attempt may have succeeded.
-        const there = isConflict(error)
-          ? await client.find<V1NetworkPolicy>({ resource: resources.networkpolicies, namespace, name }, { signal })
-          : undefined;
-        if (!there || !isOwn(there, fault, context)) throw error;
-      }
-    }
-  },
+  preflight: preflightPolicy,
+  inject: ({ undo }, context) => createPolicy(undo, context),
 
   /**
    * Connections that worked must now fail. A pod that can't be checked is judged by the others, since the policy is the
    * same.
    */
   async observe({ targets, before, undo }, context) {
-    const { types } = record.parse(undo);
+    const { types } = policyRecord.parse(undo);
     const checks = checksSchema.parse(before);
     const look = async (target: Target, its: ConnectionCheck[]): Promise<Omit<EffectCheck, "id">> => {
       const seen = await seenCut(its, target.name, types, context);
@@ -214,71 +148,7 @@ export default defineFault<{ direction: Direction }>({
     });
   },
 
-  async undo(undoRecord, context) {
-    const { fault, pods } = record.parse(undoRecord);
-    const { signal } = context;
-    const client = await context.world.kubernetes();
-    const name = objectName(fault, context);
-    const own = await ownAmong<V1Pod>(
-      client,
-      pods.map((pod) => ({ resource: resources.pods, ...pod })),
-      fault,
-      context,
-      ({ metadata }) => metadata?.labels?.[cutOff] === name,
-    );
-    const unlabel = async (some: typeof own): Promise<void> => {
-      for (const { ref, object } of some) {
-        const { uid, resourceVersion } = object.metadata!;
-        await client.merge(
-          ref,
-          { metadata: { uid, resourceVersion, annotations: noAnnotations, labels: { [cutOff]: null } } },
-          { signal },
-        );
-      }
-    };
-    const said: string[] = [];
-    for (const namespace of namespacesOf(pods)) {
-      const ref = { resource: resources.networkpolicies, namespace, name };
-      const policy = await client.find<V1NetworkPolicy>(ref, { signal });
-      if (!policy) {
-        if (own.length > 0) context.hadEnded?.(`network policy ${name} in ${namespace} was deleted by someone else`);
-        continue;
-      }
-      if (!isOwn(policy, fault, context)) {
-        context.notAsBefore?.(`network policy ${name} in ${namespace} no longer has our tags: left unchanged`);
-        continue;
-      }
-      try {
-        await client.remove(ref, policy.metadata?.uid ?? "", { signal });
-      } catch (error) {
-        // Some clusters forbid deleting policies. Without the label, ours selects no pod.
-        if (!isPassing(error) && !signal.aborted) await unlabel(own);
-        throw error;
-      }
-      if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} still exists`);
-      said.push(`deleted network policy ${name} in ${namespace}`);
-    }
-    // Remove the labels last: they tell the next undo that there may be a policy.
-    await unlabel(own);
-    return said.length > 0 ? said.join("; ") : "nothing to delete: this run has no network policy";
-  },
-
-  fromTags(fault, things) {
-    const found = things.flatMap((thing) =>
-      readLeft([thing], thing.type === "pods" ? "pods" : "networkpolicies", left),
-    );
-    const pods = new Map(found.flatMap(({ left: one }) => one.pods).map((pod) => [pod.uid, pod]));
-    return { fault, lastsMs: 0, types: found[0]?.left.types ?? [], pods: [...pods.values()] };
-  },
-
-  byHand(undoRecord, environment, run) {
-    const { fault, pods } = record.parse(undoRecord);
-    const name = objectName(fault, { run });
-    return namespacesOf(pods).flatMap((namespace) => [
-      kubectl(environment, "-n", namespace, "delete", "networkpolicy", name),
-      kubectl(environment, "-n", namespace, "label", "pods", "-l", `${cutOff}=${name}`, `${cutOff}-`),
-    ]);
-  },
+  ...undoesPolicy,
 });
 
 async function planLooks(
@@ -301,20 +171,5 @@ async function planLooks(
     };
   return {
     unobservable: `firedrill cannot check whether the network plugin enforces the policy: ${[...new Set(found[0])].join("; ")}`,
-  };
-}
-
-function namespacesOf(pods: readonly { readonly namespace: string }[]): string[] {
-  return [...new Set(pods.map(({ namespace }) => namespace))].sort();
-}
-
-function policyFor({ fault, lastsMs, types, pods }: z.output<typeof record>, context: TagContext): object {
-  const name = objectName(fault, context);
-  const annotations = annotationsFor(fault, lastsMs, { types, pods }, context);
-  return {
-    apiVersion: "networking.k8s.io/v1",
-    kind: "NetworkPolicy",
-    metadata: { name, annotations, labels: { "app.kubernetes.io/managed-by": "firedrill" } },
-    spec: { podSelector: { matchLabels: { [cutOff]: name } }, policyTypes: types },
   };
 }

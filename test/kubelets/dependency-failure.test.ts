@@ -109,7 +109,7 @@ describe("a pod's dependency", function () {
       assert.equal(await ask("web", `call/${db}`), "ECONNREFUSED");
       assert.equal(await ask("db", `call/${web}`), "reused");
     });
-    assert.ok(fault().undone!.dependencyUse![0]!.attempts >= 3);
+    assert.ok(fault().undone!.dependencyUse![0]!.attempts! >= 3);
     await expectNothingLeft();
   });
 

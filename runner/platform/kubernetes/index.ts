@@ -103,3 +103,4 @@ export function watchCluster(input: WatchesInput): ClusterWatch {
 }
 export { beyondNamespaces, namespacesInWords, seesCluster } from "./namespaced.ts";
 export { isOfDeployment, listWorkloads, ownerOf, ownershipOf, replicaSetRef, withWorkloadOwners } from "./owners.ts";
+export { outboundSockets, readSocketTables, type Socket } from "./sockets.ts";

@@ -105,7 +105,12 @@ describe("dependency-failure", () => {
     };
     assert.deepEqual(
       [outcome(2), outcome(3, "linkerd-init"), outcome(3, "migrate"), outcome(4)],
-      [{ start: "not-restarted" }, { start: "ready" }, { start: "ready", keptState: true }, { start: "crashed" }],
+      [
+        { start: "not-restarted" },
+        { start: "ready" },
+        { start: "ready", keptState: true, kept: "containers" },
+        { start: "crashed" },
+      ],
     );
   });
 });

@@ -10,8 +10,18 @@ export const destinationSchema = z.object({
   peers: z.array(z.object({ host: z.union([hostSchema, cidrSchema]), port: z.int().optional() })),
   /** What applications may look up, with any search domain. The first is the one to check. */
   names: z.array(hostSchema),
+  /** The pods behind a Service. */
+  backends: z.object({ namespace: z.string(), labels: z.record(z.string(), z.string()) }).optional(),
 });
 export type Destination = z.output<typeof destinationSchema>;
+
+/** What the plan for pods has found. */
+export const beforeSchema = z.object({
+  /** By the namespace of the pods. */
+  destinations: z.record(z.string(), destinationSchema),
+  /** The uids of all pods of the workloads that are hit as a whole. */
+  whole: z.array(z.string()),
+});
 
 export const isName = (host: string): boolean => isIP(host) === 0 && !host.includes("/");
 
@@ -44,6 +54,7 @@ export async function findDestination(
     clusterIPs = [clusterIP],
     externalIPs = [],
     ports: all = [],
+    selector = {},
   } = service.spec ?? {};
   const domain = `${name}.${namespace}.svc`;
   // Istio's DNS proxy also answers for the short forms.
@@ -75,5 +86,6 @@ export async function findDestination(
       ...endpoints.flatMap(({ hostname }) => (hostname ? `${hostname}.${domain}` : [])),
       ...ports.flatMap((port) => (port.name ? `_${port.name}._${port.protocol ?? "TCP"}.${domain}` : [])),
     ],
+    ...(Object.keys(selector).length > 0 && { backends: { namespace, labels: selector } }),
   });
 }

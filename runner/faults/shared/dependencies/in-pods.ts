@@ -1,25 +1,17 @@
 import { z } from "zod";
-import { listed, type Pod } from "../../../core/index.ts";
-import {
-  clusterOf,
-  pickPods,
-  podTarget,
-  type EffectCheck,
-  type Fault,
-  type PlanContext,
-} from "../../../kinds/index.ts";
+import type { Pod } from "../../../core/index.ts";
+import type { EffectCheck, Fault } from "../../../kinds/index.ts";
 import {
   isConflict,
   isGone,
   networkImage,
-  ownerOf,
   markingErrors,
   resources,
   withErrors,
   type V1Pod,
+  type World,
 } from "../../../platform/index.ts";
 import {
-  alreadyAnnotated,
   annotationsFor,
   deletePodsByHand,
   forgetPods,
@@ -28,10 +20,18 @@ import {
   patiently,
   readLeft,
 } from "../../../undoing/index.ts";
-import { allFinished, helpersIn, helperStartMs, tryHelper } from "../kubernetes/ephemeral-containers.ts";
-import { podNames, readPod } from "../kubernetes/pods.ts";
+import { preflightMarks } from "../kubernetes/dry-runs.ts";
+import {
+  allFinished,
+  breaksPodSecurity,
+  helpersIn,
+  helperStartMs,
+  isPodSecurity,
+  tryHelper,
+} from "../kubernetes/ephemeral-containers.ts";
+import { readPod } from "../kubernetes/pods.ts";
 import { timerSeconds } from "../kubernetes/signal-way.ts";
-import { destinationSchema, findDestination, type Destination } from "./destination.ts";
+import { beforeSchema } from "./destination.ts";
 import {
   helperKey,
   helperSpec,
@@ -41,75 +41,20 @@ import {
   timerOutput,
   withTimer,
 } from "./network-helper.ts";
-import {
-  pickLeastRestarted,
-  planRestart,
-  prepareRestart,
-  restartOutcome,
-  restartSchema,
-  type Restart,
-} from "./restart.ts";
+import { prepareRestart, restartOutcome, restartSchema } from "./restart.ts";
 import { attemptsIn, dependencyScripts } from "./scripts.ts";
-import { dependencyName, describeFailure, storedFailure, type Failure } from "./settings.ts";
-import { preflightMarks } from "../kubernetes/dry-runs.ts";
+import { storedFailure, type Failure } from "./settings.ts";
 
-const podSchema = z.strictObject({
+export const podSchema = z.strictObject({
   namespace: z.string(),
   name: z.string(),
   uid: z.string(),
   restart: restartSchema.optional(),
 });
 const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(podSchema) });
-const beforeSchema = z.object({
-  /** By the namespace of the pods. */
-  destinations: z.record(z.string(), destinationSchema),
-  /** The uids of all pods of the workloads that are hit as a whole. */
-  whole: z.array(z.string()),
-});
 
-const isSibling = (
-  a: Partial<Pick<Pod, "workload">> & { readonly namespace?: string | undefined },
-  b: typeof a,
-): boolean => a.workload !== undefined && a.workload === b.workload && a.namespace === b.namespace;
-
-/** The half of `dependency-failure` that hits pods. */
+/** The way of `dependency-failure` that sets packet rules in pods. */
 export const inPods = {
-  async plan(spec, context) {
-    const failure = storedFailure.parse(spec);
-    const picked = spec.restart ? await pickLeastRestarted(spec, context) : pickPods(spec, context);
-    const destinations: Record<string, Destination> = {};
-    for (const { namespace } of picked) destinations[namespace] ??= await findDestination(spec.to, namespace, context);
-    const checks = await Promise.all(picked.map((pod) => preflight(pod, failure, context)));
-    const others = clusterOf(context.inventory, spec.id).pods.filter(
-      (pod) => pod.ready && !pod.terminating && !picked.includes(pod),
-    );
-    const whole = picked.filter((pod) => !others.some((other) => isSibling(pod, other))).map(({ uid }) => uid);
-    const [image] = networkImage(context.world.environment.observers).split("@");
-    const restart = spec.restart ? ", then kill the application so that it starts that way" : "";
-    return {
-      targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
-      says: `add packet rules to ${podNames(picked)} so that ${describeFailure(failure)}${restart} (from an ephemeral container, which runs ${image} as root with NET_ADMIN, and whose entry stays in the pod; new pods are not covered; undone by removing the rules, which that container does itself if necessary)`,
-      waitsMs: helperStartMs,
-      undo: {
-        fault: spec.id,
-        lastsMs: context.lastsMs,
-        pods: picked.map(({ namespace, name, uid }, index) => ({
-          namespace,
-          name,
-          uid,
-          ...(checks[index]!.restart && { restart: checks[index]!.restart }),
-        })),
-      },
-      before: { destinations, whole },
-      objections: [
-        ...new Set(checks.flatMap(({ refused }) => refused ?? [])),
-        ...(Object.values(destinations).some(({ peers }) => peers.length === 0)
-          ? [`${dependencyName(spec.to)} has no address and no endpoints, so it is gone already`]
-          : []),
-      ],
-    };
-  },
-
   preflight: preflightMarks,
 
   async inject({ undo, settings, before }, context) {
@@ -181,28 +126,6 @@ export const inPods = {
     );
   },
 
-  async finalCheck({ targets, settings, before }, context) {
-    const { to, mode } = storedFailure.parse(settings);
-    const { destinations, whole } = beforeSchema.parse(before);
-    const client = await context.world.kubernetes();
-    const uncovered = ({ metadata, status }: V1Pod): string | undefined => {
-      const pod = { namespace: metadata?.namespace, workload: ownerOf(metadata) };
-      const isNew = status?.phase === "Running" && !metadata?.deletionTimestamp && !whole.includes(metadata?.uid ?? "");
-      return isNew && targets.some((one) => whole.includes(one.id) && isSibling(one, pod)) ? metadata?.name : undefined;
-    };
-    const lapses: string[] = [];
-    for (const [namespace, { peers }] of Object.entries(destinations)) {
-      const [pods, now] = await Promise.all([
-        client.all(resources.pods, { namespace }, uncovered, { signal: context.signal }),
-        findDestination(to, namespace, context),
-      ]);
-      if (pods.length > 0) lapses.push(`${listed(pods)} started meanwhile, and could reach ${dependencyName(to)}`);
-      const added = now.peers.find(({ host }) => !peers.some((old) => old.host === host));
-      if (added && mode !== "unresolved") lapses.push(`${dependencyName(to)} got a new address, ${added.host}`);
-    }
-    return lapses;
-  },
-
   async undo(undoRecord, context) {
     const planned = record.parse(undoRecord);
     const { fault, pods } = planned;
@@ -242,31 +165,18 @@ export const inPods = {
   byHand: (undoRecord, environment) => [deletePodsByHand(environment, record.parse(undoRecord).pods)],
 } satisfies Partial<Fault<Failure>>;
 
-/** Changes nothing. */
-async function preflight(
-  pod: Pod,
-  { restart }: Failure,
-  context: PlanContext,
-): Promise<{ readonly refused?: string; readonly restart?: Restart }> {
-  const { world } = context;
+/** Every reason why a pod can't get the helper that sets the rules. Changes nothing. */
+export async function whyNoHelper(pod: Pod, world: World): Promise<string[]> {
   const { namespace, name } = pod;
-  if (pod.hostNetwork)
-    return {
-      refused: `${name} uses its node's network, so the rules would hit the whole node; if that is intended, select the machine`,
-    };
-  if (pod.mirror) return { refused: `${name} is a static pod, which can't have ephemeral containers` };
-  const live = await (await world.kubernetes()).find<V1Pod>({ resource: resources.pods, namespace, name });
-  if (live?.status?.phase !== "Running") return { refused: `${name} is not running` };
-  const marked = alreadyAnnotated(`pod ${name}`, live.metadata?.annotations);
-  if (marked !== undefined) return { refused: marked };
-  const refusal = await tryHelper(
-    pod,
-    helperSpec("firedrill-dry-run", 1, networkImage(world.environment.observers)),
-    world,
-  );
-  if (!refusal) return restart ? planRestart(pod, live, context) : {};
-  const why = refusal.says.includes("violates PodSecurity")
-    ? `Pod Security forbids that in ${namespace}. Use network-deny or route-error, or have a cluster administrator allow it for the time of the drill: kubectl label --overwrite namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`
-    : refusal.says;
-  return { refused: `packet rules are set from an ephemeral container with NET_ADMIN; ${why}` };
+  if (pod.mirror) return [`${name} is a static pod, which can't have ephemeral containers`];
+  const helper = helperSpec("firedrill-dry-run", 1, networkImage(world.environment.observers));
+  const refusal = await tryHelper(pod, helper, world);
+  if (!refusal) return [];
+  const isTooPrivileged =
+    refusal.by === "rbac" ? await breaksPodSecurity(namespace, helper, world) : isPodSecurity(refusal.says);
+  const ofPodSecurity = `Pod Security forbids that in ${namespace}. Use network-deny or route-error, or have a cluster administrator allow it for the time of the drill: kubectl label --overwrite namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`;
+  return [
+    ...(refusal.by === "rbac" || !isTooPrivileged ? [refusal.says] : []),
+    ...(isTooPrivileged ? [ofPodSecurity] : []),
+  ].map((why) => `packet rules are set from an ephemeral container with NET_ADMIN; ${why}`);
 }

@@ -8,6 +8,7 @@ import type { DependencyUse, Pod } from "../../../core/index.ts";
 import { clusterOf, matchPods, pickPods, type InjectContext, type PlanContext } from "../../../kinds/index.ts";
 import { applicationOf, resources, type PodRef, type V1Pod } from "../../../platform/index.ts";
 import { containerOf, containerStatusOf } from "../kubernetes/pods.ts";
+import { byExec } from "../kubernetes/signal-by-exec.ts";
 import { fromEphemeralContainer } from "../kubernetes/signal-from-ephemeral.ts";
 import { signalMark } from "../kubernetes/signal-way.ts";
 
@@ -43,14 +44,20 @@ export async function planRestart(
   const refuse = (why: string) => ({ refused: `${container} of ${pod.name} can't be restarted: ${why}` });
   if (live.spec?.restartPolicy === "Never") return refuse("its restartPolicy is Never");
   if (live.spec?.hostPID) return refuse("it shares its node's process namespace");
-  const way = await fromEphemeralContainer.preflight({ pod, live, container, signal: "KILL" }, context);
-  if ("refused" in way) return refuse(way.refused);
-  return { restart: { container, ...way.target, restartCount: containerStatusOf(live, container)?.restartCount ?? 0 } };
+  const restartCount = containerStatusOf(live, container)?.restartCount ?? 0;
+  const killed = await fromEphemeralContainer.preflight({ pod, live, container, signal: "KILL" }, context);
+  if (!("refused" in killed)) return { restart: { container, ...killed.target, restartCount } };
+  // From inside, PID 1 only takes a signal that it handles.
+  const stopped = await byExec.preflight({ pod, live, container, signal: "TERM" }, context);
+  if ("refused" in stopped) return refuse(`${stopped.refused}. From an ephemeral container: ${killed.refused}`);
+  return { restart: { container, via: "exec", restartCount } };
 }
 
-/** @returns the call that kills the container */
+/** @returns the call that ends the container */
 export function prepareRestart(pod: PodRef, restart: Restart, context: InjectContext): Promise<() => Promise<void>> {
-  return fromEphemeralContainer.prepare({ ...pod, ...restart }, "KILL", undefined, context);
+  const [way, signal] =
+    restart.via === "exec" ? ([byExec, "TERM"] as const) : ([fromEphemeralContainer, "KILL"] as const);
+  return way.prepare({ ...pod, ...restart }, signal, undefined, context);
 }
 
 /** These only set up a mesh. */
@@ -66,15 +73,18 @@ const meshSetup = new Set([
 export function restartOutcome(
   live: V1Pod,
   { container, restartCount }: Restart,
-): Pick<DependencyUse, "start" | "keptState"> {
+): Pick<DependencyUse, "start" | "keptState" | "kept"> {
   const status = containerStatusOf(live, container);
   const starts = (status?.restartCount ?? 0) - restartCount;
   if (!status || starts < 1) return { start: "not-restarted" };
   const { initContainers = [], containers = [], volumes = [] } = live.spec ?? {};
   const mounted = new Set(containerOf(live, container)?.volumeMounts?.map(({ name }) => name));
-  const keptState =
-    [...initContainers, ...containers].some(({ name }) => name !== container && !meshSetup.has(name)) ||
-    volumes.some(({ name, emptyDir, ephemeral }) => mounted.has(name) && (emptyDir ?? ephemeral));
+  const hasOthers = [...initContainers, ...containers].some(({ name }) => name !== container && !meshSetup.has(name));
+  const hasVolumes = volumes.some(({ name, emptyDir, ephemeral }) => mounted.has(name) && (emptyDir ?? ephemeral));
+  const kept = hasOthers ? "containers" : hasVolumes ? "volumes" : undefined;
   const hasCrashed = starts > 1 || !status.state?.running;
-  return { start: hasCrashed ? "crashed" : status.ready ? "ready" : "not-ready", ...(keptState && { keptState }) };
+  return {
+    start: hasCrashed ? "crashed" : status.ready ? "ready" : "not-ready",
+    ...(kept && { keptState: true, kept }),
+  };
 }

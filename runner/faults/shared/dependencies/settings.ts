@@ -45,6 +45,10 @@ export const failureSchema = z.strictObject({
     .boolean()
     .optional()
     .describe("For pods: kills the application once the dependency is gone, so that it has to start without it"),
+  via: z
+    .enum(["ephemeral-container", "network-policy"])
+    .optional()
+    .describe("For pods: how the dependency is taken away; defaults to the first of these that is allowed"),
   requireUse: z
     .boolean()
     .optional()
@@ -60,12 +64,17 @@ export function slownessOf({ delay, bandwidth }: Failure): Pick<Failure, "delay"
 }
 
 /** The first of its settings that doesn't go with the others. */
-export function conflictIn({ to, mode, delay, bandwidth, restart }: Failure, hitsPods: boolean): string | undefined {
+export function conflictIn(
+  { to, mode, delay, bandwidth, restart, via }: Failure,
+  hitsPods: boolean,
+): string | undefined {
   if (mode !== "slow" && (delay ?? bandwidth) !== undefined) return "delay and bandwidth need mode: slow";
   if (mode === "unresolved" && (to.cidr !== undefined || isIP(to.host ?? "") !== 0))
     return "mode: unresolved needs a name; for addresses, use refuse or hang";
   if (mode === "unresolved" && to.port !== undefined) return "a name fails to resolve for all ports; remove to.port";
+  if (via === "network-policy" && mode !== "hang") return "a NetworkPolicy can only drop packets; set mode: hang";
   if (hitsPods) return undefined;
+  if (via !== undefined) return "via is for pods";
   if (to.service !== undefined) return "to.service is for pods; add select.namespace, or use to.host for machines";
   return restart ? "restart is for pods; on machines, add a process-kill after this fault" : undefined;
 }

@@ -6,6 +6,7 @@ import {
   isForbidden,
   isPassing,
   mayWe,
+  resources,
   unlessGone,
   whoAreWe,
   type PodRef,
@@ -39,6 +40,29 @@ export async function tryHelper(
       : { by: "admission", says: messageOf(error) };
   }
 }
+
+/**
+ * Whether Pod Security would refuse a helper that needs more than `baseline` allows. The dry run of an ephemeral
+ * container doesn't get that far without the right to add one, so this tries a pod, or else reads the namespace's label.
+ */
+export async function breaksPodSecurity(namespace: string, helper: V1Container, world: World): Promise<boolean> {
+  const client = await world.kubernetes();
+  if (!(await mayWe({ apiGroup: "", resource: "pods", verb: "create", namespace }, client.connection))) {
+    const { metadata } = (await client.find({ resource: resources.namespaces, name: namespace })) ?? {};
+    return ["baseline", "restricted"].includes(metadata?.labels?.["pod-security.kubernetes.io/enforce"] ?? "");
+  }
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: helper.name }, spec: { containers: [helper] } };
+  return client.create(resources.pods, namespace, pod, { dryRun: true }).then(
+    () => false,
+    (error: unknown) => {
+      if (isPassing(error)) throw error;
+      return isPodSecurity(messageOf(error));
+    },
+  );
+}
+
+/** The API server gives no reason of its own for it. */
+export const isPodSecurity = (message: string): boolean => message.includes("violates PodSecurity");
 
 interface Launch {
   /** Reads the pod, and throws if there is no point in waiting. */

@@ -62,7 +62,7 @@ export function whyNothingIsCut(
 }
 
 /** The default is Ingress, plus Egress if there are egress rules. */
-function typesOf({ spec }: V1NetworkPolicy): readonly string[] {
+export function typesOf({ spec }: V1NetworkPolicy): readonly string[] {
   return spec?.policyTypes ?? (spec?.egress ? ["Ingress", "Egress"] : ["Ingress"]);
 }
 
