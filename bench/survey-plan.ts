@@ -1,6 +1,8 @@
 /** Planning a survey of 500 workloads, beside listing the same objects with the same client and keeping nothing. */
-import { planSurvey } from "../runner/campaigns/index.ts";
-import { resources } from "../runner/platform/index.ts";
+import { runChecks } from "../cli/survey/obstacles.ts";
+import { cellCheck, planSurvey } from "../runner/campaigns/index.ts";
+import { fewAtOnce } from "../runner/core/index.ts";
+import { resources, type V1Pod } from "../runner/platform/index.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { worldFor } from "../test/world.ts";
 import { environmentOf, fillCluster } from "./cluster.ts";
@@ -15,9 +17,12 @@ const timed = (work: () => Promise<unknown>) => async () => {
   return { ms: performance.now() - startMs };
 };
 
+const podRef = ({ metadata }: V1Pod) => ({ namespace: "shop", name: metadata!.name!, uid: metadata!.uid! });
+
 const server = await startLocalApiServer();
 const world = worldFor({
   ...(await environmentOf(server)),
+  observers: {},
   optIn: { labels: { app: "service-*" } },
   limits: { pods: 10, podsOfWorkload: "50%" },
   traffic: { hosts: ["*.shop.svc"], maxRate: "200/s", maxRequests: 1_000_000 },
@@ -34,7 +39,33 @@ try {
     }),
   });
   const beside = { what: "listing them", measured: of("list", "ms") };
-  printFigures([{ what: "500 workloads", measured: of("plan", "ms"), unit: "ms", beside, maxRatio: 2 }]);
+  const checks = await runChecks(world.environment);
+  const pods = await client.all(resources.pods, { namespace: "shop" }, podRef);
+  const checked = await byTurns(1, {
+    dryRuns: timed(async () => {
+      const cells = Array.from({ length: 4 * size.deployments }, (_, index) => pods[index % pods.length]!);
+      const [failure] = await fewAtOnce(cells, 16, (pod) => client.deletePod(pod, { dryRun: true }));
+      if (failure) throw failure;
+    }),
+    plan: timed(async () => {
+      // No kubelet is there to run the check of a freeze.
+      const set = { exempt: "pod-frozen" };
+      const { cells } = await planSurvey(world, { namespaces: ["shop"], set, check: cellCheck(world, checks) });
+      const refused = cells.find(({ skipped }) => skipped && skipped.code !== "exempt");
+      if (refused) throw new Error(JSON.stringify(refused));
+    }),
+  });
+  const dryRuns = { what: "a dry run for each cell", measured: checked("dryRuns", "ms") };
+  printFigures([
+    { what: "500 workloads", measured: of("plan", "ms"), unit: "ms", beside, maxRatio: 2 },
+    {
+      what: "with the checks of their runs",
+      measured: checked("plan", "ms"),
+      unit: "ms",
+      beside: dryRuns,
+      maxRatio: 5,
+    },
+  ]);
 } finally {
   await world.close();
   await server.close();

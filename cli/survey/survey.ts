@@ -1,7 +1,7 @@
 import { surveyPlanText } from "../../reports/survey/text.ts";
 import { pinnedWords } from "../../reports/words/survey-dependencies.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
-import { planSurvey, settledPlan, type SurveyPlan } from "../../runner/campaigns/index.ts";
+import { cellCheck, planSurvey, settledPlan, type RunChecks, type SurveyPlan } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { protectionRefusals, requireVerifiedTls } from "../../runner/planning/index.ts";
@@ -18,6 +18,7 @@ import { styleFor } from "../results/judged-run.ts";
 import { optionWords, shellWords, timeBudgetMs } from "../terminal/arguments.ts";
 import { print, printJson, warn } from "../terminal/output.ts";
 import { findCheckpoint } from "./checkpoint.ts";
+import { platformObstacles, runChecks } from "./obstacles.ts";
 import { withPins } from "./pins.ts";
 import { runSurvey } from "./run.ts";
 import { commandAgain, type CommandOptions } from "./scope.ts";
@@ -33,9 +34,14 @@ export async function surveyCommand(given: CommandOptions): Promise<number> {
   const options = { ...given, ...checkpoint?.scope };
   const id = runId("survey", realClock.wall());
   const survey = async (world: World): Promise<number> => {
-    await requireVerifiedTls(world, process.env);
-    if (options.plan || options.save !== undefined)
-      return showPlan(await withPins(await planFor(world, options), options), options);
+    const unverified = await requireVerifiedTls(world, process.env);
+    // A suite is run later, and maybe with other rights.
+    if (options.save !== undefined) return showPlan(await withPins(await planFor(world, options), options), options);
+    const checks = { ...(await runChecks(environment)), allowProtected: options.allowProtected, unverified };
+    if (options.plan) {
+      const forAll = await platformObstacles(world, options.out);
+      return showPlan(await planFor(world, options, { ...checks, forAll }), options);
+    }
     // The guard would refuse each cell in turn.
     const refusals = protectionRefusals(environment, options.allowProtected);
     if (refusals.length > 0) throw new Refused(refusals);
@@ -43,7 +49,9 @@ export async function surveyCommand(given: CommandOptions): Promise<number> {
     return withSuite({ kind: "survey", id, platforms, options }, async (campaign) => {
       const { signal } = campaign;
       const wait = { clock: realClock, signal, onWait: (service: string) => warn(progressWords.settling(service)) };
-      const plan = await settledPlan(() => planFor(world, options, signal), checkpoint?.lastCell, wait);
+      // Without the lock, another run's faults would pass for obstacles.
+      const replan = () => planFor(world, options, campaign.hasLock ? checks : undefined, signal);
+      const plan = await settledPlan(replan, checkpoint?.lastCell, wait);
       return runSurvey(campaign, { id, world, platforms, plan, options, withinMs, checkpoint });
     });
   };
@@ -66,7 +74,12 @@ Name another file with --env, or write one for the cluster that kubectl uses; th
   return inOwnLab({ quiet: json, kubernetes: true, specimen: false, events: false, demo: true });
 }
 
-async function planFor(world: World, options: CommandOptions, signal?: AbortSignal): Promise<SurveyPlan> {
+async function planFor(
+  world: World,
+  options: CommandOptions,
+  checks?: RunChecks,
+  signal?: AbortSignal,
+): Promise<SurveyPlan> {
   const { namespace, only, includeOutages, dependencies } = options;
   return planSurvey(world, {
     clock: realClock,
@@ -76,6 +89,7 @@ async function planFor(world: World, options: CommandOptions, signal?: AbortSign
     set: parameters(options.set, "checkout.path=/cart"),
     includeOutages,
     dependencies,
+    check: checks && cellCheck(world, checks),
   }).catch((error: unknown) => withHowToGrant(error, world.environment));
 }
 

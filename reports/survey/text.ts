@@ -19,6 +19,7 @@ import {
   unreadWarnings,
   verdictSigns,
 } from "../words/survey.ts";
+import { cellWarnings } from "../words/survey-progress.ts";
 import { visible } from "../words/untrusted.ts";
 import { findingLines, type Finding } from "./findings.ts";
 import { gridLines, type Grid } from "./grid.ts";
@@ -62,7 +63,7 @@ export function surveyPlanText(plan: SurveyPlan, style: Style = plainStyle): str
     wrapped(measureNotes(plan), style, "faint"),
     ...skipsOf(plan).map((skip) => findingLines(skip, style)),
     [
-      ...wrapped(unreadWarnings(plan), style, "inconclusive"),
+      ...wrapped([...unreadWarnings(plan), ...cellWarnings(plan)], style, "inconclusive"),
       ...wrapped(outages.length > 0 ? [surveyWords.plannedOutages(outages)] : [], style, "broken"),
       ...wrapped(dependencyWarnings(plan), style, "broken"),
       ...wrapped([planSummary(plan)], style, "strong"),

@@ -235,7 +235,10 @@ function checkStep({ command }: SurveyResult, cells: readonly SurveyCell[]): Ste
 
 /** The cells that don't run, grouped by the reason. */
 export function skipsOf(plan: SurveyPlan, maxNames = 6): CellFinding[] {
-  const skipped = plan.cells.filter((cell) => cell.skipped && isSelected(cell));
+  // A cell is listed under each of its obstacles.
+  const skipped = plan.cells
+    .filter((cell) => cell.skipped && isSelected(cell))
+    .flatMap((cell) => [cell, ...(cell.moreObstacles ?? []).map((more) => ({ ...cell, skipped: more }))]);
   return [...Map.groupBy(skipped, (cell) => skipWords(cell.skipped!).reason)]
     .sort(([, a], [, b]) => b.length - a.length)
     .map(([reason, cells]) => {

@@ -82,6 +82,57 @@ export function notExercisedWords({ dependencies = [], services }: SurveyResult,
   };
 }
 
+type Dependency = NonNullable<SurveyResult["dependencies"]>[number];
+type UnknownReason = NonNullable<NonNullable<Dependency["whyUnknown"]>["strength"]>;
+
+const unknownReasons: Readonly<Record<UnknownReason, string>> = {
+  "not-run": "its cell didn't run",
+  "not-away": "the run doesn't prove that it was away",
+  "unobserved-requests": "too many of the requests went unobserved to tell whether 99% succeeded",
+  "too-short": "it was back before a request could time out",
+  "use-unknown": "the run doesn't show whether the requests used it",
+  "no-readiness-probe": "only a readiness probe would show that",
+  "one-replica": "that would take the only pod down; add --include-outages to try it",
+  "not-tried": "it is only tried for pods that may be restarted",
+  "other-containers": "the application started, but its init containers and sidecars didn't have to",
+  "other-cause": "the pod didn't get ready, but nothing shows that this was why",
+  "too-little-time": "the kubelet restarted the application too late",
+};
+
+/** Why a cell that ran has left its question open; undefined for any other cell. */
+export function unknownWords({ dependencies = [] }: SurveyResult, cell: string) {
+  const dependency = dependencies.find((one) => one.cell === cell || one.start?.cell === cell);
+  const isStart = dependency?.cell !== cell;
+  const why = dependency?.whyUnknown?.[isStart ? "startsWithout" : "strength"];
+  if (!dependency || !why) return undefined;
+  const { service, name } = dependency;
+  const advice: Partial<Record<UnknownReason, string>> = {
+    "unobserved-requests": `send more with --set ${quoted(`${service}.rate=50/s`)}, or use a machine that is less busy`,
+    "other-containers": `leave these cells out with --set ${quoted(`${service}.exempt=starting-without`)}`,
+  };
+  return {
+    summary: `Whether ${service} ${isStart ? "starts without" : "needs"} ${name} is unknown: ${unknownReasons[why]}.`,
+    ...(advice[why] && { advice: advice[why] }),
+  };
+}
+
+/** For the column `new pod starts`. */
+export function startAnswer({ startsWithout, keptVolumes, whyUnknown, start }: Dependency): string {
+  if (keptVolumes) return "yes, with its emptyDir kept";
+  return startsWithout === "unknown" && (!start || whyUnknown?.startsWithout === "not-run")
+    ? "not tried"
+    : startsWithout;
+}
+
+/** The starts that have no cell, whose reasons would otherwise be missing. */
+export function untriedStartNotes({ dependencySearch }: SurveyPlan): string[] {
+  const untried = (dependencySearch?.candidates ?? []).filter(({ noStart }) => noStart);
+  return [...Map.groupBy(untried, ({ noStart }) => noStart!)].map(
+    ([why, same]) =>
+      `No start without a dependency is tried for ${listed([...new Set(same.map(({ service }) => service))])}: ${unknownReasons[why]}.`,
+  );
+}
+
 export function pinnedWords(plan: SurveyPlan): string {
   const { length } = plannedIn(plan);
   return length === 0

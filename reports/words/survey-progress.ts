@@ -1,6 +1,6 @@
 /** What a survey says while it runs, and about how to go on. */
 import type { SurveyCell, SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
-import { count, listedInProse } from "../../runner/core/counts.ts";
+import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { clockTime, inMinutes, roughTime, time } from "../../runner/core/durations.ts";
 import type { Style } from "../format.ts";
 import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, unreadWarnings } from "./survey.ts";
@@ -76,3 +76,11 @@ export const savedWords = {
     return `Wrote ${drills} to ${path}.${missing > 0 ? ` It leaves out ${count(missing, "cell")}, which its header lists.` : ""}\n${progressWords.toRun(gate)}`;
   },
 };
+
+/** Each warning once, with the cells that it is about. */
+export function cellWarnings({ cells }: SurveyPlan): string[] {
+  const pairs = cells.flatMap(({ id, warnings = [] }) => warnings.map((warning) => ({ id, warning })));
+  return [...Map.groupBy(pairs, ({ warning }) => warning)].map(
+    ([warning, same]) => `In ${listed(same.map(({ id }) => id))}, ${warning}`,
+  );
+}

@@ -16,7 +16,13 @@ import { quoted } from "../../scenarios/shell.ts";
 import { clauses, sentence, was } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
 import { noCauseFound } from "./survey-causes.ts";
-import { notExercisedWords, unreadSourceNotes } from "./survey-dependencies.ts";
+import {
+  notExercisedWords,
+  startAnswer,
+  unknownWords,
+  unreadSourceNotes,
+  untriedStartNotes,
+} from "./survey-dependencies.ts";
 import { middle } from "./times.ts";
 import { alarmWords } from "./verdicts.ts";
 
@@ -186,6 +192,8 @@ export function unexplainedWords(
   const { id, state, skipped, forecast } = cell;
   if (isUndecided(cell)) {
     const unused = notExercisedWords(result, id);
+    const unknown = unknownWords(result, id);
+    if (unknown) return { label: "unknown", ...unknown };
     return unused ? { label: "not exercised", ...unused } : { label: state, summary: `${id} was ${state}.` };
   }
   const said = (label: string, reason: string) => ({ label, summary: `${symptom(service, [cell])}: ${reason}.` });
@@ -310,7 +318,7 @@ export function unreadWarnings(plan: SurveyPlan): string[] {
   const parts = plan.unread.map(({ part, detail }) =>
     sentence(`services may be missing, since ${part} could not be read: ${detail}`),
   );
-  return [...parts, ...unreadSourceNotes(plan)];
+  return [...parts, ...unreadSourceNotes(plan), ...untriedStartNotes(plan)];
 }
 
 /** What limits the headline. */
@@ -362,14 +370,14 @@ export const dependencyHeads = ["service", "depends on", "strength", "callers wa
 
 /** Goes under {@link dependencyHeads}. */
 export function dependencyRow(dependency: Dependency): string[] {
-  const { service, name, strength, recovered, startsWithout } = dependency;
+  const { service, name, strength, recovered, servedAgain } = dependency;
   return [
     service,
     name,
     strengthWords[strength].label,
     waitOf(dependency) ?? "–",
-    recovered.replace("-", " "),
-    startsWithout,
+    servedAgain ? "yes" : recovered.replace("-", " "),
+    startAnswer(dependency),
   ];
 }
 
@@ -387,7 +395,11 @@ export function dependencyFacts(dependency: Dependency): string[] {
     no: "did not recover",
     unknown: "",
   };
-  const start = { yes: "new pods start", no: "new pods can't start", unknown: "" };
+  const start = {
+    yes: `new pods start${dependency.keptVolumes ? ", if they can do with an empty emptyDir" : ""}`,
+    no: "new pods can't start",
+    unknown: "",
+  };
   return [wait ? `callers waited ${wait}` : "", recovery[dependency.recovered], start[dependency.startsWithout]].filter(
     Boolean,
   );

@@ -42,13 +42,14 @@ export function needsNewPreflight(fault: PlannedFault, { faults, responses = [] 
 /** @throws Refused, or what the platform answered */
 export async function preflightFault(
   fault: PlannedFault,
-  { plan, kinds, world, clock, run, journal }: PreflightInput,
-  stop: AbortSignal,
+  input: Pick<PreflightInput, "plan" | "kinds" | "world" | "clock" | "run"> & Partial<Pick<PreflightInput, "journal">>,
+  stop?: AbortSignal,
 ): Promise<void> {
+  const { plan, kinds, world, clock, run, journal } = input;
   const kind = kinds.faults[fault.kind]!;
   if (!kind.preflight) return;
   const hitMachines = [...plan.faults, fault].flatMap((one) => machinesAmong(one, clock.wall()));
-  const note = (text: string): void => journal.append("note", { text });
+  const note = (text: string): void => journal?.append("note", { text });
   const context = { world, clock, run, kind: fault.kind, hitMachines, note };
   await withDeadline(
     clock,

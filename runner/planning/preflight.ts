@@ -4,7 +4,7 @@ import { formatRate } from "../../scenarios/values.ts";
 import { Refused, type Clock, type ClusterWatch, type Inventory, type Plan } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { ProbeLimits } from "../kinds/index.ts";
-import { watchCluster, type World } from "../platform/index.ts";
+import { askOnce, watchCluster, type World } from "../platform/index.ts";
 import { callBudgetWarnings, listingWarnings, type ProbeCalls } from "./call-budget.ts";
 import { needsApproval } from "./logins.ts";
 import { withZones, type PlanInput } from "./plan.ts";
@@ -78,5 +78,7 @@ function addRate(rates: Map<string, number>, probe: string, limit: NonNullable<P
 export function clusterLister(world: World, clock: Clock): Pick<ClusterWatch, "list"> | undefined {
   const { kubernetes } = world.environment;
   const api = async () => (await world.kubernetes()).connection;
-  return kubernetes && watchCluster({ api, namespaces: kubernetes.namespaces, clock, note: () => {} });
+  if (!kubernetes) return undefined;
+  const cluster = watchCluster({ api, namespaces: kubernetes.namespaces, clock, note: () => {} });
+  return { list: (scope) => askOnce(world, ["list", scope], () => cluster.list(scope)) };
 }

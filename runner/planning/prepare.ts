@@ -20,6 +20,7 @@ import { wallsOf, type Environment } from "../environment/index.ts";
 import { actionsFor, needsOf, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
+  askOnce,
   takeInventory,
   unverifiedLinks,
   withGroups,
@@ -139,7 +140,8 @@ export async function prepare(input: {
     namespaces: namespacesHit(written, kinds, world.environment),
     wholeRegion: needsWholeRegion(written.faults, kinds),
   };
-  const { identity, inventory } = input.described ?? (await discoverPatiently(world, clock, needs));
+  const { identity, inventory } =
+    input.described ?? (await askOnce(world, ["inventory", needs], () => discoverPatiently(world, clock, needs)));
   const named = { ...input, scenario: await patiently(world, clock, () => withZoneNames({ ...input, inventory })) };
   const planning = { ...named, inventory, checksRights: !!input.shortcomings, isDescribed: !!input.described };
   const resolving = async () => resolveProbes(planning, await planFaults(planning));

@@ -18,7 +18,7 @@ import {
   type Resolution,
   type ResolveContext,
 } from "../kinds/index.ts";
-import { isForbidden } from "../platform/index.ts";
+import { askOnce, isForbidden } from "../platform/index.ts";
 import { longestDrillMs } from "./calendar.ts";
 import { examine, shortcomings } from "./doctor.ts";
 import { changesByProbes, onlyLooks } from "./guard.ts";
@@ -148,7 +148,11 @@ function contextOf({ world, clock, inventory }: ResolveInput, { faults }: Plan):
     hit: faults.flatMap(({ targets }) => targets),
     cutSubnets: faults.flatMap(({ subnets = [] }) => subnets),
     backends(namespace) {
-      if (!read.has(namespace)) read.set(namespace, readBackends(cluster!, namespace));
+      if (!read.has(namespace))
+        read.set(
+          namespace,
+          askOnce(world, ["backends", namespace], () => readBackends(cluster!, namespace)),
+        );
       return read.get(namespace)!;
     },
   };

@@ -15,7 +15,7 @@ import {
   type ResolveContext,
   type ServiceRoute,
 } from "../kinds/index.ts";
-import { knock, meshFacts, noClusterDns, type ObserverPool, type World } from "../platform/index.ts";
+import { askOnce, knock, meshFacts, noClusterDns, type ObserverPool, type World } from "../platform/index.ts";
 import { requireMeshAccess } from "./mesh-access.ts";
 import { matchesHost } from "./traffic.ts";
 
@@ -109,7 +109,9 @@ async function chooseRoute(spec: ProbeSpec, service: FoundService, { world, cloc
   const wanted = needsMesh || (spec["mesh"] === undefined && environment.observers) ? service.mesh : undefined;
   const pool = environment.observers && (await world.observers()).pool?.shared;
   const isFromHere = places.includes("here") || (places.length === 0 && !wanted && !pool?.lookupsTimeOut);
-  const host = isFromHere ? await nameInReach(service, world, clock, pool) : undefined;
+  const host = isFromHere
+    ? await askOnce(world, ["in reach", service.host, service.port], () => nameInReach(service, world, clock, pool))
+    : undefined;
   if (places.includes("here") && !host)
     throw new ExpectedError(`this machine can't reach Service ${service.name}; remove here from observers`);
   if (places.length > 0 && !places.some(isInPods)) return { says: "from its observers", host };

@@ -123,7 +123,8 @@ const surveyNamespaces = inFolder("kubelets", "survey-namespaces");
 const surveyServers = inFolder("kubelets", "survey-servers");
 const survey = inFolder("kubelets", "survey-cells survey-command kept-connections");
 const surveyChanges = inFolder("kubelets", "survey-dependencies change-manifests forecast");
-const surveys = [survey, surveyCauses, surveyNamespaces, surveyServers, surveyChanges];
+const surveyRestricted = inFolder("kubelets", "survey-restricted");
+const surveys = [survey, surveyRestricted, surveyCauses, surveyNamespaces, surveyServers, surveyChanges];
 const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
 
 /** conda-forge's oldest release since 1.26. All other tests use its newest. */
@@ -270,6 +271,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-ambient": meshShard("istio-ambient"),
   "kubelets-survey": oneStep("the survey's command and its cells", survey),
   "kubelets-changes": oneStep("surveys of dependencies, and forecasts of changes", surveyChanges),
+  "kubelets-restricted": oneStep("a survey's plan and dependencies under Pod Security", surveyRestricted),
   "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
   "kubelets-sound": someTests("surveys of sound workloads that look suspicious", surveyNamespaces, "accuses none"),
   "kubelets-shop": someTests("a survey of a shop with 8 weaknesses", surveyNamespaces, "weaknesses of the shop"),

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import { chooseDrill } from "../../cli/drills/drill.ts";
-import { planSurvey, suiteOfSurvey, type SurveyOptions, type SurveyPlan } from "../../runner/campaigns/index.ts";
+import { runChecks } from "../../cli/survey/obstacles.ts";
+import {
+  cellCheck,
+  planSurvey,
+  suiteOfSurvey,
+  type SurveyOptions,
+  type SurveyPlan,
+} from "../../runner/campaigns/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadSuite } from "../../scenarios/suite.ts";
 import { worldFor } from "../world.ts";
@@ -10,6 +17,7 @@ import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 const httpGet = { path: "/ready", port: 8080 };
 const quick = { httpGet, periodSeconds: 1, failureThreshold: 2 };
 const optIn = { chaos: "allowed" };
+const exemptAll = { "firedrill.dev/exempt": "all" };
 const operator = (name: string) => ({
   apiVersion: "db.example.com/v1",
   kind: "Cluster",
@@ -27,6 +35,7 @@ interface Shape {
   readonly container?: object;
   readonly sidecars?: readonly object[];
   readonly service?: object | false;
+  readonly serviceAnnotations?: object | undefined;
   readonly labels?: object;
 }
 
@@ -80,6 +89,10 @@ const shop: Record<string, [Shape, string, string]> = {
   spared: [annotated("exempt", "rollout, zone-lost"), "requests", "runs exempt runs runs exempt"],
   "mistyped-key": [annotated("exmpt", "all"), "requests", all("refused")],
   "mistyped-value": [annotated("exempt", "rolout"), "requests", all("refused")],
+  "exempt-label": [{ labels: { ...optIn, ...exemptAll } }, "requests", all("refused")],
+  "exempt-prefix": [{ metadata: { annotations: { "firedrill.io/exempt": "all" } } }, "requests", all("refused")],
+  "exempt-service": [{ serviceAnnotations: exemptAll }, "requests", all("refused")],
+  "exempt-copied": [{ ...annotated("exempt", "all"), serviceAnnotations: exemptAll }, "requests", all("exempt")],
   "wrong-port": [annotated("port", "81"), "replicas", all("refused")],
 };
 
@@ -118,7 +131,7 @@ describe("the plan of a survey, on a real API server", function () {
       });
     if (!service) return;
     await put(`services/specs/${at}`, "v1", "Service", {
-      metadata: { namespace },
+      metadata: { namespace, annotations: shape.serviceAnnotations },
       spec: { ports: [{ port: 80, targetPort: 8080 }], ...service },
     });
     await put(`endpointslices/${at}`, "discovery.k8s.io/v1", "EndpointSlice", {
@@ -127,7 +140,11 @@ describe("the plan of a survey, on a real API server", function () {
     });
   }
 
-  async function plan(options: SurveyOptions = {}, keys: object = {}, access: object = {}): Promise<SurveyPlan> {
+  async function plan(
+    options: SurveyOptions & { forAll?: string[] } = {},
+    keys: object = {},
+    access: object = {},
+  ): Promise<SurveyPlan> {
     const world = worldFor({
       kubernetes: { kubeconfig: server.kubeconfig, context: "local", ...access },
       optIn: { labels: optIn },
@@ -137,7 +154,9 @@ describe("the plan of a survey, on a real API server", function () {
       ...keys,
     });
     try {
-      return await planSurvey(world, { namespaces: ["shop"], ...options });
+      const { forAll } = options;
+      const check = forAll && cellCheck(world, { ...(await runChecks(world.environment)), forAll });
+      return await planSurvey(world, { namespaces: ["shop"], ...options, check });
     } finally {
       await world.close();
     }
@@ -239,6 +258,36 @@ describe("the plan of a survey, on a real API server", function () {
     const seen = await plan({}, { traffic: { hosts: ["*.svc"], maxRate: "5/s", maxRequests: 100_000 } });
     assert.partialDeepStrictEqual(cell("web/rollout", seen).entry!.set, { rate: "200/m", "kept-rate": "100/m" });
     assert.equal(outcomes("web", seen), "runs runs runs over-limits runs");
+  });
+
+  it("leaves a whole namespace alone that has an exempt, and says where that belongs", async () => {
+    await put("namespaces/spared", "v1", "Namespace", { metadata: { annotations: exemptAll } });
+    await deploy("spared", "web");
+    for (const access of [{}, { namespaces: ["spared"], namespaceUid: "namespaces/spared" }]) {
+      const seen = await plan({ namespaces: ["spared"] }, {}, access);
+      assert.equal(outcomes("web", seen), all("refused"));
+      assert.match(
+        JSON.stringify(seen.cells[0]),
+        /annotation of namespace spared, exempts nothing; .* on the workload/,
+      );
+    }
+  });
+
+  it("lists all that a run would be refused for, and each once", async () => {
+    const { metadata } = await server.call("GET", "/api/v1/namespaces/kube-system");
+    const obstacles = async (id: string, keys: object, forAll: string[] = []) => {
+      const { skipped, moreObstacles = [] } = cell(
+        id,
+        await plan({ only: [id], forAll }, keys, { clusterUid: metadata.uid }),
+      );
+      return [skipped ?? [], moreObstacles].flat().map((one) => ("detail" in one ? one.detail : one.code));
+    };
+    assert.deepEqual(await obstacles("worker/pod-killed", {}), []);
+    const found = await obstacles("lopsided/zone-lost", { protected: true }, ["on hold"]);
+    assert.match(
+      found.join("\n"),
+      /^it would take 2 of 3 pods.*\non hold\n(.*allows no observers.*\n)+.*is protected.*$/,
+    );
   });
 
   it("says what was mistyped", async () => {

@@ -4,6 +4,7 @@ import type { JudgedRun } from "../../judging/index.ts";
 import type { Reporter, Stop } from "../engine/contract.ts";
 import type { EndedRun, PlannedRun } from "../gate/result.ts";
 import type { Cause } from "./causes/cause.ts";
+import { leavesUnknown } from "./dependencies/judge.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import { cellOfRun, skippedCell, type CellRun } from "./outcome.ts";
 import type { PlannedCell, SkipReason, SurveyCell, SurveyPlan, SurveyService } from "./result.ts";
@@ -111,7 +112,9 @@ export class SurveyCells implements Reporter<PlannedRun> {
   }
 
   async #add(planned: PlannedCell, ended: CellRun, before: Fingerprint | undefined): Promise<void> {
-    const cell = cellOfRun(planned, ended);
+    const ran = cellOfRun(planned, ended);
+    const isOpen = ran.state === "held" && leavesUnknown(this.#plan, ran.id, ended.judged!);
+    const cell: SurveyCell = isOpen ? { ...ran, state: "inconclusive" } : ran;
     const { id, state } = cell;
     this.runs.set(id, ended);
     if ((state === "held" || state === "broken") && ended.exitCode !== exitCodes.notUndone)

@@ -4,6 +4,7 @@ import type { JudgedRun } from "../../judging/index.ts";
 import type { EndedRun } from "../gate/result.ts";
 import { groupSubject, workloadSubject, type Lack } from "../health.ts";
 import { countKilledPods, isGraceful } from "./causes/timeline.ts";
+import { isAboutDependency } from "./dependencies/dependency.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
 import { stateOfSkipped } from "./planning/plan.ts";
 
@@ -116,7 +117,9 @@ const exitCodeOfSkipped: Readonly<Record<SkipReason["code"], number>> = {
   pending: exitCodes.inconclusive,
 };
 
-function exitCodeOfCell({ state, skipped }: SurveyCell): number {
+function exitCodeOfCell({ state, skipped, failure }: SurveyCell): number {
+  // Its dependency stays unknown.
+  if (skipped?.code === "needs-requests" && isAboutDependency(failure)) return exitCodes.inconclusive;
   if (skipped) return exitCodeOfSkipped[skipped.code];
   return state === "held" || state === "broken" || state === "aborted" ? exitCodes[state] : exitCodes.inconclusive;
 }

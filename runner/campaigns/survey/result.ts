@@ -81,7 +81,8 @@ export type SkipReason =
   /** `command` is a shell command that opts in. */
   | { readonly code: "not-opted-in"; readonly detail: string; readonly command?: string }
   | { readonly code: "exempt" }
-  | { readonly code: "over-limits"; readonly detail: string }
+  /** `limit` is its key in the environment's `limits`. */
+  | { readonly code: "over-limits"; readonly detail: string; readonly limit?: string }
   /** By the guard or the environment, for any other reason. */
   | { readonly code: "refused"; readonly detail: string }
   | { readonly code: "no-zones" }
@@ -123,6 +124,10 @@ export interface PlannedCell {
   /** For a service that holds. */
   readonly estimatedMs?: number;
   readonly skipped?: SkipReason;
+  /** What would still keep it from running once `skipped` is dealt with. */
+  readonly moreObstacles?: readonly SkipReason[];
+  /** What its faults say to consider before it runs. */
+  readonly warnings?: readonly string[];
   /** Also set if the cell runs on request. */
   readonly forecast?: ForecastOutage;
 }

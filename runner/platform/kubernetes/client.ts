@@ -165,7 +165,7 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
   const namespacesByName = async (
     own: readonly string[],
     places: readonly string[] | undefined,
-    options: CallOptions,
+    { inspect, ...options }: ListingOptions,
   ): Promise<Namespace[]> => {
     if (!places) throw beyondNamespaces("this needs all pods of the cluster", connection.environment);
     const found = await Promise.all(
@@ -176,7 +176,9 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
         }),
       ),
     );
-    return found.filter((one) => one !== undefined).map(namespaceOf);
+    const there = found.filter((one) => one !== undefined);
+    for (const one of there) inspect?.(resources.namespaces, one);
+    return there.map(namespaceOf);
   };
   const withOwners = ownerReader(connection);
   const client: KubernetesClient = {

@@ -21,7 +21,7 @@ export interface ObserversClient {
    *
    * @throws Refused if the namespace wouldn't admit one
    */
-  preflight(placement: Placement, to: Destination): Promise<Admission>;
+  preflight(placement: Placement, to: Destination, client?: KubernetesClient): Promise<Admission>;
   /**
    * Delivers the program and the files, and waits until each observer of the group runs.
    *
@@ -65,8 +65,14 @@ export function connectObservers(settings: ObserversSettings, links: Links): Obs
   const pool = links.pool && connectPool(links.pool, settings, { cluster, program });
   return {
     pool,
-    preflight: async (placement, to) =>
-      checkAdmission(placement, to, settings, await links.kubernetes(), await pool?.pods(placement.namespace)),
+    preflight: async (placement, to, client) =>
+      checkAdmission(
+        placement,
+        to,
+        settings,
+        client ?? (await links.kubernetes()),
+        await pool?.pods(placement.namespace),
+      ),
     async start(group, given) {
       if (pool && group.in === "pods") return pool.start(group, given);
       const delivery = { ...given, files: { ...given.files, [programFile]: await program() } };

@@ -68,7 +68,7 @@ function overLimits(
     return limitReason(environment, total, replicas, count(replicas, noun));
   // Not about a run: a refusal.
   const detail = `all ${noun}s of a service lose a dependency together; to allow that, change limits.${share} from ${limits[share]} to ${whole} in environment ${name}`;
-  return { code: "over-limits", detail };
+  return { code: "over-limits", detail, limit: share };
 }
 
 /** Until the kubelet has acted on every probe that might call the dependency. */

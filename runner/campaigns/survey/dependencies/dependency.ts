@@ -27,6 +27,8 @@ export interface DependencyCandidate {
   readonly cell: string;
   /** The cell that restarts a pod without it, and how long that pod may take to get ready. */
   readonly start?: { readonly cell: string; readonly allowanceMs: number };
+  /** Why there is no such cell, if the service could have one. */
+  readonly noStart?: "no-readiness-probe" | "one-replica";
 }
 
 /** A source that couldn't be read, so that a service may have more dependencies than were found. */
@@ -66,7 +68,32 @@ export interface Dependency extends DependencyCandidate {
   readonly restarted: readonly string[];
   /** Whether a new pod became ready without it. */
   readonly startsWithout: "yes" | "no" | "unknown";
+  /** With `yes`: it started with what it had written to its emptyDir volumes, which a new pod wouldn't have. */
+  readonly keptVolumes?: true;
+  /** It served again, but nothing shows whether that took a restart, as on machines. */
+  readonly servedAgain?: true;
+  /** One for each of `strength` and `startsWithout` that is unknown. */
+  readonly whyUnknown?: { readonly strength?: UnknownReason; readonly startsWithout?: UnknownReason };
 }
+
+export type UnknownReason =
+  /** See the cell's `skipped`. */
+  | "not-run"
+  /** The run doesn't prove that the dependency was away all the time: see the cell's `headline`. */
+  | "not-away"
+  /** With the requests that weren't observed, the share that succeeded may be on either side of 99%. */
+  | "unobserved-requests"
+  | "too-short"
+  | "use-unknown"
+  /** No start is tried. */
+  | "no-readiness-probe"
+  | "one-replica"
+  | "not-tried"
+  /** It got ready, but its init containers or sidecars didn't start again. */
+  | "other-containers"
+  /** It didn't get ready, but nothing shows that the dependency was why. */
+  | "other-cause"
+  | "too-little-time";
 
 export interface DependencySearch {
   readonly candidates: readonly DependencyCandidate[];

@@ -41,7 +41,10 @@ export async function withDependencies<R extends Row>(
     const { id, settings, replicas } = service;
     if (service.kind === "etcd" || replicas === 0 || isExempt(settings, "dependencies") || !isWanted(id, only)) return;
     // Where a kill is not allowed, no command is run in a pod either.
-    const excluded = row.cells.find(({ failure }) => failure === "pod-killed" || failure === "machine-lost")?.excluded;
+    const excluded: SkipReason | undefined =
+      row.problem === undefined
+        ? row.cells.find(({ failure }) => failure === "pod-killed" || failure === "machine-lost")?.excluded
+        : { code: "refused", detail: row.problem };
     const isRead = service.kind === "workload" && !excluded;
     const pods = isRead ? await podsOf(service, world, platform) : [];
     const search = isRead ? await findDependencies(service, pods, await world.kubernetes(), directory!) : undefined;
@@ -52,19 +55,22 @@ export async function withDependencies<R extends Row>(
     const allowanceMs = replicas > 1 || includeOutages ? startAllowanceMs(pods) : undefined;
     for (const [index, one] of found.entries()) {
       const loss = { ...lossCell(service, one, pods[0], environment), excluded: excluded ?? ifMissing(one, directory) };
-      const isAllowed = isRead && !loss.excluded && loss.obstacle?.code !== "over-limits";
+      const isAllowed = isRead && !loss.excluded && !isExempt(settings, "starting-without");
       const start =
         isAllowed &&
         allowanceMs &&
         startCell(service, one, allowanceMs, restartsBefore(pods, replicas, index, clock.wall()));
       const provider = providerOf(one);
-      cells.push(loss, ...(start ? [start] : []));
+      // One pod is within the limits, but a survey that may not take the dependency away kills nothing for it either.
+      const obstacle = loss.obstacle?.code === "over-limits" ? loss.obstacle : undefined;
+      cells.push(loss, ...(start ? [{ ...start, obstacle }] : []));
       candidates.push({
         service: id,
         ...one,
         ...(provider && { provider }),
         cell: `${id}/${loss.failure}`,
         ...(start && { start: { cell: `${id}/${start.failure}`, allowanceMs } }),
+        ...(isAllowed && !start && { noStart: replicas > 1 || includeOutages ? "no-readiness-probe" : "one-replica" }),
       });
     }
   });

@@ -35,6 +35,12 @@ export function findGroups(view: View): Candidate[] {
       return {
         names: [name, `${name}.group`],
         marks: group.tags,
+        nearby: [
+          { where: "a tag of the group", marks: group.tags, isTag: true },
+          ...view.inventory.instances
+            .filter((one) => one.group === group.name)
+            .map(({ id, tags }) => ({ where: `a tag of ${id}`, marks: tags, isTag: true as const })),
+        ],
         plan: (id, settings) => groupRow(id, group, settings, view),
       };
     });

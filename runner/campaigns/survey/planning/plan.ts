@@ -1,6 +1,6 @@
 /** From a platform to the cells of its survey, and from those to a suite. Only reads. */
 import { suggest, suggestOne } from "../../../../scenarios/nearest.ts";
-import { ExpectedError, realClock, type Clock } from "../../../core/index.ts";
+import { ExpectedError, fewAtOnce, realClock, type Clock } from "../../../core/index.ts";
 import type { World } from "../../../platform/index.ts";
 import { isAboutDependency } from "../dependencies/dependency.ts";
 import { withDependencies } from "../dependencies/plan.ts";
@@ -14,6 +14,7 @@ import type {
   SurveyPlan,
 } from "../result.ts";
 import { findEtcd, findGroups } from "./machines.ts";
+import type { CellCheck } from "./obstacles.ts";
 import { readSurveyed, type Platform } from "./read.ts";
 import type { Candidate, DraftCell, Row } from "./row.ts";
 import { isExempt, parseOverrides, settingsOf } from "./settings.ts";
@@ -30,27 +31,33 @@ const mildestFirst: readonly FailureId[] = [
   "zone-lost",
 ];
 
+interface PlanOptions extends SurveyOptions {
+  readonly clock?: Clock;
+  readonly signal?: AbortSignal | undefined;
+  /** Without it, a run may still refuse a cell. */
+  readonly check?: CellCheck | undefined;
+}
+
+const maxConcurrentChecks = 16;
+
 /**
- * Finds the services, and decides for each failure whether it runs. The guard of a run may still refuse it.
+ * Finds the services, and decides for each failure whether it runs.
  *
  * @throws ExpectedError if the platform can't be read, or an option names something that isn't there
  */
-export async function planSurvey(
-  world: World,
-  options: SurveyOptions & { readonly clock?: Clock; readonly signal?: AbortSignal | undefined } = {},
-): Promise<SurveyPlan> {
+export async function planSurvey(world: World, options: PlanOptions = {}): Promise<SurveyPlan> {
   const { namespaces, clock = realClock, signal } = options;
   return planOn(world, await readSurveyed(world, [...new Set(namespaces)], clock, signal), options);
 }
 
-export async function planOn(world: World, platform: Platform, options: SurveyOptions): Promise<SurveyPlan> {
+export async function planOn(world: World, platform: Platform, options: PlanOptions): Promise<SurveyPlan> {
   const candidates = byId([...findEtcd(platform), ...findWorkloads(platform), ...findGroups(platform)]);
   const ids = [...candidates.keys()].sort();
   const overrides = parseOverrides(options.set ?? {}, ids);
   const standard = await Promise.all(
     ids.map(async (id) => {
       const candidate = candidates.get(id)!;
-      const { settings, problem } = settingsOf(id, candidate.marks, overrides);
+      const { settings, problem } = settingsOf(id, candidate, overrides);
       return { ...(await candidate.plan(id, settings)), problem };
     }),
   );
@@ -66,17 +73,38 @@ export async function planOn(world: World, platform: Platform, options: SurveyOp
   const ofDependencies = [...new Set(shown.flatMap((row) => row.cells.map(({ failure }) => failure)))]
     .filter(isAboutDependency)
     .sort((a, b) => Number(a.startsWith("starting")) - Number(b.startsWith("starting")) || a.localeCompare(b));
-  const cells = [...failures, ...ofDependencies].flatMap((failure) =>
-    shown.flatMap((row): PlannedCell[] => {
-      const draft = row.cells.find((cell) => cell.failure === failure);
-      if (!draft) return [];
-      const { forecast, estimatedMs } = draft;
+  const drafts = [...failures, ...ofDependencies].flatMap((failure) =>
+    shown.flatMap((row) => row.cells.filter((draft) => draft.failure === failure).map((draft) => ({ row, draft }))),
+  );
+  const planned = drafts.map(({ row, draft }) => {
+    const id = `${row.service.id}/${draft.failure}`;
+    const skipped = isSelected(row, draft) ? whySkipped(draft, row, options) : ({ code: "not-selected" } as const);
+    const obstacles = [draft.excluded, draft.obstacle].filter((one) => one !== undefined);
+    const entry = skipped ? undefined : entryOf(id, draft, entryIds);
+    return { id, row, draft, skipped, entry, obstacles, warnings: [] as readonly string[] };
+  });
+  const { check, signal } = options;
+  const toCheck = check ? planned.filter(({ entry, obstacles }) => entry && obstacles.every(canBeLifted)) : [];
+  const errors = await fewAtOnce(toCheck, maxConcurrentChecks, async (cell) => {
+    signal?.throwIfAborted();
+    const { obstacles, warnings } = await check!(cell.entry!, cell.obstacles);
+    Object.assign(cell, { obstacles: [...cell.obstacles, ...obstacles], warnings });
+  });
+  if (errors.length > 0) throw errors[0];
+  const cells = planned.map(
+    ({ id, row, draft, skipped, entry, obstacles: [obstacle, ...more], warnings }): PlannedCell => {
+      const { failure, forecast, estimatedMs } = draft;
       const { id: service, replicas } = row.service;
-      const isHealthy = replicas > 0 && row.ready >= replicas;
-      const cell = { id: `${service}/${failure}`, service, failure, ...(isHealthy && forecast && { forecast }) };
-      const skipped = isSelected(row, draft) ? whySkipped(draft, row, options) : ({ code: "not-selected" } as const);
-      return [skipped ? { ...cell, skipped } : { ...cell, entry: entryOf(cell.id, draft, entryIds), estimatedMs }];
-    }),
+      const cell = { id, service, failure, ...(replicas > 0 && row.ready >= replicas && forecast && { forecast }) };
+      if (skipped) return { ...cell, skipped };
+      if (!obstacle) return { ...cell, entry: entry!, estimatedMs, ...(warnings.length > 0 && { warnings }) };
+      const moreObstacles = canBeLifted(obstacle) || obstacle.code === "refused" ? more : [];
+      return {
+        ...cell,
+        skipped: forecast && !draft.excluded ? { code: "forecast-down", obstacle } : obstacle,
+        ...(moreObstacles.length > 0 && { moreObstacles }),
+      };
+    },
   );
   return {
     environment: platform.environment.name,
@@ -95,19 +123,21 @@ export async function planOn(world: World, platform: Platform, options: SurveyOp
   };
 }
 
+/** Why a cell isn't even tried, whatever its obstacles. */
 function whySkipped(
-  { failure, excluded, forecast, obstacle }: DraftCell,
-  { service: { settings, replicas }, ready, problem }: Row & { readonly problem: string | undefined },
+  { failure, excluded, forecast }: DraftCell,
+  { service: { settings, replicas }, ready, problem }: Row,
   { includeOutages }: SurveyOptions,
 ): SkipReason | undefined {
   if (isExempt(settings, failure)) return { code: "exempt" };
   if (problem !== undefined) return { code: "refused", detail: problem };
   if (replicas === 0) return { code: "scaled-to-zero" };
   if (ready < replicas) return { code: "unhealthy", ready, desired: replicas };
-  if (excluded || !forecast) return excluded ?? obstacle;
-  if (obstacle && includeOutages) return { code: "forecast-down", obstacle };
-  return includeOutages ? undefined : { code: "forecast-down" };
+  return forecast && !includeOutages ? (excluded ?? { code: "forecast-down" }) : undefined;
 }
+
+/** With any other obstacle, the cell's drill couldn't even be planned. */
+const canBeLifted = ({ code }: SkipReason): boolean => code === "not-opted-in" || code === "over-limits";
 
 /** Each gets its shortest name that means nothing else, not even a failure. */
 function byId(candidates: readonly Candidate[]): Map<string, Candidate> {

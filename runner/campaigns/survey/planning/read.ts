@@ -16,13 +16,20 @@ import {
   type World,
 } from "../../../platform/index.ts";
 import type { SurveyPlan } from "../result.ts";
+import { exemptionsAmong } from "./exemptions.ts";
 import type { View } from "./row.ts";
+
+type Metadata = KubernetesObject["metadata"];
 
 export interface Platform extends View, Pick<SurveyPlan, "namespaces" | "unread"> {
   /** Deployments, StatefulSets and DaemonSets in full, by uid. */
   readonly objects: ReadonlyMap<string, V1Deployment>;
   /** A running pod of each workload, by `shop/deployment/web`. */
   readonly samples: ReadonlyMap<string, V1Pod>;
+  /** The pods that have something like an `exempt`, by uid. */
+  readonly exempting: ReadonlyMap<string, Metadata>;
+  /** By name. */
+  readonly namespaceMarks: ReadonlyMap<string, Metadata>;
   /** By `shop/web`. */
   readonly services: ReadonlyMap<string, V1Service>;
   readonly slices: readonly WatchedSlice[];
@@ -46,9 +53,15 @@ export async function readSurveyed(
   const wanted = named.length > 0 ? named : environment.kubernetes?.namespaces;
   const objects = new Map<string, V1Deployment>();
   const samples = new Map<string, V1Pod>();
+  const exempting = new Map<string, Metadata>();
+  const namespaceMarks = new Map<string, Metadata>();
   const inspect = (resource: Resource, object: KubernetesObject): void => {
     const { metadata = {}, status } = object as V1Pod;
-    if (withTemplates.includes(resource)) objects.set(metadata.uid!, object);
+    const { uid = "", name = "", labels, annotations } = metadata;
+    if (resource === resources.pods && [labels, annotations].some((marks) => exemptionsAmong(marks).length > 0))
+      exempting.set(uid, metadata);
+    if (resource === resources.namespaces) namespaceMarks.set(name, metadata);
+    else if (withTemplates.includes(resource)) objects.set(uid, object);
     else if (resource === resources.pods && status?.phase === "Running" && !metadata.deletionTimestamp)
       samples.set(`${metadata.namespace}/${ownerOf(metadata)}`, object);
   };
@@ -82,6 +95,8 @@ export async function readSurveyed(
     unread,
     objects,
     samples,
+    exempting,
+    namespaceMarks,
     services: new Map(services.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one])),
     slices,
     budgets,

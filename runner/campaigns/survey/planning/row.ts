@@ -5,6 +5,7 @@ import type { Environment } from "../../../environment/index.ts";
 import { lossOf } from "../../../forecast/index.ts";
 import { optInCommandsFor, targetPolicyRefusals } from "../../../planning/index.ts";
 import type { FailureId, ForecastOutage, SkipReason, SurveyService } from "../result.ts";
+import type { Place } from "./exemptions.ts";
 import type { Settings } from "./settings.ts";
 
 /** A service that was found, before it has an id and settings. */
@@ -13,6 +14,8 @@ export interface Candidate {
   readonly names: readonly string[];
   /** Its annotations or tags. */
   readonly marks: Labels;
+  /** Where somebody may have put an `exempt` by mistake. */
+  readonly nearby?: readonly Place[];
   plan(id: string, settings: Settings): Row | Promise<Row>;
 }
 
@@ -20,6 +23,8 @@ export interface Row {
   readonly service: SurveyService;
   readonly ready: number;
   readonly cells: readonly DraftCell[];
+  /** What is wrong with its settings. Such a service is left alone. */
+  readonly problem?: string | undefined;
 }
 
 export interface DraftCell {
@@ -65,7 +70,7 @@ export function limitReason(
   if (limits[key] === undefined || taken <= max) return undefined;
   const remedy = key === "podsOfWorkload" ? "raise it, or set it to all" : "raise it";
   const detail = `it would take ${taken} of ${what}, but limits.${key} is ${limits[key]} in environment ${name}; to allow that, ${remedy}`;
-  return { code: "over-limits", detail };
+  return { code: "over-limits", detail, limit: key };
 }
 
 interface Replica {

@@ -6,9 +6,10 @@ import { ExpectedError, type Labels } from "../../../core/index.ts";
 import { ownershipTagKeys } from "../../../undoing/index.ts";
 import { parseList } from "../dependencies/list.ts";
 import { failuresOf } from "../result.ts";
+import { misplacedExempt, type Place } from "./exemptions.ts";
 
 const failures = [...new Set(Object.values(failuresOf).flat())];
-const exemptions = ["all", "none", "dependencies", ...failures];
+const exemptions = ["all", "none", "dependencies", "starting-without", ...failures];
 const itemsOf = (text: string): string[] => text.split(",").map((item) => item.trim());
 const name = (error: string) => z.string().regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, { error });
 
@@ -72,7 +73,7 @@ export function parseOverrides(set: Labels, services: readonly string[]): Map<st
  */
 export function settingsOf(
   service: string,
-  marks: Labels,
+  { marks, nearby = [] }: { readonly marks: Labels; readonly nearby?: readonly Place[] },
   overrides: ReadonlyMap<string, Settings>,
 ): { settings: Settings; problem: string | undefined } {
   const [forAll = {}, own = {}] = [overrides.get(""), overrides.get(service)];
@@ -87,8 +88,9 @@ export function settingsOf(
     if (problem === undefined) marked[key] = value;
     else problems.push(problem);
   }
+  const misplaced = "exempt" in own ? undefined : misplacedExempt(nearby, marked["exempt"]);
   const exempt = [forAll.exempt, own.exempt ?? marked["exempt"]].filter(Boolean).join(",");
-  return { settings: { ...forAll, ...marked, ...own, ...(exempt && { exempt }) }, problem: problems[0] };
+  return { settings: { ...forAll, ...marked, ...own, ...(exempt && { exempt }) }, problem: problems[0] ?? misplaced };
 }
 
 export function isExempt({ exempt = "" }: Settings, failure: string): boolean {

@@ -1,6 +1,6 @@
 /** The rows for Kubernetes workloads. */
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
-import { count, nameInRef, type Pod, type Workload } from "../../../core/index.ts";
+import { count, nameInRef, type Labels, type Pod, type Workload } from "../../../core/index.ts";
 import { takenByRollout, whyNothingRestarts } from "../../../faults/index.ts";
 import { budgetOf } from "../../../forecast/index.ts";
 import { isOwnPod, podTarget, workloadTarget, type Backends } from "../../../kinds/index.ts";
@@ -8,6 +8,7 @@ import { mostDown } from "../../../planning/index.ts";
 import { matchesSelector, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
 import type { FailureId, ForecastOutage, SkipReason } from "../result.ts";
 import { measurementOf, type Measurement } from "./endpoint.ts";
+import type { Place } from "./exemptions.ts";
 import type { Platform } from "./read.ts";
 import {
   bothRates,
@@ -58,11 +59,32 @@ export function findWorkloads(platform: Platform): Candidate[] {
       {
         names: [name, `${name}.${namespace}`, `${name}.${namespace}.${kind}`],
         marks: { ...sample?.metadata?.annotations, ...workload?.annotations },
+        nearby: placesNear(found, backendsOf(found), platform),
         plan: async (id, settings) =>
           rowOf(id, found, await measurementOf(found.ref, backendsOf(found), settings, platform), settings, platform),
       },
     ];
   });
+}
+
+function placesNear(
+  { namespace, workload, object, pods }: Found,
+  { slices }: Backends<Pod>,
+  platform: Platform,
+): Place[] {
+  const both = (what: string, metadata: Partial<Record<"labels" | "annotations", Labels>> | undefined): Place[] => [
+    { where: `an annotation of ${what}`, marks: metadata?.annotations },
+    { where: `a label of ${what}`, marks: metadata?.labels },
+  ];
+  return [
+    ...both("the workload", workload),
+    ...both("its pod template", object?.spec?.template.metadata),
+    ...pods.flatMap(({ name, uid }) => both(`pod ${name}`, platform.exempting.get(uid))),
+    ...slices.flatMap(({ service }) =>
+      both(`Service ${service}`, platform.services.get(`${namespace}/${service}`)?.metadata),
+    ),
+    ...both(`namespace ${namespace}`, platform.namespaceMarks.get(namespace)),
+  ];
 }
 
 /** Searching the whole namespace for each workload would take quadratic time. */

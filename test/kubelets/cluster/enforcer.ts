@@ -1,0 +1,58 @@
+// Enforces NetworkPolicies for one test, with kube-network-policies, which kind also uses.
+import { basename } from "node:path";
+import { afterTest } from "../../scratch.ts";
+import { apply, kubectl } from "./api.ts";
+import { addImages } from "./images.ts";
+import { nodes } from "./layout.ts";
+import { createNamespace } from "./namespace.ts";
+import { onNode, run } from "./processes.ts";
+
+/** The path of its program. */
+export const enforcerProgram = process.env["FIREDRILL_NETWORK_POLICIES"] || undefined;
+
+const name = "kube-network-policies";
+const image = `docker.io/test/${name}:1`;
+let imported: Promise<void> | undefined;
+
+/** It only sees the packets of pods that a policy selects. */
+export async function enforcePolicies(program: string): Promise<void> {
+  await (imported ??= addImages({ name: image, programs: [program], entrypoint: [basename(program)] }));
+  const own = await createNamespace("enforcer");
+  const rbac = { apiVersion: "rbac.authorization.k8s.io/v1", metadata: { name: own.name } };
+  afterTest(async () => {
+    await own.kubectl("delete", "daemonset", name, "--cascade=foreground", "--ignore-not-found");
+    await kubectl("delete", "clusterrole,clusterrolebinding", own.name, "--ignore-not-found");
+    // It only removes its table on SIGINT.
+    for (const node of nodes) await run(onNode(node.name, "nft", `add table inet ${name}; delete table inet ${name}`));
+  });
+  const resources = ["pods", "namespaces", "networkpolicies"];
+  await apply([
+    {
+      ...rbac,
+      kind: "ClusterRole",
+      rules: [{ apiGroups: ["", "networking.k8s.io"], resources, verbs: ["list", "watch"] }],
+    },
+    {
+      ...rbac,
+      kind: "ClusterRoleBinding",
+      roleRef: { kind: "ClusterRole", name: own.name },
+      subjects: [{ kind: "ServiceAccount", name: "default", namespace: own.name }],
+    },
+  ]);
+  const container = {
+    name,
+    image,
+    args: ["--hostname-override=$(NODE)", "--fail-open", "--netfilter-bug-1766-fix=false"],
+    env: [{ name: "NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
+    securityContext: { capabilities: { add: ["NET_ADMIN"] } },
+    readinessProbe: { tcpSocket: { port: 9080 }, periodSeconds: 1 },
+  };
+  const spec = { hostNetwork: true, terminationGracePeriodSeconds: 1, containers: [container] };
+  await own.apply({
+    apiVersion: "apps/v1",
+    kind: "DaemonSet",
+    metadata: { name },
+    spec: { selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec } },
+  });
+  await own.kubectl("rollout", "status", `daemonset/${name}`, "--timeout=120s");
+}
