@@ -13,6 +13,7 @@ import {
   outboundSockets,
   readSocketTables,
   resources,
+  type PodRef,
   type Socket,
   type V1NetworkPolicy,
   type World,
@@ -24,10 +25,10 @@ import { createPolicy, preflightPolicy, undoesPolicy } from "../kubernetes/tempo
 import { destinationSchema, isName, type Destination } from "./destination.ts";
 import { egressWithout, isAmong } from "./egress-rules.ts";
 import { podSchema } from "./in-pods.ts";
-import { prepareRestart, restartOutcome } from "./restart.ts";
+import { prepareRestart, restartOutcome, type Restart } from "./restart.ts";
 import { dependencyName, describeFailure, storedFailure, type Failure } from "./settings.ts";
 
-/** For the plugin to enforce the policy, and for idle connections to be closed. */
+/** For the plugin to enforce the policy. */
 export const cutWithinMs = 15_000;
 const pollMs = 500;
 
@@ -189,17 +190,18 @@ async function look(
   };
 }
 
-/** The fault's time begins only now: a request that hangs just at its end would pass for one that got by without. */
-async function awaitCut(plan: FaultPlan, uid: string, restarts: boolean, context: InjectContext): Promise<void> {
+/** An application that started before the policy was enforced would prove nothing. */
+async function restartOnceCut(plan: FaultPlan, pod: PodRef, restart: Restart, context: InjectContext): Promise<void> {
   const { clock, signal, stopping } = context;
   const untilMs = clock.now() + cutWithinMs;
-  for (;;) {
-    const seen = await look(plan, uid, context, restarts);
-    if (seen.state === "cut") return;
-    if (clock.now() >= untilMs) throw new ExpectedError(seen.says);
+  while ((await look(plan, pod.uid, context, true)).state !== "cut") {
+    // The check of the effect will say why.
+    if (clock.now() >= untilMs) return;
     stopping?.throwIfAborted();
     await clock.sleep(pollMs, signal);
   }
+  const kill = await prepareRestart(pod, restart, context);
+  await kill();
 }
 
 const egressOf = (plan: FaultPlan) => (namespace: string) => {
@@ -220,8 +222,7 @@ export const byPolicy = {
     await createPolicy(plan.undo, { ...context, spare }, egressOf(plan));
     context.allMarked?.();
     const pods = podsIn(plan.undo).filter(({ uid }) => !spared.includes(uid));
-    await allFinished(pods.map(({ uid, restart }) => awaitCut(plan, uid, restart !== undefined, context)));
-    await allFinished(pods.map(async (pod) => pod.restart && (await prepareRestart(pod, pod.restart, context))()));
+    await allFinished(pods.flatMap((pod) => (pod.restart ? restartOnceCut(plan, pod, pod.restart, context) : [])));
   },
 
   async observe(plan, context) {
@@ -233,11 +234,13 @@ export const byPolicy = {
         const { restart } = pods.find(({ uid }) => uid === id)!;
         const live = await readPod(target, context);
         if (!live) return { id, took: false, says: `${name} is gone` };
-        if (restart && restartOutcome(live, restart).start === "not-restarted")
-          return { id, took: false, isUnderway: true, says: `${restart.container} of ${name} has not restarted` };
-        const seen = await look(plan, id, context);
+        const isWaiting = restart !== undefined && restartOutcome(live, restart).start === "not-restarted";
+        const seen = await look(plan, id, context, isWaiting);
         if (seen.state === "open") return { id, took: false, says: seen.says };
-        // The injection has seen the cut, and a policy outlasts the container that can't be asked now.
+        if (isWaiting)
+          return { id, took: false, isUnderway: true, says: `${restart.container} of ${name} has not restarted` };
+        // Before a restart, the injection has seen the cut, which outlasts a container that keeps crashing.
+        if (seen.state === "unknown" && !restart) throw new Error(seen.says);
         return { id, took: seen.state === "cut" && seen.isTried, inForce: true, says: `${name}: ${says}` };
       }),
     );
