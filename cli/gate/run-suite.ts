@@ -43,6 +43,7 @@ export function withSuite(suite: SuiteCampaign, work: (campaign: Campaign) => Pr
  * Requires the approvals, and asks the user.
  *
  * @param describe what is shown above the question; ends in a newline
+ * @param hasMore whether drills follow that aren't written yet
  * @returns what was confirmed, for `runGate`
  */
 export async function confirmSuite(
@@ -50,10 +51,11 @@ export async function confirmSuite(
   { platforms, options }: Pick<SuiteCampaign, "platforms" | "options">,
   drills: readonly LoadedDrill[],
   describe: (environment: Environment) => string,
+  hasMore = false,
 ): Promise<{ calls: Map<GateDrill, DrillCall>; seed: number; retries: number }> {
   const { seed = randomSeed(), retries = defaultRetries } = options;
   const calls = new Map(drills.map(({ drill, call }) => [drill, call]));
-  if (campaign.hasLock && calls.size > 0) {
+  if (campaign.hasLock && (calls.size > 0 || hasMore)) {
     await campaign.requireApprovals([...calls.values()]);
     for (const { environment } of platforms.values())
       if (needsConfirming(environment, options))

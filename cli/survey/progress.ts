@@ -3,7 +3,7 @@ import { waitingFor, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import type { PlannedRun, Reporter, SurveyCell, SurveyPlan } from "../../runner/campaigns/index.ts";
+import { isZoneRun, zoneRunId, type PlannedRun, type Reporter, type SurveyCell, type SurveyPlan } from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { beforeWrites } from "../live/output.ts";
 import { styleFor } from "../results/judged-run.ts";
@@ -14,26 +14,33 @@ interface ProgressInput {
   readonly plan: SurveyPlan;
   /** Printed when the first cell starts. */
   readonly intro: string;
-  cellOf(id: string): SurveyCell;
+  /** One, except for a zone's run. */
+  cellsOf(run: string): readonly SurveyCell[];
 }
 
 /** A line for each cell that has ended and, on a terminal, a progress bar below them. */
 export async function surveyReporter(
   out: NodeJS.WriteStream,
-  { plan, intro, cellOf }: ProgressInput,
+  { plan, intro, cellsOf }: ProgressInput,
 ): Promise<Reporter<PlannedRun>> {
-  const cells = plan.cells.filter(({ entry }) => entry);
-  const width = Math.max(...cells.map(({ id }) => id.length));
+  const running = plan.cells.filter(({ entry }) => entry);
+  const zones = plan.zoneOutage?.zones ?? [];
+  const zonesMs = running.filter(isZoneRun).reduce((sum, { estimatedMs = 0 }) => sum + estimatedMs, 0);
+  const runs = [
+    ...running.filter((cell) => !isZoneRun(cell)),
+    ...zones.map((zone) => ({ id: zoneRunId(zone), estimatedMs: zonesMs / zones.length })),
+  ];
+  const width = Math.max(...running.map(({ id }) => id.length));
   const style = (await styleFor(out)) ?? plainStyle;
   const redraws = out.isTTY && !isPlainTerminal(process.env);
   const update = redraws ? (await import("log-update")).createLogUpdate(out) : undefined;
   let done = 0;
   let current: { id: string; startMs: number } | undefined;
   const position = () => {
-    const [first = 0, ...others] = cells.slice(done).map(({ estimatedMs = 0 }) => estimatedMs);
+    const [first = 0, ...others] = runs.slice(done).map(({ estimatedMs = 0 }) => estimatedMs);
     const runningMs = current ? realClock.now() - current.startMs : 0;
     const leftMs = others.reduce((sum, one) => sum + one, Math.max(0, first - runningMs));
-    return { done, all: cells.length, runningMs, leftMs };
+    return { done, all: runs.length, runningMs, leftMs };
   };
   const draw = (): void => update?.(style.faint(progressWords.bar(position(), current?.id)));
   const print = (text: string): void => {
@@ -53,7 +60,7 @@ export async function surveyReporter(
     onEnd({ drill }, doneNow) {
       done = doneNow;
       current = undefined;
-      print(progressWords.ended(cellOf(drill.id), { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
+      for (const cell of cellsOf(drill.id)) print(progressWords.ended(cell, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
     },
     onRetry: (spoiled, count) =>
       print(`  ${visible(`${retryWords.starting(spoiled.drill.id, count)}: ${whyOf(spoiled)}`)}`),

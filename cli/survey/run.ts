@@ -3,10 +3,13 @@ import { surveyJunit } from "../../reports/survey/junit.ts";
 import { surveyMarkdown } from "../../reports/survey/markdown.ts";
 import { surveyPlanText, surveyText } from "../../reports/survey/text.ts";
 import { stopInWords, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
+import { inWords } from "../../reports/words/report.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
 import {
+  exitCodeOfRuns,
   findCauses,
   fingerprintOf,
+  isZoneRun,
   judgeDependencies,
   runGate,
   SurveyCells,
@@ -22,6 +25,7 @@ import {
 } from "../../runner/campaigns/index.ts";
 import { exitCodes, realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
+import { judgeParts } from "../../runner/judging/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { defaultHealthyWithinMs } from "../../scenarios/suite.ts";
 import type { Platforms } from "../campaign/host.ts";
@@ -38,6 +42,7 @@ import { surveyFormats } from "./formats.ts";
 import { surveyReporter } from "./progress.ts";
 import { commandAgain, scopeSchema, type CommandOptions } from "./scope.ts";
 import { loadCells } from "./suite.ts";
+import { zoneRuns } from "./zone-runs.ts";
 
 interface Survey {
   readonly id: string;
@@ -63,7 +68,8 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
   const rest = { ...plan, cells: left, estimatedMs: left.reduce((sum, { estimatedMs = 0 }) => sum + estimatedMs, 0) };
   const style = await styleFor(process.stdout);
   const toRun = drills.filter(({ drill }) => !cells.runs.has(drill.id));
-  const confirmed = await confirmSuite(campaign, survey, toRun, () => `${surveyPlanText(rest, style)}\n`);
+  const hasZoneRuns = plan.cells.some(isZoneRun);
+  const confirmed = await confirmSuite(campaign, survey, toRun, () => `${surveyPlanText(rest, style)}\n`, hasZoneRuns);
 
   const folder = makeGateFolder(options.out, id);
   const start = { wallMs: realClock.wall(), nowMs: realClock.now() };
@@ -85,12 +91,15 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
   const progress = await surveyReporter(options.json ? process.stderr : process.stdout, {
     plan: rest,
     intro: progressWords.started(rest, withinMs, join(folder, "survey.html"), resume),
-    cellOf: (cell) => cells.get(cell),
+    cellsOf: (run) => (cells.zones.isCurrent(run) ? cells.zones.latest() : [cells.get(run)]),
   });
   const outcome = await runGate(campaign, {
     ...confirmed,
     withinMs,
     healthyWithinMs: defaultHealthyWithinMs,
+    ...(hasZoneRuns && {
+      following: zoneRuns({ ...survey, cells, folder, includeOutages: options.includeOutages, signal: campaign.signal }),
+    }),
     tolerates: toleratedLacks(plan),
     reporters: [cells, recorder, progress],
   });
@@ -114,6 +123,7 @@ function sourcesOf({ world, plan, options }: Survey): CellSources {
     warn,
     fingerprint: (service) => fingerprintOf(world, service, realClock),
     judge: (name) => judgedRun(join(options.out, name)),
+    judgeParts: (name, parts) => judgeParts(join(options.out, name), parts).map(inWords),
     async causes(service, { id, failure, state }, judged) {
       if (service.kind !== "workload" || state === "held") return [];
       const { namespace, workload, endpoint, settings } = service;
@@ -121,7 +131,7 @@ function sourcesOf({ world, plan, options }: Survey): CellSources {
       const dependency = plan.dependencySearch?.candidates.find(
         ({ cell, start }) => id === cell || id === start?.cell,
       )?.name;
-      return findCauses(world, { namespace, workload, ...asked, failure, dependency, run: judged });
+      return findCauses(world, { namespace, workload, ...asked, failure: failure === "zone-outage" ? "zone-lost" : failure, dependency, run: judged });
     },
   };
 }
@@ -150,7 +160,7 @@ function resultOf(
     exitCode:
       outcome?.stopped?.code === "no-lock"
         ? outcome.exitCode
-        : surveyExitCode({ ...plan, cells }, outcome?.exitCode ?? exitCodes.inconclusive),
+        : surveyExitCode({ ...plan, cells }, outcome ? exitCodeOfRuns(plan, outcome) : exitCodes.inconclusive),
     command: commandAgain({ ...options, only: [] }),
     ...(checkpoint && { resumedFrom: checkpoint.survey }),
     ...(!outcome && { unfinished: true }),

@@ -4,7 +4,7 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Document } from "yaml";
 import { savedWords } from "../../reports/words/survey-progress.ts";
-import { suiteOfSurvey, type SurveyPlan } from "../../runner/campaigns/index.ts";
+import { isZoneRun, suiteOfSurvey, type SurveyPlan } from "../../runner/campaigns/index.ts";
 import { ExpectedError, messageOf, privateFolder, writeNamedFile } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { laidOut } from "../../scenarios/layout.ts";
@@ -22,7 +22,7 @@ export async function loadCells(
   plan: SurveyPlan,
   platforms: Platforms,
 ): Promise<{ plan: SurveyPlan; drills: LoadedDrill[] }> {
-  if (!plan.cells.some(({ entry }) => entry)) return { plan, drills: [] };
+  if (suiteOfSurvey(plan).drills.length === 0) return { plan, drills: [] };
   const kinds = await loadKinds();
   const suite = suiteSchema.parse(suiteOfSurvey(plan));
   const listed = new Map(suite.drills.map((drill) => [drill.id, drill]));
@@ -32,7 +32,7 @@ export async function loadCells(
   const cells = [...plan.cells];
   for (const [index, { entry, estimatedMs: _, ...cell }] of plan.cells.entries()) {
     try {
-      if (entry) drills.push(await load({ ...listed.get(entry.id)!, id: cell.id, line: null }));
+      if (entry && !isZoneRun({ ...cell, entry })) drills.push(await load({ ...listed.get(entry.id)!, id: cell.id, line: null }));
     } catch (error) {
       if (!(error instanceof Error && "exitCode" in error)) throw error;
       cells[index] = { ...cell, skipped: { code: "refused", detail: messageOf(error) } };

@@ -90,6 +90,7 @@ async function planFor(
     includeOutages,
     dependencies,
     check: checks && cellCheck(world, checks),
+    isForSuite: options.save !== undefined,
   }).catch((error: unknown) => withHowToGrant(error, world.environment));
 }
 

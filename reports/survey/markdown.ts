@@ -12,6 +12,7 @@ import {
   surveyWords,
   verdictSigns,
 } from "../words/survey.ts";
+import { zoneNotes } from "../words/survey-zones.ts";
 import { utcOf } from "../words/times.ts";
 import { escaped, fitting, mostCharacters, table } from "../words/untrusted.ts";
 import { findingMarkdown, type Finding } from "./findings.ts";
@@ -41,7 +42,7 @@ export function surveyMarkdown(result: SurveyResult): string {
       .filter(Boolean)
       .join(" · "),
     ...grids.map((grid) => gridMarkdown(grid, maxBytes.grids / grids.length, rest)),
-    ...notes(measureNotes(result)),
+    ...notes([...zoneNotes(result), ...measureNotes(result)]),
     ...section("Causes and fixes", findingsOf(result), maxBytes.findings, "finding"),
     result.dependencies && `### Dependencies\n\n${table(dependencyHeads, dependencies, maxBytes.dependencies, rest)}`,
     ...section("Not run", skipsOf(result), maxBytes.skips, "reason"),

@@ -16,6 +16,7 @@ import {
   surveyWarnings,
   surveyWords,
 } from "../words/survey.ts";
+import { zoneNotes } from "../words/survey-zones.ts";
 import { utcOf } from "../words/times.ts";
 import { copyable, searchable } from "./controls.ts";
 import { findingsMarkup, retryFinding } from "./findings.ts";
@@ -88,7 +89,7 @@ function keyFigures(result: SurveyResult): Frame["figures"] {
 function services(result: SurveyResult, grids: readonly Grid[]): Markup {
   return html`<ul class="legend" aria-label="legend">${surveyWords.legend.map(([tone, sign, meaning]) => html`<li><span class="outcome ${tone}">${sign}</span>${meaning}</li>`)}</ul>
 ${grids.map(gridMarkup)}
-${notes([`${surveyWords.figures} ${surveyWords.openCell}`, ...measureNotes(result)])}`;
+${notes([`${surveyWords.figures} ${surveyWords.openCell}`, ...zoneNotes(result), ...measureNotes(result)])}`;
 }
 
 function notes(sentences: readonly string[]): Content {

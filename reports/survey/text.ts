@@ -20,6 +20,7 @@ import {
   verdictSigns,
 } from "../words/survey.ts";
 import { cellWarnings } from "../words/survey-progress.ts";
+import { zoneNotes } from "../words/survey-zones.ts";
 import { visible } from "../words/untrusted.ts";
 import { findingLines, type Finding } from "./findings.ts";
 import { gridLines, type Grid } from "./grid.ts";
@@ -44,7 +45,7 @@ export function surveyText(result: SurveyResult, style: Style = plainStyle): str
   const findings = findingsOf(result);
   return paragraphs([
     ...resultGrids(result).map((grid) => shortGrid(grid, style)),
-    wrapped(measureNotes(result), style, "faint"),
+    wrapped([...zoneNotes(result), ...measureNotes(result)], style, "faint"),
     dependencyLines(result, style),
     ...firstFindings(skipsOf(result), max.reasons, "reason", style),
     ...firstFindings(findings, max.findings, "finding", style),
@@ -60,7 +61,7 @@ export function surveyPlanText(plan: SurveyPlan, style: Style = plainStyle): str
     wrapped([surveyTitle(plan)], style, "strong"),
     ...planGrids(plan).map((grid) => gridLines(grid, style)),
     candidateLines(plan, style),
-    wrapped(measureNotes(plan), style, "faint"),
+    wrapped([...zoneNotes(plan), ...measureNotes(plan)], style, "faint"),
     ...skipsOf(plan).map((skip) => findingLines(skip, style)),
     [
       ...wrapped([...unreadWarnings(plan), ...cellWarnings(plan)], style, "inconclusive"),

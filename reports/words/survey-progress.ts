@@ -4,6 +4,7 @@ import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { clockTime, inMinutes, roughTime, time } from "../../runner/core/durations.ts";
 import type { Style } from "../format.ts";
 import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, unreadWarnings } from "./survey.ts";
+import { zoneNotes } from "./survey-zones.ts";
 import { visible } from "./untrusted.ts";
 
 interface Position {
@@ -38,11 +39,12 @@ export const progressWords = {
   },
 
   ended(cell: SurveyCell, { done, all, leftMs }: Position, idWidth: number, style: Style): string {
-    const { id, state, tookMs, skipped } = cell;
-    const label = style[state === "held" || state === "broken" ? state : "inconclusive"](cellLabel(cell).padEnd(14));
+    const { zone, ...rest } = cell;
+    const { id, state, tookMs, skipped } = rest;
+    const label = style[state === "held" || state === "broken" ? state : "inconclusive"](cellLabel(rest).padEnd(14));
     const notes = skipped ? [skipWords(skipped).reason] : [`took ${roughTime(tookMs ?? 0)}`, timeLeft(leftMs)];
     const number = `${String(done).padStart(String(all).length)}/${all}`;
-    return `${number}  ${visible(id).padEnd(idWidth)}  ${label}  ${style.faint(visible(notes.filter(Boolean).join(", ")))}`;
+    return `${number}  ${visible(id).padEnd(idWidth)}  ${label}  ${style.faint(visible([zone, ...notes].filter(Boolean).join(", ")))}`;
   },
 
   settling: (service: string) => `Waiting for ${service} to recover from its last cell.`,
@@ -67,6 +69,7 @@ export const savedWords = {
       `To run it:  ${gate}`,
       "It doesn't cover services that are added later, so save it again then. That overwrites your edits.",
       ...unreadWarnings(plan),
+      ...zoneNotes(plan),
       ...(leftOut(plan).length > 0 ? ["The gate passes without these cells, which are left out:"] : []),
       ...leftOut(plan).map(({ id, skipped }) => `  ${id}: ${skipWords(skipped!).reason}`),
     ].map(visible),

@@ -70,6 +70,12 @@ function occasionsOf(cells: readonly PlannedCell[], service: SurveyService): str
 
 /** `✓ 0 failed`, `✗ down 9 s`, `– exempt`. Only a cell that held has a tick. */
 export function cellLabel(cell: SurveyCell): string {
+  // Where nothing failed, no zone was worse than another.
+  const hasWorst = cell.zone !== undefined && (cell.state !== "held" || impactOf(cell) !== undefined);
+  return hasWorst ? `${stateLabel(cell)} (${cell.zone})` : stateLabel(cell);
+}
+
+function stateLabel(cell: SurveyCell): string {
   switch (cell.state) {
     case "held":
       if (cell.failure.startsWith("without-") && cell.requests?.failed)
@@ -352,11 +358,12 @@ export function cellTally(cells: readonly SurveyCell[]): string {
     .join(", ");
 }
 
-export function planSummary({ cells, estimatedMs }: SurveyPlan): string {
+export function planSummary({ cells, estimatedMs, zoneOutage }: SurveyPlan): string {
   const running = cells.filter(({ skipped }) => !skipped);
   if (running.length === 0) return "There is nothing to run.";
   const services = count(new Set(running.map(({ service }) => service)).size, "service");
-  return `${count(running.length, "drill")} on ${services} will take about ${roughTime(estimatedMs, "up")} if nothing breaks.`;
+  const drills = running.filter(({ failure }) => failure !== "zone-outage").length + (zoneOutage?.zones.length ?? 0);
+  return `${count(drills, "drill")} on ${services} will take about ${roughTime(estimatedMs, "up")} if nothing breaks.`;
 }
 
 export const strengthWords: Readonly<Record<Dependency["strength"], { label: string; meaning: string }>> = {

@@ -81,6 +81,8 @@ export type { Cause } from "./survey/causes/cause.ts";
 export { findCauses } from "./survey/causes/find-causes.ts";
 export type * from "./survey/result.ts";
 export { cellCheck, type RunChecks } from "./survey/planning/obstacles.ts";
+export { planZoneRun } from "./survey/planning/zone-outage.ts";
+export { exitCodeOfRuns, isZoneRun, zoneRunId } from "./survey/zone-cells.ts";
 export { planSurvey, suiteOfSurvey } from "./survey/planning/plan.ts";
 export type { DependencySource, UnreadSource } from "./survey/dependencies/dependency.ts";
 export { judgeDependencies } from "./survey/dependencies/judge.ts";

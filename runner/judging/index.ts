@@ -5,7 +5,8 @@
 export type { Doubt, JudgedObserver, NoteFact, Noticed, Remark, SharedOutage, Spared } from "./facts/run.ts";
 export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
 export { withNotifications } from "./notifications.ts";
-export { judge, judgeRun, recordedHistories, type JudgeOptions } from "./judge.ts";
+export type { RunPart } from "./parts.ts";
+export { judge, judgeParts, judgeRun, recordedHistories, type JudgeOptions } from "./judge.ts";
 export {
   reportSchema,
   type EffectFacts,

@@ -22,6 +22,7 @@ import { judgedResponses } from "./responses.ts";
 import { isOpen, verdictOf } from "./verdict.ts";
 import { allowingForLogins } from "./logins.ts";
 import { byObservers, judgedObservers } from "./observers.ts";
+import { narrowed, type RunPart } from "./parts.ts";
 import { scoreOf } from "./score.ts";
 import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
@@ -297,6 +298,16 @@ export async function judgeRun(
   );
   const recorded = await recordedHistories(folder.endsWith(".ndjson") ? dirname(folder) : folder, history);
   return { run: judgeHistory(history, { ...keep, recorded }), problems };
+}
+
+/**
+ * Judges each part of a run by itself.
+ *
+ * @throws ExpectedError when there is nothing to judge
+ */
+export function judgeParts(folder: string, parts: readonly RunPart[]): RunFacts[] {
+  const history = readHistory(readJournal(folder).entries);
+  return parts.map((part) => judgeHistory(narrowed(history, part), {}));
 }
 
 /**

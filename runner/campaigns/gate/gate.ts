@@ -10,6 +10,8 @@ interface GateInput extends Policy {
   /** How long an environment may take to be healthy again after a drill. */
   readonly healthyWithinMs: number;
   readonly reporters: readonly Reporter<PlannedRun>[];
+  /** Drills that follow, each chosen once the one before has ended. With this, no two drills run at the same time. */
+  readonly following?: AsyncIterable<{ readonly drill: GateDrill; readonly call: DrillCall }>;
 }
 
 export interface GateOutcome extends Outcome<PlannedRun> {
@@ -18,14 +20,20 @@ export interface GateOutcome extends Outcome<PlannedRun> {
 
 /** Runs the drills of a gate or a survey in rounds. */
 export async function runGate(campaign: Campaign, input: GateInput): Promise<GateOutcome> {
-  const { calls, healthyWithinMs, reporters } = input;
+  const { calls, healthyWithinMs, reporters, following } = input;
   const rng = seeded(input.seed);
   // A retry keeps its seed: it must not draw an easier target, nor shift those of later runs.
-  const requests = roundsOf([...calls.keys()]).map((item) => {
+  const requestOf = (item: PlannedRun, call: DrillCall) => {
     const { id: label, name } = item.drill;
-    return { ...calls.get(item.drill)!, seed: Math.floor(rng.next() * 2 ** 32), item, label, name, healthyWithinMs };
-  });
-  const outcome = await campaign.run({ ...input, mayBegin, runs: () => requests.values() }, reporters);
+    return { ...call, seed: Math.floor(rng.next() * 2 ** 32), item, label, name, healthyWithinMs };
+  };
+  const requests = roundsOf([...calls.keys()]).map((item) => requestOf(item, calls.get(item.drill)!));
+  async function* inTurn(rest: NonNullable<typeof following>) {
+    yield* requests;
+    for await (const { drill, call } of rest) yield requestOf({ drill, round: 1 }, call);
+  }
+  const source = following ? { runs: () => inTurn(following) } : { mayBegin, runs: () => requests.values() };
+  const outcome = await campaign.run({ ...input, ...source }, reporters);
   const notRun = requests.flatMap(({ item }) =>
     outcome.runs.some(({ drill, round }) => drill === item.drill && round === item.round) ? [] : item,
   );

@@ -8,6 +8,7 @@ import { leavesUnknown } from "./dependencies/judge.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import { cellOfRun, skippedCell, type CellRun } from "./outcome.ts";
 import type { PlannedCell, SkipReason, SurveyCell, SurveyPlan, SurveyService } from "./result.ts";
+import { isZoneRun, ZoneCells, type ZoneSources } from "./zone-cells.ts";
 
 interface CellsCheckpoint {
   readonly isComplete: boolean;
@@ -15,7 +16,7 @@ interface CellsCheckpoint {
   readonly lastRunMs: Record<string, number>;
 }
 
-export interface CellSources {
+export interface CellSources extends ZoneSources {
   readonly clock: Clock;
   fingerprint(service: SurveyService): Promise<Fingerprint | undefined>;
   causes(service: SurveyService, cell: SurveyCell, run: JudgedRun | undefined): Promise<readonly Cause[]>;
@@ -34,8 +35,9 @@ export interface CellSources {
 const maxConcurrentReads = 8;
 
 export class SurveyCells implements Reporter<PlannedRun> {
-  /** By the cell's id, including those that were kept. */
+  /** By the id of their cell or zone, including those that were kept. */
   readonly runs = new Map<string, CellRun>();
+  readonly zones: ZoneCells;
   readonly #plan: SurveyPlan;
   readonly #sources: CellSources;
   readonly #cells = new Map<string, SurveyCell>();
@@ -47,6 +49,7 @@ export class SurveyCells implements Reporter<PlannedRun> {
   constructor(plan: SurveyPlan, sources: CellSources) {
     this.#plan = plan;
     this.#sources = sources;
+    this.zones = new ZoneCells(plan, sources);
   }
 
   /**
@@ -78,6 +81,7 @@ export class SurveyCells implements Reporter<PlannedRun> {
 
   /** Reads the cell's service right before its run. */
   async onBegin({ drill }: PlannedRun): Promise<void> {
+    if (this.zones.isCurrent(drill.id)) return;
     const cell = this.#plan.cells.find(({ id }) => id === drill.id)!;
     this.#before = await this.#fingerprint(cell);
     if (Date.parse(this.#before?.restartedAt ?? "") > (this.#lastRunMs.get(cell.service) ?? Infinity))
@@ -86,6 +90,10 @@ export class SurveyCells implements Reporter<PlannedRun> {
 
   /** Looks for causes right after the run. */
   onEnd(ended: EndedRun): Promise<void> {
+    if (this.zones.isCurrent(ended.drill.id)) {
+      this.runs.set(ended.drill.id, ended);
+      return this.zones.end(ended, (cell, run) => this.#withCauses(cell, run));
+    }
     const cell = this.#plan.cells.find(({ id }) => id === ended.drill.id)!;
     this.#lastRunMs.set(cell.service, this.#sources.clock.wall());
     return this.#add(cell, ended, this.#before);
@@ -99,13 +107,15 @@ export class SurveyCells implements Reporter<PlannedRun> {
   /** @param stopped why the remaining ones won't run */
   all(stopped?: Stop | null): SurveyCell[] {
     const reason = this.#reasonOf(stopped);
-    return this.#plan.cells.map((cell) => this.#cells.get(cell.id) ?? skippedCell(cell, cell.skipped ?? reason));
+    return this.#plan.cells.map((cell) =>
+      isZoneRun(cell) ? this.zones.get(cell, reason) : (this.#cells.get(cell.id) ?? skippedCell(cell, cell.skipped ?? reason)),
+    );
   }
 
   checkpoint(): CellsCheckpoint {
     const wanted = this.#plan.cells.filter(({ entry, skipped }) => entry ?? skipped?.code === "unhealthy");
     return {
-      isComplete: this.#finished.length === wanted.length,
+      isComplete: this.#finished.length === wanted.filter((cell) => !isZoneRun(cell)).length && this.zones.isComplete(),
       cells: this.#finished,
       lastRunMs: Object.fromEntries(this.#lastRunMs),
     };
@@ -124,10 +134,15 @@ export class SurveyCells implements Reporter<PlannedRun> {
   }
 
   async #explain(cell: SurveyCell, run: JudgedRun | undefined): Promise<void> {
+    this.#cells.set(cell.id, await this.#withCauses(cell, run));
+  }
+
+  async #withCauses(cell: SurveyCell, run: JudgedRun | undefined): Promise<SurveyCell> {
     try {
-      this.#cells.set(cell.id, { ...cell, causes: await this.#sources.causes(this.#serviceOf(cell), cell, run) });
+      return { ...cell, causes: await this.#sources.causes(this.#serviceOf(cell), cell, run) };
     } catch (error) {
       this.#sources.warn(this.#sources.words.noCauses(cell.id, messageOf(error)));
+      return cell;
     }
   }
 

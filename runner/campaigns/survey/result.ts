@@ -10,7 +10,8 @@ export const failuresOf = {
   etcd: ["member-lost", "leader-lost"],
 } as const;
 
-export type FailureId = (typeof failuresOf)[keyof typeof failuresOf][number] | DependencyFailure;
+/** `zone-outage` has no runs of its own: its cells share one for each zone. */
+export type FailureId = (typeof failuresOf)[keyof typeof failuresOf][number] | "zone-outage" | DependencyFailure;
 
 /**
  * What a service's cells measure. `requests`: HTTP or gRPC. `connections`: only that its port accepts them. `writes`:
@@ -143,6 +144,14 @@ export interface SurveyPlan<Cell extends PlannedCell = PlannedCell> {
   readonly estimatedMs: number;
   /** Parts of the platform that couldn't be read, so that services may be missing. */
   readonly unread: readonly { readonly part: string; readonly detail: string }[];
+  /** Absent unless `zone-outage` was selected. */
+  readonly zoneOutage?: {
+    /** Taken away in turn, each for `awayMs`. */
+    readonly zones: readonly string[];
+    readonly awayMs: number;
+    /** Without a zone, it is about all of them. */
+    readonly leftOut: readonly { readonly zone?: string; readonly skipped: SkipReason }[];
+  };
   /** Absent unless dependencies were asked for. */
   readonly dependencySearch?: DependencySearch;
 }
@@ -179,6 +188,10 @@ export interface SurveyCell extends PlannedCell {
   readonly recovery?: Bar;
   /** How many pods were killed at the end of their grace period. That breaks the cell, even if its run held. */
   readonly killedPods?: number;
+  /** For `zone-outage`: the worst zone, which the other keys are about. */
+  readonly zone?: string;
+  /** For `zone-outage`: each zone in which the service had replicas, or failed without any. */
+  readonly zones?: readonly ({ readonly zone: string } & Pick<SurveyCell, "state" | "run" | "requests" | "skipped">)[];
   readonly causes: readonly Cause[];
 }
 

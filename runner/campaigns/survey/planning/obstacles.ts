@@ -54,7 +54,7 @@ interface Found {
   readonly warnings?: readonly string[];
 }
 
-const reasonsOf = (error: unknown): readonly string[] =>
+export const reasonsOf = (error: unknown): readonly string[] =>
   error instanceof Refused ? error.reasons : [messageOf(error)];
 
 /** Planning a fault may run a command in its pods, which those that haven't opted in are spared. */
@@ -62,7 +62,7 @@ async function checkRights(scenario: Scenario, world: World, { kinds }: RunCheck
   return { refusals: (await notGranted({ scenario, kinds, hasWatchdog: true }, world, () => [])).says };
 }
 
-async function checkRun(scenario: Scenario, world: World, checks: RunChecks): Promise<Found> {
+export async function checkRun(scenario: Scenario, world: World, checks: Omit<RunChecks, "load">): Promise<Found> {
   const { kinds, clock, allowProtected, unverified = [] } = checks;
   const { plan, identity, ...prepared } = await prepare({
     scenario,

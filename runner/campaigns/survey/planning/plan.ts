@@ -13,12 +13,14 @@ import type {
   SurveyOptions,
   SurveyPlan,
 } from "../result.ts";
+import { isZoneRun } from "../zone-cells.ts";
 import { findEtcd, findGroups } from "./machines.ts";
 import type { CellCheck } from "./obstacles.ts";
 import { readSurveyed, type Platform } from "./read.ts";
 import type { Candidate, DraftCell, Row } from "./row.ts";
 import { isExempt, parseOverrides, settingsOf } from "./settings.ts";
 import { findWorkloads } from "./workloads.ts";
+import { withOutageCell, withZoneOutage, type ZoneOptions } from "./zone-outage.ts";
 
 const mildestFirst: readonly FailureId[] = [
   "evicted",
@@ -29,9 +31,10 @@ const mildestFirst: readonly FailureId[] = [
   "member-lost",
   "leader-lost",
   "zone-lost",
+  "zone-outage",
 ];
 
-interface PlanOptions extends SurveyOptions {
+interface PlanOptions extends SurveyOptions, Pick<ZoneOptions, "isForSuite"> {
   readonly clock?: Clock;
   readonly signal?: AbortSignal | undefined;
   /** Without it, a run may still refuse a cell. */
@@ -47,7 +50,8 @@ const maxConcurrentChecks = 16;
  */
 export async function planSurvey(world: World, options: PlanOptions = {}): Promise<SurveyPlan> {
   const { namespaces, clock = realClock, signal } = options;
-  return planOn(world, await readSurveyed(world, [...new Set(namespaces)], clock, signal), options);
+  const platform = await readSurveyed(world, [...new Set(namespaces)], clock, signal);
+  return withZoneOutage(await planOn(world, platform, options), world, platform, { ...options, clock });
 }
 
 export async function planOn(world: World, platform: Platform, options: PlanOptions): Promise<SurveyPlan> {
@@ -62,7 +66,7 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     }),
   );
   const found = options.dependencies ? await withDependencies(standard, world, platform, options) : undefined;
-  const rows = found?.rows ?? standard;
+  const rows = (found?.rows ?? standard).map((row) => withOutageCell(row, platform));
   const isSelected = selectionOf(options.only ?? [], rows);
   const shown = rows.filter((row) => row.cells.some((cell) => isSelected(row, cell)));
   const failures = mildestFirst.filter((failure) =>
@@ -193,7 +197,7 @@ export function suiteOfSurvey({ environment, cells }: SurveyPlan) {
   return {
     name: "survey",
     title: `What the services of ${environment} survive`,
-    drills: cells.flatMap(({ entry }) => entry ?? []),
+    drills: cells.filter((cell) => !isZoneRun(cell)).flatMap(({ entry }) => entry ?? []),
   };
 }
 

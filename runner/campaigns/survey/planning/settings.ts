@@ -9,7 +9,7 @@ import { failuresOf } from "../result.ts";
 import { misplacedExempt, type Place } from "./exemptions.ts";
 
 const failures = [...new Set(Object.values(failuresOf).flat())];
-const exemptions = ["all", "none", "dependencies", "starting-without", ...failures];
+const exemptions = ["all", "none", "dependencies", "starting-without", ...failures, "zone-outage"];
 const itemsOf = (text: string): string[] => text.split(",").map((item) => item.trim());
 const name = (error: string) => z.string().regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, { error });
 
@@ -94,5 +94,7 @@ export function settingsOf(
 }
 
 export function isExempt({ exempt = "" }: Settings, failure: string): boolean {
-  return itemsOf(exempt).some((item) => item === "all" || item === failure);
+  // An outage kills the same replicas, and more besides.
+  const covering = ["all", failure, failure === "zone-outage" && "zone-lost"];
+  return itemsOf(exempt).some((item) => covering.includes(item));
 }

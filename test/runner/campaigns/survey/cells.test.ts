@@ -52,6 +52,7 @@ async function play({
     warn: (text) => warnings.push(text),
     fingerprint: async ({ id }) => fingerprint(id),
     judge: async (run) => reportOf(run.split("-")[1]!),
+    judgeParts: () => [],
     causes: async () =>
       rest.causesFail ? assert.fail("the API is gone") : [{ code: "one-replica", fix: { commands: [] } }],
   });

@@ -1,0 +1,120 @@
+/** The drill that takes one zone away. Each service brings the probes and SLOs of its `zone-lost` cell. */
+import { stringify } from "yaml";
+import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
+import { findDrill } from "../../../../scenarios/find.ts";
+import { substitute } from "../../../../scenarios/parameters.ts";
+import { rate as rateSchema } from "../../../../scenarios/values.ts";
+import { readYaml } from "../../../../scenarios/yaml-tree.ts";
+import type { Environment } from "../../../environment/index.ts";
+import type { PlannedCell, SuiteEntry } from "../result.ts";
+import { probePrefix, sloPrefix } from "../zone-cells.ts";
+import { minRatePerReplica } from "./row.ts";
+
+/** As a drill is written. */
+interface Written {
+  readonly parameters: Readonly<Record<string, { readonly default?: string }>>;
+  readonly probes: Readonly<Record<string, { readonly rate?: string }>>;
+  readonly slos: readonly { readonly name: string; readonly probe: string; readonly recoversWithin?: string }[];
+  readonly abort: readonly { readonly probe: string }[];
+  readonly recovery: { readonly timeout: string; readonly stableFor: string };
+}
+
+interface ZoneDrill {
+  readonly zone: string;
+  readonly cells: readonly PlannedCell[];
+  /** `shop/deployment/web` */
+  readonly workloads: readonly string[];
+  readonly instances: readonly string[];
+  readonly includeOutages: boolean;
+}
+
+/** How long the zone stays away after the longest failover that a service is allowed. */
+const marginMs = 15_000;
+const baselineWithinMs = 60_000;
+/** For the injection, and for a fault that waits for the other one. */
+const slackMs = 120_000;
+
+const longest = (durations: readonly string[]): number => Math.max(...durations.map((one) => parseDuration(one)!));
+
+export async function zoneDrill(
+  { zone, cells, workloads, instances, includeOutages }: ZoneDrill,
+  environment: Environment,
+): Promise<{ text: string; awayMs: number }> {
+  const names = [...new Set(cells.map(({ entry }) => entry!.drill))];
+  const trees = new Map(await Promise.all(names.map(async (one) => [one, readYaml((await findDrill(one)).text)] as const)));
+  const valueOf = ({ drill, set }: SuiteEntry, key: string): string =>
+    String(set[key] ?? (trees.get(drill)!.value as Written).parameters[key]!.default);
+  const awayMs = longest(cells.map(({ entry }) => valueOf(entry!, "served-again-within"))) + marginMs;
+
+  const parts = cells.map((cell) => {
+    const [entry, prefix] = [cell.entry!, probePrefix(cell)];
+    const tree = trees.get(entry.drill)!;
+    const set = {
+      ...Object.fromEntries(Object.entries(entry.set).map(([key, value]) => [key, String(value)])),
+      // Replicas that can only run in the zone get their usual time once it is back.
+      "recovers-within": formatDuration(awayMs + parseDuration(valueOf(entry, "recovers-within"))!),
+    };
+    // Loading the whole drill reports any problem.
+    const { value, omitted } = substitute(tree, set, () => {});
+    const { probes, slos, abort, recovery } = value as Written;
+    const own = <T extends { readonly probe: string }>(all: readonly T[]): T[] =>
+      all.filter(({ probe }) => !omitted.has(probe)).map((one) => ({ ...one, probe: prefix + one.probe }));
+    const waitsForZone = (index: number) => (tree.value as Written).slos[index]!.recoversWithin === "$recovers-within";
+    return {
+      probes: Object.entries(probes).flatMap(([name, spec]) => (omitted.has(name) ? [] : [[prefix + name, spec] as const])),
+      slos: own(
+        slos.map((slo, index) => ({
+          ...slo,
+          name: sloPrefix(cell) + slo.name,
+          ...(waitsForZone(index) && { outageUntilUndo: "expected" }),
+        })),
+      ),
+      abort: own(abort),
+      recovery,
+    };
+  });
+
+  const timeoutMs = longest(parts.map(({ recovery }) => recovery.timeout));
+  const probes = parts.flatMap((part) => part.probes);
+  const fault = { at: "0s", for: formatDuration(awayMs) };
+  const drill = {
+    name: "survey-zone-outage",
+    title: `Take ${zone} away from the surveyed services`,
+    why: "The other zones must serve on their own, and every service must be complete again once the zone is back.",
+    tags: ["survey"],
+    probes: Object.fromEntries(withinTraffic(probes, baselineWithinMs + awayMs + timeoutMs + slackMs, environment)),
+    baseline: { for: "3s", within: formatDuration(baselineWithinMs) },
+    faults: [
+      instances.length > 0 && {
+        id: "machines",
+        kind: "zone-power-loss",
+        ...fault,
+        machines: "stop",
+        select: { zone, names: instances },
+      },
+      workloads.length > 0 && { id: "pods", kind: "node-drain", ...fault, kill: true, workloads, select: { zone } },
+    ].filter(Boolean),
+    slos: parts.flatMap(({ slos }) => slos),
+    abort: parts.flatMap(({ abort }) => abort),
+    limits: { zones: 1, instances: instances.length, etcdMembersDown: 1, ...(includeOutages && { podsOfWorkload: "all" }) },
+    recovery: {
+      timeout: formatDuration(timeoutMs),
+      stableFor: formatDuration(longest(parts.map(({ recovery }) => recovery.stableFor))),
+    },
+  };
+  return { text: stringify(drill, { aliasDuplicateObjects: false }), awayMs };
+}
+
+type Probes = readonly (readonly [name: string, spec: Written["probes"][string]])[];
+
+/** Lowers all rates alike, but none so far that it would show nothing: the guard then refuses the run. */
+function withinTraffic(probes: Probes, longestMs: number, { traffic }: Environment): Probes {
+  const rateOf = ({ rate }: Probes[number][1]): number => (rate === undefined ? 0 : rateSchema.parse(rate));
+  const wanted = probes.reduce((sum, [, spec]) => sum + rateOf(spec), 0);
+  const allowed = traffic ? Math.min(traffic.maxRate, (1_000 * traffic.maxRequests) / longestMs) : Infinity;
+  if (wanted <= allowed) return probes;
+  return probes.map(([name, spec]) => {
+    const perSecond = Math.max((rateOf(spec) * allowed) / wanted, minRatePerReplica);
+    return [name, perSecond < rateOf(spec) ? { ...spec, rate: `${Math.floor(perSecond * 60)}/m` } : spec];
+  });
+}
