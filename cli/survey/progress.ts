@@ -3,7 +3,14 @@ import { waitingFor, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import { isZoneRun, zoneRunId, type PlannedRun, type Reporter, type SurveyCell, type SurveyPlan } from "../../runner/campaigns/index.ts";
+import {
+  isZoneRun,
+  zoneRunId,
+  type PlannedRun,
+  type Reporter,
+  type SurveyCell,
+  type SurveyPlan,
+} from "../../runner/campaigns/index.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { beforeWrites } from "../live/output.ts";
 import { styleFor } from "../results/judged-run.ts";
@@ -60,7 +67,8 @@ export async function surveyReporter(
     onEnd({ drill }, doneNow) {
       done = doneNow;
       current = undefined;
-      for (const cell of cellsOf(drill.id)) print(progressWords.ended(cell, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
+      for (const cell of cellsOf(drill.id))
+        print(progressWords.ended(cell, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
     },
     onRetry: (spoiled, count) =>
       print(`  ${visible(`${retryWords.starting(spoiled.drill.id, count)}: ${whyOf(spoiled)}`)}`),

@@ -98,7 +98,13 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
     withinMs,
     healthyWithinMs: defaultHealthyWithinMs,
     ...(hasZoneRuns && {
-      following: zoneRuns({ ...survey, cells, folder, includeOutages: options.includeOutages, signal: campaign.signal }),
+      following: zoneRuns({
+        ...survey,
+        cells,
+        folder,
+        includeOutages: options.includeOutages,
+        signal: campaign.signal,
+      }),
     }),
     tolerates: toleratedLacks(plan),
     reporters: [cells, recorder, progress],
@@ -131,7 +137,14 @@ function sourcesOf({ world, plan, options }: Survey): CellSources {
       const dependency = plan.dependencySearch?.candidates.find(
         ({ cell, start }) => id === cell || id === start?.cell,
       )?.name;
-      return findCauses(world, { namespace, workload, ...asked, failure: failure === "zone-outage" ? "zone-lost" : failure, dependency, run: judged });
+      return findCauses(world, {
+        namespace,
+        workload,
+        ...asked,
+        failure: failure === "zone-outage" ? "zone-lost" : failure,
+        dependency,
+        run: judged,
+      });
     },
   };
 }

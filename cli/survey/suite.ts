@@ -32,7 +32,8 @@ export async function loadCells(
   const cells = [...plan.cells];
   for (const [index, { entry, estimatedMs: _, ...cell }] of plan.cells.entries()) {
     try {
-      if (entry && !isZoneRun({ ...cell, entry })) drills.push(await load({ ...listed.get(entry.id)!, id: cell.id, line: null }));
+      if (entry && !isZoneRun({ ...cell, entry }))
+        drills.push(await load({ ...listed.get(entry.id)!, id: cell.id, line: null }));
     } catch (error) {
       if (!(error instanceof Error && "exitCode" in error)) throw error;
       cells[index] = { ...cell, skipped: { code: "refused", detail: messageOf(error) } };

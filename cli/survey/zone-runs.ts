@@ -32,7 +32,12 @@ export async function* zoneRuns(input: ZoneRuns): AsyncGenerator<LoadedDrill> {
     const path = join(folder, `zone-outage-${encodeURIComponent(zone)}.yaml`);
     replaceFile(path, run.drill.text);
     const suite = suiteOf([path]);
-    const load = await drillLoader({ suite, file: undefined }, new Map([[undefined, () => loadKinds()]]), undefined, platforms);
+    const load = await drillLoader(
+      { suite, file: undefined },
+      new Map([[undefined, () => loadKinds()]]),
+      undefined,
+      platforms,
+    );
     yield load({ ...suite.drills[0]!, id: zoneRunId(zone) });
   }
 }

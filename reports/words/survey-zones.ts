@@ -20,14 +20,18 @@ export function zoneNotes(survey: SurveyPlan | SurveyResult): string[] {
       sentence(`${zone ? `zone ${zone} is not` : "no whole zone is"} taken away: ${why(skipped)}`),
     ),
     ...[...Map.groupBy(untried, ({ zone, reason }) => `${zone} ${reason}`).values()].map((same) =>
-      sentence(`zone ${same[0]!.zone} was not taken from ${listedInProse(same.map(({ service }) => service))}: ${same[0]!.reason}`),
+      sentence(
+        `zone ${same[0]!.zone} was not taken from ${listedInProse(same.map(({ service }) => service))}: ${same[0]!.reason}`,
+      ),
     ),
   ];
 }
 
 function planned({ zoneOutage, services, cells }: SurveyPlan): string {
   const { zones, awayMs } = zoneOutage!;
-  const hit = new Set(cells.flatMap(({ failure, skipped, service }) => (failure === "zone-outage" && !skipped ? service : [])));
+  const hit = new Set(
+    cells.flatMap(({ failure, skipped, service }) => (failure === "zone-outage" && !skipped ? service : [])),
+  );
   const has = (kind: string): boolean => services.some((one) => one.kind === kind && hit.has(one.id));
   return [
     `The zone outage takes ${listedInProse(zones)} away${zones.length > 1 ? " in turn" : ""}, for ${roughTime(awayMs)}, from all services of that column together.`,

@@ -90,6 +90,7 @@ export const campaignKinds: Readonly<Record<string, CampaignKind>> = {
         version: "1",
         words: { ...progressWords, stopped: (stop) => stopInWords(stop, "survey") },
         fingerprint: async () => ({ hash: "1" }),
+        judgeParts: () => [],
         causes: async () => [],
         judge: async () => undefined,
         warn() {},

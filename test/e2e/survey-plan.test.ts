@@ -290,6 +290,28 @@ describe("the plan of a survey, on a real API server", function () {
     );
   });
 
+  it("takes zones away only where that is allowed, and otherwise says why once", async () => {
+    const options = { only: ["worker", "agent", "spared"], includeOutages: true };
+    const whyNot = async (...given: Parameters<typeof plan>) => {
+      const { zoneOutage, failures } = await plan(...given);
+      assert.ok(!failures.includes("zone-outage"));
+      return JSON.stringify(zoneOutage!.leftOut);
+    };
+    const open = { optIn: undefined };
+    assert.match(await whyNot({ only: ["worker"] }, open), /only two zones/);
+    assert.match(await whyNot(options), /node a1.*without the opt-in/);
+    assert.match(await whyNot(options, { ...open, limits: { nodes: 0 } }), /limits.nodes is 0/);
+    assert.match(await whyNot(options, { ...open, limits: { zones: 0 } }), /limits.zones is 0/);
+    assert.match(await whyNot(options, { ...open, requireApproval: true }), /requires approvals/);
+
+    const allowed = await plan(options, { ...open, limits: { nodes: 1 } });
+    assert.partialDeepStrictEqual(allowed.zoneOutage, { zones: ["b"], leftOut: [{ zone: "a" }] });
+    assert.deepEqual(
+      ["worker", "agent", "spared"].map((name) => outcomes(name, allowed).split(" ").at(-1)),
+      ["runs", "not-applicable", "exempt"],
+    );
+  });
+
   it("says what was mistyped", async () => {
     await assert.rejects(plan({ namespaces: ["shpo"] }), /no namespace shpo.*shop/);
     await assert.rejects(plan({ namespaces: ["bank"] }, {}, { namespaces: ["shop"] }), /not in kubernetes.namespaces/);

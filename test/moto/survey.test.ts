@@ -12,7 +12,7 @@ describe("a survey of Auto Scaling Groups, against moto", () => {
     await moto.boto3("autoscaling", "create_or_update_tags", {
       Tags: [{ ResourceId: group, ResourceType: "auto-scaling-group", ...tag }],
     });
-    const { stdout } = await moto.newUser().expectExit(0, ...survey, "--yes");
+    const { stdout } = await moto.newUser().expectExit(0, ...survey, "--yes", "--set", "exempt=zone-outage");
     const { cells } = JSON.parse(stdout) as SurveyResult;
     assert.deepEqual(
       cells.map(({ id, state, skipped, requests }) => [id, skipped?.code ?? state, requests]),
@@ -23,6 +23,20 @@ describe("a survey of Auto Scaling Groups, against moto", () => {
     );
     const found = await moto.boto3("ec2", "describe_instances", { InstanceIds: instances });
     assert.equal(JSON.stringify(found).match(/"Name":"terminated"/g)?.length, 1);
+  });
+
+  it("stops a group's machines in each zone that the limits allow, and gives the group its zones back", async () => {
+    const { group } = await createAccount(moto);
+    const subnetsOfGroup = async () =>
+      /"VPCZoneIdentifier":"(.*?)"/
+        .exec(JSON.stringify(await moto.boto3("autoscaling", "describe_auto_scaling_groups", { AutoScalingGroupNames: [group] })))![1]!
+        .split(",")
+        .sort();
+    const before = await subnetsOfGroup();
+    const only = ["--only", "zone-outage", "--set", "failover-within=1s", "--yes"];
+    const { stdout } = await moto.newUser().expectExit(0, ...survey, ...only);
+    assert.partialDeepStrictEqual((JSON.parse(stdout) as SurveyResult).cells, [{ id: "app/zone-outage", state: "held" }]);
+    assert.deepEqual(await subnetsOfGroup(), before);
   });
 
   it("finds its target group, and leaves out a group that hasn't opted in or is over the limits", async () => {

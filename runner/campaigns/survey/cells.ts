@@ -108,7 +108,9 @@ export class SurveyCells implements Reporter<PlannedRun> {
   all(stopped?: Stop | null): SurveyCell[] {
     const reason = this.#reasonOf(stopped);
     return this.#plan.cells.map((cell) =>
-      isZoneRun(cell) ? this.zones.get(cell, reason) : (this.#cells.get(cell.id) ?? skippedCell(cell, cell.skipped ?? reason)),
+      isZoneRun(cell)
+        ? this.zones.get(cell, reason)
+        : (this.#cells.get(cell.id) ?? skippedCell(cell, cell.skipped ?? reason)),
     );
   }
 

@@ -21,7 +21,9 @@ export const zoneRunId = (zone: string): string => `zone-outage/${zone}`;
 export function exitCodeOfRuns({ zoneOutage }: SurveyPlan, { runs, stopped, exitCode }: GateOutcome): number {
   const ids = zoneOutage?.zones.map(zoneRunId) ?? [];
   const counted = runs.filter((run) => !ids.includes(run.drill.id) || !isUntouched(run.exitCode));
-  return counted.length === runs.length ? exitCode : mostSevere([...counted, ...(stopped ? [stopped] : [])].map((one) => one.exitCode));
+  return counted.length === runs.length
+    ? exitCode
+    : mostSevere([...counted, ...(stopped ? [stopped] : [])].map((one) => one.exitCode));
 }
 
 export interface ZoneSources {

@@ -41,7 +41,9 @@ export async function zoneDrill(
   environment: Environment,
 ): Promise<{ text: string; awayMs: number }> {
   const names = [...new Set(cells.map(({ entry }) => entry!.drill))];
-  const trees = new Map(await Promise.all(names.map(async (one) => [one, readYaml((await findDrill(one)).text)] as const)));
+  const trees = new Map(
+    await Promise.all(names.map(async (one) => [one, readYaml((await findDrill(one)).text)] as const)),
+  );
   const valueOf = ({ drill, set }: SuiteEntry, key: string): string =>
     String(set[key] ?? (trees.get(drill)!.value as Written).parameters[key]!.default);
   const awayMs = longest(cells.map(({ entry }) => valueOf(entry!, "served-again-within"))) + marginMs;
@@ -61,7 +63,9 @@ export async function zoneDrill(
       all.filter(({ probe }) => !omitted.has(probe)).map((one) => ({ ...one, probe: prefix + one.probe }));
     const waitsForZone = (index: number) => (tree.value as Written).slos[index]!.recoversWithin === "$recovers-within";
     return {
-      probes: Object.entries(probes).flatMap(([name, spec]) => (omitted.has(name) ? [] : [[prefix + name, spec] as const])),
+      probes: Object.entries(probes).flatMap(([name, spec]) =>
+        omitted.has(name) ? [] : [[prefix + name, spec] as const],
+      ),
       slos: own(
         slos.map((slo, index) => ({
           ...slo,
@@ -96,7 +100,12 @@ export async function zoneDrill(
     ].filter(Boolean),
     slos: parts.flatMap(({ slos }) => slos),
     abort: parts.flatMap(({ abort }) => abort),
-    limits: { zones: 1, instances: instances.length, etcdMembersDown: 1, ...(includeOutages && { podsOfWorkload: "all" }) },
+    limits: {
+      zones: 1,
+      instances: instances.length,
+      etcdMembersDown: 1,
+      ...(includeOutages && { podsOfWorkload: "all" }),
+    },
     recovery: {
       timeout: formatDuration(timeoutMs),
       stableFor: formatDuration(longest(parts.map(({ recovery }) => recovery.stableFor))),

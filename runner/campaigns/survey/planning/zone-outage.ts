@@ -80,7 +80,11 @@ export async function withZoneOutage(
     if (whyNot && !isNamed) return [];
     if (!cell.entry) return [cell];
     const { entry: _entry, estimatedMs: _ms, ...rest } = cell;
-    const own = whyNot ?? (runs.some(({ drill, leftOut }) => drill && !leftOut.has(cell.id)) ? undefined : runs.map(({ leftOut }) => leftOut.get(cell.id)).find(Boolean));
+    const own =
+      whyNot ??
+      (runs.some(({ drill, leftOut }) => drill && !leftOut.has(cell.id))
+        ? undefined
+        : runs.map(({ leftOut }) => leftOut.get(cell.id)).find(Boolean));
     return [own ? { ...rest, skipped: own } : cell];
   });
   const share = (zones.length * runMs) / cells.filter(isZoneRun).length;
@@ -113,14 +117,25 @@ function whyNoZone(
  *
  * @throws ExpectedError if the platform can't be read
  */
-export async function planZoneRun(zone: string, plan: SurveyPlan, world: World, options: ZoneOptions): Promise<ZoneRun> {
+export async function planZoneRun(
+  zone: string,
+  plan: SurveyPlan,
+  world: World,
+  options: ZoneOptions,
+): Promise<ZoneRun> {
   const namespaces = plan.services.flatMap((one) => (one.kind === "workload" ? one.namespace : []));
   const needs = { kubernetes: namespaces.length > 0, namespaces: [...new Set(namespaces)] };
   const { inventory } = await discover(world, options.clock, needs, options.signal);
   return planIn(zone, plan, world, { environment: world.environment, inventory }, options);
 }
 
-async function planIn(zone: string, plan: SurveyPlan, world: World, view: View, options: ZoneOptions): Promise<ZoneRun> {
+async function planIn(
+  zone: string,
+  plan: SurveyPlan,
+  world: World,
+  view: View,
+  options: ZoneOptions,
+): Promise<ZoneRun> {
   const { environment, inventory } = view;
   const { includeOutages = false } = options;
   const leftOut = new Map<string, SkipReason | undefined>();
@@ -145,11 +160,15 @@ async function planIn(zone: string, plan: SurveyPlan, world: World, view: View, 
   const kinds = [...ofKind("workload"), ...ofKind("group")];
   for (const members of kinds.length > 1 ? [kinds.flat(), ...kinds] : kinds) {
     const cells = members.map(({ cell }) => cell);
-    const workloads = members.flatMap(({ service: one }) => (one.kind === "workload" ? `${one.namespace}/${one.workload}` : []));
+    const workloads = members.flatMap(({ service: one }) =>
+      one.kind === "workload" ? `${one.namespace}/${one.workload}` : [],
+    );
     const instances = members.flatMap(({ service, there }) => (service.kind === "group" ? there : []));
     const nodes = workloads.length > 0 ? inventory.kubernetes!.nodes.filter((node) => node.zone === zone).length : 0;
     const overLimit = limitReason(environment, "nodes", nodes, "the nodes");
-    const drill = overLimit ? undefined : await zoneDrill({ zone, cells, workloads, instances, includeOutages }, environment);
+    const drill = overLimit
+      ? undefined
+      : await zoneDrill({ zone, cells, workloads, instances, includeOutages }, environment);
     const refusal = drill
       ? await refusalOf(drill.text, world, options)
       : `${zone} has ${count(nodes, "node")} to cordon, but limits.nodes is ${environment.limits.nodes} in environment ${environment.name}`;
@@ -198,7 +217,9 @@ function whySpared(
   if (takes === ready.length && !includeOutages)
     return notApplicable("all its replicas are in one zone by now; add --include-outages to take that too");
   if (kind === "workload" && zonesOf(inventory.kubernetes!.nodes).length < 3 && !includeOutages)
-    return notApplicable("with only two zones, all pods would move to one and stay there; add --include-outages to try it");
+    return notApplicable(
+      "with only two zones, all pods would move to one and stay there; add --include-outages to try it",
+    );
   const key = kind === "workload" ? "podsOfWorkload" : "groupPercent";
   const size = count(desired, kind === "workload" ? "pod" : "machine");
   const over = limitReason(environment, key, takes, size, mostDown(environment.limits[key], desired));
