@@ -29,13 +29,19 @@ describe("a survey of Auto Scaling Groups, against moto", () => {
     const { group } = await createAccount(moto);
     const subnetsOfGroup = async () =>
       /"VPCZoneIdentifier":"(.*?)"/
-        .exec(JSON.stringify(await moto.boto3("autoscaling", "describe_auto_scaling_groups", { AutoScalingGroupNames: [group] })))![1]!
+        .exec(
+          JSON.stringify(
+            await moto.boto3("autoscaling", "describe_auto_scaling_groups", { AutoScalingGroupNames: [group] }),
+          ),
+        )![1]!
         .split(",")
         .sort();
     const before = await subnetsOfGroup();
     const only = ["--only", "zone-outage", "--set", "failover-within=1s", "--yes"];
     const { stdout } = await moto.newUser().expectExit(0, ...survey, ...only);
-    assert.partialDeepStrictEqual((JSON.parse(stdout) as SurveyResult).cells, [{ id: "app/zone-outage", state: "held" }]);
+    assert.partialDeepStrictEqual((JSON.parse(stdout) as SurveyResult).cells, [
+      { id: "app/zone-outage", state: "held" },
+    ]);
     assert.deepEqual(await subnetsOfGroup(), before);
   });
 

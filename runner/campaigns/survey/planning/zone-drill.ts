@@ -116,14 +116,16 @@ export async function zoneDrill(
 
 type Probes = readonly (readonly [name: string, spec: Written["probes"][string]])[];
 
-/** Lowers all rates alike, but none so far that it would show nothing: the guard then refuses the run. */
+/** Lowers all rates, but none so far that it would show nothing: the guard then refuses the run. */
 function withinTraffic(probes: Probes, longestMs: number, { traffic }: Environment): Probes {
   const rateOf = ({ rate }: Probes[number][1]): number => (rate === undefined ? 0 : rateSchema.parse(rate));
-  const wanted = probes.reduce((sum, [, spec]) => sum + rateOf(spec), 0);
+  const floorOf = (spec: Probes[number][1]): number => Math.min(rateOf(spec), minRatePerReplica);
+  const sumOf = (of: typeof rateOf): number => probes.reduce((sum, [, spec]) => sum + of(spec), 0);
   const allowed = traffic ? Math.min(traffic.maxRate, (1_000 * traffic.maxRequests) / longestMs) : Infinity;
-  if (wanted <= allowed) return probes;
+  if (sumOf(rateOf) <= allowed) return probes;
+  const share = Math.max(0, allowed - sumOf(floorOf)) / (sumOf(rateOf) - sumOf(floorOf));
   return probes.map(([name, spec]) => {
-    const perSecond = Math.max((rateOf(spec) * allowed) / wanted, minRatePerReplica);
+    const perSecond = floorOf(spec) + share * (rateOf(spec) - floorOf(spec));
     return [name, perSecond < rateOf(spec) ? { ...spec, rate: `${Math.floor(perSecond * 60)}/m` } : spec];
   });
 }
