@@ -27,14 +27,12 @@ async function setUp(services: Record<string, WorkloadOptions>) {
   const user = newUser();
   await user.expectExit(0, "init", "--namespace", shop.name);
   const written = parse(textAt(user.folder, usualEnvironmentFile)) as { limits: object; traffic: object };
-  const url = `http://web.${shop.name}.svc/`;
   const allow = (nodes: number) =>
     user.write("env.yaml", {
       ...written,
       optIn: { labels: optIn },
       limits: { ...written.limits, nodes },
       traffic: { ...written.traffic, maxRate: "100/s" },
-      // ENTRY survey: { entryUrls: { shop: { url } } },
     });
   return { shop, user, allow };
 }

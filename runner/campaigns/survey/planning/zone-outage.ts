@@ -1,6 +1,6 @@
 /** Which zones can be taken away, and from which services. Only reads. */
 import { loadScenario } from "../../../../scenarios/load.ts";
-import { count, ExpectedError, isDaemon, type Clock, type Inventory } from "../../../core/index.ts";
+import { count, isDaemon, type Clock, type Inventory } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
 import { discover, mostDown } from "../../../planning/index.ts";
@@ -234,7 +234,6 @@ async function refusalOf(text: string, world: World, { clock }: ZoneOptions): Pr
     // A protected environment refuses the survey as a whole.
     return (await checkRun(scenario, world, { kinds, clock, allowProtected: world.environment.name })).refusals[0];
   } catch (error) {
-    if (!(error instanceof ExpectedError)) throw error;
     return reasonsOf(error)[0];
   }
 }
