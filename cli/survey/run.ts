@@ -133,7 +133,12 @@ function sourcesOf({ world, plan, options }: Survey): CellSources {
     async causes(service, { id, failure, state }, judged) {
       if (service.kind !== "workload" || state === "held") return [];
       const { namespace, workload, endpoint, settings } = service;
-      const asked = { service: endpoint?.service, port: endpoint?.port, path: settings["path"] };
+      const asked = {
+        service: endpoint?.service,
+        port: endpoint?.port,
+        protocol: endpoint?.protocol,
+        path: settings["path"],
+      };
       const dependency = plan.dependencySearch?.candidates.find(
         ({ cell, start }) => id === cell || id === start?.cell,
       )?.name;

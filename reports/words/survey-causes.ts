@@ -47,7 +47,7 @@ const conditions = {
 };
 
 const stateSigns = {
-  operator: "an operator manages it",
+  operator: "it is a custom workload or an operator's",
   datastore: "it looks like a datastore",
   volume: "it has a volume",
   statefulset: "it is a StatefulSet",
@@ -55,17 +55,18 @@ const stateSigns = {
   unknown: "it isn't known to be a web service",
 };
 
-const mayHoldState = (sign: keyof typeof stateSigns): string => `${stateSigns[sign]} and may hold state`;
+const mayHoldState = (sign: keyof typeof stateSigns): string => `${stateSigns[sign]}, and may hold state`;
 const careful = ({ fix: { state } }: Cause, so: string) => state && `${mayHoldState(state)}, so ${so}`;
 
 /** How some servers are made to finish their requests, by the name of their process. */
 const drainHints: Readonly<Record<string, string>> = {
   nginx: "nginx does that on SIGQUIT, and keeps idle connections open for its keepalive_min_timeout",
   node: "in Node, answer with Connection: close for some seconds, and then call server.close()",
-  java: "in Spring Boot, set server.shutdown=graceful",
+  java: "in Spring Boot, set server.shutdown=graceful; Tomcat then still closes kept connections unannounced, unless server.tomcat.max-keep-alive-requests is 1",
   gunicorn: "gunicorn drops kept connections, unless it runs with --keep-alive=0",
   traefik: "Traefik waits for as long as lifeCycle.graceTimeOut says",
-  pgbouncer: "PgBouncer waits for its clients from 1.23 on, if their pools renew connections within the grace period",
+  pgbouncer:
+    "PgBouncer only waits for its clients from 1.23 on, so let their pools renew each connection within the sleep",
 };
 
 /** Why some servers outlast their grace period. */

@@ -9,6 +9,8 @@ export interface FailedCell {
   readonly service?: string | undefined;
   readonly port?: string | number | undefined;
   readonly path?: string | undefined;
+  /** `tcp` if it only got connections. */
+  readonly protocol?: "http" | "grpc" | "tcp" | undefined;
   /** The column's id, such as `rollout`. */
   readonly failure: string;
   /** For a cell that took a dependency away, its name. */

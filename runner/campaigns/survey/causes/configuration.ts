@@ -56,8 +56,8 @@ export interface Server {
   readonly container: V1Container;
   readonly port: number;
   readonly path: string;
-  /** Undefined if neither a name, a number nor a probe tells. */
-  readonly protocol?: ServicePort["protocol"];
+  /** It isn't known to speak HTTP or gRPC. */
+  readonly isPlainTcp?: boolean;
   /** Its Service keeps each client with one pod. */
   readonly isSticky?: boolean;
   /** A probe's handler that makes the same request; absent unless a healthy pod is known to pass it. */
@@ -191,13 +191,14 @@ async function readServer(
   const container = port && containerOn(port.targetPort, template);
   if (!container) return undefined;
   const path = cell.path ?? port.readiness?.path ?? "/";
+  const request = cell.run && (await passingRequest(world, namespace, pods, port, path));
   return {
     container,
     port: port.targetPort,
     path,
-    protocol: port.protocol,
+    isPlainTcp: cell.protocol === "tcp" && !request,
     isSticky: service.spec?.sessionAffinity === "ClientIP",
-    request: cell.run && (await passingRequest(world, namespace, pods, port, path)),
+    request,
   };
 }
 

@@ -40,7 +40,11 @@ export function causesOf(
   if (!timeline) return causes;
   const kills = isGraceful(failure) ? killCauses(configuration, timeline) : [];
   if (causes.length > 0) return [...causes, ...kills];
-  return failure === "pod-frozen"
-    ? readinessCauses(configuration, timeline)
-    : [...handoverCauses(failure, configuration, timeline, kills.length > 0), ...kills];
+  if (failure === "pod-frozen") return readinessCauses(configuration, timeline);
+  const losses = handoverCauses(failure, configuration, timeline, kills.length > 0);
+  return [...losses, ...(losses.length > 0 ? kills.map(withoutCommands) : kills)];
+}
+
+function withoutCommands(cause: Cause): Cause {
+  return cause.fix.commands.length > 0 ? { ...cause, fix: { ...cause.fix, commands: [], isJoint: true } } : cause;
 }

@@ -81,9 +81,11 @@ export function containerFix(
   return needs.length > 0 ? { ...fix, needs } : fix;
 }
 
+export type Handler = V1Probe & { readonly sleep?: object };
+
 /** A probe or a hook may have only one handler, so a patch has to remove what the old one has beyond the new. */
-export function replaceHandler(old: V1Probe | undefined, handler: V1Probe & { sleep?: object }): object {
-  const removed = (["exec", "httpGet", "tcpSocket", "grpc"] as const).filter((key) => old?.[key]);
+export function replaceHandler(old: Handler | undefined, handler: Handler): object {
+  const removed = (["exec", "httpGet", "tcpSocket", "grpc", "sleep"] as const).filter((key) => old?.[key]);
   return { ...Object.fromEntries(removed.map((key) => [key, null])), ...handler };
 }
 

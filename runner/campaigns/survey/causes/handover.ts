@@ -147,9 +147,12 @@ function failuresOfExit(stop: Stop, { timeline: { failures }, server, isProtecte
   const exitMs = exitMsOf(stop, server);
   const isNear = ({ fromMs, toMs }: FailedWindow, atMs: number) =>
     toMs > atMs - propagationMs && fromMs < atMs + propagationMs;
-  // By the time of a late exit, the pod gets no new connections, and their timeouts are another pod's.
-  const isOwn = ({ via, how, fromMs }: FailedWindow) =>
-    via !== undefined || (how !== "silent" && isProtected && exitMs - stop.atMs > propagationMs && fromMs > stop.atMs);
+  // By the time of a late exit, the pod gets no new connections. Their timeouts are another pod's, as are all beside them.
+  const timeouts = failures.filter(({ how }) => how === "silent");
+  const isOwn = (one: FailedWindow): boolean =>
+    one.via
+      ? (one.wasCut ?? !isBesideNewConnections(one, timeouts))
+      : one.how !== "silent" && isProtected && exitMs - stop.atMs > propagationMs && one.fromMs > stop.atMs;
   return failures.filter((one) => isOwn(one) && (isNear(one, exitMs) || (signalMs <= exitMs && isNear(one, signalMs))));
 }
 
@@ -160,7 +163,8 @@ function stopCharges(leaving: readonly Suspect[], exiting: readonly Suspect[], h
   const change = preStopChange(container, configuration, hookFailed);
   const charges: Charge[] = [];
   // A sleep only helps while new connections fail, and never a request that was under way on a kept one.
-  const isCut = (one: FailedWindow): boolean => one.wasCut ?? !(early.has(one) || isBesideNewFailures(one, timeline));
+  const isCut = (one: FailedWindow): boolean =>
+    one.wasCut ?? !(early.has(one) || isBesideNewConnections(one, timeline.failures));
   if ([...early].some((one) => !isCut(one))) {
     const { pods, forMs: withinMs } = figuresOf(leaving);
     const sleepSeconds = sleepSecondsOf(container);
@@ -191,7 +195,8 @@ function stopCharges(leaving: readonly Suspect[], exiting: readonly Suspect[], h
   ];
 }
 
-function isBesideNewFailures({ via, fromMs, toMs }: FailedWindow, { failures }: Timeline): boolean {
+/** Whether requests on new connections failed at the same time as these others. */
+function isBesideNewConnections({ via, fromMs, toMs }: FailedWindow, failures: readonly FailedWindow[]): boolean {
   return via !== undefined && between(failures, fromMs - inFlightMs, toMs + inFlightMs).some((one) => !one.via);
 }
 
@@ -201,9 +206,7 @@ function signOfAbruptExit({ configuration, timeline, server }: Handover): "exit-
   const isClean = (code: number): boolean => code === 0 || (code === jvmExitCode && program === "java");
   if (exitsOf(server.container, timeline).some(({ exitCode }) => !isClean(exitCode))) return "exit-code";
   // The clients of a database or a pooler keep their connections for hours.
-  return server.protocol === "tcp" && timeline.stops.some((stop) => exitsPromptly(stop, server))
-    ? "no-wait"
-    : undefined;
+  return server.isPlainTcp && timeline.stops.some((stop) => exitsPromptly(stop, server)) ? "no-wait" : undefined;
 }
 
 /** The probes that a pod has to pass on the Service's port before it is ready. */
@@ -227,7 +230,7 @@ function failuresOfStart(readyMs: number, handover: Handover): FailedWindow[] {
   const possible = timeline.failures.filter((one) => one.via === "entry" || !(one.wasCut ?? isRuledOut(one)));
   const found = failuresFrom(readyMs, possible);
   // A web server that isn't up fails its own requests too. Of other servers, only the entry URLs tell.
-  return server.protocol === "tcp" || found.some(({ via }) => via === undefined) ? found : [];
+  return server.isPlainTcp || found.some(({ via }) => via === undefined) ? found : [];
 }
 
 function startCharge(starting: readonly Suspect[], handover: Handover, isClear: boolean): Charge {

@@ -2,7 +2,7 @@
 import { containersOf, type V1Container } from "../../../platform/index.ts";
 import type { Cause, Shutdown } from "./cause.ts";
 import type { Configuration } from "./configuration.ts";
-import { mergePatch, noFix, replaceHandler, workloadFix, type ContainerChange } from "./fix.ts";
+import { mergePatch, noFix, replaceHandler, workloadFix, type ContainerChange, type Handler } from "./fix.ts";
 import { signalPathOf } from "./processes.ts";
 import type { Exit, Timeline } from "./timeline.ts";
 
@@ -43,7 +43,7 @@ export function preStopChange(
   // The sleep counts against the grace period, and the process should keep the time that it has now.
   const { terminationGracePeriodSeconds: graceSeconds = defaultGraceSeconds } = template;
   const addedSeconds = seconds - (hookFailed ? 0 : (oldSeconds ?? 0));
-  const change = (handler: Parameters<typeof replaceHandler>[1]): ContainerChange => ({
+  const change = (handler: Handler): ContainerChange => ({
     container: { lifecycle: { preStop: replaceHandler(container.lifecycle?.preStop, handler) } },
     ...(addedSeconds > 0 && { pod: { terminationGracePeriodSeconds: graceSeconds + addedSeconds } }),
   });

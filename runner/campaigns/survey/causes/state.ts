@@ -82,8 +82,7 @@ export function stateSignOf(configuration: Configuration): StateSign | undefined
   const neverSurges = type === "Recreate" || Number.parseInt(String(maxSurge)) === 0;
   const holdsPort = template.hostNetwork || containers.some(({ ports }) => ports?.some(({ hostPort }) => hostPort));
   if (neverSurges || holdsPort || server?.isSticky || names.some((name) => singletons.test(name))) return "singleton";
-  const isWeb = server?.request !== undefined || (server?.protocol ?? "tcp") !== "tcp";
-  return isWeb ? undefined : "unknown";
+  return !server || server.isPlainTcp ? "unknown" : undefined;
 }
 
 /** Not its options and addresses, which name what it calls. */

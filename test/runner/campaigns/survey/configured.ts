@@ -44,7 +44,7 @@ export function configured({
       container: containerOn(8080, template)!,
       port: 8080,
       path: "/",
-      ...(protocol ? { protocol } : { protocol: "http", request: { httpGet: { path: "/", port: 8080 } } }),
+      ...(protocol ? { isPlainTcp: true } : { request: { httpGet: { path: "/", port: 8080 } } }),
     },
     nodes: ["a", "b"].map((name) => ({ name, zone: name, labels: { [zoneLabel]: name, pool: name, os: "linux" } })),
     budgets: [],

@@ -194,6 +194,22 @@ describe("the causes of losses while pods are replaced", () => {
     assert.match(causeWords(cause!).warning!, /alone won't end the losses/);
   });
 
+  it("replace the sleep of nginx with one that is as long, and ends in SIGQUIT", () => {
+    const [cause] = find("rollout", { app: sleeps(9), ...running("nginx") }, stopped({ atMs: 9000 }, [cut(9000)]));
+    assert.match(cause!.fix.commands[0]!, /"preStop":\{"sleep":null,"exec":.*"sleep 9; kill -QUIT 1; /);
+  });
+
+  it("don't include the old pod if all callers time out on a new one while it exits", () => {
+    const timeouts = failing(0, 5000, "silent");
+    const others = [
+      ...atEntry(timeouts),
+      ...atEntry(timeouts),
+      ...timeouts.map((one) => ({ ...one, via: "kept" as const })),
+    ];
+    const seen = stopped({ atMs: 3000 }, [...timeouts, ...others], 0);
+    assert.equal(summary(find("rollout", { app: { ...sleeps(3), ...tcpProbed } }, seen)), "slow-start-tcp-probe $");
+  });
+
   it("include no kill in a failure that gives no grace period", () => {
     assert.equal(summary(find("pod-killed", {}, stopped(killed))), "");
   });
