@@ -36,13 +36,16 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   if (!traffic?.hosts.some((pattern) => /^(?!\d).*(svc|\*)(:\d+)?$/.test(pattern)))
     throw notAllowed(ref, world.environment);
   const backends = await context.backends(ref.namespace);
-  const service = await findService(ref, backends, await world.kubernetes(), kind.service!.prefers);
+  const client = await world.kubernetes();
+  const service = await once(context, [ref, written.kind], () => findService(ref, backends, client, kind.service!.prefers));
   const { namespace, name, host, port, alternatives, pinnedBy, targetPort, declaredPorts } = service;
   if (!traffic.hosts.some((pattern) => matchesHost(`${host}:${port}`, pattern)))
     throw notAllowed(ref, world.environment);
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
 
-  const { says, observers, host: reached = host, ...route } = await chooseRoute(written, service, context);
+  const routeKey = [ref, ...["kind", "observers", "mesh", "optional", "tls"].map((key) => written[key])];
+  const chosen = await once(context, routeKey, () => chooseRoute(written, service, context));
+  const { says, observers, host: reached = host, ...route } = chosen;
   const { spec, asks, onlyAsks, caveat, pods } = kind.service!.aim(
     settings,
     { ...service, host: reached },
@@ -84,6 +87,15 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
         : []),
     ],
   };
+}
+
+const found = new WeakMap<ResolveContext, Map<string, Promise<unknown>>>();
+
+/** A drill's second probe of a Service costs no further calls. */
+function once<T>(context: ResolveContext, of: readonly unknown[], find: () => Promise<T>): Promise<T> {
+  const [known = new Map<string, Promise<unknown>>(), key] = [found.get(context), JSON.stringify(of)];
+  if (!known.has(key)) found.set(context, known.set(key, find()));
+  return known.get(key) as Promise<T>;
 }
 
 function notAllowed({ namespace }: ServiceRef, { name }: Environment): Refused {

@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 const { values: flags } = parseArgs({
   options: {
     port: { type: "string", default: "8080" },
-    /** How long it serves after SIGTERM. With 0 it exits while requests are still routed to it. */
+    /** How long it serves after SIGTERM. With 0 it stops listening while requests are still routed to it. */
     "drain-ms": { type: "string", default: "4000" },
     /** How long it takes to listen. Without a readiness probe, it is ready before that. */
     "start-ms": { type: "string", default: "0" },
@@ -57,5 +57,8 @@ const server = createServer((request, response) => {
 setTimeout(() => server.listen(Number(flags.port)), Number(flags["start-ms"]));
 process.on("SIGTERM", () => {
   draining = true;
-  setTimeout(() => process.exit(0), Number(flags["drain-ms"]));
+  const drainMs = Number(flags["drain-ms"]);
+  // Even then it finishes the requests in flight, so that a preStop sleep is all that it lacks.
+  if (drainMs === 0) server.close(() => process.exit(0));
+  setTimeout(() => process.exit(0), drainMs || 2_500);
 });
