@@ -97,7 +97,9 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       if (spec.optional && hasNothingToWatch(spec, error, input)) absent.push(`probe ${name} is left out: ${why}`);
       else if (spec.optional) leftOut.push({ name, why });
       else if (error instanceof Refused || isForbidden(error)) {
-        found.refusals.push(`probe ${name}: ${why}`);
+        // A manifest that admits two probes is printed once.
+        if (!why.includes("\n") || !found.refusals.some((one) => one.endsWith(why)))
+          found.refusals.push(`probe ${name}: ${why}`);
         probes[name] = spec;
       } else throw Object.assign(error, { message: `probe ${name}: ${why}` });
     }
