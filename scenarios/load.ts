@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { commonParameters, splitCommon, withCommon, type CommonValues } from "./common-parameters.ts";
 import { check, describe, describeOther, refusalOf } from "./problem.ts";
 import { suggest } from "./nearest.ts";
 import { substitute, type Substituted } from "./parameters.ts";
@@ -35,6 +36,8 @@ interface LoadOptions {
   readonly vocabulary: Vocabulary;
   /** The name that the drill must have, if it is in the catalogue. */
   readonly catalogueName?: string | undefined;
+  /** The probes for a value of `entry-urls`, as a drill would write them. Without an environment, there are none. */
+  readonly entryProbes?: ((names: string) => Record<string, Record<string, unknown>>) | undefined;
 }
 
 /** Leaves out what depends on a kind; those parts are checked one by one. */
@@ -49,7 +52,8 @@ const frame = scenarioSchema.extend({
  *
  * @throws ScenarioError with all problems, in file order; nothing else
  */
-export function loadScenario(text: string, { file, set = {}, vocabulary, catalogueName }: LoadOptions): Scenario {
+export function loadScenario(text: string, options: LoadOptions): Scenario {
+  const { file, set = {}, vocabulary, catalogueName, entryProbes } = options;
   const tree = readYaml(text);
   const findings: Finding[] = [...tree.findings];
   const fail = (): never => {
@@ -58,8 +62,10 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
   if (tree.value === undefined) return fail();
 
   const reportAt: Report = (path, of, message) => findings.push({ offset: tree.offsetOf(path, of), text: message });
-  const substituted = substitute(tree, set, reportAt);
-  const drill = substituted.value;
+  const { common, own } = splitCommon(set, tree.value);
+  const substituted = substitute(tree, own, reportAt);
+  const added = (common["entry-urls"] && entryProbes?.(common["entry-urls"])) || {};
+  const drill = withCommon(substituted.value, common, added, vocabulary);
   const report = reportTo(reportAt, tree, substituted);
   if (!isMapping(drill)) {
     if (!tree.unreadable.has(""))
@@ -99,7 +105,7 @@ export function loadScenario(text: string, { file, set = {}, vocabulary, catalog
   rememberFile(read.limits, file);
   const scenario = {
     ...read,
-    parameters: parametersOf(checked as z.output<typeof frame>, substituted),
+    parameters: { ...parametersOf(checked as z.output<typeof frame>, substituted), ...parametersOfCommon(common) },
     probes: Object.fromEntries(readProbes) as Scenario["probes"],
     faults: readFaults as Scenario["faults"],
     ...(respond && { respond: readResponses as Scenario["respond"] }),
@@ -208,6 +214,15 @@ function checkZones(faults: readonly unknown[], responses: readonly unknown[], r
         `respond[${index}].select.zone is any, and no fault draws that zone; use the same parameter as the fault, such as $zone`,
       );
   }
+}
+
+function parametersOfCommon(values: CommonValues): Record<string, Parameter> {
+  return Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [
+      name,
+      { description: commonParameters[name as keyof CommonValues], value, usedAt: ["probes"] },
+    ]),
+  );
 }
 
 function parametersOf(drill: z.output<typeof frame>, { parameters }: Substituted): Record<string, Parameter> {

@@ -302,6 +302,8 @@ export interface Kind {
   readonly responds?: true;
   /** It may be listed under `respond` as well as under `faults`. */
   readonly mayRespond?: true;
+  /** Whether a probe does what a client of the service does. */
+  readonly isClient?: true;
   /** Whether a probe records a history, for an SLO `consistent`. */
   readonly recordsHistory?: true;
   /** Whether it publishes events and reads them back, for the SLOs about those. */

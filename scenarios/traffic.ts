@@ -29,6 +29,18 @@ const headerName = z
   .string()
   .regex(/^[!#$%&'*+.^_`|~\dA-Za-z-]+$/, { error: "give the name of a header, such as content-type" });
 
+/** Reads `host: shop.example.com, accept: text/html`, or one header on each line. Names are in lower case. */
+export function parseHeaders(text: string): Record<string, string> {
+  const lines = text.trim().split(/\s*\n\s*|,\s*(?=[\w-]+:(?!\/\/))/);
+  return Object.fromEntries(
+    lines.map((line) => {
+      // A line without a colon gets no name, which no schema accepts.
+      const [, name = "", value = line] = /^([^:]*):\s*(.*)$/.exec(line) ?? [];
+      return [name.toLowerCase(), value];
+    }),
+  );
+}
+
 /** Any other method may change something. */
 export const isReadOnly = (method: string): boolean => method === "GET" || method === "HEAD" || method === "OPTIONS";
 
@@ -63,6 +75,12 @@ export const requestShape = {
         .union([status, z.array(status).min(1)], { error: statusHelp })
         .default("2xx")
         .describe("The expected status, a status class, or a list"),
+      orSteady: z
+        .array(status)
+        .optional()
+        .describe(
+          "Further statuses that are good as long as no response has had one of `status`, such as `[401, 404]`",
+        ),
       body: z.string().min(1).optional().describe("Text that the response must contain"),
       bodyMatches: pattern.optional().describe("A regular expression that the response must match"),
       json: z

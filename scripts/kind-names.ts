@@ -13,7 +13,11 @@ const NAMES_KINDS = [
 ];
 
 /** These write default drills: they may give a `kind: "…"`, but not test for one. */
-const WRITES_DRILLS = ["cli/during/scenario.ts", "runner/environment/policy-settings.ts"];
+const WRITES_DRILLS = [
+  "cli/during/scenario.ts",
+  "runner/environment/entry-probes.ts",
+  "runner/environment/policy-settings.ts",
+];
 
 /** Finds the names of kinds in generic code. The kinds are the files among `files` that the loader would find. */
 export function checkKindNames(files: readonly { path: string; source: string }[]): Violation[] {

@@ -1,6 +1,7 @@
 import { ExpectedError } from "../../runner/core/index.ts";
-import { hideDrillSecrets, type Environment } from "../../runner/environment/index.ts";
+import { entryProbesOf, hideDrillSecrets, type Environment } from "../../runner/environment/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
+import { commonParameters } from "../../scenarios/common-parameters.ts";
 import { findDrill, variants, type DrillFile, type DrillVariant } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
@@ -43,7 +44,7 @@ export async function findVariant(source: string, { set = [], variantFor }: Dril
   const read = await findDrill(source);
   const takesAll = (one: DrillFile): boolean => {
     const declared = declaredIn(one);
-    return Object.keys(underCurrentNames(declared, parameters(set))).every((name) => declared.has(name));
+    return Object.keys(underCurrentNames(declared, parameters(set))).every((name) => takes(declared, name));
   };
   if (read.catalogueName === undefined || set.length === 0 || takesAll(read)) return read;
   return (await Promise.all(variants.map((variant) => findDrill(source, variant)))).find(takesAll) ?? read;
@@ -122,13 +123,17 @@ export function declaredIn({ text }: DrillFile): Declarations {
   return declarationsOf(readYaml(text, { quiet: true }).value);
 }
 
+function takes(declared: Declarations, name: string): boolean {
+  return declared.has(name) || Object.hasOwn(commonParameters, name);
+}
+
 /** @throws ExpectedError if the drill would run on the example of a parameter */
 export function requireParameters(read: DrillFile, set: readonly string[]): void {
   const declared = declaredIn(read);
   const given = underCurrentNames(declared, parameters(set));
   const missing = missingParameters(declared, given);
   // The loader reports a mistyped parameter.
-  if (missing.length === 0 || Object.keys(given).some((name) => !declared.has(name))) return;
+  if (missing.length === 0 || Object.keys(given).some((name) => !takes(declared, name))) return;
   const hints = missing.map((name) => {
     const { description, example, alternatives } = declared.get(name)!;
     return `\n  ${name}: ${description}, such as ${example}${alternatives ? `; or set ${alternatives.join(" or ")}` : ""}`;
@@ -147,7 +152,7 @@ export async function completeSet(
   const declared = declaredIn(read);
   const given = underCurrentNames(declared, parameters(set));
   // The loader reports a mistyped parameter.
-  const isMistyped = Object.keys(given).some((name) => !declared.has(name));
+  const isMistyped = Object.keys(given).some((name) => !takes(declared, name));
   if (isMistyped || ![...declared.values()].some(({ names }) => names)) return set;
   const { resolveParameters } = await import("./parameters.ts");
   const values = await resolveParameters(declared, given, environment).catch(async (error: unknown) =>
@@ -189,6 +194,7 @@ export function drillIn(
       set: { ...parameters(defaultsFrom(read, variantFor)), ...parameters(set) },
       vocabulary: kinds,
       catalogueName,
+      entryProbes: variantFor && ((names) => entryProbesOf(names, variantFor)),
     }),
     kinds,
   );

@@ -67,8 +67,10 @@ export async function surveyReporter(
     onEnd({ drill }, doneNow) {
       done = doneNow;
       current = undefined;
-      for (const cell of cellsOf(drill.id))
-        print(progressWords.ended(cell, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
+      for (const cell of cellsOf(drill.id)) {
+        const service = plan.services.find(({ id }) => id === cell.service)!;
+        print(progressWords.ended(cell, service, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
+      }
     },
     onRetry: (spoiled, count) =>
       print(`  ${visible(`${retryWords.starting(spoiled.drill.id, count)}: ${whyOf(spoiled)}`)}`),

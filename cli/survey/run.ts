@@ -12,6 +12,7 @@ import {
   isZoneRun,
   judgeDependencies,
   runGate,
+  stopForEntryUrl,
   SurveyCells,
   surveyExitCode,
   toleratedLacks,
@@ -107,6 +108,7 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
       }),
     }),
     tolerates: toleratedLacks(plan),
+    stopAfter: ({ judged }) => stopForEntryUrl(plan, judged),
     reporters: [cells, recorder, progress],
   });
   const { isComplete } = cells.checkpoint();
@@ -133,12 +135,9 @@ function sourcesOf({ world, plan, options }: Survey): CellSources {
     async causes(service, { id, failure, state }, judged) {
       if (service.kind !== "workload" || state === "held") return [];
       const { namespace, workload, endpoint, settings } = service;
-      const asked = {
-        service: endpoint?.service,
-        port: endpoint?.port,
-        protocol: endpoint?.protocol,
-        path: settings["path"],
-      };
+      // A fix may put the path into a readiness probe, which sends a plain GET.
+      const path = endpoint?.method || endpoint?.headers ? undefined : settings["path"];
+      const asked = { service: endpoint?.service, port: endpoint?.port, protocol: endpoint?.protocol, path };
       const dependency = plan.dependencySearch?.candidates.find(
         ({ cell, start }) => id === cell || id === start?.cell,
       )?.name;

@@ -164,7 +164,7 @@ function demoService(name: string, replicas: number, settings: object): Specimen
     {
       resource: deployments,
       object: {
-        metadata: { name, namespace: demoNamespace, labels },
+        metadata: { name, namespace: demoNamespace, labels, annotations: { "firedrill.dev/path": "/" } },
         spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
       },
     },

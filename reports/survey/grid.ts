@@ -5,8 +5,8 @@ import { sentenceLines } from "../words/columns.ts";
 import { escaped, table, visible } from "../words/untrusted.ts";
 import { searchable } from "./controls.ts";
 
-/** `predicted` is a weakness that was found without a run. */
-export type Tone = "held" | "broken" | "predicted" | "inconclusive" | "not-run" | "planned";
+/** `predicted` is a weakness that was found without a run. `shallow` held, but proves little. */
+export type Tone = "held" | "shallow" | "broken" | "predicted" | "inconclusive" | "not-run" | "planned";
 
 export interface GridCell {
   readonly tone: Tone;
@@ -20,6 +20,8 @@ export interface GridCell {
 export interface GridRow {
   readonly name: string;
   readonly detail?: string;
+  /** What its cells asked, one request on each line. */
+  readonly asked?: readonly string[];
   readonly href?: string | undefined;
   /** What else the search finds it by. */
   readonly keywords?: readonly string[];
@@ -35,6 +37,8 @@ export interface Grid {
   /** Above the names. */
   readonly title: string;
   readonly columns: readonly string[];
+  /** Above what the rows asked, where that is a column. */
+  readonly askedTitle?: string;
   /** Above the notes; without it, they are left out. */
   readonly notesTitle?: string | undefined;
   readonly rows: readonly GridRow[];
@@ -45,7 +49,7 @@ const minNotesWidth = 28;
 const maxRowsUnscrolled = 30;
 
 export function painted(text: string, tone: Tone, style: Style): string {
-  if (tone === "planned") return text;
+  if (tone === "planned" || tone === "shallow") return text;
   return style[tone === "predicted" ? "broken" : tone === "not-run" ? "faint" : tone](text);
 }
 
@@ -81,11 +85,23 @@ export function gridLines(grid: Grid, style: Style): string[] {
         (cell, at) =>
           (cell ? painted(cell.label, cell.tone, style) : "") + " ".repeat(widths[at]! - (cell?.label.length ?? 0)),
       );
-      if (!hasNotesColumn) return line(visible(row.name), cells);
+      const asked = askedLines(row, style);
+      if (!hasNotesColumn) return [...line(visible(row.name), cells), ...asked];
       const [first, ...more] = sentenceLines(notesOf(row), notesWidth);
-      return [...line(visible(row.name), cells, first), ...more.flatMap((text) => line("", padded([]), text))];
+      return [
+        ...line(visible(row.name), cells, first),
+        ...more.flatMap((text) => line("", padded([]), text)),
+        ...asked,
+      ];
     }),
   ];
+}
+
+function askedLines({ asked = [] }: GridRow, style: Style): string[] {
+  const width = style.columns === undefined ? undefined : style.columns - gap.length;
+  return sentenceLines(visible(asked.join("; ")), width)
+    .filter(Boolean)
+    .map((text) => style.faint(gap + text));
 }
 
 function stackedLines(grid: Grid, style: Style): string[] {
@@ -95,19 +111,22 @@ function stackedLines(grid: Grid, style: Style): string[] {
     ...row.cells.flatMap((cell, at) =>
       cell ? [gap + grid.columns[at]!.padEnd(width) + gap + painted(cell.label, cell.tone, style)] : [],
     ),
+    ...askedLines(row, style),
   ]);
 }
 
 /** @param rest where the rows are that don't fit */
-export function gridMarkdown({ title, columns, notesTitle, rows }: Grid, limitBytes: number, rest: string): string {
+export function gridMarkdown(grid: Grid, limitBytes: number, rest: string): string {
+  const { title, columns, askedTitle, notesTitle, rows } = grid;
   const textOf = ({ tone, label }: GridCell): string =>
     tone === "broken" || tone === "predicted" ? `**${escaped(label)}**` : escaped(label);
   return table(
-    [title, ...columns, ...(notesTitle === undefined ? [] : [notesTitle])].map((head) => escaped(head)),
+    [title, ...columns, ...[notesTitle, askedTitle].filter((head) => head !== undefined)].map((head) => escaped(head)),
     rows.map((row) => [
       escaped(row.name),
       ...row.cells.map((cell) => (cell ? textOf(cell) : "")),
       ...(notesTitle === undefined ? [] : [escaped(notesOf(row))]),
+      ...(askedTitle === undefined ? [] : [escaped(row.asked?.join("; ") ?? "")]),
     ]),
     limitBytes,
     rest,
@@ -118,6 +137,7 @@ export function gridMarkup({ title, columns, notesTitle, rows }: Grid): Markup {
   const rowOf = ({
     name: called,
     detail = "",
+    asked = [],
     href,
     keywords = [],
     isBroken = false,
@@ -125,7 +145,7 @@ export function gridMarkup({ title, columns, notesTitle, rows }: Grid): Markup {
     runs = [],
     notes = [],
   }: GridRow): Markup =>
-    html`<tr role="row"${searchable([called, ...keywords], isBroken)}>${rowHead(html`${linked(name(called), href)}<small>${name(detail)}</small>`)}
+    html`<tr role="row"${searchable([called, ...keywords], isBroken)}>${rowHead(html`${linked(name(called), href)}<small>${name(detail)}</small>${asked.map((line) => html`<small class="asked">${name(line)}</small>`)}`)}
 ${cells.map((cell, at) => html`<td role="cell" data-title="${columns[at]}">${cell && cellMarkup(cell)}</td>`)}
 ${notesTitle !== undefined && html`<td role="cell" class="row-notes" data-title="${notesTitle}">${runs.map(cellMarkup)}${notes.map((note) => html`<span class="chip ${note.look}">${linked(name(note.text), note.href)}</span> `)}</td>`}</tr>\n`;
   return html`<div class="grid-box${rows.length > maxRowsUnscrolled && " long"}" data-group=""><table class="grid${notesTitle !== undefined && " has-notes"}" role="table" aria-label="${title}">

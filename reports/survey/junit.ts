@@ -2,6 +2,7 @@ import type { SkipReason, SurveyCell, SurveyResult, SurveyService } from "../../
 import { plainStyle } from "../format.ts";
 import { junitDocument, retriedCase, type TestCase, type TestSuite } from "../junit.ts";
 import { retryWords } from "../words/retries.ts";
+import { askedLines } from "../words/survey-requests.ts";
 import {
   cellDescription,
   cellTitle,
@@ -41,7 +42,10 @@ export function surveyJunit(result: SurveyResult): string {
       name: service.id,
       startedAt: result.startedAt,
       tookMs: cases.reduce((sum, { tookMs }) => sum + tookMs, 0),
-      properties: [["measures", service.measures]],
+      properties: [
+        ["measures", service.measures],
+        ["asked", askedLines(service, cells).join("; ")],
+      ],
       cases,
     };
   });

@@ -4,7 +4,6 @@ import {
   cellTally,
   dependencyHeads,
   dependencyRow,
-  measureNotes,
   surveyAlarm,
   surveyHeadline,
   surveyTitle,
@@ -12,12 +11,11 @@ import {
   surveyWords,
   verdictSigns,
 } from "../words/survey.ts";
-import { zoneNotes } from "../words/survey-zones.ts";
 import { utcOf } from "../words/times.ts";
 import { escaped, fitting, mostCharacters, table } from "../words/untrusted.ts";
 import { findingMarkdown, type Finding } from "./findings.ts";
 import { gridMarkdown } from "./grid.ts";
-import { dependenciesOf, findingsOf, resultGrids, skipsOf, verdictOf } from "./view.ts";
+import { dependenciesOf, findingsOf, gridNotes, resultGrids, skipsOf, verdictOf } from "./view.ts";
 
 /** Together they fit in a comment on GitHub, which takes 65,536 characters. */
 const maxBytes = { grids: 21_000, findings: 22_000, skips: 5_000, dependencies: 7_000, notes: 2_000 };
@@ -42,7 +40,7 @@ export function surveyMarkdown(result: SurveyResult): string {
       .filter(Boolean)
       .join(" · "),
     ...grids.map((grid) => gridMarkdown(grid, maxBytes.grids / grids.length, rest)),
-    ...notes([...zoneNotes(result), ...measureNotes(result)]),
+    ...notes(gridNotes(result, grids)),
     ...section("Causes and fixes", findingsOf(result), maxBytes.findings, "finding"),
     result.dependencies && `### Dependencies\n\n${table(dependencyHeads, dependencies, maxBytes.dependencies, rest)}`,
     ...section("Not run", skipsOf(result), maxBytes.skips, "reason"),

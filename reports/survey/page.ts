@@ -2,13 +2,13 @@ import type { SurveyResult } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { cell, figures, html, name, plainTable, rowHead, type Content, type Markup } from "../page/markup.ts";
+import { measureNotes } from "../words/survey-requests.ts";
 import {
   dependencyHeads,
   dependencyRow,
   isSelected,
   isUndecided,
   isWeakness,
-  measureNotes,
   strengthWords,
   surveyAlarm,
   surveyHeadline,

@@ -20,12 +20,13 @@ const grid = `
 .grid { table-layout: fixed; width: auto; font-size: 14px; } .grid.has-notes { width: 100%; } .grid-box + .grid-box { margin-top: 18px; }
 .grid th, .grid td, .grid td:last-child { padding: 5px 6px 5px 0; vertical-align: middle; }
 .grid thead th { position: sticky; top: 0; background: var(--card); }
-.grid thead th:first-child { width: 15rem; } .grid thead .verdicts { width: 8.8rem; padding-left: 10px; }
+.grid thead th:first-child { width: 15rem; } .grid:has(.asked) thead th:first-child { width: 21rem; } .grid thead .verdicts { width: 8.8rem; padding-left: 10px; }
 .grid tbody th { line-height: 1.3; overflow-wrap: anywhere; } .grid tbody th small { font-size: 11.5px; }
 .grid tbody th a { color: inherit; text-decoration-color: var(--control); text-underline-offset: 3px; }
 .outcome { display: block; border: 1.5px solid transparent; border-radius: 6px; padding: 5px 8px; color: var(--ink); font-size: 12.5px; font-variant-numeric: tabular-nums; text-decoration: none; }
 a.outcome:hover { border-color: var(--ink); text-decoration: underline; }
 .outcome.held { background: color-mix(in srgb, var(--good) 60%, var(--card)); }
+.outcome.shallow { border-color: var(--good-deep); }
 .outcome.broken { background: var(--broken); color: var(--broken-ink); font-weight: 600; }
 .outcome.predicted { border-color: var(--bad); color: var(--bad-text); font-weight: 600; }
 .outcome.inconclusive { background: var(--inconclusive); color: var(--inconclusive-ink); }
@@ -35,7 +36,7 @@ a.outcome:hover { border-color: var(--ink); text-decoration: underline; }
 .chip { display: inline-block; margin-right: 6px; font-size: 12.5px; color: var(--faint); overflow-wrap: anywhere; }
 .chip a { color: inherit; } .chip a:not(:hover) { text-decoration: none; } .chip.hard { color: var(--ink); font-weight: 600; }
 .grid td.row-notes, .grid.has-notes thead th:last-child { padding-left: 8px; line-height: 1.25; }
-@media (max-width: 1150px) { .grid { width: 100%; } .grid thead th:first-child { width: 18%; } .grid thead .verdicts { width: auto; } }
+@media (max-width: 1150px) { .grid { width: 100%; } .grid thead th:first-child { width: 18%; } .grid:has(.asked) thead th:first-child { width: 24%; } .grid thead .verdicts { width: auto; } }
 @media (max-width: 820px) {
   .grid, .grid tbody { display: block; } .grid thead, .grid td:empty { display: none; }
   .grid tr { display: grid; grid-template-columns: repeat(auto-fill, minmax(6.4rem, 1fr)); gap: 6px; padding: 12px 0; }

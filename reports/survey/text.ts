@@ -5,11 +5,11 @@ import { plainStyle, type Style } from "../format.ts";
 import { sentenceLines, tableLines } from "../words/columns.ts";
 import { cut } from "../words/sentences.ts";
 import { candidateHeads, candidateRows, dependencyWarnings } from "../words/survey-dependencies.ts";
+import { measureNotes } from "../words/survey-requests.ts";
 import {
   cellTally,
   dependencyHeads,
   dependencyRow,
-  measureNotes,
   planSummary,
   surveyAlarm,
   surveyHeadline,
@@ -27,6 +27,7 @@ import { gridLines, type Grid } from "./grid.ts";
 import {
   dependenciesOf,
   findingsOf,
+  gridNotes,
   planGrids,
   resultGrids,
   servicesByCause,
@@ -43,9 +44,10 @@ const maxFindingsWithoutRecap = 2;
 /** The table, what didn't run, and each cause with its fix. The last lines sum it up, since people look there. */
 export function surveyText(result: SurveyResult, style: Style = plainStyle): string {
   const findings = findingsOf(result);
+  const grids = resultGrids(result);
   return paragraphs([
-    ...resultGrids(result).map((grid) => shortGrid(grid, style)),
-    wrapped([...zoneNotes(result), ...measureNotes(result)], style, "faint"),
+    ...grids.map((grid) => shortGrid(grid, style)),
+    wrapped(gridNotes(result, grids), style, "faint"),
     dependencyLines(result, style),
     ...firstFindings(skipsOf(result), max.reasons, "reason", style),
     ...firstFindings(findings, max.findings, "finding", style),
@@ -74,7 +76,8 @@ export function surveyPlanText(plan: SurveyPlan, style: Style = plainStyle): str
 
 function shortGrid(grid: Grid, style: Style): string[] {
   const rows = grid.rows.filter(
-    ({ isBroken, cells }) => isBroken || cells.length === 0 || cells.some((cell) => cell?.tone !== "held"),
+    ({ isBroken, cells }) =>
+      isBroken || cells.length === 0 || cells.some((cell) => cell?.tone !== "held" && cell?.tone !== "shallow"),
   );
   const hidden = grid.rows.length - rows.length;
   if (grid.rows.length <= max.rows || hidden === 0) return gridLines(grid, style);

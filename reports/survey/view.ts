@@ -14,6 +14,7 @@ import type { VerdictValue } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { clauses } from "../words/sentences.ts";
 import { causeWords } from "../words/survey-causes.ts";
+import { askedLines, measureNotes, shallowEvidence } from "../words/survey-requests.ts";
 import {
   cellDescription,
   cellLabel,
@@ -32,6 +33,7 @@ import {
   unexplainedWords,
   type Dependency,
 } from "../words/survey.ts";
+import { zoneNotes } from "../words/survey-zones.ts";
 import { anchorOf } from "./controls.ts";
 import type { Finding, Step } from "./findings.ts";
 import type { GraphEdge, GraphNode } from "./graph-drawing.ts";
@@ -75,7 +77,7 @@ export function cellsByService<Cell extends PlannedCell>({
 /** One grid for each kind of service, since each has its own failures. */
 function gridsOf<Cell extends PlannedCell>(
   plan: SurveyPlan<Cell>,
-  cellOf: (cell: Cell) => GridCell,
+  cellOf: (cell: Cell, service: SurveyService) => GridCell,
   restOf?: (service: SurveyService, cells: readonly Cell[]) => Partial<GridRow>,
 ): Grid[] {
   return [...Map.groupBy(cellsByService(plan), ({ service }) => service.kind)].map(([kind, own]) => {
@@ -84,14 +86,16 @@ function gridsOf<Cell extends PlannedCell>(
     const rows = own.map(({ service, cells }) => ({
       name: service.id,
       detail: serviceDetail(service),
+      asked: askedLines(service, cells),
       cells: failures
         .map((failure) => cells.find((cell) => cell.failure === failure))
-        .map((cell) => cell && cellOf(cell)),
+        .map((cell) => cell && cellOf(cell, service)),
       ...restOf?.(service, cells),
     }));
     return {
       title: kindTitle(kind),
       columns: failures.map((failure) => failureTitle(failure, kind)),
+      askedTitle: surveyWords.asked,
       notesTitle: rows.some(({ notes }) => notes?.length) ? "depends on" : undefined,
       rows: rows.sort((a, b) => urgency(b) - urgency(a)),
     };
@@ -116,7 +120,10 @@ export function resultGrids(result: SurveyResult, explained: readonly CellFindin
   const byCell = Map.groupBy(pairs, ({ id }) => id);
   const links = new Map([...byCell].map(([id, [first]]) => [id, `#${first!.finding.anchor}`]));
   const dependencies = Map.groupBy(dependenciesOf(result), ({ service }) => service);
-  const cellOf = (cell: SurveyCell): GridCell => ({ ...gridCell(cell), href: reportOf(cell) ?? links.get(cell.id) });
+  const cellOf = (cell: SurveyCell, service: SurveyService): GridCell => ({
+    ...gridCell(cell, service),
+    href: reportOf(cell) ?? links.get(cell.id),
+  });
   return gridsOf(result, cellOf, ({ id }, cells) => {
     const weak = cells.find((cell) => isWeakness(cell) || cell.causes.length > 0);
     const own = dependencies.get(id) ?? [];
@@ -137,8 +144,15 @@ export function resultGrids(result: SurveyResult, explained: readonly CellFindin
   });
 }
 
-function gridCell(cell: SurveyCell): GridCell {
-  return { tone: tones[cell.state], label: cellLabel(cell), description: cellDescription(cell), href: reportOf(cell) };
+function gridCell(cell: SurveyCell, service: SurveyService): GridCell {
+  const tone = cell.state === "held" && shallowEvidence(service, cell) ? "shallow" : tones[cell.state];
+  return { tone, label: cellLabel(cell, service), description: cellDescription(cell), href: reportOf(cell) };
+}
+
+/** What goes below the grids where there is no legend. */
+export function gridNotes(result: SurveyResult, grids: readonly Grid[]): string[] {
+  const hasShallow = grids.some(({ rows }) => rows.some(({ cells }) => cells.some((cell) => cell?.tone === "shallow")));
+  return [...(hasShallow ? [surveyWords.shallow] : []), ...zoneNotes(result), ...measureNotes(result)];
 }
 
 export interface CellFinding extends Finding {
@@ -225,7 +239,10 @@ function about(service: SurveyService, cells: readonly SurveyCell[], label: stri
     label,
     keywords: [label],
     cellIds: cells.map((cell) => cell.id),
-    cells: cells.map((cell) => ({ ...gridCell(cell), label: `${cellTitle(cell, service)}: ${cellLabel(cell)}` })),
+    cells: cells.map((cell) => ({
+      ...gridCell(cell, service),
+      label: `${cellTitle(cell, service)}: ${cellLabel(cell, service)}`,
+    })),
   };
 }
 

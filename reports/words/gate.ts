@@ -157,6 +157,8 @@ export function stopInWords(stop: StopReason, of = "gate"): string {
       return `${stop.run} left something broken`;
     case "fail-fast":
       return `${stop.drill} ended with exit code ${stop.exitCode}, and --fail-fast was given`;
+    case "entry-url":
+      return `entry URL ${stop.name} fails before anything is broken (${stop.why}); fix it, or correct survey.entryUrls.${stop.name} in the environment file`;
     case "out-of-time":
       return `the ${of}'s time limit of ${time(stop.withinMs)} ran out`;
     case "no-lock":

@@ -1,5 +1,5 @@
 /** What a survey says while it runs, and about how to go on. */
-import type { SurveyCell, SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
+import type { SurveyCell, SurveyPlan, SurveyResult, SurveyService } from "../../runner/campaigns/index.ts";
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { clockTime, inMinutes, roughTime, time } from "../../runner/core/durations.ts";
 import type { Style } from "../format.ts";
@@ -38,10 +38,18 @@ export const progressWords = {
     return `${bar} ${done}/${all}  ${doing}  ${timeLeft(leftMs)}`.trimEnd();
   },
 
-  ended(cell: SurveyCell, { done, all, leftMs }: Position, idWidth: number, style: Style): string {
+  ended(
+    cell: SurveyCell,
+    service: SurveyService,
+    { done, all, leftMs }: Position,
+    idWidth: number,
+    style: Style,
+  ): string {
     const { zone, ...rest } = cell;
     const { id, state, tookMs, skipped } = rest;
-    const label = style[state === "held" || state === "broken" ? state : "inconclusive"](cellLabel(rest).padEnd(14));
+    const label = style[state === "held" || state === "broken" ? state : "inconclusive"](
+      cellLabel(rest, service).padEnd(14),
+    );
     const notes = skipped ? [skipWords(skipped).reason] : [`took ${roughTime(tookMs ?? 0)}`, timeLeft(leftMs)];
     const number = `${String(done).padStart(String(all).length)}/${all}`;
     return `${number}  ${visible(id).padEnd(idWidth)}  ${label}  ${style.faint(visible([zone, ...notes].filter(Boolean).join(", ")))}`;

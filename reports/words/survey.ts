@@ -12,7 +12,6 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { listed, count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { clauses, sentence, was } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
 import { noCauseFound } from "./survey-causes.ts";
@@ -23,6 +22,7 @@ import {
   unreadSourceNotes,
   untriedStartNotes,
 } from "./survey-dependencies.ts";
+import { failedRequests, shallowEvidence } from "./survey-requests.ts";
 import { middle } from "./times.ts";
 import { alarmWords } from "./verdicts.ts";
 
@@ -68,19 +68,20 @@ function occasionsOf(cells: readonly PlannedCell[], service: SurveyService): str
   return all.length > 2 ? `${all[0]} and in ${all.length - 1} other cases` : all.join(" and ");
 }
 
-/** `✓ 0 failed`, `✗ down 9 s`, `– exempt`. Only a cell that held has a tick. */
-export function cellLabel(cell: SurveyCell): string {
+/** `✓ 0 failed`, `✗ down 9 s`, `– exempt`. Only a cell that held under real requests has a tick. */
+export function cellLabel(cell: SurveyCell, service: SurveyService): string {
   // Where nothing failed, no zone was worse than another.
   const hasWorst = cell.zone !== undefined && (cell.state !== "held" || impactOf(cell) !== undefined);
-  return hasWorst ? `${stateLabel(cell)} (${cell.zone})` : stateLabel(cell);
+  return hasWorst ? `${stateLabel(cell, service)} (${cell.zone})` : stateLabel(cell, service);
 }
 
-function stateLabel(cell: SurveyCell): string {
+function stateLabel(cell: SurveyCell, service: SurveyService): string {
   switch (cell.state) {
-    case "held":
-      if (cell.failure.startsWith("without-") && cell.requests?.failed)
-        return `✓ recovered, ${cell.requests.failed} failed`;
-      return `✓ ${impactOf(cell) ?? (cell.requests?.sent ? "0 failed" : "recovered")}`;
+    case "held": {
+      const [shallow, failed] = [shallowEvidence(service, cell), failedRequests(cell)];
+      const impact = cell.failure.startsWith("without-") && failed ? `recovered, ${failed} failed` : impactOf(cell);
+      return shallow === undefined ? `✓ ${impact ?? "0 failed"}` : `○ ${impact ?? shallow}`;
+    }
     case "broken":
       return `✗ ${impactOf(cell) ?? (cell.killedPods ? `${cell.killedPods} killed` : "broken")}`;
     case "inconclusive":
@@ -92,10 +93,12 @@ function stateLabel(cell: SurveyCell): string {
 }
 
 /** A count where single requests are lost, and a time where they fail until the platform notices. */
-function impactOf({ failure, requests, outage, untilUndo, forecast }: SurveyCell): string | undefined {
-  if (!requests?.failed) return undefined;
+function impactOf(cell: SurveyCell): string | undefined {
+  const { failure, outage, untilUndo, forecast } = cell;
+  const failed = failedRequests(cell);
+  if (failed === 0) return undefined;
   const isCounted = !forecast && ["evicted", "rollout", "pod-killed"].includes(failure);
-  if (isCounted || !outage) return `${requests.failed} failed`;
+  if (isCounted || !outage) return `${failed} failed`;
   const length =
     Number.isFinite(outage.max) && !untilUndo ? roughTime(middle(outage)) : `> ${roughTime(outage.min, "down")}`;
   return forecast ? `down ${length}` : length;
@@ -173,9 +176,11 @@ function forecastReason(outage: ForecastOutage): string {
 /** `checkout drops requests in a rollout`, for cells of one service. What was only forecast is never said to have happened. */
 export function symptom(service: SurveyService, cells: readonly SurveyCell[]): string {
   const { id, measures } = service;
-  const verbOf = ({ state, requests, killedPods }: SurveyCell): string => {
+  const verbOf = ({ state, requests, entryUrls, killedPods }: SurveyCell): string => {
     if (state === "forecast-down") return "would go down";
     if (state !== "broken") return "is at risk";
+    if (entryUrls?.some(({ failed }) => failed > 0) && !(requests?.failed && measures === "requests"))
+      return "makes users' requests fail";
     if (killedPods && !requests?.failed) return "doesn't stop in time";
     return requests?.failed && measures !== "targets" ? `drops ${measures}` : "misses its limits";
   };
@@ -227,50 +232,9 @@ const kinds = {
 
 export const kindTitle = (kind: SurveyService["kind"]): string => kinds[kind].title;
 
-/** `3 pods · 2 zones · /cart` */
-export function serviceDetail(service: SurveyService): string {
-  const { kind, replicas, zones, measures } = service;
-  const asked = {
-    requests: kind === "workload" && service.endpoint?.path,
-    connections: "TCP only",
-    writes: "",
-    targets: "no requests",
-    replicas: "no requests",
-  };
-  return [count(replicas, kinds[kind].replica), zones.length > 0 && count(zones.length, "zone"), asked[measures]]
-    .filter(Boolean)
-    .join(" · ");
-}
-
-/** Where a tick proves less than it seems to, and how to prove more. */
-export function measureNotes({ services, cells }: SurveyPlan): string[] {
-  const tried = new Set(cells.filter(({ skipped }) => !skipped).map(({ service }) => service));
-  const limited = services.filter(({ id }) => tried.has(id));
-  return [...Map.groupBy(limited, (service) => measureNote({ ...service, id: "" }, "")).values()].flatMap(
-    (same) => measureNote(same[0]!, listedInProse(same.map(({ id }) => id))) ?? [],
-  );
-}
-
-function measureNote(service: SurveyService, names: string): string | undefined {
-  const { id, measures, noRequests } = service;
-  const workload = service.kind === "workload" ? service : undefined;
-  const set = (setting: string): string => `add --set ${quoted(`${id}.${setting}`)}`;
-  if (measures === "requests" && workload?.endpoint?.isHealthCheck)
-    return `Only the health check of ${names} is requested. To request real work, ${set("path=/PATH")}.`;
-  if (measures === "requests" || measures === "writes") return undefined;
-  const measured = {
-    connections: "TCP connections are",
-    targets: "the health of targets is",
-    replicas: "the return of replicas is",
-  };
-  const remedies = {
-    "no-service": "There is no Service to send them to.",
-    "not-http": `If the port speaks HTTP, ${set("path=/")}.`,
-    "no-url": `To send some, ${set("url=URL")}.`,
-    headless: `To ask a headless Service anyway, ${set("service=NAME")}.`,
-    "not-allowed": `To send some, add ${workload ? `*.${workload.namespace}.svc` : "the host"} to the environment's traffic.hosts.`,
-  };
-  return `No requests are sent to ${names}, so only ${measured[measures]} measured.${noRequests ? ` ${remedies[noRequests]}` : ""}`;
+/** `3 pods · 2 zones` */
+export function serviceDetail({ kind, replicas, zones }: SurveyService): string {
+  return count(replicas, kinds[kind].replica) + (zones.length > 0 ? ` · ${count(zones.length, "zone")}` : "");
 }
 
 /** What a person has to look at now, if anything. */
@@ -417,11 +381,14 @@ export const verdictSigns = { held: "✓", broken: "✗", inconclusive: "?" };
 export const surveyWords = {
   legend: [
     ["held", "✓", "held"],
+    ["shallow", "○", "held, but without real requests"],
     ["broken", "✗", "broken"],
     ["predicted", "!", "weakness found without a run"],
     ["inconclusive", "?", "no verdict"],
     ["not-run", "–", "not run"],
   ] as const,
+  shallow: "○ marks a cell that held, but without real requests.",
+  asked: "asked → answered",
   figures: "A figure is how many requests failed, or for how long.",
   openCell: "A cell that ran opens its report.",
   openNode: "An arrow points from a caller to what it needs. Select a name for its details.",

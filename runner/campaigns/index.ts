@@ -60,6 +60,7 @@ export { calledForBy, checkPaths, parseShard, requireMatches, shardOf, taggedWit
 export { failingMembers, lacksOf, type Lack, type Unhealthy } from "./health.ts";
 export { coverageOf, type Coverage, type CoverageCell, type Proof } from "./coverage/coverage.ts";
 export { readLiveServices, type LiveServices } from "./coverage/live.ts";
+export { stopForEntryUrl } from "./survey/answers.ts";
 export { fingerprintOf, type Fingerprint } from "./survey/fingerprint.ts";
 export { settledPlan, SurveyCells, type CellSources } from "./survey/cells.ts";
 export { cellOfRun, skippedCell, surveyExitCode, toleratedLacks } from "./survey/outcome.ts";

@@ -134,6 +134,13 @@ const hostSchema = z
         "The proxies that may see these credentials, for a drill's `proxy` or `via`, such as `10.0.*:4140`; by default none",
       )
       .register(keys, { is: "address", proxy: "never" }),
+    hostHeaders: z
+      .array(text())
+      .optional()
+      .describe(
+        "The other names that a request with this login may have as its `host` header, such as `shop.example.com` at an ingress controller; by default none",
+      )
+      .register(keys, { is: "plain", sends: "your login to the virtual host" }),
     allow: z
       .array(allowedRequest)
       .min(1)

@@ -35,6 +35,7 @@ export {
   originOf,
   type HostCredentials,
 } from "./credential-settings.ts";
+export { entryProbesOf, probesOfEntryUrl } from "./entry-probes.ts";
 export { commandFolder, environmentLimitBytes, parseEnvironment, readEnvironment } from "./environment-file.ts";
 export { eachValue, hideSecrets, lacking, maskSecrets, takesReference } from "./environment-values.ts";
 export {
@@ -56,4 +57,3 @@ export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from ".
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
 export { missingPackages, moduleHashes } from "./module-files.ts";
-export type { EntryUrl } from "./survey-settings.ts";

@@ -143,6 +143,8 @@ const requests = z.object({
   ok: number,
   failed: counts.optional(),
   unknown: number.optional(),
+  /** How many responses had each status, unless there were only the `ok` ones, with 200. */
+  statuses: counts.optional(),
   /** How many were ok and how many failed, if the name has several addresses. */
   byAddress: z.record(text, z.tuple([number, number])).optional(),
   /** How many were sent again, because the server closed their connection as they were on their way. */

@@ -67,8 +67,11 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
   const about = `In place of \`${key}\`: a Kubernetes Service, such as \`shop/web\`, \`shop/web:8080\` or \`{ namespace: shop, workload: deployment/web }\``;
   const named = (spec: object) => serviceNamedBy(spec, { service: support });
   /** For what is asked of a probe before it is planned. */
-  const provisional = <T extends object>(spec: T, ref = named(spec)): T =>
-    ref ? { ...spec, service: undefined, [key]: `${key === "url" ? "http://" : ""}${hostOf(ref)}` } : spec;
+  const provisional = <T extends object>(spec: T, ref = named(spec)): T => {
+    if (!ref) return spec;
+    const path = "path" in spec && String(spec.path).startsWith("/") ? String(spec.path) : "";
+    return { ...spec, service: undefined, [key]: key === "url" ? `http://${hostOf(ref)}${path}` : hostOf(ref) };
+  };
 
   function problemOf(written: Readonly<Record<string, unknown>>): ReturnType<NonNullable<ServiceSupport["validate"]>> {
     const { service } = written;

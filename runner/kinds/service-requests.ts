@@ -69,6 +69,10 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe("With `service`: keeps connections to each of its pods until that closes them, as a proxy's pool does"),
+    anyStatus: z
+      .boolean()
+      .optional()
+      .describe("With `service`, for a `path` that is a guess: a redirect is good too, and so is a steady 404 or 401"),
     tcpFallback: z
       .boolean()
       .optional()
@@ -86,7 +90,7 @@ export const httpService: ServiceSupport = {
 
   aim({ perPod, ...written }, service, environment) {
     if (perPod === true) return aimPerPod(written, service, environment);
-    const { path, tcpFallback, ...spec } = written;
+    const { path, anyStatus, tcpFallback, ...spec } = written;
     const { name, host, port, protocol, readiness } = service;
     const origin = `${protocol === "https" ? "https" : "http"}://${host}:${port}`;
     const request = {
@@ -96,12 +100,15 @@ export const httpService: ServiceSupport = {
       ...(protocol === "h2c" && { http2: spec["http2"] ?? true }),
     };
     if (typeof path === "string")
-      return { spec: { ...request, url: origin + path }, asks: `${spec["method"] as string} ${origin}${path}` };
+      return {
+        spec: { ...request, url: origin + path, ...(anyStatus === true && { expect: anyStatusOf(service) }) },
+        asks: `${spec["method"] as string} ${origin}${path}${anyStatus ? " (even a 404 is good)" : ""}`,
+      };
     // Without a readiness probe it may lack the health service, so that is only tried if the drill needs requests.
     if (protocol === "grpc" && (readiness || (service.mesh && !(tcpFallback ?? spec.optional))))
       return {
         ...grpcService.aim(asKind("grpc", spec), service, environment),
-        caveat: "only calls gRPC's health check",
+        caveat: "sends gRPC health checks, not the calls that clients make",
       };
 
     const isOther = protocol === "grpc" || protocol === "tcp";
@@ -155,7 +162,13 @@ function aimPerPod(written: ProbeSpec, service: FoundService, environment: Envir
   };
 }
 
-function defaultRequest(spec: ProbeSpec, origin: string, { readiness, mesh }: FoundService) {
+/** A mesh answers 403 by itself if its policy denies the request. */
+function anyStatusOf({ mesh }: FoundService) {
+  return { status: ["2xx", "3xx"], orSteady: [400, 401, ...(mesh ? [] : [403]), 404, 405, 406, 415, 422] };
+}
+
+function defaultRequest(spec: ProbeSpec, origin: string, service: FoundService) {
+  const { readiness, mesh } = service;
   const url = origin + (readiness?.path ?? "/");
   // Other headers may be secrets, and a mesh routes by this one.
   const { host, ...others } = readiness?.headers ?? {};
@@ -166,11 +179,9 @@ function defaultRequest(spec: ProbeSpec, origin: string, { readiness, mesh }: Fo
       asks: `GET ${url} (its readiness probe)`,
       onlyAsks: readiness.path ?? "/",
     };
-  // A mesh answers 403 by itself if its policy denies the request.
-  const status = ["2xx", "3xx", 400, 401, ...(mesh ? [] : [403]), 404, 405];
   const why = readiness ? "without its readiness probe's headers" : "no readiness probe uses this port";
   return {
-    spec: { ...spec, url, headers, expect: { status } },
+    spec: { ...spec, url, headers, expect: anyStatusOf(service) },
     asks: `GET ${url} (${why}, so even a 404 is good)`,
     onlyAsks: `${readiness?.path ?? "/"} (where even a 404 is good)`,
   };

@@ -9,7 +9,7 @@ lab: none
 parameters:
   namespace: { names: namespace, description: the workload's namespace }
   workload: { names: workload, description: the workload to hit }
-  service: { names: service, description: its Service; follows from the workload }
+  service: { names: service, optional: true, requiredBy: [requests], description: its Service; follows from the workload }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   rate: { default: 50/s, description: how many requests are sent on new connections }

@@ -11,6 +11,8 @@ import {
 } from "../../runner/campaigns/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadSuite } from "../../scenarios/suite.ts";
+import { settingTexts } from "../../scenarios/values.ts";
+import { settlesAt } from "../eventually.ts";
 import { worldFor } from "../world.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
@@ -310,6 +312,81 @@ describe("the plan of a survey, on a real API server", function () {
       ["worker", "agent", "spared"].map((name) => outcomes(name, allowed).split(" ").at(-1)),
       ["runs", "not-applicable", "exempt"],
     );
+  });
+
+  it("asks for the host and path of an Ingress, unless the settings name others", async () => {
+    const backend = { service: { name: "agent", port: { number: 80 } } };
+    const rules = [{ host: "shop.example.com", http: { paths: [{ path: "/api", pathType: "Prefix", backend }] } }];
+    await put("ingress/shop/front", "networking.k8s.io/v1", "Ingress", { spec: { rules } });
+    const requestWith = async (set = {}, keys = {}) => {
+      const { entry } = cell("agent/rollout", await plan({ only: ["agent/rollout"], set }, keys));
+      const options = { set: settingTexts(entry!.set) };
+      const { requests } = (await chooseDrill(entry!.drill, await loadKinds(), options)).scenario.probes;
+      return ["method", "path", "headers", "anyStatus"].map((key) => requests![key]);
+    };
+    assert.deepEqual(await requestWith(), ["GET", "/api", { host: "shop.example.com" }, true]);
+    assert.deepEqual(await requestWith({ "agent.path": "/pay", "agent.method": "PUT", "agent.headers": "X-A: 1, 2" }), [
+      "PUT",
+      "/pay",
+      { host: "shop.example.com", "x-a": "1, 2" },
+      undefined,
+    ]);
+    assert.deepEqual((await requestWith({ "agent.host": "own.test" }))[2], { host: "own.test" });
+    const credentials = { "http://agent.shop.svc": { token: "canary-of-agent" } };
+    assert.deepEqual(await requestWith({}, { credentials }), ["GET", undefined, {}, undefined]);
+    assert.equal(outcomes("agent", await plan({ set: { "agent.method": "POST" } })), all("refused"));
+    await assert.rejects(plan({ set: { headers: "cookie: canary" } }), /^(?!.*canary).*under credentials/);
+  });
+
+  it("follows an HTTPRoute of another namespace, where the cluster has that kind", async () => {
+    const world = worldFor({ kubernetes: { kubeconfig: server.kubeconfig, context: "local" } });
+    const { connection } = await world.kubernetes();
+    const send = (verb: "create" | "delete", path: string, body?: object) =>
+      connection.request({ verb, resource: "", method: body ? "POST" : "DELETE", path, ...(body && { body }) });
+    const [group, definitions] = [
+      "gateway.networking.k8s.io",
+      "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+    ];
+    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+    await send("create", definitions, {
+      metadata: { name: `httproutes.${group}`, annotations: { "api-approved.kubernetes.io": "unapproved, a test" } },
+      spec: {
+        group,
+        scope: "Namespaced",
+        names: { kind: "HTTPRoute", plural: "httproutes" },
+        versions: [{ name: "v1beta1", served: true, storage: true, schema }],
+      },
+    });
+    try {
+      const rule = {
+        matches: [{ path: { value: "/a" } }],
+        backendRefs: [{ name: "logged", namespace: "shop", port: 80 }],
+      };
+      await put(`${group}/httproutes/bank/public`, `${group}/v1beta1`, "HTTPRoute", {
+        spec: { parentRefs: [{ name: "gateway" }], hostnames: ["*.example.com"], rules: [rule] },
+      });
+      await settlesAt(["/a", "host: www.example.com"], async () => {
+        const { set } = cell("logged/rollout", await plan({ only: ["logged"] })).entry!;
+        return [set["path"], set["http-headers"]];
+      });
+    } finally {
+      await send("delete", `${definitions}/httproutes.${group}`);
+      await world.close();
+    }
+  });
+
+  it("requests entry URLs in every cell, within the total rate, and freezes a database for them", async () => {
+    const seen = await plan(
+      {},
+      {
+        survey: { entryUrls: { pay: { url: "http://web.shop.svc/pay" } } },
+        traffic: { hosts: ["*.svc"], maxRate: "60/s", maxRequests: 1_000_000 },
+      },
+    );
+    const { drills } = loadSuite(stringify(suiteOfSurvey(seen)), "survey.yaml");
+    assert.deepEqual(new Set(drills.map(({ set }) => set["entry-urls"])), new Set(["pay"]));
+    assert.partialDeepStrictEqual(cell("web/rollout", seen).entry!.set, { rate: "1600/m", "kept-rate": "800/m" });
+    assert.deepEqual([outcomes("db", seen), outcomes("worker", seen)], [all("runs"), all("runs")]);
   });
 
   it("says what was mistyped", async () => {

@@ -116,6 +116,8 @@ export type StopReason =
     }
   | { readonly code: "not-undone" | "left-broken"; readonly run: string }
   | { readonly code: "fail-fast"; readonly drill: string; readonly exitCode: number }
+  /** It failed before anything was broken. */
+  | { readonly code: "entry-url"; readonly name: string; readonly why: string }
   | { readonly code: "out-of-time"; readonly withinMs: number }
   | { readonly code: "no-lock" | "unapproved"; readonly why: string }
   /** `why`: unless it was by a signal. */
@@ -156,6 +158,8 @@ export interface Policy {
   readonly retries?: number | undefined;
   /** Stops after the first run that doesn't hold. */
   readonly failFast?: boolean | undefined;
+  /** Why no further run makes sense after this one, if so. */
+  stopAfter?(run: RunResult): Stop | undefined;
   /** It continues an earlier campaign, from whose last run the platform may still be recovering. */
   readonly isResumed?: boolean;
   /** What an earlier campaign left unhealthy, by {@link Lack.what}: that is never taken to be intentional. */

@@ -168,6 +168,8 @@ export async function runSource<Item>(
       await checkAfter(request, ended);
     }
     if (ended.stalled && (retry ?? 0) < retries) return attempt(request, ended);
+    const why = source.stopAfter?.(ended);
+    if (why && !hasStopped()) stop(why);
     if (!hasStopped() && source.failFast && exitCode !== exitCodes.held)
       stop({ code: "fail-fast", drill: request.label, exitCode });
   }

@@ -23,7 +23,7 @@ export async function fingerprintOf(
   const group = inventory.groups.find(({ name }) => name === service.name);
   // `$Latest` and `$Default` move without the group showing it.
   if (!group?.launchTemplate || group.launchTemplate.version.startsWith("$")) return undefined;
-  return { hash: hashOf({ ...group, members: [] }) };
+  return { hash: hashOf([{ ...group, members: [] }, world.environment.survey]) };
 }
 
 async function ofWorkload(
@@ -35,5 +35,7 @@ async function ofWorkload(
     workloadRevision(world, namespace, workload),
     endpoint && client.find<V1Service>({ resource: resources.services, namespace, name: endpoint.service }),
   ]);
-  return found && { hash: hashOf([found.revision, service?.spec]), restartedAt: found.restartedAt };
+  return (
+    found && { hash: hashOf([found.revision, service?.spec, world.environment.survey]), restartedAt: found.restartedAt }
+  );
 }

@@ -1,8 +1,10 @@
 /** From runs to cells, and from cells to the survey's exit code. */
 import { exitCodes, mostSevere, type Bar } from "../../core/index.ts";
+import { probesOfEntryUrl } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { EndedRun } from "../gate/result.ts";
 import { groupSubject, workloadSubject, type Lack } from "../health.ts";
+import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
 import { countKilledPods, isGraceful } from "./causes/timeline.ts";
 import { isAboutDependency } from "./dependencies/dependency.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
@@ -34,7 +36,7 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
         : error,
     ...(judged && keptOf(judged)),
     tookMs,
-    ...(judged && figuresOf(judged)),
+    ...(judged && figuresOf(judged, entryUrlNamesOf(cell))),
     causes: [],
   };
 }
@@ -56,27 +58,31 @@ function stateOf({ exitCode, judged }: CellRun): CellState {
   return verdict === "held" && exitCode === exitCodes.held ? "held" : "inconclusive";
 }
 
-/** What the survey's drills call the probe that has the traffic. */
-const trafficProbes = ["requests", "kept", "writes"];
+/** What the survey's drills call the probes with a service's own traffic. */
+const ownProbes = ["requests", "kept", "writes"];
 
-function figuresOf({
-  probes,
-  slos,
-  targets,
-}: JudgedRun): Pick<SurveyCell, "requests" | "outage" | "untilUndo" | "recovery"> {
-  const streams = probes.flatMap((probe) => (trafficProbes.includes(probe.name) ? probe.streams : []));
-  const failed = streams.reduce((sum, { bad }) => sum + bad, 0);
-  const sent = streams.reduce((sum, { good }) => sum + good, failed);
+function figuresOf(
+  run: JudgedRun,
+  entryUrlNames: readonly string[],
+): Pick<SurveyCell, "requests" | "statuses" | "entryUrls" | "outage" | "untilUndo" | "recovery"> {
+  const { probes, slos, targets } = run;
+  const own = probes.filter(({ name }) => ownProbes.includes(name));
+  const [requests, statuses, entryUrls] = [countsOf(own), statusesOf(own), entryAnswersOf(entryUrlNames, run)];
+  const names = [...ownProbes, ...entryUrlNames.flatMap(probesOfEntryUrl)];
+  const failing = probes.filter((probe) => names.includes(probe.name) && countsOf([probe]).failed > 0);
+  const streams = probes.flatMap((probe) => (names.includes(probe.name) ? probe.streams : []));
   // While only some pods fail, lucky requests split one outage into many short ones. The time to recover spans them.
   const recoveries = slos
-    .filter(({ probe, form }) => failed > 0 && form === "recoversWithin" && trafficProbes.includes(probe))
+    .filter(({ probe, form }) => form === "recoversWithin" && failing.some(({ name }) => name === probe))
     .flatMap(({ times = [] }) => times);
   const outage = longest([...streams.flatMap(({ outages }) => outages), ...recoveries].map(({ length }) => length));
   const recovery =
     targets.every(({ state }) => state !== "not-proven") && longest(targets.flatMap(({ back }) => back ?? []));
-  const untilUndo = slos.some((slo) => slo.untilUndo && trafficProbes.includes(slo.probe));
+  const untilUndo = slos.some((slo) => slo.untilUndo && names.includes(slo.probe));
   return {
-    ...(sent > 0 && { requests: { sent, failed } }),
+    ...(requests.sent > 0 && { requests }),
+    ...(requests.sent > 0 && statuses && { statuses }),
+    ...(entryUrls.length > 0 && { entryUrls }),
     ...(outage && { outage }),
     ...(untilUndo && { untilUndo }),
     ...(recovery && { recovery }),

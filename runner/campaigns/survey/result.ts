@@ -47,8 +47,25 @@ export interface WorkloadService extends Row {
     readonly path?: string;
     /** The path is only that of its readiness probe, which may do none of the service's work. */
     readonly isHealthCheck?: boolean;
+    /** Absent for GET. */
+    readonly method?: string;
+    /** Those from its settings or its route, with `host`. */
+    readonly headers?: Readonly<Record<string, string>>;
+    readonly route?: EndpointRoute;
   };
 }
+
+/** The Ingress or HTTPRoute that leads to a Service. Its host and path are used where the settings give none. */
+export interface EndpointRoute {
+  readonly kind: "Ingress" | "HTTPRoute";
+  /** `shop/storefront` */
+  readonly name: string;
+  /** Why requests don't follow it, if they don't. `login`: the environment has one for the Service. */
+  readonly unused?: "method" | "pattern" | "secret-header" | "not-http" | "login";
+}
+
+/** How many responses had each HTTP status: `{ "200": 512, "502": 3 }`. */
+export type Statuses = Readonly<Record<string, number>>;
 
 /** An Auto Scaling Group. */
 export interface GroupService extends Row {
@@ -152,6 +169,15 @@ export interface SurveyPlan<Cell extends PlannedCell = PlannedCell> {
     /** Without a zone, it is about all of them. */
     readonly leftOut: readonly { readonly zone?: string; readonly skipped: SkipReason }[];
   };
+  /** Requested in every cell. `host` is its Host header. */
+  readonly entryUrls?: readonly {
+    readonly name: string;
+    readonly method: string;
+    readonly url: string;
+    readonly host?: string;
+  }[];
+  /** `ingresses` or `httproutes`, if they may not be listed. */
+  readonly unreadRoutes?: readonly string[];
   /** Absent unless dependencies were asked for. */
   readonly dependencySearch?: DependencySearch;
 }
@@ -180,7 +206,16 @@ export interface SurveyCell extends PlannedCell {
     readonly failed: number;
     readonly pods?: readonly { readonly name: string; readonly sent: number; readonly failed: number }[];
   };
-  /** The longest time for which they failed. */
+  /** Of those requests, if they were HTTP. */
+  readonly statuses?: Statuses;
+  /** What the requests to each entry URL got meanwhile. */
+  readonly entryUrls?: readonly {
+    readonly name: string;
+    readonly sent: number;
+    readonly failed: number;
+    readonly statuses: Statuses;
+  }[];
+  /** The longest time for which they, or those to an entry URL, failed. */
   readonly outage?: Bar;
   /** They kept failing until firedrill undid the fault, so a real failure would last longer. */
   readonly untilUndo?: true;

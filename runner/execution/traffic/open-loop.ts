@@ -180,6 +180,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   ): void {
     const outcome = inTime(said, nowMs - request.deadlineMs);
     if (details) addDetails(request.window, said, details);
+    if (details?.status !== undefined && outcome === said) request.window.countStatus(details.status);
     request.window.settle(request.index, outcome, nowMs, nowMs - sentMs >= readMs ? sentMs : sentBeforeMs);
     options.settled?.(request.n, outcome, outcome === said ? answer : undefined);
     if (request.window !== current) closeIfSettled(request.window);

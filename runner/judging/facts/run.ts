@@ -73,7 +73,14 @@ const stream = z.object({
   outages: list(outage),
   latency: list(latencySlice).describe("Of good answers, in slices of at least one second"),
   requests: z
-    .object({ lateMs: number.describe("The longest that firedrill was late in sending one"), ...requestFigures })
+    .object({
+      lateMs: number.describe("The longest that firedrill was late in sending one"),
+      ...requestFigures,
+      statuses: z
+        .record(text, number)
+        .optional()
+        .describe("How many responses had each status; absent if there were only good ones, with 200"),
+    })
     .optional(),
   pods: list(z.object({ name: text, good: number, bad: number }))
     .optional()

@@ -227,6 +227,13 @@ function sliceOf(windows: readonly RequestWindow[], latencies: Latencies): Reque
   };
 }
 
+function statusesIn(windows: readonly RequestWindow[]): Record<string, number> {
+  const all: Record<string, number> = {};
+  for (const { ok, statuses = { 200: ok } } of windows)
+    for (const [status, count] of Object.entries(statuses)) if (count > 0) all[status] = (all[status] ?? 0) + count;
+  return all;
+}
+
 export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "name" | "segments" | "outages"> {
   const { windows } = requests;
   const sum = (of: (window: RequestWindow) => number): number =>
@@ -240,7 +247,12 @@ export function countedRequests(requests: RequestHistory): Omit<JudgedStream, "n
     bad: sum(failedIn),
     unknown,
     latency: latencies,
-    requests: { lateMs: windows.reduce((most, { lateMs }) => Math.max(most, lateMs), 0), latency, slices },
+    requests: {
+      lateMs: windows.reduce((most, { lateMs }) => Math.max(most, lateMs), 0),
+      latency,
+      slices,
+      ...(windows.some(({ statuses }) => statuses) && { statuses: statusesIn(windows) }),
+    },
     reasons: reasons.sort((a, b) => b.count - a.count),
   };
 }

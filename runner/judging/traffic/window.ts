@@ -27,6 +27,7 @@ export class OpenWindow {
   /** By request: the last time any request was sent before its answer came. */
   readonly #sentMs: number[] = [];
   readonly #addresses = new Map<number, string>();
+  readonly #statuses: Record<string, number> = {};
   #pending = 0;
   #lateMs = 0;
 
@@ -53,6 +54,10 @@ export class OpenWindow {
     else this.#addresses.set(index, address);
   }
 
+  countStatus(status: number): void {
+    this.#statuses[status] = (this.#statuses[status] ?? 0) + 1;
+  }
+
   /** @param sentMs the last send that left enough time to read earlier answers */
   settle(index: number, outcome: Outcome, endMs: number, sentMs = endMs): void {
     this.#sentMs[index] = sentMs;
@@ -77,6 +82,7 @@ export class OpenWindow {
     }
     const encoded = encoder.encode(latencies);
     const good = this.#good();
+    const isUsual = Object.entries(this.#statuses).every(([status, n]) => status === "200" && n === latencies.length);
     const bad = this.#hole((outcome) => outcome !== "ok" && outcome !== "unknown");
     const unsure = this.#hole((outcome) => outcome === "unknown");
     return {
@@ -86,6 +92,7 @@ export class OpenWindow {
       ok: latencies.length,
       failed,
       unknown,
+      ...(!isUsual && { statuses: this.#statuses }),
       ...(this.#addresses.size > 0 && { byAddress: this.#byAddress() }),
       ...this.details,
       lateMs: this.#lateMs,
@@ -145,6 +152,7 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
   return {
     to: at(toMs),
     ok,
+    ...(window.statuses && { statuses: window.statuses }),
     ...(bad && { failed, bad: rawHole(bad, at) }),
     ...(unsure && { unknown, unsure: rawHole(unsure, at) }),
     ...(byAddress && { byAddress }),
@@ -166,6 +174,7 @@ export function readWindow(start: number, end: number, raw: RawRequests, at: (ms
     ok,
     failed,
     unknown,
+    ...(raw.statuses && { statuses: raw.statuses }),
     ...(byAddress && { byAddress }),
     ...(resent ? { resent } : {}),
     ...(errors && { errors }),

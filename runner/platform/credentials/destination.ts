@@ -12,10 +12,10 @@ const unsafeMethod = /^\s*(?:TRACE|TRACK|CONNECT)\s*$/i;
 /** What in a request could expose its host's credentials, with the remedy; undefined if nothing does. */
 export function whyExposed(
   { url, method = "GET", headers = {}, serverName, proxy, via }: Destination,
-  { tls, proxies = [] }: HostCredentials,
+  { tls, proxies = [], hostHeaders = [] }: HostCredentials,
 ): string | undefined {
   const { hostname, host } = new URL(url);
-  const ownNames = [hostname, host, tls?.serverName?.toLowerCase()];
+  const ownNames = [hostname, host, tls?.serverName, ...hostHeaders].map((name) => name?.toLowerCase());
   if (unsafeMethod.test(method)) return `the method ${method}; use another`;
   if (via === "node-local" && proxies.length === 0)
     return "via: node-local; list the nodes under the host's proxies, such as 10.0.*:4140";
@@ -28,7 +28,8 @@ export function whyExposed(
     if (name === "host" || name === ":authority") return !ownNames.includes(value.toLowerCase());
     return routing.test(name) || framing.test(name) || (name.includes("method") && unsafeMethod.test(value));
   });
-  return header && `its own ${header[0]} header; remove that`;
+  const orList = /^host$/i.test(header?.[0] ?? "") ? ", or list its value under the host's hostHeaders" : "";
+  return header && `its own ${header[0]} header; remove that${orList}`;
 }
 
 /** `10.0.*` means addresses, and not `10.0.example.com`. */

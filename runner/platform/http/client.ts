@@ -94,7 +94,11 @@ export function httpSender(spec: RequestSpec, options: SenderOptions): Sender {
     ready: () => login.ready(),
     send(done, isBehind, sentTo, n = count++) {
       const onChecked: OnChecked = (checked, response) =>
-        done(checked.outcome, hears && response ? hear(response) : undefined, checked);
+        done(
+          checked.outcome,
+          hears && response ? hear(response) : undefined,
+          response ? { ...checked, status: response.status } : checked,
+        );
       return send((headers) => build(n, headers), onChecked, isBehind, sentTo);
     },
     close,

@@ -34,12 +34,9 @@ export function expectationOf(
   const headers = Object.entries(expect.headers ?? {});
   const fields = Object.entries(expect.json ?? {}).map(([path, value]) => ({ path, keys: keysOf(path), value }));
   const checksBody = readsBody(expect);
-  const allowed = new Set(
-    statuses.flatMap((one) =>
-      typeof one === "number" ? [one] : Array.from({ length: 100 }, (_, rest) => Number(one[0]) * 100 + rest),
-    ),
-  );
-  const allows = (status: number): boolean => allowed.has(status);
+  const allowed = setOf(statuses);
+  const steady = setOf(expect.orSteady ?? []);
+  const allows = (status: number): boolean => allowed.has(status) || steady.has(status);
   const quote = quoteFor(login);
   const expected = (name: string, value: unknown): string =>
     isSecretName(name) ? masked : excerpt(JSON.stringify(value), mask);
@@ -81,6 +78,8 @@ export function expectationOf(
     allows,
     check(response) {
       const { status } = response;
+      // A path that has worked is known to exist, so a 404 is a failure from then on.
+      if (steady.size > 0 && allowed.has(status)) steady.clear();
       if (!allows(status))
         return {
           outcome: status >= 500 ? "5xx" : `${status}, expected ${statuses.join(" or ")}`,
@@ -97,6 +96,14 @@ export function expectationOf(
       return checksBody ? checkBody(response) : ok;
     },
   };
+}
+
+function setOf(statuses: readonly (number | string)[]): Set<number> {
+  return new Set(
+    statuses.flatMap((one) =>
+      typeof one === "number" ? [one] : Array.from({ length: 100 }, (_, rest) => Number(one[0]) * 100 + rest),
+    ),
+  );
 }
 
 /** By whole items, so that `application/json` allows a charset, and `healthy` doesn't match `unhealthy`. */

@@ -87,6 +87,8 @@ export type SentTo = (address: string | undefined) => void;
 
 /** What else is known about a request, besides its outcome. */
 export interface RequestDetails {
+  /** That of its response, if one came. */
+  readonly status?: number;
   /** For an unknown outcome: its cause, in a few words that are the same each time. */
   readonly why?: string;
   /** For a failure, or with `why`: the original error, masked, and any remedy. Too slow to call for every request. */
@@ -170,6 +172,8 @@ export interface RequestWindow {
   readonly ok: number;
   readonly failed: FailureCounts;
   readonly unknown: number;
+  /** How many responses had each status; omitted if there were only the `ok` ones, with 200. */
+  readonly statuses?: Readonly<Record<string, number>>;
   /** The cause of an unknown outcome, if the sender gave one. */
   readonly whyUnknown?: string;
   /** How many were sent twice; each also counts by its outcome. */

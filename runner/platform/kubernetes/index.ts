@@ -47,6 +47,7 @@ export { matchesSelector } from "./selector.ts";
 export { containerOn, isAuxiliaryName, probePortOf, servicePortsOf, type ServicePort } from "./service-ports.ts";
 export * from "./webhooks.ts";
 export * from "./routes.ts";
+export { readIngressRoutes, type IngressRoute } from "./ingress.ts";
 export { shrinkers } from "./watched.ts";
 export { deleteJob, jobProgress } from "./jobs.ts";
 export { answersFunction } from "./far-end.ts";

@@ -43,7 +43,7 @@ function xmllint(result: SurveyResult, ...args: string[]): string {
 describe("a survey in the terminal", () => {
   it("begins with the table, weak services first, and ends with the verdict", () => {
     const lines = surveyText(smallSurvey).trimEnd().split("\n");
-    assert.deepEqual(lines.slice(0, 4), [
+    assert.deepEqual(lines.filter((line) => !line.startsWith("  GET")).slice(0, 4), [
       "workload  evicted     rollout      pod killed  pod frozen  zone's pods killed  depends on",
       "checkout  ✗ 4 failed  ✗ 14 failed  ✓ 0 failed  ✓ 2.1 s     ✓ 0 failed          payments (hard), reviews (soft)",
       "reviews   ! forecast  ✓ 0 failed   ! forecast  ! forecast  ! forecast          db (hard), cache (unknown)",
@@ -65,7 +65,7 @@ describe("a survey in the terminal", () => {
   it("gives groups and etcd their own columns", () => {
     assert.match(
       surveyText(surveyOf(otherKinds)),
-      /^group +machine lost +zone's machines lost\n.*\n\ncluster +member lost +leader lost\n/,
+      /^group +machine lost +zone's machines lost\n.*\n.*\n\ncluster +member lost +leader lost\n/,
     );
   });
 

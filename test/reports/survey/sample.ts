@@ -21,6 +21,7 @@ function cellOf(service: string, failure: SurveyCell["failure"], given: Partial<
     run: `runs/${service}-${failure}`,
     headline: "It recovered within 4.2 s.",
     requests: { sent: 600, failed: isSlow ? 31 : 0 },
+    statuses: { 200: isSlow ? 569 : 600 },
     ...(isSlow && { outage: { min: 2_080, max: 2_120 } }),
     ...given,
   };

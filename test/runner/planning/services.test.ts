@@ -257,7 +257,7 @@ describe("a probe that names a Service", () => {
 
   it("doesn't take a mesh's own 403 for an answer of the application", async () => {
     const { spec } = await resolved({}, { ...twoPorts, containers: meshed });
-    assert.deepEqual(spec["expect"], { status: ["2xx", "3xx", 400, 401, 404, 405] });
+    assert.deepEqual(spec["expect"], { status: ["2xx", "3xx"], orSteady: [400, 401, 404, 405, 406, 415, 422] });
   });
 
   it("asks directly only if its name resolves to its cluster IP", async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { requestSchema } from "../../../scenarios/traffic.ts";
 import { realClock } from "../../../runner/core/clock.ts";
 import { arrivalsAt, startOpenLoop } from "../../../runner/execution/traffic/open-loop.ts";
 import type { RequestSpec, RequestWindow } from "../../../runner/platform/http/request.ts";
@@ -85,6 +86,27 @@ describe("probe http", () => {
   ]) {
     it(`can't be opened with ${JSON.stringify(spec)}`, () => assert.rejects(setUp(spec), says));
   }
+
+  it("records each status, and takes a 404 for good only until the path has worked", async () => {
+    const answers = [404, 404, 200, 404, 502];
+    const server = await startServer((_, response) => response.writeHead(answers.shift() ?? 200).end());
+    const spec = requestSchema.parse({ url: server.url, expect: { orSteady: [404] } });
+    const sender = (await worldOf({ traffic: { hosts: ["127.0.0.1"], maxRate: "9/s", maxRequests: 9 } }).http()).sender(
+      spec,
+    );
+    const seen = [];
+    while (answers.length > 0)
+      seen.push(await new Promise((done) => sender.send((outcome, _, details) => done([details?.status, outcome]))));
+    sender.close();
+    await server.close();
+    assert.deepEqual(seen, [
+      [404, "ok"],
+      [404, "ok"],
+      [200, "ok"],
+      [404, "404, expected 2xx"],
+      [502, "5xx"],
+    ]);
+  });
 
   it("counts what a real service answers, refuses and leaves unanswered", async () => {
     let answers: "ok" | "503" | "nothing" = "ok";

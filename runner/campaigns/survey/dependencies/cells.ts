@@ -4,6 +4,8 @@ import { count } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { mostDown } from "../../../planning/index.ts";
 import { containersOf, defaultContainerOf, isProxyContainer, type V1Pod } from "../../../platform/index.ts";
+import { requestParameters } from "../planning/endpoint.ts";
+import { maxOwnRate } from "../planning/entry-urls.ts";
 import { limitReason, type DraftCell } from "../planning/row.ts";
 import { runOverheadMs, startMs } from "../planning/timing.ts";
 import type { GroupService, SkipReason, WorkloadService } from "../result.ts";
@@ -29,9 +31,10 @@ export function lossCell(
   const { settings, replicas, measures } = service;
   const timeoutMs = parseDuration(settings["timeout"] ?? "") ?? defaults.timeoutMs;
   const awayMs = Math.max(defaults.timeoutMs, timeoutMs, probesFailMs(pod)) + marginMs;
-  const maxRate = environment.traffic?.maxRate ?? Infinity;
+  const maxRate = maxOwnRate(environment);
   const common = {
     ...destinationOf(dependency),
+    ...requestParameters(service),
     timeout: settings["timeout"],
     rate: settings["rate"] ?? (maxRate < defaults.perSecond ? `${Math.floor(maxRate * 60)}/m` : undefined),
     "away-for": formatDuration(awayMs),
@@ -49,7 +52,7 @@ export function lossCell(
     return { ...cell, drill: "host-dependency-loss", set };
   }
   const { namespace, workload, endpoint } = service;
-  const asked = { service: endpoint?.service, port: settings["port"], path: settings["path"] };
+  const asked = { service: endpoint?.service };
   // Even if a container restarts, the cell has to say how requests fare without the dependency, and afterwards.
   return { ...cell, drill: "dependency-loss", set: { namespace, workload, ...asked, ...common }, undoEarly: false };
 }

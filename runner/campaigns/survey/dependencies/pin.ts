@@ -16,9 +16,10 @@ export function pinSoftDependencies(
     const last = earlier.find((one) => one.cell === cell.id && (one.strength === "soft" || one.strength === "hard"));
     if (last?.strength !== "soft") return [];
     if (!cell.entry) return [cell];
+    // A path that was set has to succeed, unlike a route's.
+    const { "http-any-status": _, ...strict } = cell.entry.set;
     const set = {
-      ...cell.entry.set,
-      ...(last.path && { path: last.path }),
+      ...(last.path ? { ...strict, path: last.path } : cell.entry.set),
       availability: `${softAvailability * 100}%`,
     };
     return [{ ...cell, entry: { ...cell.entry, set } }];

@@ -4,6 +4,7 @@ import { machinesIn, targetOf } from "../../../kinds/index.ts";
 import { isHealthy, mostDown, quorumSum } from "../../../planning/index.ts";
 import { membersThere, unitsOf } from "../../../platform/index.ts";
 import type { SkipReason } from "../result.ts";
+import { requestParameters } from "./endpoint.ts";
 import {
   limitReason,
   maxPerZone,
@@ -70,7 +71,12 @@ function groupRow(id: string, group: Group, settings: Settings, view: View): Row
     set: {
       "auto-scaling-group": name,
       "target-group": targetGroup,
-      ...(url && { url, timeout, rate: requestRate(settings, machines.length, environment).rate }),
+      ...(url && {
+        url,
+        ...requestParameters({ settings }),
+        timeout,
+        rate: requestRate(settings, machines.length, environment).rate,
+      }),
       "served-again-within": settings["failover-within"],
       "recovers-within": settings["recovers-within"],
       ...set,

@@ -14,6 +14,7 @@ import type {
   SurveyPlan,
 } from "../result.ts";
 import { isZoneRun } from "../zone-cells.ts";
+import { entryUrlsOf } from "./entry-urls.ts";
 import { findEtcd, findGroups } from "./machines.ts";
 import type { CellCheck } from "./obstacles.ts";
 import { readSurveyed, type Platform } from "./read.ts";
@@ -73,6 +74,8 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     shown.some((row) => row.cells.some((cell) => cell.failure === failure && isSelected(row, cell))),
   );
   const entryIds = new Set<string>();
+  const entryUrls = entryUrlsOf(platform.environment);
+  const common = { "entry-urls": entryUrls.map(({ name }) => name).join(",") || undefined };
   // Restarts come last, since the kubelet delays each further one.
   const ofDependencies = [...new Set(shown.flatMap((row) => row.cells.map(({ failure }) => failure)))]
     .filter(isAboutDependency)
@@ -84,7 +87,7 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     const id = `${row.service.id}/${draft.failure}`;
     const skipped = isSelected(row, draft) ? whySkipped(draft, row, options) : ({ code: "not-selected" } as const);
     const obstacles = [draft.excluded, draft.obstacle].filter((one) => one !== undefined);
-    const entry = skipped ? undefined : entryOf(id, draft, entryIds);
+    const entry = skipped ? undefined : entryOf(id, { ...draft, set: { ...draft.set, ...common } }, entryIds);
     return { id, row, draft, skipped, entry, obstacles, warnings: [] as readonly string[] };
   });
   const { check, signal } = options;
@@ -118,6 +121,8 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     cells,
     estimatedMs: cells.reduce((sum, { estimatedMs = 0 }) => sum + estimatedMs, 0),
     unread: platform.unread,
+    ...(entryUrls.length > 0 && { entryUrls }),
+    ...(platform.unreadRoutes && { unreadRoutes: platform.unreadRoutes }),
     ...(found && {
       dependencySearch: {
         ...found.search,

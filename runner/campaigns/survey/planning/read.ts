@@ -5,8 +5,10 @@ import { discover, patiently } from "../../../planning/index.ts";
 import {
   isForbidden,
   ownerOf,
+  readIngressRoutes,
   resources,
   shrinkers,
+  type IngressRoute,
   type KubernetesObject,
   type Resource,
   type V1Deployment,
@@ -21,7 +23,7 @@ import type { View } from "./row.ts";
 
 type Metadata = KubernetesObject["metadata"];
 
-export interface Platform extends View, Pick<SurveyPlan, "namespaces" | "unread"> {
+export interface Platform extends View, Pick<SurveyPlan, "namespaces" | "unread" | "unreadRoutes"> {
   /** Deployments, StatefulSets and DaemonSets in full, by uid. */
   readonly objects: ReadonlyMap<string, V1Deployment>;
   /** A running pod of each workload, by `shop/deployment/web`. */
@@ -32,6 +34,8 @@ export interface Platform extends View, Pick<SurveyPlan, "namespaces" | "unread"
   readonly namespaceMarks: ReadonlyMap<string, Metadata>;
   /** By `shop/web`. */
   readonly services: ReadonlyMap<string, V1Service>;
+  /** By the Service that they lead to. */
+  readonly routes: ReadonlyMap<string, readonly IngressRoute[]>;
   readonly slices: readonly WatchedSlice[];
   readonly budgets: readonly V1PodDisruptionBudget[];
 }
@@ -74,7 +78,7 @@ export async function readSurveyed(
   };
   const unread: SurveyPlan["unread"][number][] = [];
   const onlyCluster = { ...world, environment: { ...environment, aws: undefined, etcd: undefined, reach: undefined } };
-  const [{ inventory }, services, slices, budgets] = await Promise.all([
+  const [{ inventory }, services, slices, budgets, { routes, denied }] = await Promise.all([
     discover(named.length > 0 ? onlyCluster : world, clock, { kubernetes: true, namespaces: wanted, inspect }, stop),
     list<V1Service>(resources.services),
     list(resources.endpointslices, shrinkers.endpointslices),
@@ -83,6 +87,9 @@ export async function readSurveyed(
       unread.push({ part: "budgets", detail: messageOf(error) });
       return [];
     }),
+    environment.kubernetes
+      ? patiently(world, clock, async (signal) => readIngressRoutes(await world.kubernetes(), wanted, signal), { stop })
+      : { routes: [], denied: [] },
   ]);
   const known = inventory.kubernetes?.namespaces.map(({ name }) => name) ?? [];
   const missing = named.find((name) => !known.includes(name));
@@ -98,6 +105,8 @@ export async function readSurveyed(
     exempting,
     namespaceMarks,
     services: new Map(services.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one])),
+    routes: Map.groupBy(routes, ({ service }) => service),
+    ...(denied.length > 0 && { unreadRoutes: denied }),
     slices,
     budgets,
   };

@@ -5,6 +5,7 @@ import type { Environment } from "../../../environment/index.ts";
 import { lossOf } from "../../../forecast/index.ts";
 import { optInCommandsFor, targetPolicyRefusals } from "../../../planning/index.ts";
 import type { FailureId, ForecastOutage, SkipReason, SurveyService } from "../result.ts";
+import { maxOwnRate } from "./entry-urls.ts";
 import type { Place } from "./exemptions.ts";
 import type { Settings } from "./settings.ts";
 
@@ -104,9 +105,9 @@ const defaultRate = 50;
 export const minRatePerReplica = 4;
 
 /** The requests a second, and the drill's parameter unless its default will do. */
-export function requestRate({ rate }: Settings, replicas: number, { traffic }: Environment) {
+export function requestRate({ rate }: Settings, replicas: number, environment: Environment) {
   if (rate !== undefined) return { perSecond: rateSchema.parse(rate), rate };
-  const perSecond = Math.min(Math.max(defaultRate, minRatePerReplica * replicas), traffic?.maxRate ?? Infinity);
+  const perSecond = Math.min(Math.max(defaultRate, minRatePerReplica * replicas), maxOwnRate(environment));
   return { perSecond, rate: perSecond === defaultRate ? undefined : `${Math.floor(perSecond * 60)}/m` };
 }
 
@@ -117,7 +118,7 @@ export function requestRate({ rate }: Settings, replicas: number, { traffic }: E
  */
 export function bothRates(settings: Settings, replicas: number, environment: Environment, minPerSecond = 0) {
   const { perSecond, rate } = requestRate(settings, replicas, environment);
-  const max = environment.traffic?.maxRate ?? Infinity;
+  const max = maxOwnRate(environment);
   const perMinute = (some: number): string => `${Math.floor(some * 60)}/m`;
   // The guard refuses a rate that is set above the limit.
   if (1.5 * perSecond <= max || perSecond > max) return { rate, "kept-rate": perMinute(perSecond / 2) };

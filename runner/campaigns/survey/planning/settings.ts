@@ -1,6 +1,8 @@
 /** What can be set for one service: by annotations or tags, and by `--set`. */
 import { z } from "zod";
 import { meant, suggest, suggestOne } from "../../../../scenarios/nearest.ts";
+import { isSecretName } from "../../../../scenarios/passwords.ts";
+import { parseHeaders, requestShape } from "../../../../scenarios/traffic.ts";
 import { percentage, positiveDuration, rate } from "../../../../scenarios/values.ts";
 import { ExpectedError, type Labels } from "../../../core/index.ts";
 import { ownershipTagKeys } from "../../../undoing/index.ts";
@@ -13,8 +15,19 @@ const exemptions = ["all", "none", "dependencies", "starting-without", ...failur
 const itemsOf = (text: string): string[] => text.split(",").map((item) => item.trim());
 const name = (error: string) => z.string().regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, { error });
 
+const hasSecret = (headers: string): boolean =>
+  Object.entries(parseHeaders(headers)).some(([header, value]) => isSecretName(header || value));
+
 const schemas = {
   path: z.string().regex(/^\/\S*$/, { error: "give a path such as /cart" }),
+  host: z.string().regex(/^[\w.-]+(:\d+)?$/, { error: "give a host name such as shop.example.com" }),
+  method: requestShape.method,
+  headers: z
+    .string()
+    .refine((text) => !hasSecret(text), { error: "a login goes under credentials in the environment file" })
+    .refine((text) => requestShape.headers.safeParse(parseHeaders(text)).success, {
+      error: "give headers such as x-tenant: drills, accept: text/html",
+    }),
   service: name("give the name of a Service, or none"),
   port: name("give the number or name of a port"),
   container: name("give the name of a container"),
@@ -43,6 +56,7 @@ export type Settings = { readonly [K in Key]?: string };
 function problemOf(source: string, key: string, value: string): string | undefined {
   if (!keys.includes(key)) return `${source} is not a setting; ${suggestOne(key, keys)}`;
   const [issue] = schemas[key as Key].safeParse(value).error?.issues ?? [];
+  if (issue && key === "headers" && hasSecret(value)) return `${source} has a secret; ${issue.message}`;
   // A connection string may have a password.
   const shown = key === "dependencies" && /[@=]/.test(value) ? "a connection string" : `"${value}"`;
   return issue && `${source} is ${shown}; ${issue.message}`;

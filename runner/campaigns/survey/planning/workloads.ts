@@ -5,9 +5,10 @@ import { takenByRollout, whyNothingRestarts } from "../../../faults/index.ts";
 import { budgetOf } from "../../../forecast/index.ts";
 import { isOwnPod, podTarget, workloadTarget, type Backends } from "../../../kinds/index.ts";
 import { mostDown } from "../../../planning/index.ts";
-import { matchesSelector, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
+import { isProxyContainer, matchesSelector, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
 import type { FailureId, ForecastOutage, SkipReason } from "../result.ts";
-import { measurementOf, type Measurement } from "./endpoint.ts";
+import { measurementOf, requestParameters, type Measurement } from "./endpoint.ts";
+import { entryUrlsOf } from "./entry-urls.ts";
 import type { Place } from "./exemptions.ts";
 import type { Platform } from "./read.ts";
 import {
@@ -131,7 +132,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
     namespace,
     workload: ref,
     service: measured.endpoint?.service ?? "",
-    ...(measured.endpoint && { port: settings.port, path: settings.path, timeout: settings.timeout, rate }),
+    ...(measured.endpoint && { ...requestParameters({ ...measured, settings }), timeout: settings.timeout, rate }),
     "recovers-within": settings["recovers-within"],
   };
   // Without requests or a readiness probe, only time shows whether a new pod works.
@@ -265,28 +266,40 @@ function killed(subject: Subject): Failure {
 
 function frozen(subject: Subject): Failure {
   const { namespace, ref, podSpec, serving, measures, endpoint, settings, platform } = subject;
-  const { container = subject.container, "frozen-failover-within": limit } = settings;
+  const applications = podSpec?.containers.filter(({ name }) => !isProxyContainer(name)) ?? [];
+  const onlyContainer = applications.length === 1 ? applications[0]!.name : undefined;
+  const { container = subject.container ?? onlyContainer, "frozen-failover-within": limit } = settings;
+  const hasRequests = measures === "requests";
   const limitMs = parseDuration(limit ?? "15s")!;
   const forecast = onePodOutage(subject);
   const ignoresReadiness = platform.services.get(`${namespace}/${endpoint?.service}`)?.spec?.publishNotReadyAddresses;
-  const lastsMs = forecast || ignoresReadiness || settings.timeout ? undefined : freezeMs(podSpec, container, limitMs);
+  // Readiness says nothing about the connections that the callers behind an entry URL keep.
+  const isOpenEnded = forecast || ignoresReadiness || settings.timeout || entryUrlsOf(platform.environment).length > 0;
+  const lastsMs = isOpenEnded ? undefined : freezeMs(podSpec, container, limitMs);
   const minRate = minRatePerReplica * serving.length;
   const detail = `noticing one frozen pod among ${serving.length} takes ${minRate} requests a second; raise its rate, or traffic.maxRate`;
   const isTooSparse = requestRate(settings, serving.length, platform.environment).perSecond < minRate;
   const obstacleOf = (): SkipReason | undefined => {
     // The kernel accepts connections for a frozen process.
-    if (measures !== "requests") return { code: "needs-requests" };
+    if (!hasRequests && entryUrlsOf(platform.environment).length === 0) return { code: "needs-requests" };
     // A frozen sidecar would pass for a service that survives a hang.
     if (container === undefined)
       return {
         code: "refused",
-        detail: `no container of ${ref} declares its Service's port; set container to the one that serves it`,
+        detail: endpoint
+          ? `no container of ${ref} declares its Service's port; set container to the one that serves it`
+          : `${ref} has several containers; set container to the one to freeze`,
       };
-    return isTooSparse ? { code: "over-limits", detail } : undefined;
+    return hasRequests && isTooSparse ? { code: "over-limits", detail } : undefined;
   };
   return {
     takes: 1,
-    set: { container, "served-again-within": limit, "frozen-for": lastsMs && formatDuration(lastsMs) },
+    set: {
+      ...(!hasRequests && { service: "" }),
+      container,
+      "served-again-within": limit,
+      "frozen-for": lastsMs && formatDuration(lastsMs),
+    },
     estimatedMs: lastsMs ?? limitMs,
     forecast,
     obstacle: obstacleOf(),

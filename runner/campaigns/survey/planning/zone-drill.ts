@@ -1,11 +1,13 @@
 /** The drill that takes one zone away. Each service brings the probes and SLOs of its `zone-lost` cell. */
 import { stringify } from "yaml";
+import { splitCommon, withCommon } from "../../../../scenarios/common-parameters.ts";
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import { findDrill } from "../../../../scenarios/find.ts";
 import { substitute } from "../../../../scenarios/parameters.ts";
 import { rate as rateSchema } from "../../../../scenarios/values.ts";
 import { readYaml } from "../../../../scenarios/yaml-tree.ts";
-import type { Environment } from "../../../environment/index.ts";
+import { eachValue, entryProbesOf, type Environment } from "../../../environment/index.ts";
+import { loadKinds } from "../../../kinds/index.ts";
 import type { PlannedCell, SuiteEntry } from "../result.ts";
 import { probePrefix, sloPrefix } from "../zone-cells.ts";
 import { minRatePerReplica } from "./row.ts";
@@ -36,6 +38,10 @@ const slackMs = 120_000;
 
 const longest = (durations: readonly string[]): number => Math.max(...durations.map((one) => parseDuration(one)!));
 
+/** The drill is loaded again, and a body that begins with `$` is no parameter. */
+const escaped = (drill: unknown): unknown =>
+  eachValue(drill, (value) => (typeof value === "string" && value.startsWith("$") ? `$${value}` : value));
+
 export async function zoneDrill(
   { zone, cells, workloads, instances, includeOutages }: ZoneDrill,
   environment: Environment,
@@ -48,6 +54,8 @@ export async function zoneDrill(
     String(set[key] ?? (trees.get(drill)!.value as Written).parameters[key]!.default);
   const awayMs = longest(cells.map(({ entry }) => valueOf(entry!, "served-again-within"))) + marginMs;
 
+  const kinds = await loadKinds();
+
   const parts = cells.map((cell) => {
     const [entry, prefix] = [cell.entry!, probePrefix(cell)];
     const tree = trees.get(entry.drill)!;
@@ -57,14 +65,18 @@ export async function zoneDrill(
       "recovers-within": formatDuration(awayMs + parseDuration(valueOf(entry, "recovers-within"))!),
     };
     // Loading the whole drill reports any problem.
-    const { value, omitted } = substitute(tree, set, () => {});
-    const { probes, slos, abort, recovery } = value as Written;
+    const { common, own: declared } = splitCommon(set, tree.value);
+    const { value, omitted } = substitute(tree, declared, () => {});
+    const shared = common["entry-urls"] ? entryProbesOf(common["entry-urls"], environment) : {};
+    const { probes, slos, abort, recovery } = escaped(withCommon(value, common, shared, kinds)) as Written;
+    // An entry URL is requested once, and judged by the limit of each service.
+    const nameOf = (probe: string): string => (Object.hasOwn(shared, probe) ? probe : prefix + probe);
     const own = <T extends { readonly probe: string }>(all: readonly T[]): T[] =>
-      all.filter(({ probe }) => !omitted.has(probe)).map((one) => ({ ...one, probe: prefix + one.probe }));
-    const waitsForZone = (index: number) => (tree.value as Written).slos[index]!.recoversWithin === "$recovers-within";
+      all.filter(({ probe }) => !omitted.has(probe)).map((one) => ({ ...one, probe: nameOf(one.probe) }));
+    const waitsForZone = (index: number) => (tree.value as Written).slos[index]?.recoversWithin === "$recovers-within";
     return {
       probes: Object.entries(probes).flatMap(([name, spec]) =>
-        omitted.has(name) ? [] : [[prefix + name, spec] as const],
+        omitted.has(name) ? [] : [[nameOf(name), spec] as const],
       ),
       slos: own(
         slos.map((slo, index) => ({
@@ -79,7 +91,7 @@ export async function zoneDrill(
   });
 
   const timeoutMs = longest(parts.map(({ recovery }) => recovery.timeout));
-  const probes = parts.flatMap((part) => part.probes);
+  const probes = [...new Map(parts.flatMap((part) => part.probes))];
   const fault = { at: "0s", for: formatDuration(awayMs) };
   const drill = {
     name: "survey-zone-outage",

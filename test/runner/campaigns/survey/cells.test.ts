@@ -116,11 +116,12 @@ describe("a survey", () => {
       const judged = { ...heldRun, probes: [], milestones: [{ ...exited, detail: { uid: "1", ...detail } }] };
       return cellLabel(
         cellOfRun({ id: "a", service: "a", failure }, { run: "a", exitCode: 0, tookMs: 1, judged, error: "" }),
+        planOf().services[0]!,
       );
     };
     assert.equal(labelOf("rollout", { exitCode: 137, wasKilled: true }), "✗ 1 killed");
-    assert.equal(labelOf("rollout", { exitCode: 143 }), "✓ recovered");
-    assert.equal(labelOf("pod-killed", { exitCode: 137, wasKilled: true }), "✓ recovered");
+    assert.equal(labelOf("rollout", { exitCode: 143 }), "○ recovered");
+    assert.equal(labelOf("pod-killed", { exitCode: 137, wasKilled: true }), "○ recovered");
   });
 
   const cases: [string, Play, string][] = [
@@ -203,7 +204,7 @@ describe("a survey", () => {
     assert.deepEqual(cellOfRun(planOf().cells[0]!, endedRun(gateDrill("a"), 0, { judged })).outage, length);
     const slos = [{ ...judged.slos[0]!, untilUndo: { fault: "freeze", isPartial: true } }];
     const thawed = cellOfRun(planOf().cells[0]!, endedRun(gateDrill("a"), 0, { judged: { ...judged, slos } }));
-    assert.match(cellLabel({ ...thawed, failure: "pod-frozen" }), / > 3/);
+    assert.match(cellLabel({ ...thawed, failure: "pod-frozen" }, planOf().services[0]!), / > 3/);
   });
 
   it("keeps a verdict whose cause can't be looked up", async () => {

@@ -88,7 +88,7 @@ describe("the cells of a zone's outage", () => {
       cells.map(({ state }) => state),
       ["held", "broken", "held"],
     );
-    assert.match(cellLabel(cells[1]!), /^✗ .* \(y\)$/);
+    assert.match(cellLabel(cells[1]!, planOf().services[0]!), /^✗ .* \(y\)$/);
     assert.equal(cells[1]!.run, "../y");
     assert.match(surveyText({ ...smallSurvey, ...plan, cells }), /^Zone y was not taken from c: it would take 2 of/m);
   });
