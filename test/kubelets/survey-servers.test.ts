@@ -2,32 +2,54 @@ import { useCluster } from "./cluster/index.ts";
 import { createShop, type ServerName, type Shop } from "./survey/shop/index.ts";
 import { expectWitnessedSurvey, stopBackends, type Trial } from "./survey/shop/trial.ts";
 
-const nodeItself = ["node", "src/server.mjs"];
+const command = ["node", "src/server.mjs"];
+const env = (name: string, value: string) => [{ name, value }];
 
 const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
   "proxies and Spring Boot": [
-    ["edge", "Traefik without a preStop hook", { through: "orders", cause: "no-prestop" }],
+    ["edge", "Traefik without a preStop hook", { through: "orders", causes: ["no-prestop"] }],
     ["front", "a sound nginx", { through: "orders" }],
-    ["payments", "Spring Boot", {}],
+    [
+      "payments",
+      "Spring Boot with kept connections",
+      {
+        causes: ["exits-with-requests"],
+        set: ["path=/payments"],
+        byHand: ["payments", { env: env("SERVER_TOMCAT_MAXKEEPALIVEREQUESTS", "1") }],
+      },
+    ],
   ],
   Express: [
     [
       "cart",
       "npm start",
       {
-        cause: "exits-with-requests",
-        byHand: { command: nodeItself, env: [{ name: "GRACEFUL_SHUTDOWN", value: "true" }] },
+        causes: ["no-sigterm", "exits-with-requests"],
+        set: ["path=/cart"],
+        byHand: ["cart", { command, env: env("GRACEFUL_SHUTDOWN", "true") }],
       },
     ],
-    ["search", "a shell as its first process", { cause: "no-sigterm", byHand: { command: nodeItself } }],
-    ["reviews", "too short a grace period", { cause: "killed-after-grace" }],
+    [
+      "search",
+      "a shell as its first process",
+      { causes: ["no-sigterm"], set: ["path=/search"], byHand: ["search", { command }] },
+    ],
+    ["reviews", "too short a grace period", { causes: ["killed-after-grace"], set: ["path=/reviews"] }],
   ],
   "gunicorn and databases": [
     ["orders", "a sound gunicorn", {}],
-    ["catalog", "a slow start behind a TCP probe", { cause: "slow-start-tcp-probe" }],
-    ["pgbouncer", "PgBouncer", { through: "orders", cause: "exits-with-requests" }],
-    ["postgres", "a lone PostgreSQL", { through: "orders", cause: "one-replica" }],
-    ["redis", "a lone Redis", { through: "cart", cause: "one-replica" }],
+    ["catalog", "a slow start behind a TCP probe", { causes: ["slow-start-tcp-probe", "no-readiness"] }],
+    [
+      "pgbouncer",
+      "PgBouncer and its callers' pools",
+      {
+        through: "orders",
+        causes: ["exits-with-requests"],
+        byHand: ["orders", { env: env("POOL_RECYCLE_SECONDS", "1") }],
+      },
+    ],
+    ["postgres", "a lone PostgreSQL", { through: "orders", causes: ["one-replica"] }],
+    ["redis", "a lone Redis", { through: "cart", causes: ["one-replica"] }],
   ],
 };
 

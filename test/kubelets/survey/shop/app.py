@@ -4,11 +4,12 @@ import random
 import time
 
 from flask import Flask
-from psycopg2.pool import ThreadedConnectionPool
+from psycopg2.pool import SimpleConnectionPool
 
 time.sleep(float(os.environ.get("LOAD_SECONDS", 0)))
 app = Flask(__name__)
 pool = None
+pool_expires = 0
 
 
 def work_seconds():
@@ -28,8 +29,10 @@ def catalog():
 
 @app.route("/orders", methods=["GET", "POST"])
 def order():
-    global pool
-    pool = pool or ThreadedConnectionPool(1, 1, os.environ["DATABASE_URL"])
+    global pool, pool_expires
+    if time.time() > pool_expires:
+        pool = SimpleConnectionPool(1, 1, os.environ["DATABASE_URL"])
+        pool_expires = time.time() + float(os.environ.get("POOL_RECYCLE_SECONDS", 3600))
     connection = pool.getconn()
     try:
         with connection, connection.cursor() as cursor:

@@ -46,9 +46,15 @@ export function compare(
   };
 }
 
-function isBetterThanWitnessed({ state, failure, requests, outage, lost }: WitnessedCell): boolean {
+/** To the service and to the entry URLs. */
+function countOf({ requests, entryUrls = [] }: SurveyCell, key: "sent" | "failed"): number {
+  return entryUrls.reduce((sum, entry) => sum + entry[key], requests?.[key] ?? 0);
+}
+
+function isBetterThanWitnessed(cell: WitnessedCell): boolean {
+  const { state, failure, outage, lost } = cell;
   if (state !== "held" || lost.length === 0) return false;
-  return lossless.includes(failure) || !requests?.failed || (outage?.max ?? 0) < spanMs(lost) - toleranceMs;
+  return lossless.includes(failure) || countOf(cell, "failed") === 0 || (outage?.max ?? 0) < spanMs(lost) - toleranceMs;
 }
 
 /** What a fix should have ended: any loss where none is allowed, and any cell that isn't green. */
@@ -61,9 +67,10 @@ function describeLosses(lost: readonly Answer[], faultMs: number): string {
   return `${outcomes.join(", ")}, from ${seconds(lost[0]!.atMs - faultMs)} for ${seconds(spanMs(lost))}`;
 }
 
-function figuresOf({ requests, outage, skipped }: SurveyCell): string {
-  if (requests === undefined) return skipped?.code ?? "no requests";
-  return `${requests.failed} of ${requests.sent} failed${outage?.max ? `, ${seconds(outage.max)}` : ""}`;
+function figuresOf(cell: SurveyCell): string {
+  const { outage, skipped } = cell;
+  if (skipped) return skipped.code;
+  return `${countOf(cell, "failed")} of ${countOf(cell, "sent")} failed${outage?.max ? `, ${seconds(outage.max)}` : ""}`;
 }
 
 export function table(cells: readonly WitnessedCell[]): string {

@@ -27,12 +27,12 @@ export interface Server {
 const pace = { periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 3 };
 const httpProbe = (path: string, port = 8080): V1Probe => ({ httpGet: { path, port }, ...pace });
 const tcpProbe = (port: number): V1Probe => ({ tcpSocket: { port }, ...pace });
-const preStop = { lifecycle: { preStop: { sleep: { seconds: 3 } } } };
+const preStop = { lifecycle: { preStop: { sleep: { seconds: 5 } } } };
 const env = (values: Record<string, string>) => Object.entries(values).map(([name, value]) => ({ name, value }));
 
 const express = { image: serverImages.express, config: { at: "/app/src", files: { "server.mjs": own("server.mjs") } } };
 const flask = { image: serverImages.gunicorn, config: { at: "/app/src", files: { "app.py": own("app.py") } } };
-const gunicorn = ["gunicorn", "--bind=:8080", "--workers=4", "--worker-tmp-dir=/dev/shm", "app:app"];
+const gunicorn = ["gunicorn", "--bind=:8080", "--workers=6", "--worker-tmp-dir=/dev/shm", "app:app"];
 
 const applications = {
   /** Under `npm start`, with no handler for SIGTERM: after its preStop sleep, it exits with requests in flight. */
@@ -47,16 +47,16 @@ const applications = {
     ...express,
     path: "/search",
     container: { ...preStop, command: ["sh", "-c", "node src/server.mjs"], env: env({ GRACEFUL_SHUTDOWN: "true" }) },
-    pod: { terminationGracePeriodSeconds: 8 },
+    pod: { terminationGracePeriodSeconds: 10 },
   },
   /** It would shut down well, but its preStop sleep takes all of its grace period. */
   reviews: {
     ...express,
     path: "/reviews",
     container: {
+      ...preStop,
       command: ["node", "src/server.mjs"],
       env: env({ GRACEFUL_SHUTDOWN: "true", DRAIN_SECONDS: "4" }),
-      lifecycle: { preStop: { sleep: { seconds: 5 } } },
     },
     pod: { terminationGracePeriodSeconds: 5 },
   },
@@ -73,7 +73,7 @@ const applications = {
     needs: ["pgbouncer"],
     container: { ...preStop, command: gunicorn, env: env({ DATABASE_URL: "postgres://postgres@pgbouncer:6432/shop" }) },
   },
-  /** Spring Boot, with its default graceful shutdown. */
+  /** Spring Boot's graceful shutdown finishes open requests, but drops those that then arrive on kept connections. */
   payments: {
     image: serverImages.spring,
     path: "/payments",
@@ -139,7 +139,7 @@ const all = {
   front: {
     image: serverImages.nginx,
     config: { at: "/etc/nginx", files: { "nginx.conf": nginxConf } },
-    container: { lifecycle: { preStop: { sleep: { seconds: 5 } } } },
+    container: preStop,
   },
   ...applications,
   /** After its preStop sleep, it closes the connections of its callers' pools. */

@@ -1,9 +1,10 @@
 // Surveys one server of the shop beside the witness, applies the fixes, and surveys it again.
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
+import type { V1Container } from "@kubernetes/client-node";
 import { parse, stringify } from "yaml";
 import { usualEnvironmentFile } from "../../../../cli/options.ts";
-import type { Cause } from "../../../../runner/campaigns/index.ts";
+import type { Cause, SurveyCell } from "../../../../runner/campaigns/index.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { put, textAt } from "../../../scratch.ts";
@@ -17,10 +18,12 @@ import { startWitness } from "./witness.ts";
 export interface Trial {
   /** The application whose path the witness and the entry URL request. Default: the surveyed server. */
   readonly through?: ServerName;
-  /** Absent if it is sound. */
-  readonly cause?: Cause["code"];
-  /** For a fix that has no command: the patch of its container with which a team follows the advice. */
-  readonly byHand?: object;
+  /** The true names of its weakness, of which the first has to be found. Absent if it is sound. */
+  readonly causes?: readonly Cause["code"][];
+  /** More settings for the survey, such as `path=/cart`. */
+  readonly set?: readonly string[];
+  /** For a fix that has no command: the server that a team changes to follow the advice, and its container's patch. */
+  readonly byHand?: readonly [ServerName, Partial<V1Container>];
 }
 
 /** Narrows each survey to these failures, such as `evicted,rollout`. */
@@ -28,13 +31,14 @@ const failures = process.env["FIREDRILL_TEST_FAILURES"]?.split(",");
 
 /** Prints a table for each survey. With FIREDRILL_TEST_KEEP=<folder>, the runs and all output are kept there. */
 export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial: Trial): Promise<void> {
-  const { through = name, cause, byHand } = trial;
+  const { through = name, causes = [], set = [], byHand } = trial;
   const { isDatabase } = servers[name];
   const path = servers[through].path!;
   await shop.start(through, "edge");
   const user = await userWithEntryUrl(shop, path, isDatabase ? "all" : "50%");
   const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, shop.name, name);
-  const words = ["firedrill", "survey", "--namespace", shop.name, "--out", out, "--set=rate=10/s"];
+  const words = ["firedrill", "survey", "--namespace", shop.name, "--out", out];
+  words.push(...["rate=20/s", ...set].map((setting) => `--set=${name}.${setting}`));
   words.push(...(failures?.map((failure) => `--only=${name}/${failure}`) ?? [`--only=${name}`]));
   if (isDatabase) words.push("--include-outages");
 
@@ -54,9 +58,10 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
 
   const { cells, mismatches, output } = await witnessedSurvey(name);
   const red = cells.filter(({ state }) => state !== "held");
-  const isExplained = ({ causes }: (typeof red)[number]) => causes.length === 1 && causes[0]!.code === cause;
+  const named = (cell: SurveyCell) => cell.causes.map(({ code }) => code);
+  const isExplained = (cell: SurveyCell) => cell.causes.length > 0 && named(cell).every((code) => causes.includes(code));
   mismatches.push(...red.filter((cell) => !isExplained(cell)).map(describeCell));
-  if (cause !== undefined && !red.some(isExplained)) mismatches.push(`${cause} was not found`);
+  if (causes[0] && !red.flatMap(named).includes(causes[0])) mismatches.push(`${causes[0]} was not found`);
 
   const commands = printedFixes(output).flatMap((fix) => fix.commands);
   for (const command of commands) await user.shell(`timeout 300 sh -c ${quoted(command)}`);
@@ -66,9 +71,10 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
     if (replicas !== "1") mismatches.push(`after its fix, ${name} has ${replicas} replicas`);
   } else if (red.length > 0 && (commands.length > 0 || byHand !== undefined)) {
     if (commands.length === 0) {
-      const patch = { spec: { template: { spec: { containers: [{ name, ...byHand }] } } } };
-      await shop.kubectl("patch", workloadRef(name), "--patch", JSON.stringify(patch));
-      await shop.rolledOut(name);
+      const [changed, container] = byHand!;
+      const patch = { spec: { template: { spec: { containers: [{ name: changed, ...container }] } } } };
+      await shop.kubectl("patch", workloadRef(changed), "--patch", JSON.stringify(patch));
+      await shop.rolledOut(changed);
     }
     const after = await witnessedSurvey(`${name}, after its fix`);
     const uncured = after.cells.filter(isUncured).map((cell) => `${describeCell(cell)} (${cell.lost.length} lost)`);
@@ -90,7 +96,7 @@ async function userWithEntryUrl(shop: Shop, path: string, podsOfWorkload: string
     written.replace(/podsOfWorkload: \S*50%["']?/, `podsOfWorkload: ${podsOfWorkload}`),
   ) as object;
   const url = `http://edge.${shop.name}.svc${path}`;
-  const entryUrls = { shop: { url, method: "POST", headers: { host: shopHost }, body: "{}", rate: "10/s" } };
+  const entryUrls = { shop: { url, method: "POST", headers: { host: shopHost }, body: "{}" } };
   user.write(usualEnvironmentFile, stringify({ ...environment, survey: { entryUrls } }));
   return user;
 }
