@@ -59,7 +59,8 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
   const { cells, mismatches, output } = await witnessedSurvey(name);
   const red = cells.filter(({ state }) => state !== "held");
   const named = (cell: SurveyCell) => cell.causes.map(({ code }) => code);
-  const isExplained = (cell: SurveyCell) => cell.causes.length > 0 && named(cell).every((code) => causes.includes(code));
+  const isExplained = (cell: SurveyCell) =>
+    cell.causes.length > 0 && named(cell).every((code) => causes.includes(code));
   mismatches.push(...red.filter((cell) => !isExplained(cell)).map(describeCell));
   if (causes[0] && !red.flatMap(named).includes(causes[0])) mismatches.push(`${causes[0]} was not found`);
 
