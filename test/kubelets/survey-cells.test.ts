@@ -59,13 +59,13 @@ if (process.env["FIREDRILL_TEST_ALL"])
       });
       const container = {
         image: "docker.io/test/busybox:1",
-        command: ["sh", "-c", "sleep $LIFETIME; exit 1"],
+        command: ["sh", "-c", "trap 'exit 0' TERM; sleep $LIFETIME & wait; exit 1"],
         envFrom: [{ configMapRef: { name: "worker" } }],
       };
       const [worker] = workload("worker", {
         readinessProbe: false,
         container,
-        pod: { terminationGracePeriodSeconds: 1 },
+        pod: { terminationGracePeriodSeconds: 5 },
       });
       await shop.apply(settings("3600"), worker);
       await shop.rolledOut("worker");
