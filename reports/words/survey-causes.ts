@@ -97,6 +97,9 @@ const alsoSleep = ({ lacksPreStop, killedAfterSeconds }: Shutdown): string | fal
   killedAfterSeconds !== undefined &&
   "add a preStop sleep of 5 s too, or it will then stop listening too early";
 
+const lacksPath = ({ fix }: Cause): string | false =>
+  !fix.manifest && "firedrill can only write one for a path that answers with 2xx, which the setting path names";
+
 function hookOf({ hookFailed, sleepSeconds }: Extract<Cause, { code: "no-prestop" }>): string {
   if (hookFailed) return "a preStop hook that failed";
   return sleepSeconds === undefined ? "no preStop hook" : `a preStop sleep of only ${sleepSeconds} s`;
@@ -176,14 +179,14 @@ function diagnosisWords(cause: Cause): CauseWords {
         label: "slow start behind TCP probe",
         cause: "its new pods pass their TCP probe while they are still starting",
         evidence: `requests failed for ${roughTime(cause.forMs)} after ${count(cause.pods, "new pod")} became ready, and the probe of container ${cause.container} only connects`,
-        fix: "let a probe make a request, which only a pod that has started can answer",
+        fix: clauses("let a probe make a request, which only a pod that has started can answer", lacksPath(cause)),
       };
     case "ready-before-listening":
       return {
         label: "ready before listening",
         cause: "its new pods get requests before they can answer",
         evidence: `requests failed for ${roughTime(cause.forMs)} after ${count(cause.pods, "new pod")} became ready, and container ${cause.container} has ${cause.probe === "none" ? "no readiness probe" : "a readiness probe that checks something else"}`,
-        fix: "add a probe that waits until it answers what clients request",
+        fix: clauses("add a probe that waits until it answers what clients request", lacksPath(cause)),
       };
     case "one-replica":
       return {

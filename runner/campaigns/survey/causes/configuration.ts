@@ -62,6 +62,8 @@ export interface Server {
   readonly isSticky?: boolean;
   /** A probe's handler that makes the same request; absent unless a healthy pod is known to pass it. */
   readonly request?: Pick<V1Probe, "httpGet"> | undefined;
+  /** The same for a usual path of a health check. It is only looked for if no readiness probe makes a request. */
+  readonly health?: Pick<V1Probe, "httpGet"> | undefined;
 }
 
 /** Lists that these credentials may not read are empty. */
@@ -173,6 +175,8 @@ function readVolumes(client: KubernetesClient, namespace: string, pods: readonly
   return Promise.all([...new Set(claims)].map((name) => unlessForbidden(read(name))));
 }
 
+const usualHealthPaths = ["/readyz", "/healthz", "/health", "/actuator/health", "/ping"];
+
 async function readServer(
   world: World,
   cell: FailedCell,
@@ -191,14 +195,21 @@ async function readServer(
   const container = port && containerOn(port.targetPort, template);
   if (!container) return undefined;
   const path = cell.path ?? port.readiness?.path ?? "/";
-  const request = cell.run && (await passingRequest(world, namespace, pods, port, path));
+  const ask = (asked: string) => passingRequest(world, namespace, pods, port, asked);
+  const request = cell.run && (await ask(path));
+  const isPlainTcp = cell.protocol === "tcp" && !request;
+  const { readinessProbe: probe } = container;
+  let health: Server["health"];
+  if (cell.run && !isPlainTcp && (!probe || probe.tcpSocket))
+    for (const usual of usualHealthPaths) health ??= await ask(usual);
   return {
     container,
     port: port.targetPort,
     path,
-    isPlainTcp: cell.protocol === "tcp" && !request,
+    isPlainTcp,
     isSticky: service.spec?.sessionAffinity === "ClientIP",
     request,
+    health,
   };
 }
 

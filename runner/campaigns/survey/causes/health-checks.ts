@@ -86,17 +86,17 @@ export function readinessCauses(configuration: Configuration, timeline: Timeline
 }
 
 /** The application's own health check on that port. It is cheaper than a real request, and needs no dependency. */
-function healthCheckOf({ container, port }: Server): V1Probe | undefined {
+function healthCheckOf({ container, port, health }: Server): V1Probe | undefined {
   const { httpGet, grpc } =
     [container.livenessProbe, container.startupProbe].find(
       (probe) => probePortOf(probe, container) === port && !probe?.tcpSocket,
     ) ?? {};
   // Headers may hold a secret, which must not get into a report.
-  return httpGet && !httpGet.httpHeaders ? { httpGet } : grpc && { grpc };
+  return httpGet && !httpGet.httpHeaders ? { httpGet } : grpc ? { grpc } : health;
 }
 
-function needsOf({ request }: Server, handler: V1Probe): Pick<ContainerChange, "needs"> {
-  return handler === request ? { needs: ["independent-path"] } : {};
+function needsOf({ request, health }: Server, handler: V1Probe): Pick<ContainerChange, "needs"> {
+  return handler === request || handler === health ? { needs: ["independent-path"] } : {};
 }
 
 function readinessChange(

@@ -210,6 +210,18 @@ describe("the causes of losses while pods are replaced", () => {
     assert.equal(summary(find("rollout", { app: { ...sleeps(3), ...tcpProbed } }, seen)), "slow-start-tcp-probe $");
   });
 
+  it("put a health check before the cell's own path in a new probe", () => {
+    const at = (path: string) => ({ httpGet: { path, port: 8080 } });
+    const container = { name: "app", ...sleeps(5), ...tcpProbed };
+    const server = { container, port: 8080, path: "/cart", request: at("/cart"), health: at("/healthz") };
+    const [cause] = find(
+      "evicted",
+      { app: container, server },
+      stopped({ atMs: 5000 }, failing(9000, 15_000, "silent"), 9000),
+    );
+    assert.match(cause!.fix.commands[0]!, /"readinessProbe":\{"tcpSocket":null,"httpGet":\{"path":"\/healthz"/);
+  });
+
   it("include no kill in a failure that gives no grace period", () => {
     assert.equal(summary(find("pod-killed", {}, stopped(killed))), "");
   });
