@@ -8,7 +8,7 @@ import { leavesUnknown } from "./dependencies/judge.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import { cellOfRun, skippedCell, type CellRun } from "./outcome.ts";
 import type { PlannedCell, SkipReason, SurveyCell, SurveyPlan, SurveyService } from "./result.ts";
-import { isZoneRun, ZoneCells, type ZoneSources } from "./zone-cells.ts";
+import { isZoneRun, ZoneCells, zoneRunId, type ZoneSources } from "./zone-cells.ts";
 
 interface CellsCheckpoint {
   readonly isComplete: boolean;
@@ -183,8 +183,10 @@ export async function settledPlan(
   const untilMs = clock.now() + settleWithinMs;
   for (let isFirst = true; ; isFirst = false) {
     const plan = await replan();
-    const last = plan.cells.find(({ id }) => id === lastCell);
-    if (last?.skipped?.code !== "unhealthy" || signal.aborted || clock.now() >= untilMs) return plan;
+    // A zone's run may have hit any service.
+    const isZone = lastCell?.startsWith(zoneRunId(""));
+    const last = plan.cells.find(({ id, skipped }) => (isZone || id === lastCell) && skipped?.code === "unhealthy");
+    if (!last || signal.aborted || clock.now() >= untilMs) return plan;
     if (isFirst) onWait(last.service);
     await clock.sleep(replanEveryMs);
   }

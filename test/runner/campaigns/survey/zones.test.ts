@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { surveyText } from "../../../../reports/survey/text.ts";
 import { cellLabel } from "../../../../reports/words/survey.ts";
-import { surveyExitCode, type SkipReason, type SurveyPlan } from "../../../../runner/campaigns/index.ts";
+import { settledPlan, surveyExitCode, type SkipReason, type SurveyPlan } from "../../../../runner/campaigns/index.ts";
 import { zoneDrill } from "../../../../runner/campaigns/survey/planning/zone-drill.ts";
 import { ZoneCells } from "../../../../runner/campaigns/survey/zone-cells.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
@@ -10,6 +10,7 @@ import { loadKinds } from "../../../../runner/kinds/index.ts";
 import { loadScenario } from "../../../../scenarios/load.ts";
 import { brokenRun, heldRun } from "../../../reports/sample-runs.ts";
 import { smallSurvey } from "../../../reports/survey/sample.ts";
+import { simulatedClock } from "../../simulated-clock.ts";
 import { planOf } from "./three-cells.ts";
 
 const base = planOf();
@@ -98,6 +99,13 @@ describe("the cells of a zone's outage", () => {
     const states = async (more = {}) => (await cellsAfter({ x, ...more })).map(({ state }) => state);
     assert.deepEqual(await states(), ["not-run", "broken", "not-run"]);
     assert.deepEqual(await states({ y: 4 }), ["inconclusive", "broken", "inconclusive"]);
+  });
+
+  it("are only planned again once the services have recovered from an interrupted zone", async () => {
+    const clock = simulatedClock();
+    const plans = [planOf({ b: { code: "unhealthy", ready: 1, desired: 2 } }), plan];
+    const wait = { clock, signal: new AbortController().signal, onWait() {} };
+    assert.equal(await clock.until(settledPlan(async () => plans.shift()!, "zone-outage/x", wait)), plan);
   });
 
   it("fail no survey if the platform refuses a zone", async () => {
