@@ -60,10 +60,10 @@ export function handoverCauses(
   const exiting = stops.map((stop) => ({ atMs: stop.atMs, failures: failuresOfExit(stop, handover) }));
   const starting = timeline.readyMs.map((atMs) => ({ atMs, failures: failuresOfStart(atMs, handover) }));
   const [ofOld, ofNew] = [failuresOf([...leaving, ...exiting]), failuresOf(starting)];
-  const explained = ofOld.union(ofNew).size;
+  const explained = new Set([...ofOld, ...ofNew]).size;
   if (explained < (1 - maxUnexplained) * failures.length) return [];
 
-  const [onlyOld, onlyNew] = [ofOld.difference(ofNew).size, ofNew.difference(ofOld).size];
+  const [onlyOld, onlyNew] = [explained - ofNew.size, explained - ofOld.size];
   const isClear = (own: number): boolean => own === explained || own >= Math.max(2, minExclusive * explained);
   // A pod that exits before the proxies have dropped it loses requests, whatever else does.
   const leavesAtOnce = !handover.isProtected && stops.some((stop) => exitsPromptly(stop, server));

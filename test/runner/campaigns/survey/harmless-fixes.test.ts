@@ -61,7 +61,7 @@ const probe = fc
       fc.record({ httpGet: fc.record({ path: fc.constantFrom("/", "/healthz"), port }) }),
       fc.record({ tcpSocket: fc.record({ port }) }),
       fc.record({ grpc: fc.record({ port }) }),
-      fc.constant({ exec: { command: ["check"] } }),
+      fc.constant<V1Probe>({ exec: { command: ["check"] } }),
     ),
     fc.record({ periodSeconds: setting, timeoutSeconds: setting, failureThreshold: setting }, { requiredKeys: [] }),
   )
