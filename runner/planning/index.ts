@@ -24,6 +24,7 @@ export { namespacesHit, optInCommandsFor, targetPolicyRefusals } from "./target-
 export { credentialsUsed, needsApproval, sendsTo } from "./logins.ts";
 export { hostsToConnectTo, matchesHost, partsOf, trafficRefusals, type LoadPart } from "./traffic.ts";
 export { clusterLister } from "./preflight.ts";
+export { planFaults } from "./resolve-probes.ts";
 export { resolveService } from "./service-route.ts";
 export { compareRevisions, readRevisions, revisionsFor, workloadRevision, type RevisionChange } from "./revision.ts";
 export { eventRightsIn, eventRightsOf, examineEvents } from "./event-rights.ts";

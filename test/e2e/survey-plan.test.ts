@@ -12,7 +12,7 @@ import {
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadSuite } from "../../scenarios/suite.ts";
 import { settingTexts } from "../../scenarios/values.ts";
-import { settlesAt } from "../eventually.ts";
+import { eventually, settlesAt } from "../eventually.ts";
 import { worldFor } from "../world.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
@@ -387,6 +387,39 @@ describe("the plan of a survey, on a real API server", function () {
     assert.deepEqual(new Set(drills.map(({ set }) => set["entry-urls"])), new Set(["pay"]));
     assert.partialDeepStrictEqual(cell("web/rollout", seen).entry!.set, { rate: "1600/m", "kept-rate": "800/m" });
     assert.deepEqual([outcomes("db", seen), outcomes("worker", seen)], [all("runs"), all("runs")]);
+  });
+
+  it("finds the one workload among its like that an admission policy protects", async () => {
+    const { metadata } = await server.call("GET", "/api/v1/namespaces/kube-system");
+    const only = ["db", "headless", "scraped", "worker"].map((name) => `${name}/pod-killed`);
+    const rule = { apiGroups: [""], apiVersions: ["v1"], resources: ["pods"], operations: ["DELETE"] };
+    const admission = async (kind: string, plural: string, spec: object) =>
+      server.call("POST", `/apis/admissionregistration.k8s.io/v1/${plural}`, {
+        kind,
+        metadata: { name: "keep" },
+        spec,
+      });
+    await admission("ValidatingAdmissionPolicy", "validatingadmissionpolicies", {
+      matchConstraints: { resourceRules: [rule], objectSelector: { matchLabels: { app: "scraped" } } },
+      validations: [{ expression: "false", message: "hands off" }],
+    });
+    await admission("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings", {
+      policyName: "keep",
+      validationActions: ["Deny"],
+    });
+    const refused = await eventually(
+      "the policy",
+      async () => {
+        const { cells } = await plan({ only, forAll: [] }, { observers: {} }, { clusterUid: metadata.uid });
+        return cells.some(({ skipped }) => skipped) && cells.filter(({ skipped }) => skipped);
+      },
+      60_000,
+    );
+    assert.deepEqual(
+      refused.map(({ id }) => id),
+      ["scraped/pod-killed"],
+    );
+    assert.match(JSON.stringify(refused), /would be rejected.*hands off/);
   });
 
   it("says what was mistyped", async () => {

@@ -4,7 +4,7 @@ import { messageOf, Refused, type Clock, type Plan } from "../../../core/index.t
 import type { Environment } from "../../../environment/index.ts";
 import { preflightFault } from "../../../execution/index.ts";
 import type { Kinds } from "../../../kinds/index.ts";
-import { notGranted, prepare } from "../../../planning/index.ts";
+import { notGranted, patiently, planFaults, prepare, refusalsFor } from "../../../planning/index.ts";
 import { otherPlatform, snapshotWorld, type UnverifiedLink, type World } from "../../../platform/index.ts";
 import type { SkipReason, SuiteEntry } from "../result.ts";
 
@@ -27,22 +27,44 @@ export interface Checked {
 /** @param known the obstacles that the cell's row has found, which aren't named again */
 export type CellCheck = (entry: SuiteEntry, known: readonly SkipReason[]) => Promise<Checked>;
 
+/**
+ * Cells that differ only in their workload's names have the same probes, permissions and limits. The first of them gets
+ * all checks, and the others only those that depend on their pods.
+ */
 export function cellCheck(live: World, checks: RunChecks): CellCheck {
   const snapshot = snapshotWorld(live);
   const worlds = new Map<string, World>();
+  // What is requested only matters to the limits of a login.
+  const ignored = live.environment.credentials ? names : [...names, "port", "path", "http-headers"];
+  const firsts = new Map<string, Promise<Found>>();
   return async (entry, known) => {
     const lifted = known.flatMap((one) => (one.code === "over-limits" && one.limit) || []);
     const world = worlds.get(lifted.join()) ?? { ...snapshot, environment: withoutLimits(live.environment, lifted) };
     worlds.set(lifted.join(), world);
     const isOptedIn = known.every(({ code }) => code !== "not-opted-in");
-    const { refusals, warnings = [] } = await checks
-      .load(entry)
-      .then((scenario) => (isOptedIn ? checkRun : checkRights)(scenario, world, checks))
-      .catch((error: unknown): Found => ({ refusals: reasonsOf(error) }));
+    const inFull = (): Promise<Found> =>
+      checks
+        .load(entry)
+        .then((scenario) =>
+          isOptedIn ? checkRun(scenario, world, checks, entry.set) : checkRights(scenario, world, checks),
+        )
+        .catch(refused);
+    const unnamed = Object.entries(entry.set).map(([key, value]) => [
+      key,
+      ignored.includes(key) ? value !== "" : value,
+    ]);
+    const key = JSON.stringify([entry.drill, unnamed, lifted, isOptedIn]);
+    const first = firsts.get(key);
+    if (!first) firsts.set(key, inFull());
+    const found = await firsts.get(key)!;
+    const { refusals, warnings = [] } = first ? await (found.forAlike?.(entry)?.catch(refused) ?? inFull()) : found;
     const details = new Set([...(checks.forAll ?? []), ...refusals]);
     return { obstacles: [...details].map((detail) => ({ code: "refused", detail })), warnings };
   };
 }
+
+/** The parameters that tell such cells apart. */
+const names = ["workload", "service", "container"];
 
 function withoutLimits(environment: Environment, keys: readonly string[]): Environment {
   const limits = { ...environment.limits, ...Object.fromEntries(keys.map((key) => [key, undefined])) };
@@ -52,36 +74,86 @@ function withoutLimits(environment: Environment, keys: readonly string[]): Envir
 interface Found {
   readonly refusals: readonly string[];
   readonly warnings?: readonly string[];
+  /** The same for a cell like this one; undefined if that needs all checks. */
+  forAlike?(entry: SuiteEntry): Promise<Found> | undefined;
 }
 
 export const reasonsOf = (error: unknown): readonly string[] =>
   error instanceof Refused ? error.reasons : [messageOf(error)];
 
+const refused = (error: unknown): Found => ({ refusals: reasonsOf(error) });
+
 /** Planning a fault may run a command in its pods, which those that haven't opted in are spared. */
 async function checkRights(scenario: Scenario, world: World, { kinds }: RunChecks): Promise<Found> {
-  return { refusals: (await notGranted({ scenario, kinds, hasWatchdog: true }, world, () => [])).says };
+  const refusals = (await notGranted({ scenario, kinds, hasWatchdog: true }, world, () => [])).says;
+  return { refusals, forAlike: async () => ({ refusals }) };
 }
 
-export async function checkRun(scenario: Scenario, world: World, checks: Omit<RunChecks, "load">): Promise<Found> {
+/** @param set the parameters of its cell */
+export async function checkRun(
+  written: Scenario,
+  world: World,
+  checks: Omit<RunChecks, "load">,
+  set: SuiteEntry["set"] = {},
+): Promise<Found> {
   const { kinds, clock, allowProtected, unverified = [] } = checks;
-  const { plan, identity, ...prepared } = await prepare({
-    scenario,
-    world,
-    kinds,
-    seed: 0,
-    clock,
-    shortcomings: (instancesFor, resolved, planned) =>
-      notGranted({ scenario: resolved, plan: planned, kinds, hasWatchdog: true }, world, instancesFor),
+  const { environment, ownPlace, ownHost } = world;
+  const planning = { world, kinds, seed: 0, clock };
+  const { plan, identity, inventory, refusals } = await prepare({
+    ...planning,
+    scenario: written,
+    shortcomings: (instancesFor, scenario, planned) =>
+      notGranted({ scenario, plan: planned, kinds, hasWatchdog: true }, world, instancesFor),
     allowProtected,
     unverified,
     approval: "later",
   });
-  const refusals = [...prepared.refusals];
-  const input = { plan, kinds, world, clock, run: { id: "plan", drill: scenario.name } };
+  if (otherPlatform(environment, identity).length > 0) return { refusals };
+  const guard = (scenario: Scenario, faults: Plan["faults"]): string[] =>
+    refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity, ownPlace, ownHost });
+  const anyway = guard(written, []);
+  const ofTargets = (scenario: Scenario, { faults }: Plan) =>
+    guard(scenario, faults).filter((one) => !anyway.includes(one));
+  const own = ofTargets(written, plan);
+  const shared = refusals.filter((one) => !own.includes(one));
+  const inCluster = inventory.kubernetes?.pods.filter(({ namespace }) => namespace === set["namespace"]) ?? [];
+  // A mesh has policies for each Service, and some faults need permissions only for some pods.
+  const meshed = new Set<unknown>(inCluster.flatMap(({ mesh, workload }) => (mesh ? workload : [])));
+  const isTypical =
+    set["workload"] !== undefined &&
+    !meshed.has(set["workload"]) &&
+    written.faults.every(
+      ({ kind, select }) => select?.owner === set["workload"] && !kinds.faults[kind]!.conditionalPermissions,
+    ) &&
+    shared.every((one) => names.every((key) => !set[key] || !one.includes(String(set[key]))));
+  const forAlike = async (other: SuiteEntry): Promise<Found> => {
+    const faults = written.faults.map((fault) => ({
+      ...fault,
+      ...(fault["container"] !== undefined && { container: other.set["container"] }),
+      select: { ...fault.select, owner: String(other.set["workload"]) },
+    }));
+    const scenario = { ...written, faults, probes: {} };
+    const planned = await patiently(world, clock, () => planFaults({ ...planning, scenario, inventory }));
+    return withPreflights([...shared, ...ofTargets(scenario, planned)], planned, written.name, planning);
+  };
+  return {
+    ...(await withPreflights(refusals, plan, written.name, planning)),
+    forAlike: (other) => (isTypical && !meshed.has(other.set["workload"]) ? forAlike(other) : undefined),
+  };
+}
+
+async function withPreflights(
+  ofGuard: readonly string[],
+  plan: Plan,
+  drill: string,
+  context: Pick<RunChecks, "kinds" | "clock"> & { readonly world: World },
+): Promise<Found> {
+  const refusals = [...ofGuard];
   // AWS has no dry run for some calls, so their preflight makes real ones that change nothing. Only a run may do that.
-  const inCluster = plan.faults.filter(({ targets }) => targets.every(({ kind }) => clusterTargets.includes(kind)));
-  for (const fault of otherPlatform(world.environment, identity).length > 0 ? [] : inCluster)
-    await preflightFault(fault, input).catch((error: unknown) => refusals.push(...reasonsOf(error)));
+  for (const fault of plan.faults.filter(({ targets }) => targets.every(({ kind }) => clusterTargets.includes(kind))))
+    await preflightFault(fault, { ...context, plan, run: { id: "plan", drill } }).catch((error: unknown) =>
+      refusals.push(...reasonsOf(error)),
+    );
   const general = (text: string): string => withoutNames(text, plan);
   return {
     refusals: refusals.map(general),
