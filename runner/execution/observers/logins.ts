@@ -33,7 +33,7 @@ export async function credentialsForObservers(
 ): Promise<Environment["credentials"]> {
   const hosts: Record<string, HostCredentials> = {};
   for (const [index, [origin, settings]] of used.entries()) {
-    const { proxies, sigv4, allow, quoteResponses } = settings;
+    const { proxies, hostHeaders, sigv4, allow, quoteResponses } = settings;
     const tls = { ...settings.tls };
     for (const key of ["ca", "cert", "key"] as const) tls[key] = await along(`host-${index}-${key}.pem`, tls[key]);
     // The headers come with each call.
@@ -43,6 +43,7 @@ export async function credentialsForObservers(
       tls,
       proxies,
       allow,
+      hostHeaders,
       quoteResponses,
       sigv4: sigv4 && { service: sigv4.service, region: sigv4.region },
     };
