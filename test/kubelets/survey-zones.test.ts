@@ -133,7 +133,7 @@ describe("a survey that takes zones away", function () {
     assert.match((await user.expectExit(0, "recover", "--env", "env.yaml", "--yes")).stdout, /uncordoned/);
     await shop.rolledOut("web");
     const { marked, pods } = await look(shop);
-    assert.deepEqual([marked, pods.map(({ zone }) => zone).sort()], [[], ["zone-a", "zone-b", "zone-c"]]);
+    assert.deepEqual([marked, pods.map(({ zone }) => zone!).sort()], [[], ["zone-a", "zone-b", "zone-c"]]);
   });
 });
 

@@ -8,12 +8,16 @@ import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers
 import { countKilledPods, isGraceful } from "./causes/timeline.ts";
 import { isAboutDependency } from "./dependencies/dependency.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
-import { stateOfSkipped } from "./planning/plan.ts";
 
 export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "error" | "cutShortAfterMs">;
 
 export function skippedCell(cell: PlannedCell, skipped: SkipReason): SurveyCell {
   return { ...cell, skipped, state: stateOfSkipped(skipped), causes: [] };
+}
+
+function stateOfSkipped({ code }: SkipReason): CellState {
+  if (code === "forecast-down") return code;
+  return code === "budget-blocks" ? "blocked" : "not-run";
 }
 
 /** Without causes. */

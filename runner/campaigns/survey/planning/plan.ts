@@ -4,15 +4,7 @@ import { ExpectedError, fewAtOnce, realClock, type Clock } from "../../../core/i
 import type { World } from "../../../platform/index.ts";
 import { isAboutDependency } from "../dependencies/dependency.ts";
 import { withDependencies } from "../dependencies/plan.ts";
-import type {
-  CellState,
-  FailureId,
-  PlannedCell,
-  SkipReason,
-  SuiteEntry,
-  SurveyOptions,
-  SurveyPlan,
-} from "../result.ts";
+import type { FailureId, PlannedCell, SkipReason, SuiteEntry, SurveyOptions, SurveyPlan } from "../result.ts";
 import { isZoneRun } from "../zone-cells.ts";
 import { entryUrlsOf } from "./entry-urls.ts";
 import { findEtcd, findGroups } from "./machines.ts";
@@ -204,9 +196,4 @@ export function suiteOfSurvey({ environment, cells }: SurveyPlan) {
     title: `What the services of ${environment} survive`,
     drills: cells.filter((cell) => !isZoneRun(cell)).flatMap(({ entry }) => entry ?? []),
   };
-}
-
-export function stateOfSkipped({ code }: SkipReason): CellState {
-  if (code === "forecast-down") return code;
-  return code === "budget-blocks" ? "blocked" : "not-run";
 }
