@@ -27,10 +27,11 @@ export function parseProcesses(output: string): Processes {
     const field = (number: number): string => /^\d+$/.exec(rest!.split(" ")[number - 3] ?? "")?.[0] ?? "0";
     const signals = BigInt(field(32)) | BigInt(field(34));
     // Some programs add their arguments or their role to the name: `npm start`, `gunicorn: maste`.
+    // Node 24 has the name of its first thread.
     return {
       pid: Number(pid),
       parent: Number(field(4)),
-      name: name!.split(/[ :]/)[0]!,
+      name: name!.split(/[ :]/)[0]!.replace(/^(node-)?MainThread$/, "node"),
       takesSigterm: (signals & sigtermBit) > 0n,
     };
   });

@@ -238,4 +238,9 @@ describe("the list of a container's processes", () => {
     };
     assert.deepEqual([takesSigterm("trap : TERM"), takesSigterm(":")], [true, false]);
   });
+
+  it("calls Node by its name, whatever it calls its first thread", () => {
+    const { all } = parseProcesses(execFileSync("sh", ["-c", listProcesses], { encoding: "utf8" }));
+    assert.equal(all.find(({ pid }) => pid === process.pid)!.name, "node");
+  });
 });
