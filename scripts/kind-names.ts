@@ -15,6 +15,7 @@ const NAMES_KINDS = [
 /** These write default drills: they may give a `kind: "…"`, but not test for one. */
 const WRITES_DRILLS = [
   "cli/during/scenario.ts",
+  "runner/campaigns/survey/planning/zone-drill.ts",
   "runner/environment/entry-probes.ts",
   "runner/environment/policy-settings.ts",
 ];
