@@ -63,7 +63,7 @@ try {
       measured: checked("plan", "ms"),
       unit: "ms",
       beside: dryRuns,
-      maxRatio: 5,
+      maxRatio: 3,
     },
   ]);
 } finally {

@@ -11,7 +11,7 @@ const checkout = `
 const pool = new http.Agent({ keepAlive: true });
 const call = (url, ms, agent = false) => new Promise((done) => http.get(url, { agent, signal: AbortSignal.timeout(ms) }, (answer) => done(!!answer.resume())).on("error", () => done(false)));
 const cart = async () => (await Promise.all([call(process.env.PAYMENTS, 60000), call(process.env.STOCK, 60000, pool), call(process.env.REVIEWS, 1000).then(() => true)])).every(Boolean);
-process.on("SIGTERM", process.exit);
+process.on("SIGTERM", () => process.exit());
 (async () => {
   while (!(await call(process.env.PAYMENTS, 1000))) await timers.promises.setTimeout(200);
   await cart();
