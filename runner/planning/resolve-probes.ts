@@ -10,6 +10,7 @@ import {
   type Clock,
   type Plan,
 } from "../core/index.ts";
+import { probesOfEntryUrl } from "../environment/index.ts";
 import {
   hasDefaultInterval,
   readBackends,
@@ -73,6 +74,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   const context = contextOf(input, planned);
   const found: Omit<ResolvedDrill, "scenario" | "plan"> = { routes: [], warnings: [], caveats: [], refusals: [] };
   const probes: Record<string, ProbeSpec> = {};
+  const entryProbes: string[] = Object.keys(input.world.environment.survey?.entryUrls ?? {}).flatMap(probesOfEntryUrl);
   const guessed = new Set<string>();
   const leftOut: { name: string; why: string }[] = [];
   const absent: string[] = [];
@@ -80,7 +82,9 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   const entries = Object.entries(written.probes).sort(([, a], [, b]) => Number(!!a.optional) - Number(!!b.optional));
   for (const [name, spec] of entries) {
     try {
-      const { spec: resolved, says, onlyAsks, warnings = [], caveats = [] } = await resolveOne(spec, context, input);
+      // An entry URL is meant to be in front of what is hit, which deserves no warning.
+      const own = entryProbes.includes(name) ? { ...context, hit: [] } : context;
+      const { spec: resolved, says, onlyAsks, warnings = [], caveats = [] } = await resolveOne(spec, own, input);
       const { optional: _optional, ...fitted } = hasDefaultInterval(spec)
         ? withInterval(name, resolved, input)
         : resolved;

@@ -1,11 +1,16 @@
 import assert from "node:assert/strict";
 import { chooseDrill } from "../../../cli/drills/drill.ts";
+import { stopInWords } from "../../../reports/words/gate.ts";
+import { cellOfRun, stopForEntryUrl } from "../../../runner/campaigns/index.ts";
 import { zoneDrill } from "../../../runner/campaigns/survey/planning/zone-drill.ts";
 import { environmentSchema } from "../../../runner/environment/index.ts";
+import type { JudgedRun } from "../../../runner/judging/index.ts";
 import { loadKinds } from "../../../runner/kinds/index.ts";
 import { allowRefusals } from "../../../runner/planning/logins.ts";
 import { demandsOf, trafficRefusals } from "../../../runner/planning/traffic.ts";
 import { loadScenario } from "../../../scenarios/load.ts";
+import { heldRun } from "../../reports/sample-runs.ts";
+import { planOf } from "../../runner/campaigns/survey/three-cells.ts";
 
 const pay = { url: "http://edge.shop.svc/pay?n={{n}}", method: "POST", body: "$literal" };
 const environmentWith = (entry: object = pay, keys: object = {}) =>
@@ -112,5 +117,30 @@ describe("an entry URL", () => {
   it("has to be in the environment, and has no login of its own", async () => {
     await assert.rejects(load("survey-evicted", ["entry-urls=pya"]), /no entry URL pya.*pay/);
     assert.throws(() => environmentWith({ ...pay, headers: { Authorization: "x" } }), /under credentials/);
+  });
+});
+
+describe("a survey with entry URLs", () => {
+  const plan = { ...planOf({}, { "entry-urls": "pay" }), entryUrls: [{ name: "pay", ...pay }] };
+  const runWith = (name: string, good: number, bad: number, ending = heldRun.ending): JudgedRun => {
+    const probe = heldRun.probes[0]!;
+    const requests = { lateMs: 0, latency: null, slices: [], statuses: { 201: good, 401: bad } };
+    const stream = { ...probe.streams[0]!, good, bad, requests, reasons: [{ why: "401, expected 2xx", count: bad }] };
+    return { ...heldRun, ending, probes: [{ ...probe, name, streams: [stream] }] };
+  };
+
+  it("counts their answers apart from the service's own", () => {
+    const judged = runWith("entry-pay-kept", 7, 2);
+    const { requests, entryUrls } = cellOfRun(plan.cells[0]!, { run: "a", exitCode: 0, tookMs: 1, judged, error: "" });
+    assert.deepEqual(entryUrls, [{ name: "pay", sent: 9, failed: 2, statuses: { 201: 7, 401: 2 } }]);
+    assert.equal(requests, undefined);
+  });
+
+  it("ends if one of them fails before a fault, but not if a service does", () => {
+    const noBaseline = { code: "no-baseline", forMs: 2_000, withinMs: 30_000, troubles: [] } as const;
+    const stop = stopForEntryUrl(plan, runWith("entry-pay", 0, 300, noBaseline));
+    assert.match(stopInWords(stop!), /^entry URL pay fails before anything is broken \(401/);
+    assert.equal(stopForEntryUrl(plan, runWith("requests", 0, 300, noBaseline)), undefined);
+    assert.equal(stopForEntryUrl(plan, runWith("entry-pay", 10, 300)), undefined);
   });
 });
