@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
 import { createNamespace, newUser, useCluster } from "./cluster/index.ts";
+import { installMesh } from "./mesh/index.ts";
 
 /** Its health check is answered at once, and anything else after half a second. */
 const server = (onTerm: string): string => `let isStopping = false;
@@ -52,5 +53,15 @@ describe("a survey that only knows a service's health check", function () {
   it("is held if its pods finish them", async () => {
     const { cell, seen, shown } = await survey("isStopping = true; server.close()", "rollout");
     assert.deepEqual([cell.state, cell.requests!.failed, seen.failed], ["held", 0, 0], shown);
+  });
+
+  it("leaves the choice of pods to a mesh", async () => {
+    const shop = await createNamespace("kept", { labels: { drills: "allowed" } });
+    await installMesh("linkerd", { namespaces: [shop.name], placement: "native" });
+    const user = newUser();
+    await Promise.all([shop.deploy("web"), user.expectExit(0, "init", "--namespace", shop.name)]);
+    const { stdout } = await user.expectExit(0, "survey", "--yes", "--json", "--only=web/evicted", "--set=rate=10/s");
+    const { kept } = (JSON.parse(stdout) as SurveyResult).cells.find(({ run }) => run !== undefined)!;
+    assert.deepEqual([kept!.sent > 0, kept!.failed, kept!.pods], [true, 0, undefined]);
   });
 });
