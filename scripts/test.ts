@@ -14,7 +14,7 @@ import { heading, summary, type FinishedStep } from "./test/summary.ts";
 
 function listShards(): string {
   return Object.entries(shards)
-    .map(([name, { description }]) => `${name.padEnd(20)}${description}`)
+    .map(([name, { description }]) => `${name.padEnd(27)}${description}`)
     .join("\n");
 }
 

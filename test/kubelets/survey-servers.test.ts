@@ -36,9 +36,11 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
     ],
     ["reviews", "too short a grace period", { causes: ["killed-after-grace"], set: ["path=/reviews"] }],
   ],
-  "gunicorn and databases": [
+  gunicorn: [
     ["orders", "a sound gunicorn", {}],
     ["catalog", "a slow start behind a TCP probe", { causes: ["slow-start-tcp-probe", "no-readiness"] }],
+  ],
+  databases: [
     [
       "pgbouncer",
       "PgBouncer and its callers' pools",
