@@ -44,8 +44,8 @@ try {
   const checked = await byTurns(1, {
     dryRuns: timed(async () => {
       const cells = Array.from({ length: 4 * size.deployments }, (_, index) => pods[index % pods.length]!);
-      const [failure] = await fewAtOnce(cells, 16, (pod) => client.deletePod(pod, { dryRun: true }));
-      if (failure) throw failure;
+      const failures = await fewAtOnce(cells, 16, (pod) => client.deletePod(pod, { dryRun: true }));
+      if (failures.length > 0) throw failures[0];
     }),
     plan: timed(async () => {
       // No kubelet is there to run the check of a freeze.

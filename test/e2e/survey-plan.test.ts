@@ -393,12 +393,9 @@ describe("the plan of a survey, on a real API server", function () {
     const { metadata } = await server.call("GET", "/api/v1/namespaces/kube-system");
     const only = ["db", "headless", "scraped", "worker"].map((name) => `${name}/pod-killed`);
     const rule = { apiGroups: [""], apiVersions: ["v1"], resources: ["pods"], operations: ["DELETE"] };
-    const admission = async (kind: string, plural: string, spec: object) =>
-      server.call("POST", `/apis/admissionregistration.k8s.io/v1/${plural}`, {
-        kind,
-        metadata: { name: "keep" },
-        spec,
-      });
+    const base = "/apis/admissionregistration.k8s.io/v1";
+    const admission = (kind: string, plural: string, spec: object) =>
+      server.call("POST", `${base}/${plural}`, { kind, metadata: { name: "keep" }, spec });
     await admission("ValidatingAdmissionPolicy", "validatingadmissionpolicies", {
       matchConstraints: { resourceRules: [rule], objectSelector: { matchLabels: { app: "scraped" } } },
       validations: [{ expression: "false", message: "hands off" }],
@@ -407,18 +404,12 @@ describe("the plan of a survey, on a real API server", function () {
       policyName: "keep",
       validationActions: ["Deny"],
     });
-    const refused = await eventually(
-      "the policy",
-      async () => {
-        const { cells } = await plan({ only, forAll: [] }, { observers: {} }, { clusterUid: metadata.uid });
-        return cells.some(({ skipped }) => skipped) && cells.filter(({ skipped }) => skipped);
-      },
-      60_000,
-    );
-    assert.deepEqual(
-      refused.map(({ id }) => id),
-      ["scraped/pod-killed"],
-    );
+    const refusedCells = async () => {
+      const { cells } = await plan({ only, forAll: [] }, { observers: {} }, { clusterUid: metadata.uid });
+      return cells.some(({ skipped }) => skipped) && cells.filter(({ skipped }) => skipped);
+    };
+    const refused = await eventually("the policy", refusedCells, 60_000);
+    assert.equal(refused.map(({ id }) => id).join(), "scraped/pod-killed");
     assert.match(JSON.stringify(refused), /would be rejected.*hands off/);
   });
 

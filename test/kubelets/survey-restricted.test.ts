@@ -137,7 +137,8 @@ describe("a survey with only the admin role of a restricted namespace", function
   if (!program) return noteUntested("dependencies by NetworkPolicy", "FIREDRILL_NETWORK_POLICIES names no enforcer");
 
   it("tells hard from soft by an enforced policy, and knows when an open connection outlasts it", async () => {
-    const [{ shop, allowAllPods, survey, policies }] = await Promise.all([setUp(), enforcePolicies(program)]);
+    const { shop, allowAllPods, survey, policies } = await setUp();
+    await enforcePolicies(program, shop);
     allowAllPods();
     const witnessed = async (code: number, ...cells: string[]) => {
       const client = await shop.client("checkout", { path: "/cart", perSecond: 2, timeoutMs: 4_000 });
@@ -156,7 +157,8 @@ describe("a survey with only the admin role of a restricted namespace", function
   });
 
   it("says what a pod with an emptyDir starts without, and recovers an enforced policy from a killed run", async () => {
-    const [{ shop, user, allowAllPods, survey, policies }] = await Promise.all([setUp(), enforcePolicies(program)]);
+    const { shop, user, allowAllPods, survey, policies } = await setUp();
+    await enforcePolicies(program, shop);
     allowAllPods();
     const { dependency } = await survey(0, "starting-without-payments", "starting-without-reviews");
     assert.equal(dependency("payments").startsWithout, "no");

@@ -1,10 +1,12 @@
 // Enforces NetworkPolicies for one test, with kube-network-policies, which kind also uses.
-import { basename } from "node:path";
-import { afterTest } from "../../scratch.ts";
+import { existsSync, globSync, mkdirSync } from "node:fs";
+import { basename, join } from "node:path";
+import { afterTest, tempFolder } from "../../scratch.ts";
 import { apply, kubectl } from "./api.ts";
 import { addImages } from "./images.ts";
-import { nodes } from "./layout.ts";
-import { createNamespace } from "./namespace.ts";
+import { fromDebian } from "./install.ts";
+import { inPrograms, nodes } from "./layout.ts";
+import { createNamespace, type Namespace } from "./namespace.ts";
 import { onNode, run } from "./processes.ts";
 
 /** The path of its program. */
@@ -14,8 +16,26 @@ const name = "kube-network-policies";
 const image = `docker.io/test/${name}:1`;
 let imported: Promise<void> | undefined;
 
-/** It only sees the packets of pods that a policy selects. */
-export async function enforcePolicies(program: string): Promise<void> {
+/** The enforcer's own rules need a kernel with nft_queue. Debian's iptables hands it packets without that. */
+async function sendToEnforcer(addresses: readonly string[]): Promise<void> {
+  const folder = inPrograms("iptables");
+  const program = join(folder, "usr/sbin/xtables-nft-multi");
+  if (!existsSync(program)) {
+    mkdirSync(folder, { recursive: true });
+    await fromDebian(["iptables", "libxtables12"], folder, tempFolder());
+  }
+  const libraries = globSync(join(folder, "usr/lib/*-gnu"))[0]!;
+  const iptables = ["env", `LD_LIBRARY_PATH=${libraries}`, `XTABLES_LIBDIR=${libraries}/xtables`, program, "iptables"];
+  const rule = `FORWARD -s ${addresses.join()} -m conntrack --ctstate NEW -j NFQUEUE --queue-num 100 --queue-bypass`;
+  for (const node of nodes) {
+    const change = (how: string) => run(onNode(node.name, ...iptables, "-t", "mangle", how, ...rule.split(" ")));
+    await change("-A");
+    afterTest(() => change("-D"));
+  }
+}
+
+/** It decides on the new connections of this namespace's present pods. */
+export async function enforcePolicies(program: string, namespace: Namespace): Promise<void> {
   await (imported ??= addImages({ name: image, programs: [program], entrypoint: [basename(program)] }));
   const own = await createNamespace("enforcer");
   const rbac = { apiVersion: "rbac.authorization.k8s.io/v1", metadata: { name: own.name } };
@@ -55,4 +75,5 @@ export async function enforcePolicies(program: string): Promise<void> {
     spec: { selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec } },
   });
   await own.kubectl("rollout", "status", `daemonset/${name}`, "--timeout=120s");
+  await sendToEnforcer((await namespace.pods()).map(({ status }) => status!.podIP!));
 }

@@ -45,6 +45,20 @@ describe("dependency-failure by a NetworkPolicy", () => {
     assert.match(await verdictWith(before), /^inconclusive.*doesn't enforce the policy/);
   });
 
+  it("is inconclusive if the policy only takes effect once the fault's time has begun", async () => {
+    const { run } = await liveThrough({
+      fault,
+      spec,
+      before({ kubernetes }, clock) {
+        withSockets({ kubernetes });
+        const isCutOff = kubernetes.isCutOff.bind(kubernetes);
+        const fromMs = clock.now() + 30_000;
+        kubernetes.isCutOff = (pod) => clock.now() > fromMs && isCutOff(pod);
+      },
+    });
+    assert.match(run.verdict.headline, /^Inconclusive.*when it began, .* still reaches/);
+  });
+
   it("is found by a sweep", async () => {
     const one = underTest(fault);
     withSockets(one);

@@ -13,7 +13,6 @@ import {
   outboundSockets,
   readSocketTables,
   resources,
-  type PodRef,
   type Socket,
   type V1NetworkPolicy,
   type World,
@@ -25,10 +24,10 @@ import { createPolicy, preflightPolicy, undoesPolicy } from "../kubernetes/tempo
 import { destinationSchema, isName, type Destination } from "./destination.ts";
 import { egressWithout, isAmong } from "./egress-rules.ts";
 import { podSchema } from "./in-pods.ts";
-import { prepareRestart, restartOutcome, type Restart } from "./restart.ts";
+import { prepareRestart, restartOutcome } from "./restart.ts";
 import { dependencyName, describeFailure, storedFailure, type Failure } from "./settings.ts";
 
-/** For the plugin to enforce the policy. */
+/** For the plugin to enforce the policy, and for idle connections to be closed. */
 export const cutWithinMs = 15_000;
 const pollMs = 500;
 
@@ -44,7 +43,10 @@ const beforeSchema = z.object({
   /** By the pod's uid. */
   checks: z.record(z.string(), checkSchema),
 });
-const podsIn = (undo: FaultPlan["undo"]) => z.array(podSchema).parse(undo?.["pods"]);
+/** `uncut`: why it could still use the dependency when the fault's time began. */
+const podRecord = podSchema.extend({ uncut: z.string().optional() });
+type PodRecord = z.output<typeof podRecord>;
+const podsIn = (undo: FaultPlan["undo"]) => z.array(podRecord).parse(undo?.["pods"]);
 
 export const isPolicyLeft = ({ type, left }: TaggedResource): boolean =>
   type === "networkpolicies" || z.object({ types: z.array(z.string()) }).safeParse(left).success;
@@ -190,18 +192,17 @@ async function look(
   };
 }
 
-/** An application that started before the policy was enforced would prove nothing. */
-async function restartOnceCut(plan: FaultPlan, pod: PodRef, restart: Restart, context: InjectContext): Promise<void> {
+/** @returns why the pod can still use the dependency, if it can at the end of the wait */
+async function awaitCut(plan: FaultPlan, { uid, restart }: PodRecord, context: InjectContext) {
   const { clock, signal, stopping } = context;
   const untilMs = clock.now() + cutWithinMs;
-  while ((await look(plan, pod.uid, context, true)).state !== "cut") {
-    // The check of the effect will say why.
-    if (clock.now() >= untilMs) return;
+  for (;;) {
+    const seen = await look(plan, uid, context, restart !== undefined);
+    if (seen.state === "cut") return undefined;
+    if (clock.now() >= untilMs) return seen.says;
     stopping?.throwIfAborted();
     await clock.sleep(pollMs, signal);
   }
-  const kill = await prepareRestart(pod, restart, context);
-  await kill();
 }
 
 const egressOf = (plan: FaultPlan) => (namespace: string) => {
@@ -222,7 +223,14 @@ export const byPolicy = {
     await createPolicy(plan.undo, { ...context, spare }, egressOf(plan));
     context.allMarked?.();
     const pods = podsIn(plan.undo).filter(({ uid }) => !spared.includes(uid));
-    await allFinished(pods.flatMap((pod) => (pod.restart ? restartOnceCut(plan, pod, pod.restart, context) : [])));
+    // A request that only hangs at the end of the fault would pass for one that got by without the dependency.
+    const uncut = await allFinished(pods.map((pod) => awaitCut(plan, pod, context)));
+    if (uncut.some(Boolean))
+      return context.amend({
+        ...plan.undo,
+        pods: pods.map((pod, at) => ({ ...pod, ...(uncut[at] && { uncut: uncut[at] }) })),
+      });
+    await allFinished(pods.map(async (pod) => pod.restart && (await prepareRestart(pod, pod.restart, context))()));
   },
 
   async observe(plan, context) {
@@ -247,7 +255,8 @@ export const byPolicy = {
   },
 
   async undo(record, context) {
-    for (const { restart, ...pod } of podsIn(record)) {
+    for (const { restart, uncut, ...pod } of podsIn(record)) {
+      if (uncut !== undefined) context.hadEnded?.(`when it began, ${uncut}`);
       // How far it got has to be read while the dependency is away, but mustn't keep that from coming back.
       const live =
         restart &&

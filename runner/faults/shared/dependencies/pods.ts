@@ -60,7 +60,7 @@ export async function planInPods(spec: FaultSpec & Failure, context: PlanContext
     return {
       ...common,
       says: `create a NetworkPolicy for ${effect} (new pods are not covered; undone by deleting it)`,
-      ...(spec.restart && { waitsMs: cutWithinMs + helperStartMs }),
+      waitsMs: cutWithinMs + (spec.restart ? helperStartMs : 0),
       undo: { fault: spec.id, lastsMs, types: ["Egress"], pods },
       before: { destinations, whole, ...policy.before },
       warnings: [...policy.warnings, ...(policy.keepsConnections ? closed : [])],
