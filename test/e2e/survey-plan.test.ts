@@ -339,16 +339,10 @@ describe("the plan of a survey, on a real API server", function () {
   });
 
   it("follows an HTTPRoute of another namespace, where the cluster has that kind", async () => {
-    const world = worldFor({ kubernetes: { kubeconfig: server.kubeconfig, context: "local" } });
-    const { connection } = await world.kubernetes();
-    const send = (verb: "create" | "delete", path: string, body?: object) =>
-      connection.request({ verb, resource: "", method: body ? "POST" : "DELETE", path, ...(body && { body }) });
-    const [group, definitions] = [
-      "gateway.networking.k8s.io",
-      "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
-    ];
+    const group = "gateway.networking.k8s.io";
+    const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
     const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-    await send("create", definitions, {
+    await server.call("POST", definitions, {
       metadata: { name: `httproutes.${group}`, annotations: { "api-approved.kubernetes.io": "unapproved, a test" } },
       spec: {
         group,
@@ -370,8 +364,7 @@ describe("the plan of a survey, on a real API server", function () {
         return [set["path"], set["http-headers"]];
       });
     } finally {
-      await send("delete", `${definitions}/httproutes.${group}`);
-      await world.close();
+      await server.call("DELETE", `${definitions}/httproutes.${group}`);
     }
   });
 
