@@ -171,7 +171,7 @@ function arrivalOfMatch(
     return { unusable: "pattern" };
   const { hostname = host, path: rewrite } = filters.findLast(({ urlRewrite }) => urlRewrite)?.urlRewrite ?? {};
   const path = rewrite?.replaceFullPath ?? rewrite?.replacePrefixMatch ?? matched;
-  const query = new URLSearchParams(queryParams.map((one) => [one.name, one.value])).toString();
+  const query = new URLSearchParams(queryParams.map((one): [string, string] => [one.name, one.value])).toString();
   const isExact = type === "Exact" || rewrite?.replaceFullPath !== undefined;
   const sent = Object.fromEntries(headers.map((one) => [one.name.toLowerCase(), one.value]));
   return arrival(hostname, query ? `${path}?${query}` : path, isExact, sent);
