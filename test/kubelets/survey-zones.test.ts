@@ -33,6 +33,7 @@ async function setUp(services: Record<string, WorkloadOptions>) {
       optIn: { labels: optIn },
       limits: { ...written.limits, nodes },
       traffic: { ...written.traffic, maxRate: "100/s" },
+      survey: { entryUrls: { shop: { url: `http://web.${shop.name}.svc/` } } },
     });
   return { shop, user, allow };
 }
@@ -87,8 +88,8 @@ describe("a survey that takes zones away", function () {
     const running = user.start(...survey, "--only", "zone-outage", "--json", "--junit", "junit.xml");
     while (running.child.exitCode === null) samples.push((await Promise.all([look(shop), sleep(1_000)]))[0]);
     const { stdout, stderr } = await running.ended;
-    const { cells, exitCode, zoneOutage } = JSON.parse(stdout) as SurveyResult;
-    if (process.env["FIREDRILL_TEST_SHOW"]) console.log(stderr, stdout, (await user.firedrill("report")).stdout);
+    const { survey: id, cells, exitCode, zoneOutage } = JSON.parse(stdout) as SurveyResult;
+    if (process.env["FIREDRILL_TEST_SHOW"]) console.log(stderr, stdout, textAt(user.folder, "runs", id, "survey.md"));
     assert.deepEqual(
       cells.map(({ service, state, skipped }) => `${service} ${skipped?.code ?? state}`),
       ["exempt exempt", "hasty broken", "single forecast-down", "stranger not-opted-in", "web held"],
@@ -98,6 +99,7 @@ describe("a survey that takes zones away", function () {
     const zones = ["zone-a", "zone-b", "zone-c"];
     const web = cells.at(-1)!;
     assert.deepEqual([zoneOutage!.zones, web.zones!.map(({ zone }) => zone)], [zones, zones]);
+    assert.ok(web.kept!.sent > 0 && web.entryUrls![0]!.sent > 0, JSON.stringify(web));
     assert.ok(web.recovery!.min > zoneOutage!.awayMs - 1_000, "its third pod came back only with the zone");
     assert.match(textAt(user.folder, "junit.xml"), /name="zone outage"[^>]*classname="hasty"[^>]*>\s*<failure/);
 
