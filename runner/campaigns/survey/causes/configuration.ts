@@ -28,7 +28,6 @@ import {
   type World,
 } from "../../../platform/index.ts";
 import type { FailedCell } from "./cause.ts";
-import type { Processes } from "./processes.ts";
 
 interface WorkloadObject extends KubernetesObject {
   readonly spec?: NonNullable<V1Deployment["spec"]> &
@@ -64,6 +63,21 @@ export interface Server {
   readonly request?: Pick<V1Probe, "httpGet"> | undefined;
   /** The same for a usual path of a health check. It is only looked for if no readiness probe makes a request. */
   readonly health?: Pick<V1Probe, "httpGet"> | undefined;
+}
+
+interface Process {
+  readonly pid: number;
+  readonly parent: number;
+  readonly name: string;
+  /** It handles the signal, or blocks it in order to wait for it. */
+  readonly takesSigterm: boolean;
+}
+
+/** What runs in a container. */
+export interface Processes {
+  readonly all: readonly Process[];
+  /** Whether the image has the program `sleep`. */
+  readonly hasSleep: boolean;
 }
 
 /** Lists that these credentials may not read are empty. */

@@ -1,20 +1,6 @@
 /** Where SIGTERM goes in a container. Its manifest rarely tells, as the command is usually the image's. */
 import { KubernetesFailure, type V1Container, type World } from "../../../platform/index.ts";
-import { isReady, type Configuration } from "./configuration.ts";
-
-export interface Process {
-  readonly pid: number;
-  readonly parent: number;
-  readonly name: string;
-  /** It handles the signal, or blocks it in order to wait for it. */
-  readonly takesSigterm: boolean;
-}
-
-export interface Processes {
-  readonly all: readonly Process[];
-  /** Whether the image has the program `sleep`. */
-  readonly hasSleep: boolean;
-}
+import { isReady, type Configuration, type Processes } from "./configuration.ts";
 
 /** Only the shell's built-ins, and no command lines, which may hold secrets. */
 export const listProcesses =

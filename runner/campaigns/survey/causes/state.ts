@@ -1,9 +1,11 @@
 /** Whether a workload may hold state. No manifest proves that it doesn't, so any doubt counts. */
 import { nameInRef } from "../../../core/index.ts";
-import { containersOf, type V1Container, type V1Volume } from "../../../platform/index.ts";
+import { containersOf, type V1Container, type V1PodSpec } from "../../../platform/index.ts";
 import type { StateSign } from "./cause.ts";
 import type { Configuration } from "./configuration.ts";
 import { managerOf } from "./fix.ts";
+
+type Volume = NonNullable<V1PodSpec["volumes"]>[number];
 
 /** Matches a whole word of a name, which may end in a version or in the `d` of a daemon. */
 const anyOf = (...names: string[]): RegExp => new RegExp(`(?<![a-z])(${names.join("|")})d?(?![a-z])`, "i");
@@ -96,7 +98,7 @@ function embedsDatabase({ command = [], args = [], env = [] }: V1Container): boo
   return [...command, ...args, ...env.map(({ value = "" }) => value)].some((text) => embeddedDatabase.test(text));
 }
 
-function mayHoldData(volume: V1Volume, containers: readonly V1Container[]): boolean {
+function mayHoldData(volume: Volume, containers: readonly V1Container[]): boolean {
   if (volume.configMap ?? volume.secret ?? volume.projected ?? volume.downwardAPI ?? volume.image) return false;
   if (!volume.emptyDir) return true;
   return containers
