@@ -142,9 +142,11 @@ function aimPerPod(written: ProbeSpec, service: FoundService, environment: Envir
   const aimed = httpService.aim(request, service, environment);
   // A mesh's proxy chooses the pods and keeps the connections to them, for its callers as for us.
   if (mesh) return { ...aimed, asks: `${aimed.asks}, on connections that are kept` };
+  // Not a kind: the protocol that the Service speaks.
   if (aimed.spec.kind === "tcp")
     throw new ExpectedError(`perPod needs requests, and nothing shows that Service ${name} speaks HTTP; give path`);
   if (pods.length === 0) throw new ExpectedError(`Service ${name} has no ready pod to keep connections to`);
+  // Not a kind: the protocol that the Service speaks.
   const isGrpc = aimed.spec.kind === "grpc";
   const spec: ProbeSpec = isGrpc
     ? { ...request, ...grpcHealthCheck, url: `http://${host}:${port}/grpc.health.v1.Health/Check` }

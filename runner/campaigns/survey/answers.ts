@@ -41,8 +41,9 @@ export function entryAnswersOf(names: readonly string[], run: JudgedRun): NonNul
 
 /** An entry URL that fails before anything is broken would cost every further cell its baseline too. */
 export function stopForEntryUrl({ entryUrls = [] }: SurveyPlan, run: JudgedRun | null): Stop | undefined {
-  if (run?.ending?.code !== "no-baseline" || run.ending.stalled) return undefined;
-  const { troubles } = run.ending;
+  const ending = run?.run.ending;
+  if (!run || ending?.code !== "no-baseline" || ending.stalled) return undefined;
+  const { troubles } = ending;
   for (const { name } of entryUrls) {
     const failing = probesOf(name, run).flatMap(({ streams }) => streams.filter(({ good, bad }) => bad > good));
     if (failing.length === 0) continue;

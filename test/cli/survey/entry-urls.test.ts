@@ -122,11 +122,11 @@ describe("an entry URL", () => {
 
 describe("a survey with entry URLs", () => {
   const plan = { ...planOf({}, { "entry-urls": "pay" }), entryUrls: [{ name: "pay", ...pay }] };
-  const runWith = (name: string, good: number, bad: number, ending = heldRun.ending): JudgedRun => {
+  const runWith = (name: string, good: number, bad: number, ending = heldRun.run.ending): JudgedRun => {
     const probe = heldRun.probes[0]!;
     const requests = { lateMs: 0, latency: null, slices: [], statuses: { 201: good, 401: bad } };
     const stream = { ...probe.streams[0]!, good, bad, requests, reasons: [{ why: "401, expected 2xx", count: bad }] };
-    return { ...heldRun, ending, probes: [{ ...probe, name, streams: [stream] }] };
+    return { ...heldRun, run: { ...heldRun.run, ending }, probes: [{ ...probe, name, streams: [stream] }] };
   };
 
   it("counts their answers apart from the service's own", () => {

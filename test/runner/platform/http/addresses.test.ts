@@ -41,7 +41,7 @@ describe("requests to a name with several addresses", () => {
       for (const [index, sender] of senders.entries()) {
         let to = "";
         const outcome = await new Promise<Outcome>(
-          (resolve) => void sender.send(resolve, false, (address) => (to = address)),
+          (resolve) => void sender.send(resolve, false, (address) => (to = address!)),
         );
         if (outcome !== "ok") failed[index]!.push(to);
       }

@@ -112,7 +112,7 @@ describe("requests over HTTP/2", () => {
       for (let turn = 0; turn < 5; turn += 1) {
         assert.equal(await resultOf(sender), "ok");
         let to = "";
-        const outcome = await new Promise((resolve) => void sender.send(resolve, false, (address) => (to = address)));
+        const outcome = await new Promise((resolve) => void sender.send(resolve, false, (address) => (to = address!)));
         assert.deepEqual([outcome, to], ["refused", "127.0.0.2"]);
       }
     });
