@@ -37,7 +37,9 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
     throw notAllowed(ref, world.environment);
   const backends = await context.backends(ref.namespace);
   const client = await world.kubernetes();
-  const service = await once(context, [ref, written.kind], () => findService(ref, backends, client, kind.service!.prefers));
+  const service = await once(context, [ref, written.kind], () =>
+    findService(ref, backends, client, kind.service!.prefers),
+  );
   const { namespace, name, host, port, alternatives, pinnedBy, targetPort, declaredPorts } = service;
   if (!traffic.hosts.some((pattern) => matchesHost(`${host}:${port}`, pattern)))
     throw notAllowed(ref, world.environment);
