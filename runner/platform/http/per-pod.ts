@@ -4,7 +4,14 @@ import type { Clock } from "../../core/index.ts";
 import { closedEarly } from "./errors.ts";
 import { slowEveryMs, type PerPod, type PodAddress, type SentTo } from "./request.ts";
 import { sendSlowly, type Delayed, type SlowOptions } from "./slow-request.ts";
-import { headerOf, type Connect, type Connections, type HttpRequest, type OnResult } from "./transport.ts";
+import {
+  headerOf,
+  type Connect,
+  type Connections,
+  type Failure,
+  type HttpRequest,
+  type OnResult,
+} from "./transport.ts";
 
 export interface PerPodOptions extends PerPod, Pick<SlowOptions, "serialize" | "origin"> {
   /** Takes the requests of a pod that has left, as a caller would reconnect. */
@@ -26,20 +33,20 @@ const connectWithinMs = 300;
  * in flight all that time.
  */
 export function openPerPod(options: PerPodOptions): Connections {
-  /** The pods that have dropped a slow request. Each such loss takes the place of the next request. */
-  const losses: string[] = [];
-  const pods = options.pods.map((pod) => followPod(pod, options, () => losses.push(pod.name)));
+  /** Slow requests that have failed. Each takes the place of the next request. */
+  const losses: { readonly pod: string; readonly failure: Failure }[] = [];
+  const pods = options.pods.map((pod) => followPod(pod, options, (failure) => losses.push({ pod: pod.name, failure })));
   // At a low rate, the first round may take longer than a baseline. None begins until it is over.
   const uncounted = options.perSecond < 2 * pods.length ? pods.length : 0;
   let turn = 0;
   return {
     send(request, onResult, isBehind, sentTo) {
       for (const pod of pods) pod.sendSlowIfDue(request);
-      const lostAt = losses.shift();
+      const lost = losses.shift();
       const report: OnResult = turn < uncounted ? () => onResult({ outcome: "unknown" }, false) : onResult;
-      if (lostAt === undefined) return pods[turn++ % pods.length]!.send(request, report, isBehind, sentTo);
-      sentTo?.(lostAt);
-      onResult(closedEarly, false);
+      if (!lost) return pods[turn++ % pods.length]!.send(request, report, isBehind, sentTo);
+      sentTo?.(lost.pod);
+      onResult(lost.failure, false);
       return () => {};
     },
     closeIdle: () => [...pods, options.service].forEach((one) => one.closeIdle()),
@@ -47,7 +54,7 @@ export function openPerPod(options: PerPodOptions): Connections {
   };
 }
 
-function followPod(pod: PodAddress, options: PerPodOptions, onDropped: () => void) {
+function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure: Failure) => void) {
   const { service, clock } = options;
   const everyMs = slowEveryMs(options);
   /**
@@ -96,7 +103,7 @@ function followPod(pod: PodAddress, options: PerPodOptions, onDropped: () => voi
     }
     // A server that can't read such a request hangs up on the first one.
     else if (result.outcome === "dropped" && isTrial && delayed === undefined) delayed = "nothing";
-    else if (result.outcome === "dropped") onDropped();
+    else if (result.outcome === "dropped") onFailure(closedEarly);
   }
 
   return {
@@ -104,7 +111,7 @@ function followPod(pod: PodAddress, options: PerPodOptions, onDropped: () => voi
       const nowMs = clock.now();
       if (nowMs < slowDueMs || !(state === "away" || (state === "kept" && delayed !== "nothing"))) return;
       slowDueMs = nowMs + everyMs;
-      void sendSlow(request);
+      sendSlow(request).catch((error: Error) => onFailure({ outcome: "unknown", error }));
     },
     send(request: HttpRequest, onResult: OnResult, isBehind?: boolean, sentTo?: SentTo): () => void {
       if (state === "away" || state === "gone") return service.send(request, onResult, isBehind);
