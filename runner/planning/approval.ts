@@ -117,11 +117,11 @@ function whatItDoes(scenario: Scenario): unknown {
   // An approval is for the faults' full time, which undoEarly can only shorten.
   const { title: _title, why: _why, failsWhen: _tests, undoEarly: _undoEarly, ...drill } = trackedDrill(scenario);
   // It is for a Service, whichever pods are behind that at the time.
-  const probes = Object.entries(drill.probes).map(([name, spec]) => {
+  const perPod = Object.entries({ ...drill.probes }).flatMap(([name, spec]) => {
     const { pods, ...serviceRoute } = routeOf(spec) ?? {};
-    return [name, pods ? { ...spec, serviceRoute } : spec];
+    return pods ? [[name, { ...spec, serviceRoute }] as const] : [];
   });
-  return { ...drill, probes: Object.fromEntries(probes) };
+  return perPod.length === 0 ? drill : { ...drill, probes: { ...drill.probes, ...Object.fromEntries(perPod) } };
 }
 
 /**

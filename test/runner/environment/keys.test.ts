@@ -45,10 +45,16 @@ describe("the keys of the environment file", () => {
         ) ||
           /\b(url|endpoints?|image|command|ca|cert|key)$/.test(name)),
     );
-    // One is a target like a probe's, whose secrets are under `credentials`. The other is only a command's name.
+    // A URL is a target like a probe's, whose secrets are under `credentials`. A command is only a name.
     assert.deepEqual(
       suspects.map(([name]) => name),
-      ["roleLookups.*.url", "roleLookups.*.command", "healthChecks.*.url", "healthChecks.*.command"],
+      [
+        "roleLookups.*.url",
+        "roleLookups.*.command",
+        "healthChecks.*.url",
+        "healthChecks.*.command",
+        "survey.entryUrls.*.url",
+      ],
     );
   });
 });
