@@ -130,7 +130,9 @@ function diagnosisWords(cause: Cause): CauseWords {
     case "no-prestop":
       return {
         label: "no preStop",
-        cause: "its pods stop listening before they leave the Service",
+        cause: cause.neededBy
+          ? `container ${cause.container} exits while ${cause.neededBy} still needs it`
+          : "its pods stop listening before they leave the Service",
         evidence: `requests failed within ${roughTime(cause.withinMs, "up")} of ${count(cause.pods, "pod")} being told to stop, and container ${cause.container} has ${hookOf(cause)}`,
         fix: cause.hookFailed
           ? "give it a preStop hook that works, and sleeps"

@@ -41,6 +41,8 @@ export type Diagnosis =
   | {
       readonly code: "no-prestop";
       readonly container: string;
+      /** The container that serves the requests, if that is another one. */
+      readonly neededBy?: string;
       /** It has a hook, but the kubelet couldn't run it. */
       readonly hookFailed?: true;
       /** It has a hook, which only sleeps for this long. */

@@ -7,6 +7,7 @@ import type { Cause } from "./cause.ts";
 import type { Configuration, Server } from "./configuration.ts";
 import { containerFix, noFix, type ContainerChange } from "./fix.ts";
 import { eventsDuring, startChange } from "./health-checks.ts";
+import { earlyExitCauses } from "./helper-containers.ts";
 import { signalPathOf } from "./processes.ts";
 import { canDrain, exitsOf, preStopChange, shutdownOf, sleepSecondsOf, wasKilled, wrapperCauses } from "./shutdown.ts";
 import { failuresFrom, isGraceful, propagationMs, type FailedWindow, type Stop, type Timeline } from "./timeline.ts";
@@ -55,6 +56,8 @@ export function handoverCauses(
   const { server } = configuration;
   const { failures, stops } = timeline;
   if (!server || failures.length === 0) return [];
+  const early = isGraceful(failure) ? earlyExitCauses(configuration, server, timeline, hasOthers) : [];
+  if (early.length > 0) return early;
   const handover = handoverOf(configuration, timeline, server);
   const leaving = stops.map((stop) => ({ atMs: stop.atMs, failures: failuresOfLeaving(stop, handover) }));
   const exiting = stops.map((stop) => ({ atMs: stop.atMs, failures: failuresOfExit(stop, handover) }));
@@ -227,7 +230,9 @@ function failuresOfStart(readyMs: number, handover: Handover): FailedWindow[] {
       ({ httpGet, grpc }) =>
         how === "closed" || grpc || (httpGet && (how === "silent" || httpGet.path === server.path)),
     );
-  const possible = timeline.failures.filter((one) => one.via === "entry" || !(one.wasCut ?? isRuledOut(one)));
+  const possible = timeline.failures
+    .filter((one) => !timeline.stops.some(({ pod }) => pod === one.pod))
+    .filter((one) => one.via === "entry" || !(one.wasCut ?? isRuledOut(one)));
   const found = failuresFrom(readyMs, possible);
   // A web server that isn't up fails its own requests too. Of other servers, only the entry URLs tell.
   return server.isPlainTcp || found.some(({ via }) => via === undefined) ? found : [];

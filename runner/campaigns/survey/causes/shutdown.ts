@@ -36,10 +36,11 @@ export function preStopChange(
   container: V1Container,
   configuration: Configuration,
   hookFailed: boolean,
+  minSeconds = preStopSeconds,
 ): ContainerChange | undefined {
   const { minorVersion, template, processes } = configuration;
   const oldSeconds = sleepSecondsOf(container);
-  const seconds = Math.max(preStopSeconds, oldSeconds ?? 0);
+  const seconds = Math.max(minSeconds, oldSeconds ?? 0);
   // The sleep counts against the grace period, and the process should keep the time that it has now.
   const { terminationGracePeriodSeconds: graceSeconds = defaultGraceSeconds } = template;
   const addedSeconds = seconds - (hookFailed ? 0 : (oldSeconds ?? 0));

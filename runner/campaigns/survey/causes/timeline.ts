@@ -9,6 +9,8 @@ export interface FailedWindow {
   readonly how: "closed" | "silent" | "error";
   /** On kept connections, or at an entry URL. Absent for new connections to the Service. */
   readonly via?: "kept" | "entry";
+  /** The pod whose kept connections failed, if it was only one. */
+  readonly pod?: string;
   /** A kept connection was reset during a request. One that is closed in good order is only opened again. */
   readonly wasCut?: true;
 }
@@ -123,11 +125,16 @@ function failuresOf(probe: string, { segments, requests }: JudgedStream): Failed
     .map((window) => ({ ...window, ...(via && { via }), ...(wasCut(window) && { wasCut: true }) }));
 }
 
-function windowsOf({ fromMs, toMs, failure }: JudgedStream["segments"][number]): FailedWindow[] {
+function windowsOf({ fromMs, toMs, failure, pod }: JudgedStream["segments"][number]): FailedWindow[] {
   const how = failure ?? "error";
   const length = Math.max(1, Math.round((toMs - fromMs) / windowMs));
   const atMs = (index: number): number => fromMs + ((toMs - fromMs) * index) / length;
-  return Array.from({ length }, (_, index) => ({ fromMs: atMs(index), toMs: atMs(index + 1), how }));
+  return Array.from({ length }, (_, index) => ({
+    fromMs: atMs(index),
+    toMs: atMs(index + 1),
+    how,
+    ...(pod && { pod }),
+  }));
 }
 
 /** How long a change of a pod may take to reach every proxy; kube-proxy alone waits up to a second. */

@@ -28,6 +28,15 @@ function stopped(exit: Partial<Exit>, failures: FailedWindow[] = [], readyMs = 2
   };
 }
 
+/** The pod's other container exits at once, and the new pod is ready at that moment. */
+function afterHelper(failures: FailedWindow[]): Partial<Timeline> {
+  const exits = [
+    { container: "logs", atMs: 0, exitCode: 0 },
+    { container: "app", atMs: 6000, exitCode: 0 },
+  ];
+  return { ...stopped({}, failures, 0), stops: [{ pod: "web-1", atMs: 0, downMs: 6500, exits }] };
+}
+
 /** Each is the child of the one before. With `!`, it has no handler for SIGTERM. */
 function running(...names: string[]): Setup {
   const all = names.map((name, parent) => ({
@@ -72,6 +81,18 @@ describe("the causes of losses while pods are replaced", () => {
       stopped({ exitCode: 143 }, refused),
     ],
     ["a JVM exits as all of them do", "no-prestop $", running("java"), stopped({ exitCode: 143 }, refused)],
+    [
+      "a container that it needs exits first, as the new pod gets ready",
+      "no-prestop $",
+      { app: sleeps(5) },
+      afterHelper([...failing(0, 1000, "error"), { ...failing(250, 500, "error")[0]!, via: "kept", pod: "web-1" }]),
+    ],
+    [
+      "a log shipper exits first, and the new pod answers with errors",
+      "ready-before-listening $",
+      { app: sleeps(5) },
+      afterHelper(failing(0, 1000, "error")),
+    ],
     ["a sleep is too short", "no-prestop $", { app: sleeps(1) }, stopped({ atMs: 1000 }, failing(1000, 2000))],
     [
       "nginx takes SIGTERM as a fast shutdown",
