@@ -25,7 +25,7 @@ export function causeWords(cause: Cause, isSuspected = cause.suspected === true)
     isJoint &&
       (commands.length > 0
         ? "the command also fixes the other cause"
-        : "that alone won't end the losses, so there is no command: make both changes together"),
+        : "that alone may not end the losses, so there is no command: see the other cause too"),
     ...needs.map((need) => conditions[need]),
     by && `${managers[by.kind]} ${by.name} will overwrite this, so make the same change there`,
   );

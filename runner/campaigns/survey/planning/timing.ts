@@ -20,20 +20,24 @@ function detectionMs(probe: Probe | undefined): { min: number; max: number } {
 /**
  * The shortest freeze that shows a failover; undefined if the probes promise none within the limit. The run then keeps
  * the pod frozen until the limit is met or missed.
+ *
+ * @param mayLag requests may keep failing once the pod is unready, so only a restart sets the time
  */
 export function freezeMs(
   pod: V1PodSpec | undefined,
   container: string | undefined,
   limitMs: number,
+  mayLag: boolean,
 ): number | undefined {
   const { readinessProbe, livenessProbe } = pod?.containers.find(({ name }) => name === container) ?? {};
   const unreadyMs = detectionMs(readinessProbe).max;
   if (unreadyMs >= limitMs) return undefined;
   const restart = detectionMs(livenessProbe);
-  if (restart.min > unreadyMs + settleMs) return unreadyMs + settleMs;
+  const failoverMs = mayLag ? limitMs : unreadyMs;
+  if (restart.min > failoverMs + settleMs) return mayLag ? undefined : failoverMs + settleMs;
   // Thawed while the kubelet is stopping it, it would turn ready and then exit, which no real hang does.
   const graceSeconds = livenessProbe?.terminationGracePeriodSeconds ?? pod?.terminationGracePeriodSeconds ?? 30;
-  return Math.max(unreadyMs, restart.max + graceSeconds * 1_000) + settleMs;
+  return Math.max(failoverMs, restart.max + graceSeconds * 1_000) + settleMs;
 }
 
 /** Until a new pod is available, if its application starts at once. */

@@ -274,8 +274,8 @@ function frozen(subject: Subject): Failure {
   const forecast = onePodOutage(subject);
   const ignoresReadiness = platform.services.get(`${namespace}/${endpoint?.service}`)?.spec?.publishNotReadyAddresses;
   // Readiness says nothing about the connections that the callers behind an entry URL keep.
-  const isOpenEnded = forecast || ignoresReadiness || settings.timeout || entryUrlsOf(platform.environment).length > 0;
-  const lastsMs = isOpenEnded ? undefined : freezeMs(podSpec, container, limitMs);
+  const mayLag = settings.timeout !== undefined || entryUrlsOf(platform.environment).length > 0;
+  const lastsMs = forecast || ignoresReadiness ? undefined : freezeMs(podSpec, container, limitMs, mayLag);
   const minRate = minRatePerReplica * serving.length;
   const detail = `noticing one frozen pod among ${serving.length} takes ${minRate} requests a second; raise its rate, or traffic.maxRate`;
   const isTooSparse = requestRate(settings, serving.length, platform.environment).perSecond < minRate;
