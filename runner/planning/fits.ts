@@ -63,7 +63,11 @@ export async function fitsOf(
     atOnce,
     async (scenario) => void found.set(scenario, await bestOf(scenario, variantsOf, input).catch(unfit)),
   );
-  const harm = (scenario: Scenario): readonly number[] => harmOf(scenario, found.get(scenario)!.plan!);
+  // A survey's own drills are meant to be run by it, so none is the one to begin with.
+  const harm = (scenario: Scenario): readonly number[] => [
+    Number(scenario.tags.includes("survey")),
+    ...harmOf(scenario, found.get(scenario)!.plan!),
+  ];
   const [fitting, allowable] = [false, true].map((isLocked) =>
     scenarios
       .filter((scenario) => found.get(scenario)!.plan && (found.get(scenario)!.allow !== undefined) === isLocked)
