@@ -90,6 +90,8 @@ function probesFailMs(pod: V1Pod | undefined): number {
 /** An application may try a dependency for this long, and then start without it. */
 const startTimeoutMs = 5_000;
 const maxStartMs = 60_000;
+/** A start is timed from when the restart and the cut have been seen, and a connection that is cut has to time out. */
+const restartSeenMs = 8_000;
 /** The kubelet delays a container's second restart by this, and doubles it each time, until it has run for a while. */
 const backOff = { firstMs: 10_000, maxMs: 300_000, resetAfterMs: 600_000 };
 
@@ -134,7 +136,7 @@ export function startCell(
   restarts: number,
 ): DraftCell {
   const backOffMs = restarts === 0 ? 0 : Math.min(backOff.maxMs, 1.5 * backOff.firstMs * 2 ** (restarts - 1));
-  const awayMs = backOffMs + Math.min(allowanceMs, maxStartMs) + 2 * marginMs;
+  const awayMs = backOffMs + Math.min(allowanceMs, maxStartMs) + restartSeenMs + marginMs;
   return {
     failure: `starting-without-${dependency.name}`,
     drill: "dependency-loss-at-start",
