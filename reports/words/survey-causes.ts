@@ -111,6 +111,9 @@ const blindProbes = {
   other: "a probe that kept passing",
 };
 
+const callersToo =
+  "its callers also need their own timeout on each query, after which they reconnect, as no probe moves an open connection";
+
 const managers = {
   helm: "the Helm release",
   argocd: "the Argo CD application",
@@ -217,15 +220,19 @@ function diagnosisWords(cause: Cause): CauseWords {
         label: "slow readiness check",
         cause: "its readiness check is slow to notice a pod that hangs",
         evidence: `requests failed for ${roughTime(cause.forMs)} while the pod counted as ready, and the probe of container ${cause.container} needs up to ${roughTime(cause.detectsMs)}`,
-        fix: "check readiness more often",
+        fix: clauses("check readiness more often", cause.isPlainTcp && callersToo),
       };
     case "no-readiness":
       return {
         label: "no readiness check",
         cause: "no readiness check takes a pod that hangs out of the Service",
         evidence: `requests failed for ${roughTime(cause.forMs)} while the pod counted as ready, and container ${cause.container} has ${blindProbes[cause.probe]}`,
-        fix:
-          cause.probe === "other"
+        fix: cause.isPlainTcp
+          ? clauses(
+              "give it an exec readiness probe that waits for an answer in its own protocol, such as pg_isready or redis-cli ping",
+              callersToo,
+            )
+          : cause.probe === "other"
             ? "let its readiness check also make a request to the application"
             : "add a readiness probe that makes a request",
       };

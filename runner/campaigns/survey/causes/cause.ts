@@ -32,6 +32,14 @@ export interface Shutdown {
   readonly lacksPreStop?: true;
 }
 
+/** Requests failed for `forMs` while a frozen pod counted as ready. */
+interface Hang {
+  readonly container: string;
+  readonly forMs: number;
+  /** It speaks neither HTTP nor gRPC, so the requests were those to the entry URLs. */
+  readonly isPlainTcp?: true;
+}
+
 /** Why a second or a moved pod may do harm. `unknown`: it serves no HTTP, so it may be anything. */
 export type StateSign = "operator" | "datastore" | "volume" | "statefulset" | "singleton" | "unknown";
 
@@ -85,15 +93,13 @@ export type Diagnosis =
       readonly replicas: number;
       readonly pinnedBy?: "nodeSelector" | "nodeName" | "affinity" | "volumes";
     }
-  /** By its settings, the probe takes up to `detectsMs` to notice a pod that hangs; requests failed for `forMs`. */
-  | { readonly code: "slow-readiness"; readonly container: string; readonly detectsMs: number; readonly forMs: number }
-  | {
+  /** By its settings, the probe takes up to `detectsMs` to notice a pod that hangs. */
+  | ({ readonly code: "slow-readiness"; readonly detectsMs: number } & Hang)
+  | ({
       readonly code: "no-readiness";
-      readonly container: string;
       /** `tcp`: it only connects, which the kernel allows even if the process hangs. `other`: it kept passing. */
       readonly probe: "none" | "tcp" | "other";
-      readonly forMs: number;
-    }
+    } & Hang)
   /** `setting` is as in its spec: `minAvailable: 2`. */
   | { readonly code: "budget-blocks"; readonly budget: string; readonly setting: string; readonly replicas: number }
   | {

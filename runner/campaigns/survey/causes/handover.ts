@@ -8,8 +8,16 @@ import type { Configuration, Server } from "./configuration.ts";
 import { containerFix, noFix, type ContainerChange } from "./fix.ts";
 import { eventsDuring, startChange } from "./health-checks.ts";
 import { earlyExitCauses } from "./helper-containers.ts";
-import { signalPathOf } from "./processes.ts";
-import { canDrain, exitsOf, preStopChange, shutdownOf, sleepSecondsOf, wasKilled, wrapperCauses } from "./shutdown.ts";
+import {
+  canDrain,
+  diedOfSignal,
+  exitsOf,
+  preStopChange,
+  shutdownOf,
+  sleepSecondsOf,
+  wasKilled,
+  wrapperCauses,
+} from "./shutdown.ts";
 import { failuresFrom, isGraceful, propagationMs, type FailedWindow, type Stop, type Timeline } from "./timeline.ts";
 
 /** A request may have been on its way for this long when its pod stopped. */
@@ -22,8 +30,6 @@ const proxySyncMs = 1250;
 const maxUnexplained = 0.25;
 /** The share of the failures that only one side may explain, for it to be more than a suspect. */
 const minExclusive = 0.25;
-/** What a JVM exits with after SIGTERM, however well it shut down. */
-const jvmExitCode = 143;
 
 /** A pod's stop or start, and the failures that it could explain. */
 interface Suspect {
@@ -205,9 +211,7 @@ function isBesideNewConnections({ via, fromMs, toMs }: FailedWindow, failures: r
 
 /** Why a sleep alone may not be enough, though no request was seen to be cut off: quick ones rarely are. */
 function signOfAbruptExit({ configuration, timeline, server }: Handover): "exit-code" | "no-wait" | undefined {
-  const { program } = signalPathOf(server.container, configuration);
-  const isClean = (code: number): boolean => code === 0 || (code === jvmExitCode && program === "java");
-  if (exitsOf(server.container, timeline).some(({ exitCode }) => !isClean(exitCode))) return "exit-code";
+  if (diedOfSignal(server.container, configuration, timeline)) return "exit-code";
   // The clients of a database or a pooler keep their connections for hours.
   return server.isPlainTcp && timeline.stops.some((stop) => exitsPromptly(stop, server)) ? "no-wait" : undefined;
 }

@@ -6,7 +6,7 @@ import { containerOn, probePortOf, containersOf, type V1Container, type V1Probe 
 import type { Cause } from "./cause.ts";
 import type { Configuration, PodEvent, Server } from "./configuration.ts";
 import { containerFix, noFix, replaceHandler, type ContainerChange } from "./fix.ts";
-import { failuresFrom, propagationMs, type Timeline } from "./timeline.ts";
+import { failuresFrom, propagationMs, type FailedWindow, type Timeline } from "./timeline.ts";
 
 /** The most forgiving first. */
 const timings = [
@@ -38,12 +38,18 @@ function timingWithin(limitMs: number, old: V1Probe | undefined): V1Probe | unde
     .find((timing) => detectionMs(timing) <= maxMs);
 }
 
+function failuresOfHang({ failures, injectedMs, fault }: Timeline, server: Server | undefined): FailedWindow[] {
+  // A frozen process still accepts connections. Its callers fail whenever they use one, so with pauses.
+  if (server?.isPlainTcp) return failures.filter(({ fromMs }) => fromMs < fault.toMs - fault.fromMs);
+  // Readiness only steers new connections.
+  const onNew = failures.filter(({ via }) => via === undefined);
+  return failuresFrom(injectedMs, onNew);
+}
+
 export function readinessCauses(configuration: Configuration, timeline: Timeline): Cause[] {
   const { injectedMs, unreadyMs, limitMs } = timeline;
-  // Readiness only steers new connections.
-  const failures = timeline.failures.filter(({ via }) => via === undefined);
   const { server, template } = configuration;
-  const untilMs = failuresFrom(injectedMs, failures).at(-1)?.toMs ?? 0;
+  const untilMs = failuresOfHang(timeline, server).at(-1)?.toMs ?? 0;
   const forMs = Math.round(untilMs - injectedMs);
   if (!server || limitMs === undefined || forMs <= 0 || untilMs < limitMs - propagationMs) return [];
   // The probe had done its part, so something else kept the requests failing.
@@ -53,19 +59,15 @@ export function readinessCauses(configuration: Configuration, timeline: Timeline
     [server.container, ...containersOf(template)].find((one) => probePortOf(one.readinessProbe, one) === server.port) ??
     server.container;
   const { name, readinessProbe: probe } = container;
-  const blind = (kind: "none" | "tcp" | "other"): Cause[] => [
-    {
-      code: "no-readiness",
-      container: name,
-      probe: kind,
-      forMs,
-      fix: containerFix(
-        configuration,
-        container,
-        readinessChange({ ...server, container }, healthCheckOf({ ...server, container }) ?? server.request, limitMs),
-      ),
-    },
-  ];
+  const { isPlainTcp } = server;
+  const hang = { container: name, forMs, ...(isPlainTcp && { isPlainTcp }) };
+  // No probe moves the connections that a caller's pool already has.
+  const fixOf = (change?: ContainerChange) => (isPlainTcp ? noFix : containerFix(configuration, container, change));
+  const blind = (kind: "none" | "tcp" | "other"): Cause[] => {
+    const probed = { ...server, container };
+    const fix = fixOf(readinessChange(probed, healthCheckOf(probed) ?? server.request, limitMs));
+    return [{ code: "no-readiness", ...hang, probe: kind, fix }];
+  };
   if (!probe || probe.tcpSocket) return blind(probe ? "tcp" : "none");
 
   const detectsMs = detectionMs(probe);
@@ -77,12 +79,8 @@ export function readinessCauses(configuration: Configuration, timeline: Timeline
   const port = probePortOf(probe, container);
   const asksProcess = port !== undefined && containerOn(port, template)?.name === server.container.name;
   const mayFail = asksProcess || Number.isFinite(unreadyMs);
-  const fix = containerFix(
-    configuration,
-    container,
-    timing && mayFail ? { container: { readinessProbe: timing } } : undefined,
-  );
-  return [{ code: "slow-readiness", container: name, detectsMs, forMs, fix }];
+  const fix = fixOf(timing && mayFail ? { container: { readinessProbe: timing } } : undefined);
+  return [{ code: "slow-readiness", ...hang, detectsMs, fix }];
 }
 
 /** The application's own health check on that port. It is cheaper than a real request, and needs no dependency. */

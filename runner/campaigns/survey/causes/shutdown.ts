@@ -24,6 +24,22 @@ export function exitsOf({ name }: V1Container, { stops }: Timeline): Exit[] {
 
 export const wasKilled = ({ killedAfterSeconds }: Exit): boolean => killedAfterSeconds !== undefined;
 
+/** A container that a signal ends exits with this plus the signal's number. */
+const signalExitBase = 128;
+/** No signal of its own ends PID 1, so Go's runtime exits with this if the program has no handler. */
+const goExitCode = 2;
+/** Their servers shut down in good order, and then end as if by the signal. As PID 1, Ruby exits with 1 instead. */
+const reraisers = /^(java|ruby[\d.]*|bundle|rails|puma|python[\d.]*|uvicorn|fastapi)$/;
+
+/** Whether its exit codes show an application that had no say in its end. Any other code may follow a clean shutdown. */
+export function diedOfSignal(container: V1Container, configuration: Configuration, timeline: Timeline): boolean {
+  const { program = "", isHandled, swallowedBy } = signalPathOf(container, configuration);
+  const codes = exitsOf(container, timeline).map(({ exitCode }) => exitCode);
+  if (swallowedBy !== undefined || isHandled === false) return codes.some((code) => code !== 0);
+  // A handler alone proves nothing: Node and Go always install one.
+  return !reraisers.test(program) && codes.some((code) => code > signalExitBase || code === goExitCode);
+}
+
 /** Whether a hook can tell the application to stop gracefully: nginx takes SIGTERM as the order to drop everything. */
 export function canDrain(container: V1Container, configuration: Configuration): boolean {
   const { program, isFirst = false } = signalPathOf(container, configuration);

@@ -117,6 +117,32 @@ describe("the cause of a broken cell", () => {
   }
 });
 
+describe("a frozen pod that only the entry URLs notice", () => {
+  const failures = [...failing(4000, 6000), ...failing(12_000, 19_000)].map((one): FailedWindow => ({
+    ...one,
+    how: "silent",
+    via: "entry",
+  }));
+  const tcpProbed = { readinessProbe: { tcpSocket: { port: 8080 } } };
+
+  it("gets advice for a TCP server's probe and its callers, and no command", () => {
+    const [cause] = find("pod-frozen", { app: tcpProbed, protocol: "tcp" }, { failures });
+    assert.partialDeepStrictEqual(cause, { code: "no-readiness", probe: "tcp", forMs: 19_000 });
+    assert.deepEqual(cause!.fix, { commands: [] });
+    assert.match(causeWords(cause!).fix, /in its own protocol.*callers also need their own timeout/);
+  });
+
+  it("gets no command for a TCP server's slow probe either", () => {
+    const app = { readinessProbe: { exec: { command: ["pg_isready"] } } };
+    const [cause] = find("pod-frozen", { app, protocol: "tcp" }, { failures, unreadyMs: 19_000 });
+    assert.deepEqual([cause!.code, cause!.fix], ["slow-readiness", { commands: [] }]);
+  });
+
+  it("isn't blamed on the probe of a web server whose own requests succeed", () => {
+    assert.deepEqual(find("pod-frozen", { app: tcpProbed }, { failures }), []);
+  });
+});
+
 describe("the fix of a broken cell", () => {
   const script = (...input: Parameters<typeof find>): string => find(...input)[0]!.fix.commands.join("\n");
 

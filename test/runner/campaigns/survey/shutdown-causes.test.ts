@@ -80,6 +80,38 @@ describe("the causes of losses while pods are replaced", () => {
       {},
       stopped({ exitCode: 143 }, refused),
     ],
+    ["Puma drains, and exits with 1 as PID 1", "no-prestop $", running("puma"), stopped({ exitCode: 1 }, refused)],
+    ["an unknown program chooses its exit code", "no-prestop $", {}, stopped({ exitCode: 1 }, refused)],
+    [
+      "Puma drains, and raises the signal again",
+      "no-prestop $",
+      running("tini", "ruby3.1"),
+      stopped({ exitCode: 143 }, refused),
+    ],
+    [
+      "Puma does cut a request off",
+      "no-prestop, exits-with-requests",
+      running("puma"),
+      stopped({ exitCode: 1 }, [...refused, cut(0)]),
+    ],
+    [
+      "Python has no handler",
+      "no-prestop, exits-with-requests?",
+      running("tini", "python3!"),
+      stopped({ exitCode: 143 }, refused),
+    ],
+    [
+      "Go's runtime ends PID 1",
+      "no-prestop, exits-with-requests?",
+      running("server"),
+      stopped({ exitCode: 2 }, refused),
+    ],
+    [
+      "npm exits with 1 as its shell dies",
+      "no-prestop, no-sigterm, exits-with-requests?",
+      running("npm", "sh!", "node"),
+      stopped({ exitCode: 1 }, refused),
+    ],
     ["a JVM exits as all of them do", "no-prestop $", running("java"), stopped({ exitCode: 143 }, refused)],
     [
       "a container that it needs exits first, as the new pod gets ready",
