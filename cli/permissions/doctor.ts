@@ -5,7 +5,7 @@ import {
   messageOf,
   randomSeed,
   realClock,
-  Refused,
+  reasonsOf,
 } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
@@ -128,7 +128,7 @@ async function checkDatabases(world: World): Promise<{ checked: number; missing:
   const errors = results.flatMap((one): unknown[] => (one.status === "rejected" ? [one.reason] : []));
   return {
     checked: results.length,
-    missing: errors.flatMap((error) => (error instanceof Refused ? error.reasons : messageOf(error))),
+    missing: errors.flatMap(reasonsOf),
   };
 }
 

@@ -10,7 +10,7 @@ const errorFileSchema = z.object({ message: z.string(), reasons: z.array(z.strin
 export type Failure = z.output<typeof errorFileSchema>;
 
 export function writeErrorFile(path: string, error: unknown): void {
-  const reasons = reasonsOf(error).map((text) => mask.text(text).trim());
+  const reasons = linesOf(error).map((text) => mask.text(text).trim());
   const failure: Failure = { message: mask.text(messageOf(error)), reasons: reasons.filter(Boolean) };
   try {
     replaceFile(path, `${JSON.stringify(failure)}\n`);
@@ -19,8 +19,8 @@ export function writeErrorFile(path: string, error: unknown): void {
   }
 }
 
-function reasonsOf(error: unknown): readonly string[] {
-  if (error instanceof ErrorWithHints) return [...reasonsOf(error.cause), ...error.hints];
+function linesOf(error: unknown): readonly string[] {
+  if (error instanceof ErrorWithHints) return [...linesOf(error.cause), ...error.hints];
   return error instanceof Refused ? error.reasons : messageOf(error).split("\n");
 }
 

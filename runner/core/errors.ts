@@ -63,6 +63,11 @@ export class ErrorWithHints extends ExpectedError {
   }
 }
 
+/** Each reason of a refusal, or the message of any other error. */
+export function reasonsOf(thrown: unknown): readonly string[] {
+  return thrown instanceof Refused ? thrown.reasons : [messageOf(thrown)];
+}
+
 /** The message of anything that was thrown, in one line. */
 export function messageOf(thrown: unknown): string {
   if (thrown instanceof AggregateError && thrown.errors.length > 0) return thrown.errors.map(messageOf).join("; ");

@@ -70,6 +70,7 @@ export {
   messageOf,
   mostSevere,
   NothingSelected,
+  reasonsOf,
   Refused,
   type ExitCode,
   type Grantor,

@@ -1,5 +1,5 @@
 /** Tries the role lookups and health checks that a run will wait for, before anything is broken. */
-import { ExpectedError, Refused, type Clock, type Inventory, type Plan } from "../core/index.ts";
+import { ExpectedError, reasonsOf, type Clock, type Inventory, type Plan } from "../core/index.ts";
 import { findHolder, lookupsHitBy, requireHealthy } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 
@@ -25,8 +25,7 @@ export async function preflightLookups(
       else await requireHealthy(name, lookup, candidates, context);
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error;
-      const reasons = error instanceof Refused ? error.reasons : [error.message];
-      (code === "role" ? result.caveats : result.refusals).push(...reasons);
+      (code === "role" ? result.caveats : result.refusals).push(...reasonsOf(error));
       if (code === "role") result.ignoredRoles.push(name);
     }
   }

@@ -6,6 +6,7 @@ import {
   listed,
   NothingSelected,
   observersOf,
+  reasonsOf,
   Refused,
   type Clock,
   type Plan,
@@ -96,7 +97,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       found.caveats.push(...caveats.map((phrase) => `probe ${name} ${phrase}`));
     } catch (error) {
       if (!isLasting(error)) throw error;
-      const why = (error instanceof Refused ? error.reasons[0]! : error.message).replace(`probe ${name}: `, "");
+      const why = reasonsOf(error)[0]!.replace(`probe ${name}: `, "");
       // A verdict proves no less for not watching what doesn't exist.
       if (spec.optional && hasNothingToWatch(spec, error, input)) absent.push(`probe ${name} is left out: ${why}`);
       else if (spec.optional) leftOut.push({ name, why });

@@ -94,11 +94,10 @@ function figuresOf(
 }
 
 function keptOf({ probes }: JudgedRun): Pick<SurveyCell, "kept"> {
-  const [stream] = probes.find(({ name }) => name === "kept")?.streams ?? [];
-  if (!stream) return {};
-  const counts = ({ good, bad }: { good: number; bad: number }) => ({ sent: good + bad, failed: bad });
-  const pods = stream.pods?.map((pod) => ({ name: pod.name, ...counts(pod) }));
-  return { kept: { ...counts(stream), ...(pods && { pods }) } };
+  const kept = probes.find(({ name }) => name === "kept");
+  if (!kept?.streams[0]) return {};
+  const pods = kept.streams[0].pods?.map(({ name, good, bad }) => ({ name, sent: good + bad, failed: bad }));
+  return { kept: { ...countsOf([kept]), ...(pods && { pods }) } };
 }
 
 function longest(bars: readonly Bar[]): Bar | undefined {

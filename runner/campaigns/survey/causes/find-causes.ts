@@ -17,7 +17,7 @@ import { isGraceful, timelineOf, type Timeline } from "./timeline.ts";
 export async function findCauses(world: World, cell: FailedCell): Promise<Cause[]> {
   const configuration = await readConfiguration(world, cell);
   if (!configuration) return [];
-  const timeline = cell.run && timelineOf(cell.run);
+  const timeline = cell.run && timelineOf(cell.run, Object.keys(world.environment.survey?.entryUrls ?? {}));
   if (!timeline || !isGraceful(cell.failure)) return causesOf(cell, configuration, timeline);
   const killed = timeline.stops.flatMap(({ exits = [] }) => exits.filter(wasKilled));
   const serving = timeline.failures.length > 0 ? configuration.server?.container.name : undefined;

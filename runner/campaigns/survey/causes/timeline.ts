@@ -1,3 +1,4 @@
+import { probesOfEntryUrl } from "../../../environment/index.ts";
 import type { Milestone } from "../../../journal/index.ts";
 import type { JudgedRun, JudgedStream } from "../../../judging/index.ts";
 
@@ -60,7 +61,10 @@ export const isGraceful = (failure: string): boolean => failure === "evicted" ||
 const windowMs = 250;
 
 /** Undefined if the run broke nothing. */
-export function timelineOf({ run, probes, milestones, faults, slos }: JudgedRun): Timeline | undefined {
+export function timelineOf(
+  { run, probes, milestones, faults, slos }: JudgedRun,
+  entryUrlNames: readonly string[],
+): Timeline | undefined {
   const [fault] = faults;
   if (!fault || run.firstFaultAt === null) return undefined;
   const clients = probes.filter(({ service, streams }) => service !== undefined || streams.some((one) => one.requests));
@@ -73,10 +77,12 @@ export function timelineOf({ run, probes, milestones, faults, slos }: JudgedRun)
     firstMs: (...states: string[]) => own.find(({ state }) => states.includes(state))?.seen ?? Infinity,
   }));
   const old = pods.filter(({ isNew }) => !isNew);
+  const entryProbes: string[] = entryUrlNames.flatMap(probesOfEntryUrl);
+  const viaOf = (probe: string) => (probe === "kept" ? "kept" : entryProbes.includes(probe) ? "entry" : undefined);
   const faultMs = Date.parse(run.firstFaultAt);
   return {
     failures: clients
-      .flatMap(({ name, streams }) => streams.flatMap((stream) => failuresOf(name, stream)))
+      .flatMap(({ name, streams }) => streams.flatMap((stream) => failuresOf(viaOf(name), stream)))
       .sort((a, b) => a.fromMs - b.fromMs),
     stops: old
       .map(({ name, firstMs, exits }) => ({
@@ -114,8 +120,7 @@ function exitOf({ seen, detail = {} }: Milestone, stopMs: number): Exit {
   };
 }
 
-function failuresOf(probe: string, { segments, requests }: JudgedStream): FailedWindow[] {
-  const via = probe === "kept" ? "kept" : probe.startsWith("entry-") ? "entry" : undefined;
+function failuresOf(via: FailedWindow["via"], { segments, requests }: JudgedStream): FailedWindow[] {
   const resets = via === "kept" ? (requests?.slices ?? []).filter(({ failed }) => failed["reset"]) : [];
   const wasCut = ({ how, fromMs, toMs }: FailedWindow): boolean =>
     how === "closed" && resets.some(({ atMs, forMs }) => toMs >= atMs - forMs / 2 && fromMs <= atMs + forMs / 2);

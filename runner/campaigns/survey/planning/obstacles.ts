@@ -1,6 +1,6 @@
 /** What would keep a cell from running, according to the checks that its run makes. Changes nothing. */
 import type { Scenario } from "../../../../scenarios/schema.ts";
-import { messageOf, Refused, type Clock, type Plan } from "../../../core/index.ts";
+import { reasonsOf, type Clock, type Plan } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { preflightFault } from "../../../execution/index.ts";
 import type { Kinds } from "../../../kinds/index.ts";
@@ -77,9 +77,6 @@ interface Found {
   /** The same for a cell like this one; undefined if that needs all checks. */
   forAlike?(entry: SuiteEntry): Promise<Found> | undefined;
 }
-
-export const reasonsOf = (error: unknown): readonly string[] =>
-  error instanceof Refused ? error.reasons : [messageOf(error)];
 
 const refused = (error: unknown): Found => ({ refusals: reasonsOf(error) });
 

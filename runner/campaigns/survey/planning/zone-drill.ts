@@ -73,16 +73,16 @@ export async function zoneDrill(
     const nameOf = (probe: string): string => (Object.hasOwn(shared, probe) ? probe : prefix + probe);
     const own = <T extends { readonly probe: string }>(all: readonly T[]): T[] =>
       all.filter(({ probe }) => !omitted.has(probe)).map((one) => ({ ...one, probe: nameOf(one.probe) }));
-    const waitsForZone = (index: number) => (tree.value as Written).slos[index]?.recoversWithin === "$recovers-within";
+    const waitingForZone = (tree.value as Written).slos.filter((slo) => slo.recoversWithin === "$recovers-within");
     return {
       probes: Object.entries(probes).flatMap(([name, spec]) =>
         omitted.has(name) ? [] : [[nameOf(name), spec] as const],
       ),
       slos: own(
-        slos.map((slo, index) => ({
+        slos.map((slo) => ({
           ...slo,
           name: sloPrefix(cell) + slo.name,
-          ...(waitsForZone(index) && { outageUntilUndo: "expected" }),
+          ...(waitingForZone.some(({ name }) => name === slo.name) && { outageUntilUndo: "expected" }),
         })),
       ),
       abort: own(abort),

@@ -1,13 +1,13 @@
 /** Which zones can be taken away, and from which services. Only reads. */
 import { loadScenario } from "../../../../scenarios/load.ts";
-import { count, isDaemon, type Clock, type Inventory } from "../../../core/index.ts";
+import { reasonsOf, count, isDaemon, type Clock, type Inventory } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
 import { discover, mostDown } from "../../../planning/index.ts";
 import { membersThere, type World } from "../../../platform/index.ts";
 import type { PlannedCell, SkipReason, SurveyOptions, SurveyPlan, SurveyService } from "../result.ts";
 import { isZoneRun } from "../zone-cells.ts";
-import { checkRun, reasonsOf } from "./obstacles.ts";
+import { checkRun } from "./obstacles.ts";
 import type { Platform } from "./read.ts";
 import { limitReason, zonesOf, type Row, type View } from "./row.ts";
 import { runOverheadMs } from "./timing.ts";
