@@ -9,7 +9,7 @@ import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
-import { longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
+import { allFailedRequests, longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
 import { aside, because, calledOf, clauses, interruption, sentence, was } from "./sentences.ts";
@@ -244,6 +244,7 @@ function decidedBy(slo: SloFacts, doubt: string, run: RunFacts): string[] {
           ...untilUndoInWords([slo], run),
           ...cause,
           ...abandonedSizes(run),
+          allFailedRequests(slo, run),
           ...more,
           doubt && `note that ${doubt}`,
         ]

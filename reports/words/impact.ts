@@ -1,5 +1,5 @@
 import { alertInWords } from "./alerts.ts";
-import { count } from "../../runner/core/counts.ts";
+import { count, listed } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedProbe, Outage, RunFacts, SloFacts } from "../../runner/judging/index.ts";
@@ -57,6 +57,19 @@ export function whatBrokeWrites({ probe: name, slo }: SloFacts, run: RunFacts): 
     ...(slo.rpo ? [`The limit on the time lost is ${time(slo.rpo)}.`] : []),
     ...(slo.duplicates ? [`The limit is ${count(slo.duplicates, "duplicate")}.`] : []),
   ];
+}
+
+/** A broken headline is about one probe. If others lost requests too, this has the sum, as in a survey's table. */
+export function allFailedRequests({ probe: told }: SloFacts, run: RunFacts): string | undefined {
+  const failing = run.probes
+    .filter(({ name }) => traitsOf(name, run).countsRequests)
+    .filter(({ name }) => run.slos.some(({ probe, form }) => probe === name && form !== "never"))
+    .map(({ name, streams }) => ({ name, failed: streams.reduce((sum, { bad }) => sum + bad, 0) }))
+    .filter(({ failed }) => failed > 0);
+  if (failing.length < 2 || !failing.some(({ name }) => name === told)) return undefined;
+  const all = failing.reduce((sum, { failed }) => sum + failed, 0);
+  const parts = failing.map(({ name, failed }) => `${failed} of probe ${name}`);
+  return `in all, ${count(all, "request")} failed: ${listed(parts, 4)}`;
 }
 
 /** No outage in {@link whatUsersNoticed} is given as longer than this. */

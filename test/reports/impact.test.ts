@@ -72,6 +72,22 @@ describe("what a headline says that users noticed", () => {
     );
   });
 
+  it("adds up the failed requests of several probes, as a survey's table does", () => {
+    const probe = { kind: "http", every: "20ms", timeout: "1s" };
+    const slos = ["requests", "entry-pay"].map((name) => ({ name, probe: name, always: true }));
+    const downFor = (ms: number) => [...answers(-5_000, 0), ...answers(0, ms, "b"), ...answers(ms, 10_000)];
+    const summaryWith = (entryMs: number): string => {
+      const { entries } = new JournalBuilder(drill({ probes: { requests: probe, "entry-pay": probe }, slos }))
+        .fault(0, "zone", [instance(3)])
+        .observe("requests", downFor(80))
+        .observe("entry-pay", downFor(entryMs))
+        .end(1_000, 10_000);
+      return checked(judge(entries)).verdict.summary;
+    };
+    assert.match(summaryWith(200), /In all, 14 requests failed: 4 of probe requests, 10 of probe entry-pay\./);
+    assert.doesNotMatch(summaryWith(0), /In all/);
+  });
+
   it("is a stall if answers were only late", () => {
     assert.match(runWith("kube-api", waiting(0)).verdict.headline, /^Held: .* The API stalled for 1/);
     assert.match(
