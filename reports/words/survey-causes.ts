@@ -193,6 +193,21 @@ function diagnosisWords(cause: Cause): CauseWords {
         evidence: `requests failed for ${roughTime(cause.forMs)} after ${count(cause.pods, "new pod")} became ready, and container ${cause.container} has ${cause.probe === "none" ? "no readiness probe" : "a readiness probe that checks something else"}`,
         fix: clauses("add a probe that waits until it answers what clients request", lacksPath(cause)),
       };
+    case "overloaded":
+      return {
+        label: "overloaded",
+        cause: "the pods that are left can't carry the load",
+        evidence: clauses(
+          `with ${count(cause.pods, "pod")} left, requests ${cause.timedOut ? "timed out at a pod that wasn't hit" : "kept failing"}`,
+          cause.latency &&
+            `the median latency rose from ${roughTime(cause.latency.beforeMs)} to ${roughTime(cause.latency.duringMs)}`,
+        ),
+        fix: clauses(
+          careful(cause, "don't just scale it: give each pod more workers or CPU") ??
+            "run more replicas, or give each more workers or CPU",
+          "if the survey sends more requests than your users do, lower the setting rate instead",
+        ),
+      };
     case "one-replica":
       return {
         label: "one replica",

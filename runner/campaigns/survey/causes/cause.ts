@@ -86,6 +86,15 @@ export type Diagnosis =
       readonly pods: number;
       readonly forMs: number;
     }
+  /** Requests failed while only `pods` pods were left. */
+  | {
+      readonly code: "overloaded";
+      readonly pods: number;
+      /** The median of successful requests, if it rose. */
+      readonly latency?: { readonly beforeMs: number; readonly duringMs: number };
+      /** Requests timed out at one of those very pods. */
+      readonly timedOut?: true;
+    }
   | { readonly code: "one-replica"; readonly autoscaler?: string }
   | {
       readonly code: "one-zone";

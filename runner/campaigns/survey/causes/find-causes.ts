@@ -3,6 +3,7 @@ import type { Cause, FailedCell } from "./cause.ts";
 import { readConfiguration, type Configuration } from "./configuration.ts";
 import { handoverCauses } from "./handover.ts";
 import { livenessCauses, readinessCauses } from "./health-checks.ts";
+import { overloadOf } from "./overload.ts";
 import { readProcesses } from "./processes.ts";
 import { redundancyCauses } from "./redundancy.ts";
 import { killCauses, wasKilled } from "./shutdown.ts";
@@ -40,6 +41,14 @@ export function causesOf(
   if (!timeline) return causes;
   const kills = isGraceful(failure) ? killCauses(configuration, timeline) : [];
   if (causes.length > 0) return [...causes, ...kills];
+  const overload = overloadOf(failure, configuration, timeline);
+  // What it clearly explains is no evidence against a hook or a probe.
+  const failures = overload && !overload.cause.suspected ? overload.rest : timeline.failures;
+  const others = podCauses(failure, configuration, { ...timeline, failures }, kills);
+  return overload ? [...others, overload.cause] : others;
+}
+
+function podCauses(failure: string, configuration: Configuration, timeline: Timeline, kills: Cause[]): Cause[] {
   if (failure === "pod-frozen") return readinessCauses(configuration, timeline);
   const losses = handoverCauses(failure, configuration, timeline, kills.length > 0);
   return [...losses, ...(losses.length > 0 ? kills.map(withoutCommands) : kills)];

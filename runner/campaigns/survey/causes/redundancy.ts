@@ -25,20 +25,20 @@ export function redundancyCauses(
 
 function oneReplica(configuration: Configuration): Cause {
   const autoscaler = configuration.autoscaler?.metadata?.name;
-  return { code: "one-replica", ...(autoscaler !== undefined && { autoscaler }), fix: secondReplicaFix(configuration) };
+  return { code: "one-replica", ...(autoscaler !== undefined && { autoscaler }), fix: scaleFix(configuration, 2) };
 }
 
-function secondReplicaFix(configuration: Configuration): Fix {
-  const { autoscaler, ref } = configuration;
-  const state = stateSignOf(configuration);
+export function scaleFix(configuration: Configuration, replicas: number): Fix {
+  const { autoscaler, ref, server } = configuration;
+  const state = stateSignOf(configuration) ?? (server?.isPlainTcp ? "unknown" : undefined);
   if (state) return { ...noFix, state };
   const steps = [
     autoscaler &&
       mergePatch(`hpa/${autoscaler.metadata?.name}`, {
-        minReplicas: 2,
-        maxReplicas: Math.max(2, autoscaler.spec.maxReplicas),
+        minReplicas: replicas,
+        maxReplicas: Math.max(replicas, autoscaler.spec.maxReplicas),
       }),
-    spreadStep(configuration, { replicas: 2 }) ?? mergePatch(ref, { replicas: 2 }),
+    (configuration.replicas === 1 && spreadStep(configuration, { replicas })) || mergePatch(ref, { replicas }),
   ];
   return {
     ...workloadFix(configuration, ...steps.filter((one) => one !== undefined)),
@@ -79,7 +79,7 @@ function budgetFix(configuration: Configuration, budget: V1PodDisruptionBudget):
   // The API evicts no pod that has two budgets, whatever they allow. A shared one may guard another workload's only pod.
   if (budgets.length > 1 || (budget.status?.expectedPods ?? 0) > replicas) return noFix;
   // Letting the only pod go would turn a refusal into an outage.
-  const before = replicas === 1 ? secondReplicaFix(configuration) : noFix;
+  const before = replicas === 1 ? scaleFix(configuration, 2) : noFix;
   if (replicas === 1 && before.commands.length === 0) return noFix;
   const ref = `pdb/${budget.metadata?.name}`;
   const { commands, manifest = [] } = fixOf(configuration, [

@@ -40,6 +40,8 @@ export interface Stop {
 export interface Timeline {
   /** In order. */
   readonly failures: readonly FailedWindow[];
+  /** The median latency of successful requests on new connections, for about each second. */
+  readonly latencies: readonly { readonly atMs: number; readonly p50: number }[];
   readonly stops: readonly Stop[];
   /** When each new pod became ready. */
   readonly readyMs: readonly number[];
@@ -84,6 +86,7 @@ export function timelineOf(
     failures: clients
       .flatMap(({ name, streams }) => streams.flatMap((stream) => failuresOf(viaOf(name), stream)))
       .sort((a, b) => a.fromMs - b.fromMs),
+    latencies: clients.find(({ name }) => !viaOf(name))?.streams[0]?.latency ?? [],
     stops: old
       .map(({ name, firstMs, exits }) => ({
         pod: name,

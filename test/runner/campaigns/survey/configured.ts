@@ -64,9 +64,16 @@ export function failing(fromMs: number, toMs: number, how: FailedWindow["how"] =
   }));
 }
 
+/** `?` marks a suspect, and `$` a command. */
+export const summary = (causes: Cause[]): string =>
+  causes
+    .map(({ code, suspected, fix }) => `${code}${suspected ? "?" : ""}${fix.commands.length > 0 ? " $" : ""}`)
+    .join(", ");
+
 export function find(failure: string, setup: Setup, seen?: Partial<Timeline>): Cause[] {
   const quiet = {
     failures: [],
+    latencies: [],
     stops: [],
     readyMs: [],
     unreadyMs: Infinity,

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { causeWords } from "../../../../reports/words/survey-causes.ts";
-import type { Cause } from "../../../../runner/campaigns/index.ts";
 import { listProcesses, parseProcesses } from "../../../../runner/campaigns/survey/causes/processes.ts";
 import type { Exit, FailedWindow, Timeline } from "../../../../runner/campaigns/survey/causes/timeline.ts";
-import { failing, find, probed, type Setup } from "./configured.ts";
+import { failing, find, probed, summary, type Setup } from "./configured.ts";
 
 const sleeps = (seconds: number) => ({ ...probed, lifecycle: { preStop: { sleep: { seconds } } } });
 const cut = (atMs: number): FailedWindow => ({
@@ -52,12 +51,6 @@ const tcpProbed = { readinessProbe: { tcpSocket: { port: 8080 } } };
 const pooler = (app: object): Setup => ({ app, protocol: "tcp" });
 const elsewhere = { readinessProbe: { httpGet: { path: "/ping", port: 9000 } } };
 const refused = failing(0, 1000);
-
-/** `?` marks a suspect, and `$` a command. */
-const summary = (causes: Cause[]): string =>
-  causes
-    .map(({ code, suspected, fix }) => `${code}${suspected ? "?" : ""}${fix.commands.length > 0 ? " $" : ""}`)
-    .join(", ");
 
 describe("the causes of losses while pods are replaced", () => {
   const rows: [string, string, Setup, Partial<Timeline>][] = [
