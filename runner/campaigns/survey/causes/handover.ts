@@ -43,6 +43,8 @@ interface Charge {
   readonly change: ContainerChange | undefined;
 }
 
+const suspect = ({ cause, change }: Charge): Charge => ({ cause: { ...cause, suspected: true }, change });
+
 interface Handover {
   readonly configuration: Configuration;
   readonly timeline: Timeline;
@@ -62,13 +64,18 @@ export function handoverCauses(
   const { server } = configuration;
   const { failures, stops } = timeline;
   if (!server || failures.length === 0) return [];
-  const early = isGraceful(failure) ? earlyExitCauses(configuration, server, timeline, hasOthers) : [];
-  if (early.length > 0) return early;
   const handover = handoverOf(configuration, timeline, server);
   const leaving = stops.map((stop) => ({ atMs: stop.atMs, failures: failuresOfLeaving(stop, handover) }));
   const exiting = stops.map((stop) => ({ atMs: stop.atMs, failures: failuresOfExit(stop, handover) }));
   const starting = timeline.readyMs.map((atMs) => ({ atMs, failures: failuresOfStart(atMs, handover) }));
   const [ofOld, ofNew] = [failuresOf([...leaving, ...exiting]), failuresOf(starting)];
+  const context = { hasOthers, isProtected: handover.isProtected, ofNew };
+  const early = isGraceful(failure) ? earlyExitCauses(configuration, server, timeline, context) : [];
+  if (early.length > 0) {
+    const young = early[0]!.suspected && ofNew.size > 0 ? [suspect(startCharge(starting, handover, false))] : [];
+    return [...early, ...fixed(young, handover, hasOthers)];
+  }
+
   const explained = new Set([...ofOld, ...ofNew]).size;
   if (explained < (1 - maxUnexplained) * failures.length) return [];
 
@@ -82,7 +89,6 @@ export function handoverCauses(
   if (!isGraceful(failure))
     return isClear(onlyNew) ? fixed([startCharge(starting, handover, true)], handover, false) : [];
 
-  const suspect = ({ cause, change }: Charge): Charge => ({ cause: { ...cause, suspected: true }, change });
   const old = isOldNamed ? stopCharges(leaving, exiting, handover) : [];
   const young = isNewNamed ? [startCharge(starting, handover, isClear(onlyNew))] : [];
   const charges = [...(isClear(onlyOld) ? old : old.map(suspect)), ...(isClear(onlyNew) ? young : young.map(suspect))];

@@ -116,6 +116,18 @@ describe("the causes of losses while pods are replaced", () => {
       "a log shipper exits first, and the new pod answers with errors",
       "ready-before-listening $",
       { app: sleeps(5) },
+      afterHelper(failing(0, 5000, "error")),
+    ],
+    [
+      "Apache keeps no connections, and answers with errors once PHP-FPM has exited",
+      "no-prestop $",
+      { app: sleeps(5) },
+      { ...afterHelper([...failing(250, 750, "error"), ...atEntry(failing(250, 750))]), readyMs: [4700] },
+    ],
+    [
+      "such errors could also be the new pod's",
+      "no-prestop? $, ready-before-listening? $",
+      { app: sleeps(5) },
       afterHelper(failing(0, 1000, "error")),
     ],
     ["a sleep is too short", "no-prestop $", { app: sleeps(1) }, stopped({ atMs: 1000 }, failing(1000, 2000))],
@@ -226,6 +238,14 @@ describe("the causes of losses while pods are replaced", () => {
       assert.doesNotMatch(JSON.stringify(causes.map((cause) => causeWords(cause))), /undefined|NaN|false/);
     });
   }
+
+  it("don't include a log shipper if the server has no hook, and turns requests away itself", () => {
+    const causes = find("evicted", {}, { ...afterHelper(failing(0, 1000, "error")), readyMs: [9000] });
+    assert.deepEqual(
+      causes.map((cause) => "container" in cause && cause.container),
+      ["app"],
+    );
+  });
 
   it("share one command that fixes both, and keeps the probe", () => {
     const [first, second] = find("rollout", { app: elsewhere }, stopped({}, refused, 0));
