@@ -23,7 +23,7 @@ interface Relative extends Measurement {
   readonly limit?: never;
 }
 
-/** Only counts, shares of a known truth and the sizes of a run's files may have a fixed limit. */
+/** Only counts, shares of a known truth, the sizes of a run's files and a survey's overhead may have a fixed limit. */
 interface Absolute extends Measurement {
   readonly unit:
     | "gates"
@@ -31,6 +31,7 @@ interface Absolute extends Measurement {
     | "outages"
     | "pods"
     | "requests"
+    | "s a cell"
     | `% of ${"cells" | "events" | "requests" | "searches" | "the lower bound"}`
     | "MB on disk";
   /** The most that is allowed; with `atLeast`, the least. */

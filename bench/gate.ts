@@ -1,5 +1,5 @@
 /**
- * firedrill's own time for each run of a gate, and so for each cell of a survey: all wall time outside the drills'
+ * firedrill's own time for each run of a gate, and for each cell of a survey: all wall time outside the drills'
  * baselines, faults and recoveries. It runs on real kubelets, from the laptop, with one namespace's rights, beside the
  * same drill as a command of its own. `npm run bench -- gate checkout` measures the source instead of the package.
  */
@@ -16,6 +16,7 @@ import { buildPackage, main, scratch, scratchFile, start } from "./measure.ts";
 const program = process.argv.includes("checkout") ? main : buildPackage().built;
 const drills = ["pod-evict", "pod-kill", "rollout-under-load"];
 const repeat = 2;
+const cells = ["evicted", "pod-killed", "pod-frozen", "rollout"];
 const sum = (all: readonly number[]): number => all.reduce((a, b) => a + b, 0);
 
 /** The seconds before the first run's baseline, between each recovery and the next baseline, and after the last. */
@@ -54,6 +55,7 @@ try {
     traffic: { hosts: [`*.${shop.name}.svc`], maxRate: "100/s", maxRequests: 1_000_000 },
     observers: {},
     dns: { server: dnsAddress },
+    survey: { entryUrls: { home: { url: `http://web.${shop.name}.svc/` } } },
   });
   const set = { namespace: shop.name, workload: "deployment/web" };
   const flags = Object.entries(set).flatMap(([name, value]) => ["--set", `${name}=${value}`]);
@@ -70,6 +72,10 @@ try {
     measured: sum(await gapsOf("run", "pod-kill", ...flags, "--env", environment)),
   };
   const between = gaps.slice(1, -1);
+  const only = cells.flatMap((cell) => ["--only", cell]);
+  const ofSurvey = await gapsOf("survey", ...only, "--retries", "0", "--env", environment);
+  assert.equal(ofSurvey.length, cells.length + 1, "the survey left out a cell");
+  const betweenCells = ofSurvey.slice(1, -1);
   printFigures([
     {
       what: "overhead between two runs, on average",
@@ -82,6 +88,14 @@ try {
     { what: "before the first run and after the last", measured: sum(gaps) - sum(between), unit: "s" },
     { what: `all of it, for each of ${runs} runs`, measured: sum(gaps) / runs, unit: "s", beside },
     { what: "observers created", measured: created.items.length, unit: "pods", limit: 1 },
+    {
+      what: "overhead between two cells of a survey, on average",
+      measured: sum(betweenCells) / betweenCells.length,
+      unit: "s a cell",
+      limit: 3,
+    },
+    { what: "… at most", measured: Math.max(...betweenCells), unit: "s" },
+    { what: "before the first cell and after the last", measured: sum(ofSurvey) - sum(betweenCells), unit: "s" },
   ]);
 } finally {
   await (wasUp ? kubectl("delete", "namespace", shop.name, "--wait=false") : down());
