@@ -45,7 +45,12 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
     throw notAllowed(ref, world.environment);
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
 
-  const routeKey = [ref, ...["kind", "observers", "mesh", "optional", "tls"].map((key) => written[key])];
+  const routeKey = [
+    host,
+    port,
+    targetPort,
+    ...["kind", "observers", "mesh", "optional", "tls"].map((key) => written[key]),
+  ];
   const chosen = await once(context, routeKey, () => chooseRoute(written, service, context));
   const { says, observers, host: reached = host, ...route } = chosen;
   const { spec, asks, onlyAsks, caveat, pods } = kind.service!.aim(
@@ -91,12 +96,13 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   };
 }
 
-const found = new WeakMap<ResolveContext, Map<string, Promise<unknown>>>();
+/** By what all probes of a plan share: an entry URL has a context of its own. */
+const found = new WeakMap<ResolveContext["backends"], Map<string, Promise<unknown>>>();
 
 /** A drill's second probe of a Service costs no further calls. */
-function once<T>(context: ResolveContext, of: readonly unknown[], find: () => Promise<T>): Promise<T> {
-  const [known = new Map<string, Promise<unknown>>(), key] = [found.get(context), JSON.stringify(of)];
-  if (!known.has(key)) found.set(context, known.set(key, find()));
+function once<T>({ backends }: ResolveContext, of: readonly unknown[], find: () => Promise<T>): Promise<T> {
+  const [known = new Map<string, Promise<unknown>>(), key] = [found.get(backends), JSON.stringify(of)];
+  if (!known.has(key)) found.set(backends, known.set(key, find()));
   return known.get(key) as Promise<T>;
 }
 
