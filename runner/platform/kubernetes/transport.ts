@@ -1,5 +1,6 @@
 import { Agent as HttpsAgent } from "node:https";
 import type { Socket } from "node:net";
+import { createSecureContext } from "node:tls";
 import { callbackify } from "node:util";
 import type { Cluster } from "@kubernetes/client-node";
 import { HttpsProxyAgent } from "hpagent";
@@ -48,7 +49,9 @@ export function openTransport(cluster: Cluster): Transport {
 }
 
 function createPool({ proxyUrl }: Cluster, tls: TlsOptions): Dispatcher {
-  const options = { ...tls, ...http1, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+  // Without a shared context, each connection parses the certificates again.
+  const secureContext = createSecureContext(tls);
+  const options = { ...tls, secureContext, ...http1, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
   if (proxyUrl === undefined) return new Agent({ ...http1, connect: options });
   if (!isSocks(proxyUrl)) return new ProxyAgent({ ...http1, uri: proxyUrl, requestTls: options });
   const secure = buildConnector(options);
