@@ -17,9 +17,6 @@ export interface Snapshot {
   readonly complete: boolean;
 }
 
-/** A check needs only names and versions. Servers that don't support this format send whole objects. */
-const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
-
 interface RawObject {
   readonly metadata: { readonly uid: string; readonly resourceVersion: string };
 }
@@ -40,7 +37,7 @@ export async function snapshotOf(
   limit: number | "all",
   options: CallOptions,
 ): Promise<Snapshot> {
-  const how = { ...options, accept: metadataOnly, limit: limit === "all" ? undefined : limit };
+  const how = { ...options, metadataOnly: true, limit: limit === "all" ? undefined : limit };
   const { items, resourceVersion, complete } = await listAll(api, resources[scope.collection], scope, versionOf, how);
   return { version: resourceVersion, objects: items, complete };
 }

@@ -22,7 +22,7 @@ export {
   type ObjectRef,
   type Resource,
 } from "./api.ts";
-export type { CpuAmounts, KubernetesClient, KubernetesObject, ListingOptions, PodRef } from "./client.ts";
+export type { CpuAmounts, KubernetesClient, KubernetesObject, ListingOptions, PodLists, PodRef } from "./client.ts";
 export type { LoadedKubeconfig } from "./config.ts";
 export type { KubernetesConnection, KubernetesOptions, KubernetesRequest } from "./connection.ts";
 export {

@@ -12,8 +12,11 @@ export interface Listed<T> {
 export interface ListOptions extends CallOptions {
   /** Reads only the first page, of this size. */
   readonly limit?: number | undefined;
-  readonly accept?: string;
+  readonly metadataOnly?: boolean;
 }
+
+/** Servers that don't support this format send whole objects. */
+const asMetadata = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 /** Objects per page: few enough not to strain the API server. */
 export const pageSize = 500;
@@ -61,7 +64,7 @@ async function listOnce<Raw, T>(
   resource: Resource,
   scope: Scope,
   keep: (raw: Raw) => T | undefined,
-  { limit, accept, ...options }: ListOptions,
+  { limit, metadataOnly, ...options }: ListOptions,
 ): Promise<Listed<T>> {
   const giveUp = new AbortController();
   const signal = AbortSignal.any([giveUp.signal, ...(options.signal ? [options.signal] : [])]);
@@ -71,7 +74,7 @@ async function listOnce<Raw, T>(
     const request = {
       ...requestFor("list", { resource, namespace: scope.namespace }),
       query,
-      ...(accept && { accept }),
+      ...(metadataOnly && { accept: asMetadata }),
     };
     const items: T[] = [];
     const eachItem = (raw: unknown): void => {

@@ -7,6 +7,7 @@ import type {
   WatchedObjects,
   WatchScope,
 } from "../../core/index.ts";
+import type { PodLists } from "./client.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { skewInWords } from "./failure.ts";
 import { listAll } from "./list.ts";
@@ -22,11 +23,13 @@ export interface WatchesInput {
    * watch cluster-wide.
    */
   readonly namespaces?: readonly string[] | undefined;
+  /** Watches of those pods continue from these. Not for a run, which measures when they change. */
+  readonly podLists?: PodLists | undefined;
   note(text: string): void;
 }
 
 /** The watches of a run: one for each scope, however many ask for it. */
-export function watchCluster({ api, clock, namespaces, note }: WatchesInput): ClusterWatch {
+export function watchCluster({ api, clock, namespaces, podLists, note }: WatchesInput): ClusterWatch {
   const opened = new Map<string, Promise<OpenCollection<WatchedObject>>>();
   let toldSkew = false;
   /** The scopes that a scope expands to with these credentials. */
@@ -39,11 +42,20 @@ export function watchCluster({ api, clock, namespaces, note }: WatchesInput): Cl
     const places = own ?? (await whereToList(resources[scope.collection], namespaces, connected));
     return places?.map((namespace) => ({ ...scope, namespace })) ?? [scope];
   };
+  const known = ({ collection, namespace, labelSelector }: WatchScope) =>
+    collection === "pods" && !labelSelector ? podLists?.get(namespace) : undefined;
   const begin = async (scope: WatchScope): Promise<OpenCollection<WatchedObject>> => {
     const [connected, scopes] = await Promise.all([api(), scopesOf(scope)]);
     const parts = await Promise.all(
       scopes.map((one) =>
-        watchCollection<WatchedObject>({ api: connected, clock, scope: one, shrink: shrinkers[one.collection], note }),
+        watchCollection<WatchedObject>({
+          api: connected,
+          clock,
+          scope: one,
+          from: known(one),
+          shrink: shrinkers[one.collection],
+          note,
+        }),
       ),
     );
     const collection = parts.length === 1 ? parts[0]! : joined(parts);
