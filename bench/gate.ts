@@ -16,7 +16,8 @@ import { buildPackage, main, scratch, scratchFile, start } from "./measure.ts";
 const program = process.argv.includes("checkout") ? main : buildPackage().built;
 const drills = ["pod-evict", "pod-kill", "rollout-under-load"];
 const repeat = 2;
-const cells = ["evicted", "pod-killed", "pod-frozen", "rollout"];
+/** The others need more than a namespace's rights. */
+const cells = ["evicted", "pod-killed", "rollout"];
 const sum = (all: readonly number[]): number => all.reduce((a, b) => a + b, 0);
 
 /** The seconds before the first run's baseline, between each recovery and the next baseline, and after the last. */
