@@ -286,10 +286,7 @@ describe("the plan of a survey, on a real API server", function () {
     };
     assert.deepEqual(await obstacles("worker/pod-killed", {}), []);
     const found = await obstacles("lopsided/zone-lost", { protected: true }, ["on hold"]);
-    assert.match(
-      found.join("\n"),
-      /^it would take 2 of 3 pods.*\non hold\n(.*allows no observers.*\n)+.*is protected.*$/,
-    );
+    assert.match(found.join("\n"), /^it would take 2 of 3 pods.*\non hold\n.*allows no observers.*\n.*is protected.*$/);
   });
 
   it("takes zones away only where that is allowed, and otherwise says why once", async () => {

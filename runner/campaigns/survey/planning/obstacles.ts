@@ -165,6 +165,7 @@ function withoutNames(text: string, { faults }: Plan): string {
   const pods = faults.flatMap(({ targets }) => targets.filter(({ kind }) => kind === "pod"));
   const replacements = [
     ...faults.map(({ id }) => [`fault ${id}: `, ""] as const),
+    ...["requests", "kept"].map((probe) => [`probe ${probe}: `, ""] as const),
     ...pods.flatMap(({ name, container }) => (container ? [[`container ${container} of ${name}`, name] as const] : [])),
     ...pods
       .toSorted((a, b) => b.name.length - a.name.length)
