@@ -65,6 +65,7 @@ const drainHints: Readonly<Record<string, string>> = {
   java: "in Spring Boot, set server.shutdown=graceful; Tomcat then still closes kept connections unannounced, unless server.tomcat.max-keep-alive-requests is 1",
   gunicorn: "gunicorn drops kept connections, unless it runs with --keep-alive=0",
   traefik: "Traefik waits for as long as lifeCycle.graceTimeOut says",
+  memcached: "with memcached, let its callers retry on a new connection instead",
   pgbouncer:
     "PgBouncer only waits for its clients from 1.23 on, so let their pools renew each connection within the sleep",
 };

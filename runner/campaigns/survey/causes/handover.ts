@@ -238,11 +238,16 @@ function failuresOfStart(readyMs: number, handover: Handover): FailedWindow[] {
   const isRuledOut = ({ how }: FailedWindow): boolean =>
     probes.some(
       ({ httpGet, grpc }) =>
-        how === "closed" || grpc || (httpGet && (how === "silent" || httpGet.path === server.path)),
+        how === "closed" ||
+        server.isPlainTcp ||
+        grpc ||
+        (httpGet && (how === "silent" || httpGet.path === server.path)),
     );
+  // While a TCP server's own connections fail for another reason, so do its callers.
+  const ofOthers = server.isPlainTcp ? timeline.failures.filter(isRuledOut) : [];
   const possible = timeline.failures
     .filter((one) => !timeline.stops.some(({ pod }) => pod === one.pod))
-    .filter((one) => one.via === "entry" || !(one.wasCut ?? isRuledOut(one)));
+    .filter((one) => (one.via === "entry" ? !isBesideNewConnections(one, ofOthers) : !(one.wasCut ?? isRuledOut(one))));
   const found = failuresFrom(readyMs, possible);
   // A web server that isn't up fails its own requests too. Of other servers, only the entry URLs tell.
   return server.isPlainTcp || found.some(({ via }) => via === undefined) ? found : [];

@@ -189,6 +189,18 @@ describe("the causes of losses while pods are replaced", () => {
       stopped({}, refused),
     ],
     [
+      "a cache's connections time out too, though the new pod has passed a TCP probe",
+      "no-prestop, exits-with-requests?",
+      pooler(tcpProbed),
+      stopped({}, [...failing(0, 500), ...failing(500, 1000, "silent"), ...atEntry(refused)], -200),
+    ],
+    [
+      "a new cache accepts connections, and its callers fail",
+      "slow-start-tcp-probe",
+      pooler({ ...sleeps(5), ...tcpProbed }),
+      stopped({ atMs: 5000 }, atEntry(failing(20_000, 24_000))),
+    ],
+    [
       "an entry URL fails far from any stop or start",
       "",
       { app: sleeps(5) },
