@@ -38,6 +38,8 @@ export function latencyEncoder(): LatencyEncoder {
 /** Any number of latencies in constant memory. Milliseconds. */
 export class Latencies {
   readonly #histogram = build(shape) as JsHistogram;
+  /** The buckets that aren't empty. The library visits thousands to find the ten requests of a slice. */
+  readonly #used = new Set<number>();
   /** The harness's longest delay in sending: that much may not be the service's fault. */
   lateMs = 0;
 
@@ -51,20 +53,15 @@ export class Latencies {
 
   /** @param encoded as {@link LatencyEncoder.encode} writes it */
   add(encoded: string | readonly string[], lateMs = 0): void {
-    const histogram = this.#histogram;
     counts.fill(0);
-    const end = [encoded].flat().reduce((most, one) => Math.max(most, addCounts(one)), 0);
-    for (let index = 0; index < end; index += 1)
-      if (counts[index]! > 0)
-        histogram.recordValueWithCount(
-          histogram.highestEquivalentValue(histogram.valueFromIndex(index)),
-          counts[index]!,
-        );
+    const used: number[] = [];
+    for (const one of [encoded].flat()) addCounts(one, used);
+    for (const index of used) this.#addTo(index, counts[index]!);
     this.lateMs = Math.max(this.lateMs, lateMs);
   }
 
   addAll(other: Latencies): void {
-    this.#histogram.add(other.#histogram);
+    for (const index of other.#used) this.#addTo(index, other.#histogram.getCountAtIndex(index));
     this.lateMs = Math.max(this.lateMs, other.lateMs);
   }
 
@@ -74,6 +71,7 @@ export class Latencies {
 
   reset(): void {
     this.#histogram.reset();
+    this.#used.clear();
     this.lateMs = 0;
   }
 
@@ -87,18 +85,17 @@ export class Latencies {
   /** Counts by upper bound in milliseconds, to three digits; each bound is 10^0.1 times the previous one. */
   buckets(): Record<string, number> {
     const counts: Record<string, number> = {};
-    const { recordedValuesIterator: recorded } = this.#histogram;
-    recorded.reset();
-    while (recorded.hasNext()) {
-      const { valueIteratedTo, countAtValueIteratedTo } = recorded.next();
-      const bound = upperBound(valueIteratedTo / usPerMs);
-      counts[bound] = (counts[bound] ?? 0) + countAtValueIteratedTo;
+    for (const index of Uint16Array.from(this.#used).sort()) {
+      const bound = upperBound(this.#highestUs(index) / usPerMs);
+      counts[bound] = (counts[bound] ?? 0) + this.#histogram.getCountAtIndex(index);
     }
     return counts;
   }
 
   record(latencyMs: number): void {
-    this.#histogram.recordValue(within(Math.round(latencyMs * usPerMs)));
+    const us = within(Math.round(latencyMs * usPerMs));
+    this.#histogram.recordValue(us);
+    this.#used.add(this.#histogram.countsArrayIndex(us));
   }
 
   /** The error bar is the bucket's width. `q` is from 0 to 1. */
@@ -108,6 +105,15 @@ export class Latencies {
       min: this.#histogram.lowestEquivalentValue(value) / usPerMs,
       max: this.#histogram.highestEquivalentValue(value) / usPerMs,
     };
+  }
+
+  #highestUs(index: number): number {
+    return this.#histogram.highestEquivalentValue(this.#histogram.valueFromIndex(index));
+  }
+
+  #addTo(index: number, count: number): void {
+    this.#histogram.recordValueWithCount(this.#highestUs(index), count);
+    this.#used.add(index);
   }
 }
 
@@ -119,22 +125,24 @@ const counts = new Float64Array(24 * 1_024);
  * The library's decoder builds a whole histogram for each, which is too slow for a fleet of observers; so is checking
  * them in the journal's schema.
  *
- * @returns the index after its last bucket
+ * @param used gets the buckets that were empty until now
  */
-function addCounts(encoded: string): number {
+function addCounts(encoded: string, used: number[]): void {
   try {
-    const bytes = inflateSync(Buffer.from(encoded, "base64").subarray(8));
+    const bytes = inflateSync(Buffer.from(encoded, "base64").subarray(8), { chunkSize: 1_024 });
     // Variable-length integers with the sign in the lowest bit; a negative one skips that many empty buckets.
     let index = 0;
     for (let at = headerBytes; at < bytes.length;) {
       let value = bytes[at]! & 127;
       for (let weight = 128; bytes[at++]! > 127; weight *= 128) value += (bytes[at]! & 127) * weight;
       if (value & 1) index += (value + 1) / 2;
-      else counts[index++]! += value / 2;
+      else {
+        if (value > 0 && counts[index] === 0) used.push(index);
+        counts[index++]! += value / 2;
+      }
     }
     if (bytes.readUInt32BE(4) !== bytes.length - headerBytes || bytes.readUInt32BE(12) !== 3 || index > counts.length)
       throw new Error("it is not a histogram of up to an hour with three digits");
-    return index;
   } catch (error) {
     throw new ExpectedError(
       `the journal is damaged: the latencies "${encoded.slice(0, 40)}" can't be unpacked (${messageOf(error)})`,
