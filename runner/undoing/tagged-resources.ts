@@ -276,6 +276,7 @@ async function seenInKubernetes(world: World, sameCluster: () => Promise<void>):
     return [];
   });
   if (which.unseen.length > 0) return which;
+  const search: Search = { metadataOnly: true };
   const look = async (resource: Resource): Promise<Omit<Look, "unseen">> => {
     const { found, ...where } = await listReadable(
       world,
@@ -294,6 +295,7 @@ async function seenInKubernetes(world: World, sameCluster: () => Promise<void>):
           }
         );
       },
+      search,
     );
     return { seen: found, ...where };
   };
@@ -348,6 +350,13 @@ export interface Found<T> {
   readonly only?: readonly string[];
 }
 
+/** What the lists of one search share. */
+interface Search {
+  readonly metadataOnly?: boolean;
+  /** Set by the first list that needs them. */
+  namespaces?: ReturnType<KubernetesClient["namespaces"]>;
+}
+
 const atOnce = 8;
 
 /** Where each kind could be listed, so that later searches don't try every namespace again. */
@@ -363,7 +372,9 @@ export async function listReadable<T extends KubernetesObject, Kept>(
   { environment, kubernetes }: Pick<World, "environment" | "kubernetes">,
   resource: Resource,
   keep: (object: T) => Kept | undefined,
+  search: Search = {},
 ): Promise<Found<Kept>> {
+  const { metadataOnly = false } = search;
   const client = await kubernetes();
   const known = readable.get(client) ?? new Map<string, readonly string[]>();
   readable.set(client, known);
@@ -371,21 +382,23 @@ export async function listReadable<T extends KubernetesObject, Kept>(
   let refusal: unknown;
   if (!known.has(key)) {
     try {
-      return { found: await client.all(resource, {}, keep) };
+      return { found: await client.all(resource, {}, keep, { metadataOnly }) };
     } catch (error) {
       // Node pools are in no namespace.
       if (!isForbidden(error) || resource === resources.nodepools) throw error;
       refusal = error;
     }
   }
-  const places = known.get(key) ?? (await allNamespaces(client, environment.kubernetes?.namespaces, refusal));
+  const places =
+    known.get(key) ??
+    (await allNamespaces((search.namespaces ??= client.namespaces()), environment.kubernetes?.namespaces, refusal));
   const lists = new Map<string, readonly Kept[]>();
   const failures = await fewAtOnce(
     places.map((namespace) => ({ namespace })),
     atOnce,
     async ({ namespace }) => {
       try {
-        lists.set(namespace, await client.all(resource, { namespace }, keep));
+        lists.set(namespace, await client.all(resource, { namespace }, keep, { metadataOnly }));
       } catch (error) {
         if (!isForbidden(error)) throw error;
         refusal = error;
@@ -400,12 +413,12 @@ export async function listReadable<T extends KubernetesObject, Kept>(
 }
 
 async function allNamespaces(
-  client: KubernetesClient,
+  listing: ReturnType<KubernetesClient["namespaces"]>,
   allowed: readonly string[] | undefined,
   refusal: unknown,
 ): Promise<readonly string[]> {
   try {
-    return (await client.namespaces()).map(({ name }) => name);
+    return (await listing).map(({ name }) => name);
   } catch (error) {
     if (!isForbidden(error)) throw error;
     if (!allowed || allowed.length === 0) throw refusal;
