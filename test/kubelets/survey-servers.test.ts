@@ -4,6 +4,16 @@ import { expectWitnessedSurvey, stopBackends, type Trial } from "./survey/shop/t
 
 const command = ["node", "src/server.mjs"];
 const env = (name: string, value: string) => [{ name, value }];
+/** Sends PostgreSQL's SSLRequest, which only a running server answers. */
+const handshake = {
+  tcpSocket: null,
+  exec: {
+    command: ["sh", "-c", String.raw`(printf '\0\0\0\10\4\322\26\57'; sleep 0.2) | nc 127.0.0.1 6432 | grep -q N`],
+  },
+  periodSeconds: 2,
+  timeoutSeconds: 1,
+  failureThreshold: 2,
+};
 
 const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
   "proxies and Spring Boot": [
@@ -15,7 +25,7 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
       {
         causes: ["exits-with-requests"],
         set: ["path=/payments"],
-        byHand: ["payments", { env: env("SERVER_TOMCAT_MAXKEEPALIVEREQUESTS", "1") }],
+        byHand: { payments: { env: env("SERVER_TOMCAT_MAXKEEPALIVEREQUESTS", "1") } },
       },
     ],
   ],
@@ -26,13 +36,13 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
       {
         causes: ["no-sigterm", "exits-with-requests"],
         set: ["path=/cart"],
-        byHand: ["cart", { command, env: env("GRACEFUL_SHUTDOWN", "true") }],
+        byHand: { cart: { command, env: env("GRACEFUL_SHUTDOWN", "true") } },
       },
     ],
     [
       "search",
       "a shell as its first process",
-      { causes: ["no-sigterm"], set: ["path=/search"], byHand: ["search", { command }] },
+      { causes: ["no-sigterm"], set: ["path=/search"], byHand: { search: { command } } },
     ],
     ["reviews", "too short a grace period", { causes: ["killed-after-grace"], set: ["path=/reviews"] }],
   ],
@@ -46,8 +56,11 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
       "PgBouncer and its callers' pools",
       {
         through: "orders",
-        causes: ["exits-with-requests"],
-        byHand: ["orders", { env: env("POOL_RECYCLE_SECONDS", "1") }],
+        causes: ["exits-with-requests", "no-readiness"],
+        byHand: {
+          pgbouncer: { readinessProbe: handshake },
+          orders: { env: [...env("POOL_RECYCLE_SECONDS", "1"), ...env("QUERY_TIMEOUT_SECONDS", "1")] },
+        },
       },
     ],
     ["postgres", "a lone PostgreSQL", { through: "orders", causes: ["one-replica"] }],

@@ -224,6 +224,8 @@ export function workloadObjects(name: ServerName, server: Server = servers[name]
     ports: [{ name: tcpPort ? name : "http", containerPort: tcpPort ?? 8080 }],
     readinessProbe: tcpPort ? tcpProbe(tcpPort) : httpProbe("/healthz"),
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
+    // Without a request, a pod gets almost no CPU time while an observer starts beside it.
+    resources: { requests: { cpu: "100m" } },
     volumeMounts,
     ...server.container,
   };

@@ -1,7 +1,6 @@
 // Surveys one server of the shop beside the witness, applies the fixes, and surveys it again.
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import type { V1Container } from "@kubernetes/client-node";
 import { parse, stringify } from "yaml";
 import { usualEnvironmentFile } from "../../../../cli/options.ts";
 import type { Cause, SurveyCell } from "../../../../runner/campaigns/index.ts";
@@ -22,8 +21,8 @@ export interface Trial {
   readonly causes?: readonly Cause["code"][];
   /** More settings for the survey, such as `path=/cart`. */
   readonly set?: readonly string[];
-  /** For a fix that has no command: the server that a team changes to follow the advice, and its container's patch. */
-  readonly byHand?: readonly [ServerName, Partial<V1Container>];
+  /** For a fix that has no command: how a team patches its servers' containers to follow the advice. */
+  readonly byHand?: Partial<Record<ServerName, object>>;
 }
 
 /** Narrows each survey to these failures, such as `evicted,rollout`. */
@@ -53,14 +52,17 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
     console.log(`\n${title}; the witness sent ${testimony.sent}\n${table(cells)}\n`);
     const ran = cells.filter(({ state }) => state !== "not-run");
     if (!cells.some(({ run }) => run !== undefined)) mismatches.push("no cell ran");
+    mismatches.push(...cells.filter(({ skipped }) => skipped?.code === "stopped").map(describeCell));
     return { cells: ran, mismatches, output };
   }
 
   const { cells, mismatches, output } = await witnessedSurvey(name);
   const red = cells.filter(({ state }) => state !== "held");
   const named = (cell: SurveyCell) => cell.causes.map(({ code }) => code);
+  // Where the evidence is split, a second suspect is named beside the true cause.
   const isExplained = (cell: SurveyCell) =>
-    cell.causes.length > 0 && named(cell).every((code) => causes.includes(code));
+    named(cell).some((code) => causes.includes(code)) &&
+    cell.causes.every(({ code, suspected }) => causes.includes(code) || suspected);
   mismatches.push(...red.filter((cell) => !isExplained(cell)).map(describeCell));
   if (causes[0] && !red.flatMap(named).includes(causes[0])) mismatches.push(`${causes[0]} was not found`);
 
@@ -71,10 +73,9 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
     const replicas = await shop.kubectl("get", workloadRef(name), "--output=jsonpath={.spec.replicas}");
     if (replicas !== "1") mismatches.push(`after its fix, ${name} has ${replicas} replicas`);
   } else if (red.length > 0 && (commands.length > 0 || byHand !== undefined)) {
-    if (commands.length === 0) {
-      const [changed, container] = byHand!;
+    for (const [changed, container] of Object.entries(commands.length === 0 ? byHand! : {})) {
       const patch = { spec: { template: { spec: { containers: [{ name: changed, ...container }] } } } };
-      await shop.kubectl("patch", workloadRef(changed), "--patch", JSON.stringify(patch));
+      await shop.kubectl("patch", `deployment/${changed}`, "--patch", JSON.stringify(patch));
       await shop.rolledOut(changed);
     }
     const after = await witnessedSurvey(`${name}, after its fix`);
@@ -90,7 +91,7 @@ export async function stopBackends(shop: Shop): Promise<void> {
 }
 
 async function userWithEntryUrl(shop: Shop, path: string, podsOfWorkload: string): Promise<User> {
-  const user = newUser();
+  const user = newUser({ kubeconfig: await shop.admin() });
   await user.expectExit(0, "init", "--namespace", shop.name);
   const written = textAt(user.folder, usualEnvironmentFile);
   const environment = parse(
