@@ -1,7 +1,7 @@
 // The program of the image `test/app`: an HTTP server that answers with its pod's name. Flags give it ordinary flaws.
 import { createServer, get } from "node:http";
 import { hostname } from "node:os";
-import { setTimeout as wait } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as wait } from "node:timers/promises";
 import { parseArgs } from "node:util";
 
 const { values: flags } = parseArgs({
@@ -15,6 +15,8 @@ const { values: flags } = parseArgs({
     "warm-up-ms": { type: "string", default: "0" },
     /** How long it works on each request but /healthz. */
     "answer-ms": { type: "string" },
+    /** The CPU time of each request but /healthz. One that has queued for 700 ms gets a 503 instead. */
+    "burn-ms": { type: "string" },
     /** Like `upstream`, but it answers 200 even if that fails. */
     "optional-upstream": { type: "string" },
     /** A URL that it calls for each request but /healthz. It answers 502 if that fails. */
@@ -33,12 +35,34 @@ function succeeds(url: string): Promise<boolean> {
   });
 }
 
+const maxQueuedMs = 700;
+let queue = Promise.resolve(200);
+let burntMs = 0;
+
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+/** Node's own work since the last request counts too, so that a request costs the same on every machine. */
+async function burn(arrivedMs: number): Promise<number> {
+  if (performance.now() - arrivedMs > maxQueuedMs) return 503;
+  const untilMs = burntMs + Number(flags["burn-ms"]);
+  // It yields, so that an overloaded pod still accepts connections and answers its readiness probe.
+  while (burntMs < untilMs) burntMs = await nextTurn().then(cpuMs);
+  return 200;
+}
+
 const warmAtMs = performance.now() + Number(flags["warm-up-ms"]);
 
 async function statusOf(path: string | undefined): Promise<number> {
   if (path === "/healthz") return 200;
   if (flags["answer-ms"] !== undefined) await wait(Number(flags["answer-ms"]));
   if (performance.now() < warmAtMs) return 503;
+  if (flags["burn-ms"] !== undefined) {
+    const arrivedMs = performance.now();
+    return (queue = queue.then(() => burn(arrivedMs)));
+  }
   if (flags["optional-upstream"] !== undefined) await succeeds(flags["optional-upstream"]);
   if (flags.upstream === undefined) return 200;
   for (let attempt = 0; attempt <= Number(flags["upstream-retries"]); attempt++) {

@@ -35,7 +35,11 @@ async function writeCredentials(): Promise<void> {
     apiServiceAddress,
     "kubernetes.default.svc",
   ]);
-  for (const part of ["ca", "cert", "key"] as const) put(inState(), `${part}.pem`, certificates[part]);
+  const frontProxy = await createClusterCertificates(["front-proxy"]);
+  for (const part of ["ca", "cert", "key"] as const) {
+    put(inState(), `${part}.pem`, certificates[part]);
+    put(inState(), `front-proxy-${part}.pem`, frontProxy[part]);
+  }
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   put(inState(), "service-accounts.pem", privateKey.export({ type: "sec1", format: "pem" }));
   const users = [
@@ -72,6 +76,14 @@ function controlPlane(): Machine {
       `--service-cluster-ip-range=${serviceRange}`,
       "--kubelet-preferred-address-types=InternalIP",
       "--allow-privileged",
+      // API aggregation, for metrics-server.
+      `--proxy-client-cert-file=${inState("front-proxy-cert.pem")}`,
+      `--proxy-client-key-file=${inState("front-proxy-key.pem")}`,
+      `--requestheader-client-ca-file=${inState("front-proxy-ca.pem")}`,
+      "--requestheader-allowed-names=kube-apiserver",
+      "--requestheader-username-headers=X-Remote-User",
+      "--requestheader-group-headers=X-Remote-Group",
+      "--requestheader-extra-headers-prefix=X-Remote-Extra-",
     ],
     [
       "kube-controller-manager",
@@ -82,6 +94,7 @@ function controlPlane(): Machine {
       "--flex-volume-plugin-dir=/var/lib/volume-plugins",
       // A busy machine must not look like lost nodes.
       "--node-monitor-grace-period=3m",
+      "--horizontal-pod-autoscaler-sync-period=5s",
     ],
     ["kube-scheduler", kubeconfigFlag("kube-scheduler"), ...single],
     // For webhooks and for clients `inside`. It needs the name of some node.
@@ -111,6 +124,8 @@ function worker(node: ClusterNode): Machine {
     kubeconfigFlag(node.name),
     `--config=${kubeletConfig(node)}`,
     `--node-ip=${node.address}`,
+    // Jitter may double it, and each of metrics-server's scrapes should find a new sample.
+    "--housekeeping-interval=5s",
     `--node-labels=topology.kubernetes.io/zone=${node.zone}`,
   ];
   return { name: node.name, daemons: [["containerd", `--config=${containerdConfig(node)}`], kubelet, kubeProxy(node)] };
