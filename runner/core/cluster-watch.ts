@@ -1,4 +1,5 @@
 import type { HealthCheck, Ownership, PodMesh } from "./inventory.ts";
+import type { ScalingObstacle } from "./scaling.ts";
 
 export type CollectionName =
   | "pods"
@@ -8,6 +9,7 @@ export type CollectionName =
   | "statefulsets"
   | "daemonsets"
   | "endpointslices"
+  | "horizontalpodautoscalers"
   | "leases";
 
 export interface WatchScope<C extends CollectionName = CollectionName> {
@@ -134,6 +136,34 @@ export interface Endpoint {
   readonly ready: boolean;
 }
 
+/** A HorizontalPodAutoscaler. */
+export interface AutoscalerState {
+  /** What its user edits: `hpa/web`, or KEDA's `scaledobject/web`. */
+  readonly ref: string;
+  /** `deployment/web` */
+  readonly workload: string;
+  readonly min: number;
+  readonly max: number;
+  readonly desired: number;
+  /** The share by which a metric may exceed its target without any scaling. */
+  readonly tolerance: number;
+  readonly metrics: readonly AutoscalerMetric[];
+  /** It is inactive, or wants more than its maximum. */
+  readonly obstacle?: ScalingObstacle;
+}
+
+export interface AutoscalerMetric {
+  readonly name: string;
+  /** It is the pods' `cpu` or `memory`, or that of one `container`. */
+  readonly isResource?: true;
+  readonly container?: string;
+  /** Of the pods' requests. */
+  readonly unit?: "%";
+  /** Absent if the autoscaler couldn't read it. */
+  readonly value?: number;
+  readonly target: number;
+}
+
 export interface WatchedObjects {
   readonly pods: WatchedPod;
   readonly nodes: WatchedNode;
@@ -142,6 +172,7 @@ export interface WatchedObjects {
   readonly statefulsets: WatchedWorkload;
   readonly daemonsets: WatchedWorkload;
   readonly endpointslices: WatchedSlice;
+  readonly horizontalpodautoscalers: WatchedObject & AutoscalerState;
   /** Each renewal is a new version. */
   readonly leases: WatchedLease;
 }

@@ -36,6 +36,8 @@ export {
 } from "./clock.ts";
 export type {
   AskedTarget,
+  AutoscalerMetric,
+  AutoscalerState,
   Change,
   ClusterWatch,
   CollectionName,
@@ -56,6 +58,7 @@ export type {
   WatchedWorkload,
   WatchScope,
 } from "./cluster-watch.ts";
+export * from "./scaling.ts";
 export { advice, adviseOn, adviseWith, type TypedPlatform } from "./advice.ts";
 export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";

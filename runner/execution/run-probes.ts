@@ -304,10 +304,21 @@ export function traces(
   journal: Journal,
   probe: string,
   kind: string,
-): Pick<ProbeContext, "openFile" | "recordOutput" | "registerCleanup" | "recorded" | "events" | "writes"> {
+): Pick<
+  ProbeContext,
+  "openFile" | "recordOutput" | "recordScaling" | "registerCleanup" | "recorded" | "events" | "writes"
+> {
   return {
     recordOutput: (startMs, result) =>
       journal.append("probe.output", { probe, from: journal.runTime(startMs), ...result }),
+    recordScaling: (scaled, reading, { notYetMs, seenMs }) =>
+      journal.append("scaling", {
+        probe,
+        ...scaled,
+        reading,
+        notYet: journal.runTime(notYetMs),
+        seen: journal.runTime(seenMs),
+      }),
     openFile: (name) => journal.openBeside(name),
     async registerCleanup(says, undo) {
       journal.append("probe.leaves", { probe, kind, says, undo });

@@ -12,6 +12,8 @@ import {
   passedOn,
   revisionSchema,
   remedySchema,
+  scaledSchema,
+  scalingReadingSchema,
   targetSchema,
   text,
   type HealthCheck,
@@ -401,6 +403,8 @@ const entrySchemas = {
     rebalances: z.boolean(),
     ...between,
   }),
+  /** The state of an autoscaler: at the start, and at each change. */
+  scaling: scaledSchema.extend({ probe: text, reading: scalingReadingSchema, ...between }),
   abort: z.object({ reason: text, because: coded<Ending>().optional() }),
   /**
    * `clockSetMs`: how far the wall clock was moved, if that is what happened. `cleanedUpBy`: the command that completed

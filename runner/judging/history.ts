@@ -57,6 +57,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   const recorded: EntryBodies["history"][] = [];
   const outputs: History["outputs"][number][] = [];
   const capacity: EntryBodies["capacity"][] = [];
+  const scaling: EntryBodies["scaling"][] = [];
   const events = new Map<string, EventHistory>();
   const writes = new WriteCollector();
   const silent: History["silent"][number][] = [];
@@ -269,6 +270,9 @@ export function readHistory(entries: Iterable<Entry>): History {
       case "capacity":
         capacity.push({ ...entry, notYet: entry.notYet - zeroMs, seen: entry.seen - zeroMs });
         break;
+      case "scaling":
+        scaling.push({ ...entry, notYet: entry.notYet - zeroMs, seen: entry.seen - zeroMs });
+        break;
       case "history":
         recorded.push(entry);
         break;
@@ -367,6 +371,7 @@ export function readHistory(entries: Iterable<Entry>): History {
     recorded,
     outputs,
     capacity,
+    scaling,
     asked,
     callers,
     silent,

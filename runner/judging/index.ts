@@ -45,6 +45,7 @@ export { Latencies, latencyEncoder } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";
+export type { ScalingFacts } from "./facts/scaling.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";
 export { alreadyBroken } from "./already-broken.ts";
 export { callersIn, isDown, stillFailing, type CallerRound } from "./callers/counts.ts";

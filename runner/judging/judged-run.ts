@@ -54,6 +54,7 @@ import {
 import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
+import { scalingSchema } from "./facts/scaling.ts";
 import { writesSchema } from "./facts/writes.ts";
 import { added, part } from "./facts/part.ts";
 import { failoverSchema, recovery, step, targetFactsSchema, uncheckedSchema } from "./facts/targets.ts";
@@ -337,6 +338,7 @@ const whole = z.object({
   capacity: list(capacitySchema)
     .optional()
     .describe("The Auto Scaling Groups that lost capacity, except those of a single machine"),
+  scaling: list(scalingSchema).optional().describe("What each autoscaler that was watched did, and what stopped it"),
   writes: list(writesSchema).optional().describe("What became of the writes of each probe that reads its own back"),
   outputs: list(checkOutput)
     .optional()

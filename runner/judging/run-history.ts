@@ -186,6 +186,7 @@ export interface History {
   readonly silent: readonly { readonly id: string; readonly at: Bar; ended?: Bar }[];
   readonly outputs: NonNullable<RunFacts["outputs"]>;
   readonly capacity: readonly EntryBodies["capacity"][];
+  readonly scaling: readonly EntryBodies["scaling"][];
   /** The probes that have recorded a whole history. */
   readonly recorded: readonly Pick<EntryBodies["history"], "probe" | "file" | "lines">[];
 }

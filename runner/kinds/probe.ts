@@ -7,9 +7,12 @@ import type {
   ClusterWatch,
   Heartbeats,
   Inventory,
+  Moment,
   PodAnswers,
   ProbeTraits,
   QuorumSum,
+  Scaled,
+  ScalingReading,
   Target,
   UndoRecord,
 } from "../core/index.ts";
@@ -144,6 +147,8 @@ export interface ProbeContext {
   readonly failRun?: ((error: Error) => void) | undefined;
   /** Keeps the output of a check, which began at this clock time, for the report. Absent if there is no report. */
   recordOutput?(startMs: number, result: CheckResult): void;
+  /** Records the first state of an autoscaler, or a change. Absent if there is no report. */
+  recordScaling?(scaled: Scaled, reading: ScalingReading, at: Pick<Moment, "notYetMs" | "seenMs">): void;
   /**
    * Creates a file in the run's folder, for records that don't fit the journal's format.
    *

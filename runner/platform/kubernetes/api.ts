@@ -35,7 +35,7 @@ export const resources = {
   nodepools: { base: "/apis/karpenter.sh/v1", name: "nodepools" },
   nodeclaims: { base: "/apis/karpenter.sh/v1", name: "nodeclaims" },
   endpointslices: { base: "/apis/discovery.k8s.io/v1", name: "endpointslices" },
-  horizontalpodautoscalers: { base: "/apis/autoscaling/v1", name: "horizontalpodautoscalers" },
+  horizontalpodautoscalers: { base: "/apis/autoscaling/v2", name: "horizontalpodautoscalers" },
   leases: { base: "/apis/coordination.k8s.io/v1", name: "leases" },
   poddisruptionbudgets: { base: "/apis/policy/v1", name: "poddisruptionbudgets" },
   persistentvolumeclaims: { base: "/api/v1", name: "persistentvolumeclaims" },

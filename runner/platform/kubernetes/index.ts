@@ -38,6 +38,7 @@ export {
   pauseAfter,
   unlessGone,
 } from "./failure.ts";
+export { autoscalerStateOf } from "./autoscalers.ts";
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
 export { podMetrics } from "./pod-metrics.ts";
@@ -75,6 +76,7 @@ export type {
   V1Service,
   V1StatefulSet,
   V1ValidatingWebhookConfiguration,
+  V2HorizontalPodAutoscaler,
 } from "@kubernetes/client-node";
 
 // Loaded on first use: most commands need none of it.

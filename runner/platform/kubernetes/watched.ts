@@ -10,6 +10,7 @@ import type {
   V1PodTemplateSpec,
   V1ReplicaSet,
   V1StatefulSet,
+  V2HorizontalPodAutoscaler,
 } from "@kubernetes/client-node";
 import {
   keptByFinalizer,
@@ -23,6 +24,7 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
+import { autoscalerStateOf } from "./autoscalers.ts";
 import { containersOf, nodeOf, noticedMs, podOf } from "./objects.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
 
@@ -35,6 +37,10 @@ export const shrinkers: { readonly [C in CollectionName]: (raw: never) => Watche
   statefulsets: (raw: V1StatefulSet) => watchedWorkload("statefulset", raw),
   daemonsets: watchedDaemonSet,
   endpointslices: watchedSlice,
+  horizontalpodautoscalers: (raw: V2HorizontalPodAutoscaler) => ({
+    ...identityOf(raw.metadata),
+    ...autoscalerStateOf(raw),
+  }),
   leases: watchedLease,
 };
 

@@ -1,0 +1,51 @@
+/** The state of an autoscaler and of what it scales, whether that is a workload or an Auto Scaling Group. */
+import { z } from "zod";
+import { flag, list, number, text } from "./shapes.ts";
+
+/** Each can cause those after it: pods that never come keep the metric high, which leads to the maximum. */
+export const scalingObstacles = [
+  "no-resource-request",
+  "no-metric",
+  "quota",
+  "no-node-fits",
+  "kept-connections",
+  "at-maximum",
+] as const;
+
+export const scalingObstacleSchema = z.object({
+  code: z.enum(scalingObstacles),
+  detail: text.optional().describe("The platform's own words, or the figures that show it"),
+});
+
+export const scalingReadingSchema = z.object({
+  metric: z
+    .object({ name: text, value: number, target: number, unit: text.optional() })
+    .optional()
+    .describe("The one that is highest, relative to its target"),
+  isAboveTarget: flag.describe("By more than the autoscaler tolerates"),
+  desired: number,
+  ready: number,
+  max: number,
+  pending: number.optional().describe("Pods for which the scheduler has found no node"),
+  terminating: number.optional(),
+  nodes: number.optional().describe("The cluster's ready nodes, if they may be read"),
+  newNodes: list(text).optional().describe("The nodes of its pods that were added during the run"),
+  obstacles: list(scalingObstacleSchema),
+});
+
+export const scaledSchema = z.object({
+  target: text.describe("Such as deployment/web, or the name of a group"),
+  namespace: text.optional().describe("Left out for a group"),
+  autoscaler: text.describe("Such as hpa/web, scaledobject/web, or the names of a group's policies"),
+});
+
+export type ScalingObstacle = z.output<typeof scalingObstacleSchema>;
+export type ScalingReading = z.output<typeof scalingReadingSchema>;
+export type Scaled = z.output<typeof scaledSchema>;
+
+/** Whether it has all that it wants, or can't get more. Pods without a node may still get one. */
+export function isAtRest({ isAboveTarget, desired, ready, max, terminating, obstacles }: ScalingReading): boolean {
+  if (terminating) return false;
+  if (obstacles.some(({ code }) => code === "quota")) return true;
+  return ready === desired && (!isAboveTarget || desired >= max || obstacles.length > 0);
+}

@@ -1,0 +1,23 @@
+import { z } from "zod";
+import { list, number, scaledSchema, scalingObstacleSchema, scalingReadingSchema, text } from "../../core/index.ts";
+import { bar, instant } from "./run.ts";
+
+export const scalingSchema = scaledSchema.extend({
+  probe: text,
+  fault: text.describe("What its steps in `waterfall` count from: the surge, or else the first fault"),
+  outcome: z
+    .enum(["scaled", "stopped", "not-ready", "no-reaction", "not-needed"])
+    .describe(
+      "stopped: by `stoppedBy`; not-ready: it asked for more, and none became ready; no-reaction: it asked for no more, though its metric was high or the load wasn't carried; not-needed: autoscaling wasn't tested",
+    ),
+  before: number.describe("How many were desired before the fault"),
+  peakDesired: number,
+  peakReady: number,
+  max: number,
+  peakMetric: scalingReadingSchema.shape.metric.describe("The highest value of its metric"),
+  stoppedBy: scalingObstacleSchema.optional().describe("What was still in its way when the fault ended"),
+  delayedBy: scalingObstacleSchema.optional().describe("What was in its way for a time"),
+  scaledBack: bar.optional().describe("When it was back at its size from before, with no pod still terminating"),
+  readings: list(scalingReadingSchema.extend({ atMs: instant })).describe("Its state at each change"),
+});
+export type ScalingFacts = z.output<typeof scalingSchema>;
