@@ -26,7 +26,7 @@ export function autoscalerStateOf({ metadata, spec, status }: Partial<V2Horizont
     workload: `${spec?.scaleTargetRef.kind.toLowerCase()}/${spec?.scaleTargetRef.name}`,
     min: spec?.minReplicas ?? 1,
     max: spec?.maxReplicas ?? 1,
-    desired: status?.desiredReplicas ?? 0,
+    desired: (inactive ? status?.currentReplicas : status?.desiredReplicas) ?? 0,
     tolerance: amountOf(tolerance),
     metrics: (spec?.metrics ?? []).flatMap((metric, index) => metricOf(metric, values[index]) ?? []),
     ...(obstacle && { obstacle }),

@@ -42,6 +42,7 @@ export { autoscalerStateOf } from "./autoscalers.ts";
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
 export { podMetrics } from "./pod-metrics.ts";
+export { listPodRequests, listPodUsage, totalAmount, type Amounts } from "./pod-usage.ts";
 export { callsBetween, outboundSeries } from "./proxy-calls.ts";
 export { hasTrafficMetrics, MetricsForbidden, ProxyMetrics, seriesIn, type Series } from "./proxy-metrics.ts";
 export { matchesSelector } from "./selector.ts";
