@@ -290,7 +290,9 @@ export class FakeKubernetes {
       /kill -(STOP|CONT|KILL) "\$p"/.exec(script);
     if (!signal) {
       this.reads.push("create pods/exec");
-      const lines = [...states].map(([pid, state]) => `${pid} (${pid === 1 ? "tini" : "my app"}) ${state} 0 1 1`);
+      const lines = [...states].map(
+        ([pid, state]) => `${pid} (${pid === 1 ? "tini" : "my app"}) ${state} ${pid === 1 ? 0 : 1} 1 1`,
+      );
       const heard = this.heard.replaceAll(/^Sig\w+:\s*/gm, "heard ");
       return { exitCode: 0, output: [...lines, "99 (sh) R 0 99", heard, "self 99"].join("\n") };
     }

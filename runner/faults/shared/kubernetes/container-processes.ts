@@ -60,7 +60,7 @@ const each = (work: string): string =>
 
 /** The same inspection for pods whose containers share a process namespace. */
 const sharedLookScript = [
-  each('kill -0 "$p" || exit 3; { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"'),
+  each('kill -0 "$p" || [ ! -e "$d" ] || exit 3; { read -r line < "$d/stat"; } 2>/dev/null && echo "$line"'),
   sleepCheck,
   'echo "self $$"',
 ].join("; ");
@@ -91,7 +91,11 @@ export async function lookInto(
       refused: `the shell may not send signals to ${isShared ? "all processes of its container" : "PID 1"} (${output.slice(0, 160)}): it needs the same user, or root`,
     };
   const self = Number(/^self (\d+)$/m.exec(output)?.[1]);
-  const processes = [...output.matchAll(/^(\d+) \((.*)\) ([A-Za-z]) (.*)$/gm)]
+  const lines = [...output.matchAll(/^(\d+) \((.*)\) ([A-Za-z]) (.*)$/gm)];
+  const parents = new Map(lines.map(([, pid, , , rest]) => [Number(pid), Number.parseInt(rest!)]));
+  // What an exec probe or `kubectl exec` runs has its parent outside the container, and is no part of the application.
+  const isOwn = (pid = 0): boolean => pid === 1 || (pid !== 0 && isOwn(parents.get(pid)));
+  const processes = lines
     // Field 22 of the whole line.
     .map(([, pid, name, state, rest]) => ({
       pid: Number(pid),
@@ -99,7 +103,7 @@ export async function lookInto(
       state: state!,
       started: rest!.split(" ")[18] ?? "",
     }))
-    .filter(({ pid, state }) => pid !== self && state !== "Z");
+    .filter(({ pid, state }) => pid !== self && state !== "Z" && (isShared || isOwn(pid)));
   if (exitCode !== 0 || processes.length === 0)
     return { refused: `the processes could not be checked (exit code ${exitCode}: ${output.slice(0, 160)})` };
   const masks = [...output.matchAll(/^heard ([0-9a-f]+)$/gm)].map(([, mask]) => BigInt(`0x${mask}`));

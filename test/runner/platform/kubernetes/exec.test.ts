@@ -74,6 +74,12 @@ describe("a command in a container", () => {
     });
   }
 
+  it("doesn't take the processes of an exec probe for the application's", async () => {
+    const output = "1 (pgbouncer) S 0 1\n7 (worker) S 1 1\n20 (sh) S 0 20\n21 (nc) S 20 20\n30 (sh) R 0 30\nself 30";
+    const look = await lookInto({ ...client, exec: async () => ({ exitCode: 0, output }) }, container);
+    assert.deepEqual("processes" in look && look.processes.map(({ name }) => name), ["pgbouncer", "worker"]);
+  });
+
   it("blames the image when the runtime can't find the program", async () => {
     status = failed(
       'Internal error occurred: error executing command in container: failed to exec in container: failed to start exec "dedf5d38": ' +
