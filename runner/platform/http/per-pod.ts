@@ -124,6 +124,9 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
         } else if (result.isOnNewConnection && state !== "new") {
           // Callers open new connections through the Service, which no longer leads to a pod that is stopping.
           leave();
+          // Without a slow request, this is the only sign of a server such as Tomcat, which keeps its connections open
+          // while it stops, and hangs up on whatever arrives there. A proxy doesn't send a POST again.
+          if (wasResent && delayed === "nothing") return onResult(closedEarly, false);
           sentTo?.(undefined);
           cancelResent = service.send(request, (again) => onResult(again, true));
           return;

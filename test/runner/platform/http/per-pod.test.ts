@@ -125,22 +125,24 @@ describe("requests on connections that are kept to each pod", function () {
     await eventually("it is asked again", () => asked.count("ok at old") > before);
   });
 
-  it("are sent again if they meet an idle connection's close, but not if the server had read them", async () => {
-    for (const [close, expected] of [
-      ["resetAndDestroy", []],
-      ["destroy", ["reset at old"]],
+  it("are sent again if they meet an idle connection's close, but not if the server had read them, or is stopping", async () => {
+    for (const [close, stops, expected] of [
+      ["resetAndDestroy", false, []],
+      ["resetAndDestroy", true, ["reset at old"]],
+      ["destroy", false, ["reset at old"]],
     ] as const) {
-      let isStopping = false;
+      let [hangsUp, connection] = [false, "keep-alive"];
       const server = createServer((request, response) => {
         // Neither slow request would be awaited by this server.
-        if (!isStopping) return void response.setHeader("connection", "keep-alive").end();
-        NetServer.prototype.close.call(server);
+        if (!hangsUp) return void response.setHeader("connection", connection).end();
+        [hangsUp, connection] = [stops, "close"];
+        if (stops) NetServer.prototype.close.call(server);
         // The kernel resets a connection that is closed with data unread, however late that is.
         setTimeout(() => request.socket[close](), 300);
       });
       const asked = await ask(await podOf(server), { method: "POST" });
       await eventually("it is asked", () => asked.count("ok at old") > 5);
-      isStopping = true;
+      hangsUp = true;
       assert.deepEqual(await asked.failures(), expected);
     }
   });
