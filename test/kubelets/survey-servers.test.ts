@@ -25,6 +25,7 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
       {
         causes: ["exits-with-requests"],
         set: ["path=/payments"],
+        rate: "50/s",
         byHand: { payments: { env: env("SERVER_TOMCAT_MAXKEEPALIVEREQUESTS", "1") } },
       },
     ],

@@ -1,7 +1,6 @@
 // Deploys the shop of `manifests.ts`, or a part of it.
 import type { V1Service } from "@kubernetes/client-node";
-import { afterTest } from "../../../scratch.ts";
-import { addImages, api, createNamespace, kubectl, type Namespace } from "../../cluster/index.ts";
+import { addImages, api, createNamespace, type Namespace } from "../../cluster/index.ts";
 import { servers, sharedObjects, withNeeds, workloadObjects, workloadRef, type ServerName } from "./manifests.ts";
 
 export { serverImages } from "./images.ts";
@@ -19,7 +18,6 @@ export async function createShop(): Promise<Shop> {
   const labels = { drills: "allowed", "pod-security.kubernetes.io/enforce": "restricted" };
   const namespace = await createNamespace("shop", { labels });
   await namespace.apply(...sharedObjects());
-  await extendAdminRights(namespace);
   const edge = await api<V1Service>(`/api/v1/namespaces/${namespace.name}/services/edge`);
   return {
     ...namespace,
@@ -31,15 +29,4 @@ export async function createShop(): Promise<Shop> {
       for (const name of needed) await namespace.kubectl("rollout", "status", workloadRef(name), "--timeout=4m");
     },
   };
-}
-
-/** Lets its `admin()` run every cell: zones are labels of nodes, and PID 1 is frozen from an ephemeral container. */
-async function extendAdminRights(namespace: Namespace): Promise<void> {
-  const { name } = namespace;
-  const team = `--serviceaccount=${name}:team`;
-  afterTest(() => kubectl("delete", "clusterrole,clusterrolebinding", name, "--ignore-not-found"));
-  await kubectl("create", "clusterrole", name, "--verb=get,list,watch", "--resource=nodes");
-  await kubectl("create", "clusterrolebinding", name, `--clusterrole=${name}`, team);
-  await namespace.kubectl("create", "role", "freeze", "--verb=patch", "--resource=pods/ephemeralcontainers");
-  await namespace.kubectl("create", "rolebinding", "freeze", "--role=freeze", team);
 }

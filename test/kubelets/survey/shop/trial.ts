@@ -19,6 +19,8 @@ export interface Trial {
   readonly through?: ServerName;
   /** The true names of its weakness, of which the first has to be found. Absent if it is sound. */
   readonly causes?: readonly Cause["code"][];
+  /** Default: less than the survey's own, to spare a small machine. */
+  readonly rate?: string;
   /** More settings for the survey, such as `path=/cart`. */
   readonly set?: readonly string[];
   /** For a fix that has no command: how a team patches its servers' containers to follow the advice. */
@@ -30,14 +32,14 @@ const failures = process.env["FIREDRILL_TEST_FAILURES"]?.split(",");
 
 /** Prints a table for each survey. With FIREDRILL_TEST_KEEP=<folder>, the runs and all output are kept there. */
 export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial: Trial): Promise<void> {
-  const { through = name, causes = [], set = [], byHand } = trial;
+  const { through = name, causes = [], set = [], rate = "20/s", byHand } = trial;
   const { isDatabase } = servers[name];
   const path = servers[through].path!;
   await shop.start(through, "edge");
   const user = await userWithEntryUrl(shop, path, isDatabase ? "all" : "50%");
   const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, shop.name, name);
   const words = ["firedrill", "survey", "--namespace", shop.name, "--out", out];
-  words.push(...["rate=20/s", ...set].map((setting) => `--set=${name}.${setting}`));
+  words.push(...[`rate=${rate}`, ...set].map((setting) => `--set=${name}.${setting}`));
   words.push(...(failures?.map((failure) => `--only=${name}/${failure}`) ?? [`--only=${name}`]));
   if (isDatabase) words.push("--include-outages");
 
@@ -91,7 +93,7 @@ export async function stopBackends(shop: Shop): Promise<void> {
 }
 
 async function userWithEntryUrl(shop: Shop, path: string, podsOfWorkload: string): Promise<User> {
-  const user = newUser({ kubeconfig: await shop.admin() });
+  const user = newUser();
   await user.expectExit(0, "init", "--namespace", shop.name);
   const written = textAt(user.folder, usualEnvironmentFile);
   const environment = parse(
@@ -99,7 +101,9 @@ async function userWithEntryUrl(shop: Shop, path: string, podsOfWorkload: string
   ) as object;
   const url = `http://edge.${shop.name}.svc${path}`;
   const entryUrls = { shop: { url, method: "POST", headers: { host: shopHost }, body: "{}" } };
-  user.write(usualEnvironmentFile, stringify({ ...environment, survey: { entryUrls } }));
+  // An observer that waits for CPU time while a JVM starts beside it skips requests.
+  const observers = { resources: { requests: { cpu: "500m" } } };
+  user.write(usualEnvironmentFile, stringify({ ...environment, observers, survey: { entryUrls } }));
   return user;
 }
 
