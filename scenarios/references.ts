@@ -7,11 +7,7 @@ import { isWall } from "./values.ts";
 import { kindNamed, type Vocabulary } from "./schema.ts";
 
 /** Works on the unvalidated drill, so that all problems are reported at once; wrong shapes are left to the schema. */
-export function checkReferences(
-  drill: Record<string, unknown>,
-  report: Report,
-  vocabulary: Pick<Vocabulary, "probes">,
-): void {
+export function checkReferences(drill: Record<string, unknown>, report: Report, vocabulary: Vocabulary): void {
   const faults = mappings(drill.faults);
   const responses = mappings(drill.respond);
   const slos = mappings(drill.slos);
@@ -55,12 +51,16 @@ export function checkReferences(
   }
 
   for (const [index, fault] of faults)
-    if (fault.for !== undefined && fault.minDuration !== undefined)
-      report(
-        ["faults", index, "minDuration"],
-        "key",
-        `faults[${index}] has both for and minDuration; keep one of them`,
-      );
+    for (const key of ["minDuration", "maxDuration"])
+      if (fault.for !== undefined && fault[key] !== undefined)
+        report(["faults", index, key], "key", `faults[${index}] has both for and ${key}; keep one of them`);
+  for (const [index, { kind, probe }] of faults) {
+    if (!kindNamed(vocabulary.faults, kind)?.raisesLoad) continue;
+    const path = ["faults", index, "probe"];
+    mustBe(probes, "probes", path, probe);
+    const why = isMapping(drill.probes) && whyNoSurge(drill.probes[String(probe)], vocabulary);
+    if (why) report(path, "value", `${pathText(path)} is ${describe(probe)}, ${why}`);
+  }
 
   mustDiffer(faults, "faults", "id", report);
   mustDiffer(slos, "slos", "name", report);
@@ -79,6 +79,15 @@ function mappings(list: unknown): Entry[] {
   return Array.isArray(list)
     ? [...list.entries()].filter((entry): entry is [number, Record<string, unknown>] => isMapping(entry[1]))
     : [];
+}
+
+function whyNoSurge(probe: unknown, { probes }: Vocabulary): string | undefined {
+  if (!isMapping(probe)) return undefined;
+  if (probe.optional === true) return "which may be left out; name a probe that is not optional";
+  const able = Object.keys(probes).filter((name) => probes[name]!.canSurge);
+  return able.includes(String(probe.kind))
+    ? undefined
+    : `whose rate can't rise; name a probe of kind ${able.join(" or ")}`;
 }
 
 function mustDiffer(entries: readonly Entry[], list: string, key: string, report: Report): void {

@@ -304,6 +304,9 @@ export interface Kind {
   readonly mayRespond?: true;
   /** Whether a probe does what a client of the service does. */
   readonly isClient?: true;
+  /** Whether a fault raises the rate of the probe that it names, and whether a probe allows that. */
+  readonly raisesLoad?: true;
+  readonly canSurge?: true;
   /** Whether a probe records a history, for an SLO `consistent`. */
   readonly recordsHistory?: true;
   /** Whether it publishes events and reads them back, for the SLOs about those. */

@@ -133,6 +133,10 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
       return missedOverlapInWords(doubt, run);
     case "too-short":
       return tooShortInWords(doubt, inProse(fault!, run));
+    case "load-not-sent":
+      return `firedrill only sent ${doubt.sent} of the surge's ${count(doubt.scheduled, "request")}; lower the rate, spread it over more observers, or use a machine that is less busy`;
+    case "short-peak":
+      return `the surge was at its peak for only ${roughTime(doubt.lastedMs, "down")}, and recovery.stableFor is ${time(doubt.neededMs)}; make it last longer`;
     case "idle-responses":
       return `${listedInProse(doubt.responses.map((id) => `response “${id}”`))} had nothing to fix, as no check failed (probe ${listed(doubt.probes)}); hit something that the probes depend on`;
     case "left-missing": {
@@ -206,6 +210,7 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const [{ kind, id, lastsMs: plannedMs }] = faults as [FaultFacts];
   const lastsMs =
     durationOf(faults[0]!) === undefined ? undefined : Math.min(...faults.flatMap((one) => durationOf(one) ?? []));
+  if (faults[0]!.surge) return `${surgesInWords(faults)}${lastsMs === undefined ? "" : ` for ${roughTime(lastsMs)}`}`;
   const ids = [...new Set(faults.map((fault) => `“${fault.id.split("/")[0]!}”`))];
   const targets = mainTargets(faults);
   const { who, isOne } = targets.length === 0 ? { who: "the platform", isOne: true } : whoIn(targets, faults, run);
@@ -228,6 +233,13 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   const where =
     ports.length === 0 ? "" : ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}`;
   return `${deed}${where}${isRolling(id) && targets.length > 1 ? " one at a time" : ""}${lasted ? ` for ${roughTime(lastsMs)}` : ""}`;
+}
+
+function surgesInWords(faults: readonly FaultFacts[]): string {
+  const rises = faults.flatMap(({ surge }) =>
+    surge ? `from ${Number(surge.baseRate.toFixed(2))} to ${Number(surge.peakRate.toFixed(2))}` : [],
+  );
+  return `the load rose ${listedInProse(rises)} requests a second`;
 }
 
 /** Its `for`, unless it has none or was kept much longer or shorter. */

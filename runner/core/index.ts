@@ -146,6 +146,7 @@ export {
   type SparedInZone,
   type UndoRecord,
 } from "./plan.ts";
+export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,

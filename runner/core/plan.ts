@@ -1,6 +1,7 @@
 import type { PodMesh } from "./inventory.ts";
 import type { Remedy } from "./remedy.ts";
 import type { Target } from "./shapes.ts";
+import type { Surge } from "./surge.ts";
 
 /** Another system chooses which of these targets are hit. */
 export interface Draw {
@@ -38,6 +39,8 @@ export interface FaultPlan {
   readonly bystanders?: readonly Target[];
   /** The names of what is hit without being a target, such as a database in a subnet. Nothing proves these back. */
   readonly alsoHit?: readonly string[];
+  /** It raises the rate of a probe. */
+  readonly surge?: Surge;
   /** The ids of the subnets that it cuts off, with everything in them. */
   readonly subnets?: readonly string[];
   /** It hits the control plane of the mesh that serves these namespaces. */

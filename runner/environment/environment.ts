@@ -339,11 +339,11 @@ const minuteMs = 60_000;
 
 /** How long a fault with an undo may last: its `for`, or else `recovery.timeout`, capped by `maxFaultMinutes`. */
 export function maxFaultDurationMs(
-  spec: Pick<FaultSpec, "for" | "minDuration"> | undefined,
+  spec: (Pick<FaultSpec, "for" | "minDuration"> & { readonly maxDuration?: number }) | undefined,
   { recovery }: Pick<Scenario, "recovery">,
   { maxFaultMinutes }: Pick<Environment, "maxFaultMinutes">,
 ): number {
-  const wantedMs = spec?.for ?? Math.max(spec?.minDuration ?? 0, recovery.timeout);
+  const wantedMs = spec?.for ?? Math.max(spec?.minDuration ?? 0, spec?.maxDuration ?? recovery.timeout);
   return Math.min(wantedMs, maxFaultMinutes === undefined ? Infinity : maxFaultMinutes * minuteMs);
 }
 

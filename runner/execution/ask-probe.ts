@@ -1,4 +1,12 @@
-import { rounded, type Answer, type Clock, type ProbeWording } from "../core/index.ts";
+import {
+  peakFactor,
+  rounded,
+  surgeFactor,
+  type Answer,
+  type Clock,
+  type ProbeWording,
+  type TimedSurge,
+} from "../core/index.ts";
 import { letterOf, type EntryBodies, type Journal, type RawObservation, type RawRequests } from "../journal/index.ts";
 import { rawWindow } from "../judging/index.ts";
 import type { OpenProbe, ProbeStream, Transition } from "../kinds/index.ts";
@@ -30,6 +38,8 @@ interface Asking {
   blind(fromMs: number, toMs: number): void;
   /** The share of the requests to send; all by default. */
   readonly share?: (() => number) | undefined;
+  /** On the run's clock. */
+  readonly surges?: { readonly all: readonly TimedSurge[] };
 }
 
 /** One of a probe's observers, which take turns. */
@@ -46,7 +56,7 @@ export const streamOf = (target: string, { observer }: Pick<Part, "observer">): 
 
 /** Returns a function that starts to ask a probe and to record its answers, here or in an observer. */
 export function asker(asking: Asking) {
-  const { journal, clock, blind, share } = asking;
+  const { journal, clock, blind, share, surges = { all: [] } } = asking;
   let phase = 0;
   let requestPhase = 0;
   return (opened: OpenedProbe, part?: Part): { readonly states: readonly StreamState[]; stop(): Promise<void> } => {
@@ -93,12 +103,13 @@ export function asker(asking: Asking) {
       const together = arrivalsAt(perSecond);
       const startAtMs = gridMs() + (part ? 0 : together(stagger));
       // Observers count from the start of the run, so that a replacement repeats none of its predecessor's numbers.
-      const first = part ? Math.ceil(journal.runTime(startAtMs) / together(of)) : 0;
+      const first = part ? Math.ceil((journal.runTime(startAtMs) * peakFactor(name, surges.all)) / together(of)) : 0;
       const running = startOpenLoop({
         sender,
         arrivals: (n) => together(n * of + turn + (part ? stagger : 0)),
         numberOf: (n) => ((first + n) * of + turn) * length + index + 1,
         share,
+        rateFactor: (atMs) => (surges.all.length === 0 ? 1 : surgeFactor(name, surges.all, journal.runTime(atMs))),
         startAtMs,
         windowMs: everyMs,
         timeoutMs,

@@ -8,8 +8,8 @@ const checkEveryMs = 50;
 
 /**
  * Waits while the faults that have a `hold` need to stay in force: for its minimum, and then until each probe is either
- * steady or has been failing for longer than its SLO allows, and no alert is awaited. A fault that
- * reaches its maximum is undone meanwhile.
+ * steady or has been failing for longer than its SLO allows, and no alert is awaited. A surge stays until every probe is
+ * steady, so that a broken run still tells how long the scaling took. A fault that reaches its maximum is undone meanwhile.
  *
  * @throws the signal's reason
  */
@@ -29,6 +29,12 @@ export async function holdFaults(
     const minUntilMs = Math.max(injection.inForce.fromMs + hold.minMs, startMs + stableFor);
     return [{ injection, minUntilMs, limits: failoverLimits(id, scenario, plan) }];
   });
+  // The others are meant to be bad until the undo.
+  const settling = streams.filter(
+    ({ probe }) =>
+      !plan.targetProbes?.includes(probe) &&
+      !scenario.slos.some((slo) => slo.probe === probe && (slo.never ?? slo.firesWithin)),
+  );
   for (;;) {
     const nowMs = clock.now();
     for (const stream of streams) if (stream.isSteady(stableFor, nowMs)) lastSteadyMs.set(stream, nowMs);
@@ -48,7 +54,13 @@ export async function holdFaults(
     const isForAlert = awaitedAlerts({ scenario, clock }, injections, streams).some(({ from }) =>
       holds.some(({ injection: { isOpen, spec } }) => isOpen && spec.id === (from ?? spec.id)),
     );
-    if (!isNeeded && !isForAlert) return;
+    const isForSurge = holds.some(
+      ({ injection, minUntilMs }) =>
+        injection.isOpen &&
+        injection.plan.surge &&
+        settling.some((stream) => nowMs < minUntilMs || !(stream.isLost || stream.isSteady(stableFor, nowMs))),
+    );
+    if (!isNeeded && !isForAlert && !isForSurge) return;
     await clock.sleep(checkEveryMs, signal);
   }
 }

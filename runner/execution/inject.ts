@@ -367,7 +367,7 @@ export class Injector {
     const responds = isResponse(spec, scenario);
     const left = spec.overlaps || responds ? inventory : without(inventory, earlier.hit);
     const context = { world, clock, inventory: left, earlier, lastsMs, signal, isResponse: responds };
-    const fault = await planFault({ spec, zones: plan.zones, kinds, seed, ...context });
+    const fault = await planFault({ spec, zones: plan.zones, kinds, seed, probes: scenario.probes, ...context });
     const hold = plan.faults.find(({ id }) => id === spec.id)?.hold;
     return { ...fault, ...(hold && { hold }) };
   }

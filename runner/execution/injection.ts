@@ -37,6 +37,7 @@ export interface InjectionInput {
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
   readonly stopping: AbortSignal;
+  readonly surges?: InjectContext["surges"];
 }
 
 /** Repeated during an injection. Each throws Refused. */
@@ -214,6 +215,7 @@ export class Injection {
       timeoutMs: scenario.recovery.undoTimeout,
       ...(this.inForce && { injection: { beganMs: this.beganMs, isSeen } }),
       cutShortMs: this.#cutShortMs,
+      surges: this.#input.surges,
       hitMachines,
       note: this.#note,
       markRestarted: (ids) => strikes.markRestarted(ids),
@@ -269,6 +271,7 @@ export class Injection {
       kind: this.spec.kind,
       signal: deadline,
       stopping,
+      surges: this.#input.surges,
       allMarked,
       amend: async (record) => {
         deadline.throwIfAborted();

@@ -39,6 +39,7 @@ import { slowPollMs, watchPlatform } from "./platform-watch.ts";
 import { noteFact } from "./record.ts";
 import type { TakenByOthers } from "./taken-by-others.ts";
 import { startLoads } from "./traffic/load.ts";
+import type { Surges } from "./traffic/surges.ts";
 
 export interface WatchingInput {
   readonly scenario: Scenario;
@@ -61,6 +62,7 @@ export interface WatchingInput {
   readonly failRun?: ProbeContext["failRun"];
   /** The share of the drill's HTTP requests to send; all by default. */
   readonly share?: () => number;
+  readonly surges?: Surges;
   readonly observerPool?: ObserverPool | undefined;
   /** Ends the wait for observers to start. */
   readonly stopping?: AbortSignal;
@@ -126,6 +128,7 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   }
   const asked = await askServices({ ...input, kubernetes, note: tell });
   const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note });
+  input.surges?.register(opened);
   if (inventory)
     teardown.defer("the watch of roles", await followRoles({ ...input, inventory, kubernetes, milestone, note: tell }));
   const stopAsking = teardown.mark();

@@ -30,6 +30,7 @@ import {
   waitUntilHealthy,
   type Hit,
 } from "./steady-state.ts";
+import { Surges } from "./traffic/surges.ts";
 import { breaksNothing } from "../judging/index.ts";
 
 export interface RunInput extends RunStart {
@@ -109,6 +110,7 @@ export async function run(input: RunInput): Promise<Outcome> {
     : input.inventory;
   const records = new TargetRecords({ ...input, ...reader, inventory });
   const callers = new CallerWatch({ ...input, inventory });
+  const surges = new Surges(input);
   let watching: Watching | undefined;
   const whole = (signal: AbortSignal): Promise<void> =>
     waitUntilHealthy(input, watching?.streams ?? [], { injector, records, callers }, signal);
@@ -121,6 +123,7 @@ export async function run(input: RunInput): Promise<Outcome> {
     run: names,
     stopping,
     whole,
+    surges,
     notUndone,
   });
   const others = takenByOthers({ ...input, inventory, records, environment: input.world.environment });
@@ -139,6 +142,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       changes: () => changes,
       share: () => control.load,
       inForce: (kind) => injector.inForce(kind),
+      surges,
       failRun,
       stopping,
     });

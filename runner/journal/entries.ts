@@ -14,6 +14,7 @@ import {
   remedySchema,
   scaledSchema,
   scalingReadingSchema,
+  surgeSchema,
   targetSchema,
   text,
   type HealthCheck,
@@ -290,6 +291,8 @@ const entrySchemas = {
     exitCode: number.optional(),
     ...between,
   }),
+  /** A fault raises the rate of a probe, from this time until its undo. */
+  surge: surgeSchema.extend({ fault: text, from: number }),
   /** The effect on one thing has ended, though firedrill didn't undo it. */
   "fault.over": z.object({ fault: text, id: text, says: text, ...between }),
   /** Whether all targets of a kill were still away once another fault had come into force. */

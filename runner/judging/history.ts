@@ -1,5 +1,5 @@
 import { actsOf } from "../../scenarios/schema.ts";
-import { ExpectedError, type Bar, type Counterpart, type Expectation, type Plan } from "../core/index.ts";
+import { ExpectedError, surgeSchema, type Bar, type Counterpart, type Expectation, type Plan } from "../core/index.ts";
 import {
   absenceSchema,
   endingSchema,
@@ -165,6 +165,11 @@ export function readHistory(entries: Iterable<Entry>): History {
           exitCode,
           at: barOf(entry),
         });
+        break;
+      }
+      case "surge": {
+        const fault = faults.get(entry.fault);
+        if (fault) fault.surge = { ...surgeSchema.parse(entry), fromMs: entry.from - zeroMs };
         break;
       }
       case "fault.over":
@@ -338,7 +343,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   // Every stream reports the same stall.
   const stalledSpans = joined(blind);
   const rules = first.rules ?? 1;
-  const probes = probesOf(first, raw, notes);
+  const probes = probesOf(first, raw, notes, [...faults.values()]);
   return {
     started: first,
     rules,

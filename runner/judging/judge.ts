@@ -24,6 +24,7 @@ import { allowingForLogins } from "./logins.ts";
 import { byObservers, judgedObservers } from "./observers.ts";
 import { narrowed, type RunPart } from "./parts.ts";
 import { scoreOf } from "./score.ts";
+import { surgeOf } from "./surges.ts";
 import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
 import { allowingForExercise } from "./slo/exercise.ts";
@@ -201,6 +202,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
   const { id, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone } = fault;
   const lastsMs = actsOf(history.started.scenario).find((spec) => spec.id === id)?.for;
   const [effect, among] = [effectOf(fault), podsAmong(fault, history)];
+  const surge = surgeOf(fault, history);
   const healedMs = healedAtMs(fault, history);
   return {
     id,
@@ -224,6 +226,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     ...(healedMs !== undefined && { healedWithinMs: healedMs - faultBar(fault).min }),
     ...(among !== undefined && { among }),
     ...(effect && { effect }),
+    ...(surge && { surge }),
   };
 }
 

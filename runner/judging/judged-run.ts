@@ -11,6 +11,7 @@ import {
   probeWordingSchema,
   revisionSchema,
   remedySchema,
+  surgeSchema,
   targetSchema,
   text,
   wellAgainSchema,
@@ -158,6 +159,10 @@ const fault = part({
       ),
     healedWithinMs: number.optional().describe("The platform ended it by itself, at most this long after it began"),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),
+    surge: surgeSchema
+      .extend({ fromMs: number, scheduled: number, sent: number })
+      .optional()
+      .describe("If it raised a probe's rate: its schedule, and how many requests were due and sent meanwhile"),
     among: number.optional().describe("How many pods the workload had, if it hit pods of just one"),
   },
   words: {},

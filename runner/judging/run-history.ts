@@ -8,6 +8,7 @@ import type {
   Plan,
   ProbeTraits,
   Target,
+  TimedSurge,
   UndoRecord,
 } from "../core/index.ts";
 import type { Detail, EntryBodies, Milestone, PhaseName, TargetCheck, TargetRecord } from "../journal/index.ts";
@@ -58,6 +59,8 @@ export interface RequestHistory {
   readonly windows: readonly RequestWindow[];
   /** How far apart requests were due, in milliseconds. */
   readonly spacingMs: number;
+  /** The same at the peak of a surge. */
+  readonly peakSpacingMs?: number;
 }
 
 export interface ProbeHistory {
@@ -88,6 +91,7 @@ export interface FaultHistory {
   lastsMs?: number | undefined;
   /** For a kill, by the id of a later fault: whether its targets were still away when that one came into force. */
   readonly awayAt?: Map<string, boolean>;
+  surge?: TimedSurge;
   /** Without the spared ones. */
   targets: readonly Target[];
   /** By target id: what it was before. Undefined in runs of older rules. */

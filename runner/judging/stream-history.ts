@@ -3,6 +3,7 @@ import { runsOnce } from "../../scenarios/once.ts";
 import {
   ascending,
   connectionFailures,
+  peakFactor,
   probeTraits,
   quantile,
   type Bar,
@@ -89,14 +90,17 @@ export function probesOf(
   { scenario, environment, kinds, rules = 1 }: EntryBodies["run.started"],
   raw: ReadonlyMap<string, ReadonlyMap<string, StreamRead>>,
   notes: History["notes"] = [],
+  faults: History["faults"] = [],
 ): ProbeHistory[] {
   const [raised] = notes.flatMap(({ fact }) => (fact.code === "slow-api" && fact.raised) || []);
-  const fullRateUntilMs = notes.find(({ fact }) => fact.code === "watching")?.atMs ?? Infinity;
+  const watchingMs = notes.find(({ fact }) => fact.code === "watching")?.atMs ?? Infinity;
   const walls = wallsOf(environment).probes;
   const specs = { ...scenario.probes, ...walls };
   const names = new Set([...Object.keys(specs).filter((name) => !runsOnce(specs[name])), ...raw.keys()]);
   return [...names].map((name) => {
     const spec = specs[name];
+    const surges = faults.flatMap(({ surge }) => (surge?.probe === name ? surge : []));
+    const ownRateUntilMs = Math.min(watchingMs, ...surges.map(({ fromMs }) => fromMs));
     const streams = [...(raw.get(name) ?? [])];
     const pods = spec && routeOf(spec)?.pods?.map((pod) => pod.name);
     const stands = spec && describeLocation(spec);
@@ -132,7 +136,7 @@ export function probesOf(
               delayMs,
               onlyWhatWasSeen(
                 windows.length > 0
-                  ? ofRequests(windows, rules, fullRateUntilMs)
+                  ? ofRequests(windows, rules, ownRateUntilMs, peakFactor(name, surges))
                   : findOutages(observations, everyMs, {
                       mostSilent: Math.max(0, Math.ceil(members.size / 2) - 1),
                       told,
@@ -184,13 +188,15 @@ function delayedBy<T extends Outages>(delayMs: number, found: T): T {
 function ofRequests(
   valued: readonly ValuedWindow[],
   rules: number,
-  fullRateUntilMs: number,
+  ownRateUntilMs: number,
+  maxFactor: number,
 ): Outages & Required<Pick<StreamHistory, "requests">> {
   const inOrder = valued.toSorted((a, b) => a.window.fromMs - b.window.fromMs);
   const windows = inOrder.map(({ window }) => window);
-  const spacingMs = spacingOf(windows.filter(({ toMs }, index) => index === 0 || toMs <= fullRateUntilMs));
+  const spacingMs = spacingOf(windows.filter(({ toMs }, index) => index === 0 || toMs <= ownRateUntilMs));
   const { outages, silences } = findRequestOutages(inOrder, spacingMs);
-  return { requests: { windows, spacingMs }, outages: rules < 4 ? outages : withStalls(outages, windows), silences };
+  const requests = { windows, spacingMs, ...(maxFactor > 1 && { peakSpacingMs: spacingMs / maxFactor }) };
+  return { requests, outages: rules < 4 ? outages : withStalls(outages, windows), silences };
 }
 
 /** The observed interval, for drills that leave it to the probe's kind. */

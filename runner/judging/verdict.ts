@@ -20,6 +20,7 @@ import {
 } from "./run-history.ts";
 import { windowOf, type Window } from "./slo/finding.ts";
 import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
+import { loadNotSent, shortPeaks } from "./surges.ts";
 import { uncheckedOf } from "./unchecked.ts";
 import { notTogether, tooShort } from "./timing.ts";
 import { sloMet } from "./waterfall.ts";
@@ -45,11 +46,13 @@ export function verdictOf(
   );
   const probes = history.probes.map((probe) => withoutGone(probe, slos, windowOf(history)));
   const logins = failedLogins(history);
+  const unsent = loadNotSent(history);
   // Each explains those after it, so only the first kind is kept.
   const doubts =
     [
       logins,
       noEffect,
+      unsent,
       untried(history),
       endedByOthers(history),
       unnoticed(history),
@@ -57,6 +60,7 @@ export function verdictOf(
       worst === "broken" ? [] : leftMissing({ ...history, probes }, records),
       // An SLO that did not hold has its own reason.
       worst === "held" ? notTogether(history, records) : [],
+      worst === "held" ? shortPeaks(history) : [],
       worst === "held" ? tooShort(history) : [],
       worst === "held" && outcome === "finished" ? missedFailovers(history) : [],
       history.notes.flatMap(({ fact }): Doubt[] =>
@@ -66,7 +70,8 @@ export function verdictOf(
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
   const neverInjected = history.rules >= 4 && all.length > 0 && all.every(({ failedMs }) => failedMs !== null);
   // Rejected requests may also show in other probes, such as an error rate.
-  const canBreak = logins.length === 0 && !neverInjected && (noEffect.length === 0 || history.faults.some(tookHold));
+  const canBreak =
+    logins.length + unsent.length === 0 && !neverInjected && (noEffect.length === 0 || history.faults.some(tookHold));
   const bySlos = (complete && !neverInjected) || (worst === "broken" && canBreak) ? worst : "inconclusive";
   const byCallers = callers?.calls[0]?.verdict ?? "held";
   const callersDecide =

@@ -52,9 +52,9 @@ export function drillWithProbe({ faults, probes }: Kinds, kind: string, environm
   );
 }
 
-function watching({ example, needs }: Fault): Entry {
+function watching({ example, needs, raisesLoad }: Fault): Entry {
   const { select } = example;
-  if ("process" in example) return { kind: "http", url: "http://shop.example.com/health", rate: "10/s" };
+  if (raisesLoad || "process" in example) return { kind: "http", url: "http://shop.example.com/health", rate: "10/s" };
   if (select?.namespace !== undefined)
     return { kind: "pods-ready", select: { namespace: select.namespace, owner: select.owner } };
   return needs?.includes("kubernetes") ? { kind: "nodes-ready" } : { kind: "etcd-write" };

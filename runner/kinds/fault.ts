@@ -1,6 +1,16 @@
 import type { z } from "zod";
-import type { faultBase, FaultSpec } from "../../scenarios/schema.ts";
-import type { Clock, DependencyUse, FaultPlan, FaultTraits, Group, Inventory, Rng, UndoRecord } from "../core/index.ts";
+import type { faultBase, FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import type {
+  Clock,
+  DependencyUse,
+  FaultPlan,
+  FaultTraits,
+  Group,
+  Inventory,
+  Rng,
+  Surge,
+  UndoRecord,
+} from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
 import type { EventRight } from "./event-rights.ts";
@@ -54,6 +64,8 @@ export interface PlanContext {
    * Keep it under this name in the undo record, where a run raises it if the fault may have to wait for others.
    */
   readonly lastsMs: number;
+  /** Those of the drill; absent where plans are only sampled. */
+  readonly probes?: Scenario["probes"] | undefined;
   /** For deadlines; absent where plans are only sampled. */
   readonly clock?: Clock | undefined;
   /** The drill lists it under `respond`. */
@@ -85,6 +97,12 @@ export interface HitMachine {
   readonly downAtMs?: number | undefined;
 }
 
+/** Changes the rates of a run's probes. Both resolve once its observers have followed. */
+export interface SurgeControl {
+  start(fault: string, surge: Surge, signal: AbortSignal): Promise<void>;
+  end(fault: string, signal: AbortSignal): Promise<void>;
+}
+
 /** The context for injecting and undoing. */
 export interface FaultContext {
   readonly world: World;
@@ -92,6 +110,8 @@ export interface FaultContext {
   readonly run: { readonly id: string; readonly drill: string };
   /** Aborted at the deadline of this injection or undo. */
   readonly signal: AbortSignal;
+  /** Only the run itself has it. */
+  readonly surges?: SurgeControl | undefined;
   /** During undo: the clock time at which `signal` is aborted. */
   readonly deadlineMs?: number;
   /** During undo: what all faults of the run have hit. Absent in a sweep, which can't tell. */
@@ -195,6 +215,11 @@ interface FaultCore<P> {
   readonly responds?: true;
   /** It can be either a fault or a response. As a response, it records nothing that another undo could change. */
   readonly mayRespond?: true;
+  /**
+   * It only raises the rate of the probe that its key `probe` names. That ends with the run, so it has no targets and no
+   * ownership tags, and the judge proves its effect from the requests.
+   */
+  readonly raisesLoad?: true;
   /** Example settings, without `id` and `kind`. */
   readonly example: Omit<z.input<typeof faultBase>, "id" | "kind"> & { readonly [key in keyof NoInfer<P>]?: unknown };
   /** The keys that this kind adds to the common ones. */

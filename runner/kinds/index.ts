@@ -18,6 +18,7 @@ export {
   type RbacRule,
   type EffectCheck,
   type TaggedResource,
+  type SurgeControl,
 } from "./fault.ts";
 export { drillWithFault, drillWithProbe } from "./example-drills.ts";
 export { hasDefaultInterval, keepDefaultInterval, loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";

@@ -265,6 +265,8 @@ interface ProbeCore<P> {
   readonly schema: z.ZodObject;
   /** It uses a service as its clients do, so `during --objective` applies to it. */
   readonly isClient?: true;
+  /** It sends `requests` at its key `rate`, which a fault may raise. */
+  readonly canSurge?: true;
   readonly validate?: Kind["validate"];
   /** Used if the drill gives no `every` or `timeout`. By default, both are a second. */
   readonly defaults?: { readonly everyMs: number; readonly timeoutMs: number };

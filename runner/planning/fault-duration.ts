@@ -46,10 +46,11 @@ export function withHolds(plan: Planned, scenario: Scenario, environment: Enviro
   return plan.faults.map((fault) => {
     const spec = specOf(fault, scenario);
     const [longest] = failoverLimits(fault.id, scenario, plan);
-    const isHeld = spec.minDuration ?? longest ?? alertLimit(fault.id, scenario);
+    const isHeld = fault.surge ?? spec.minDuration ?? longest ?? alertLimit(fault.id, scenario);
     if (fault.undo === null || spec.for !== undefined || !isHeld) return fault;
     const maxMs = maxFaultDurationMs(spec, scenario, environment);
-    const minMs = Math.max(spec.minDuration ?? 0, fault.movesTargets ? 0 : (longest?.limitMs ?? 0));
+    const peakMs = fault.surge ? fault.surge.rampMs + scenario.recovery.stableFor : 0;
+    const minMs = Math.max(spec.minDuration ?? 0, peakMs, fault.movesTargets ? 0 : (longest?.limitMs ?? 0));
     return { ...fault, hold: { minMs: Math.min(minMs, maxMs), maxMs } };
   });
 }
@@ -111,7 +112,7 @@ function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned)
     return [
       `fault ${id} is undone after ${formatDuration(lastsMs)}, within ${limit}, so an outage that lasts until then is inconclusive; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
     ];
-  return hold && !movesTargets && (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
+  return hold && !movesTargets && !fault.surge && (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
     ? [`fault ${id} has no "for", so it stays in force for ${limit}, and at most ${formatDuration(hold.maxMs)}`]
     : [];
 }

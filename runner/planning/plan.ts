@@ -87,6 +87,7 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
         world,
         kinds,
         inventory: withProtection(some, spec, { scenario, faults, kinds }),
+        probes: scenario.probes,
         earlier: { inventory, planned: targetsBefore(spec, scenario, faults) },
         seed,
         lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
@@ -228,7 +229,7 @@ export function takenAtOnce(fault: PlannedFault): readonly Target[] {
 interface FaultPlanInput
   extends
     Omit<PlanInput, "scenario" | "clock">,
-    Pick<PlanContext, "waitToRetry" | "lastsMs" | "isResponse" | "signal" | "clock"> {
+    Pick<PlanContext, "waitToRetry" | "lastsMs" | "isResponse" | "signal" | "clock" | "probes"> {
   readonly spec: FaultSpec;
   readonly earlier?: Earlier | undefined;
   readonly zones: Plan["zones"];
@@ -247,6 +248,7 @@ export async function planFault({
   waitToRetry,
   isResponse,
   signal,
+  probes,
   clock,
 }: FaultPlanInput): Promise<PlannedFault> {
   const kind = kinds.faults[spec.kind];
@@ -265,6 +267,7 @@ export async function planFault({
           world,
           lastsMs,
           isResponse,
+          probes,
           signal,
           clock,
           ...(waitToRetry ? { waitToRetry } : {}),

@@ -279,7 +279,7 @@ export async function prepare(input: {
 
 function untriedOf({ faults, responses = [] }: Plan, kinds: Kinds, { untried: actions = [] }: Lacks): string[] {
   const undos = [...faults, ...responses]
-    .filter(({ kind, undo }) => undo !== null && !kinds.faults[kind]?.triesUndo)
+    .filter(({ kind, undo, surge }) => undo !== null && !surge && !kinds.faults[kind]?.triesUndo)
     .map(({ id, kind }) => `${id} (${kind})`);
   return [
     ...(undos.length > 0 ? [`the undo of ${undos.join(", ")} can't be tried before the fault`] : []),

@@ -89,6 +89,10 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       const { optional: _optional, ...fitted } = hasDefaultInterval(spec)
         ? withInterval(name, resolved, input)
         : resolved;
+      if (!kinds.probes[fitted.kind]?.canSurge && planned.faults.some(({ surge }) => surge?.probe === name))
+        throw new ExpectedError(
+          `it would only make ${fitted.kind} checks of this Service, whose rate can't rise; give a path`,
+        );
       if (spec.optional) await requireRunnable(name, { ...probes, [name]: fitted }, planned, input);
       probes[name] = fitted;
       if (says) found.routes.push(`${name}: ${says}`);
@@ -204,7 +208,7 @@ async function requireRunnable(name: string, probes: Scenario["probes"], plan: P
   const observers = placeObservers(scenario, inventory, seed);
   if (kinds.probes[probes[name]!.kind]?.traffic) {
     const takesMs = longestDrillMs(scenario, [...plan.faults, ...(plan.responses ?? [])]) + (input.extraMs ?? 0);
-    refuseFor(trafficRefusals(demandsOf(scenario, kinds, { observers }), environment, takesMs));
+    refuseFor(trafficRefusals(demandsOf(scenario, kinds, { ...plan, observers }), environment, takesMs));
   }
   const { requireApproval, windows, blackouts } = environment;
   const isGuarded = (environment.protected && !input.allowProtected) || requireApproval || windows || blackouts;

@@ -3,7 +3,7 @@ import { pathAndQuery } from "../../scenarios/placeholders.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Load } from "../../scenarios/traffic.ts";
 import { formatRate } from "../../scenarios/values.ts";
-import { advice, matchesPattern, observersOf, time, type Plan } from "../core/index.ts";
+import { advice, matchesPattern, observersOf, peakFactor, rounded, time, type Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { routeOf, serviceNamedBy, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import { hostsOfRequest, requestWarnings, type RequestSpec, type World } from "../platform/index.ts";
@@ -73,7 +73,10 @@ export function demandsOf(
 ): TrafficDemand[] {
   const ofProbes = Object.entries(probes).flatMap(([name, spec]) => {
     const traffic = kinds.probes[spec.kind]?.traffic?.(spec, observersOf(name, plan).length);
-    return traffic ? [{ who: `probe ${name}`, ...traffic }] : [];
+    if (!traffic) return [];
+    const factor = peakFactor(name, plan.faults?.map(({ surge }) => surge) ?? []);
+    if (factor === 1) return { who: `probe ${name}`, ...traffic };
+    return { ...traffic, who: `probe ${name} at its peak`, perSecond: rounded(factor * traffic.perSecond, 6) };
   });
   const ofLoads = Object.entries(load).map(([name, one]) => {
     const parts = partsOf(name, one);

@@ -67,6 +67,7 @@ const probe = defineProbe<Spec>({
   example: { url: "http://shop.example.com/health", rate: "50/s" },
   schema,
   isClient: true,
+  canSurge: true,
   traits: {
     wording: {
       failed: "requests failed",

@@ -17,10 +17,11 @@ export async function sweepEnvironment(input: Input): Promise<SweepFindings & { 
     isClean,
     undone,
     rulesOut: (run: string, kind: string): boolean =>
-      forHuman.length === 0 &&
-      !notDue.some((one) => one.run === run) &&
-      input.kinds.faults[kind]?.fromTags !== undefined &&
-      !input.kinds.faults[kind].isUntagged,
+      input.kinds.faults[kind]?.raisesLoad === true ||
+      (forHuman.length === 0 &&
+        !notDue.some((one) => one.run === run) &&
+        input.kinds.faults[kind]?.fromTags !== undefined &&
+        !input.kinds.faults[kind].isUntagged),
   });
   const lock = await lockForSweep(input);
   if ("idle" in lock) return findings(lock.idle, await input.conclude(lock.idle, true));

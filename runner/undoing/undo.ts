@@ -38,6 +38,7 @@ export interface UndoInput {
   /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
   readonly hitMachines?: FaultContext["hitMachines"];
+  readonly surges?: FaultContext["surges"];
   note(text: string): void;
   /** As {@link FaultContext.markRestarted}; left out where nothing counts targets any more. */
   markRestarted?(ids: readonly string[]): void;
@@ -105,6 +106,7 @@ export async function undoFault({
   injection,
   cutShortMs,
   hitMachines,
+  surges,
 }: UndoInput): Promise<Undone> {
   if (!fault.undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
   // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
@@ -145,6 +147,7 @@ export async function undoFault({
             signal,
             deadlineMs: untilMs,
             hitMachines,
+            surges,
             note,
             awaits,
             notAsBefore,

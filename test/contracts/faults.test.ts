@@ -28,33 +28,9 @@ describe("every kind of fault", () => {
 });
 
 function honours(kind: string, fault: Fault): void {
-  const aZone = someTargets(fault);
-
-  // Only the environment knows what a command does.
-  if (!fault.needs?.includes("commands"))
-    it("has words for headlines", () => {
-      const { participle, clause } = fault.traits?.wording ?? {};
-      assert.match(participle ?? clause ?? "", /^(?:[\w /']|\{targets\}|\{[\w ]+\|[\w ]+\})+$/);
-    });
-
   it("has a summary that fits into 80 columns", () => {
     assert.match(fault.summary, /^[a-z].{20,58}[^.]$/);
     assert.match(fault.description ?? "None.", /^[A-Z].*\.$/);
-  });
-
-  it("has an example that loads and plans", async () => {
-    const drill = loadScenario(drillWithFault({ faults, probes }, kind), {
-      file: kind,
-      vocabulary: { faults, probes },
-    });
-    const [spec] = fault.responds ? drill.respond! : drill.faults;
-    assert.equal(spec!.kind, kind);
-    const { select, ...own } = fault.example;
-    const plan = await underTest(fault).plan({
-      ...own,
-      select: select?.zone === "any" ? { ...select, zone: "eu-west-1b" } : select,
-    });
-    assert.deepEqual(plan.objections, []);
   });
 
   it("describes its own keys, repeats no common key, and rejects unknown ones", () => {
@@ -75,6 +51,32 @@ function honours(kind: string, fault: Fault): void {
       fault.selects.filter((key) => !(key in selectSchema.shape)),
       [],
     );
+  });
+
+  // It changes nothing on the platform: see test/runner/faults/surge.test.ts.
+  if (fault.raisesLoad) return;
+  const aZone = someTargets(fault);
+
+  // Only the environment knows what a command does.
+  if (!fault.needs?.includes("commands"))
+    it("has words for headlines", () => {
+      const { participle, clause } = fault.traits?.wording ?? {};
+      assert.match(participle ?? clause ?? "", /^(?:[\w /']|\{targets\}|\{[\w ]+\|[\w ]+\})+$/);
+    });
+
+  it("has an example that loads and plans", async () => {
+    const drill = loadScenario(drillWithFault({ faults, probes }, kind), {
+      file: kind,
+      vocabulary: { faults, probes },
+    });
+    const [spec] = fault.responds ? drill.respond! : drill.faults;
+    assert.equal(spec!.kind, kind);
+    const { select, ...own } = fault.example;
+    const plan = await underTest(fault).plan({
+      ...own,
+      select: select?.zone === "any" ? { ...select, zone: "eu-west-1b" } : select,
+    });
+    assert.deepEqual(plan.objections, []);
   });
 
   it("lists its IAM actions, each once, or its RBAC rules", () => {

@@ -129,6 +129,8 @@ async function planned(spec: FaultSpec, seed: number, { world, inventory }: Retu
 
 describe("the same seed gives the same targets and plan hash, in whatever order APIs list things", () => {
   for (const [kind, fault] of Object.entries(kinds.faults)) {
+    // It has no targets.
+    if (fault.raisesLoad) continue;
     it(kind, async () => {
       const platform = crowdedPlatform(fault);
       const rng = seeded(Number(process.env["SEED"] ?? 1));

@@ -9,6 +9,8 @@ describe("the undo of", () => {
   for (const [kind, fault] of Object.entries(faults)) {
     // Chores fail in ways of their own: see test/runner/faults/etcd-chores.test.ts.
     if (fault.traits?.isChore) continue;
+    // It changes nothing on the platform: see test/runner/faults/surge.test.ts.
+    if (fault.raisesLoad) continue;
     if (fault.undo) describe(kind, () => undoesEverything(fault, someTargets(fault, 2)));
   }
   describe("asg-suspend, of several processes", () =>

@@ -155,6 +155,8 @@ describe("a drill whose service is never affected", () => {
   for (const [kind, fault] of Object.entries(faults)) {
     // Chores fail in ways of their own: see test/runner/faults/etcd-chores.test.ts.
     if (fault.traits?.isChore) continue;
+    // It changes nothing on the platform: see test/runner/faults/surge.test.ts.
+    if (fault.raisesLoad) continue;
     describe(`with ${kind}`, () => {
       const spec = someTargets(fault);
 

@@ -24,7 +24,9 @@ function faultsOf({ faults }: Kinds, way: Way): string[] {
   const wayOf = ({ permissions, needs }: Kinds["faults"][string]): Way =>
     needs?.includes("kubernetes") ? "kubernetes" : permissions.iam.length > 0 ? "aws" : "machines";
   return Object.entries(faults).flatMap(([kind, fault]) =>
-    !apart.includes(kind) && !fault.responds && !fault.traits?.isChore && wayOf(fault) === way ? [kind] : [],
+    !apart.includes(kind) && !fault.responds && !fault.raisesLoad && !fault.traits?.isChore && wayOf(fault) === way
+      ? [kind]
+      : [],
   );
 }
 

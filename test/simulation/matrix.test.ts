@@ -53,7 +53,10 @@ describe("a drill whose only probe is unrelated to its fault", function () {
   this.timeout(15 * 60_000);
   const ran = new Map<string, Promise<Result[]>>();
   // The simulated etcd has fixed members. test/runner/faults/etcd-chores.test.ts has the failures of chores.
-  const names = Object.keys(kinds.faults).filter((kind) => !kinds.faults[kind]!.traits?.isChore);
+  // A surge has no targets.
+  const names = Object.keys(kinds.faults).filter(
+    (kind) => !kinds.faults[kind]!.traits?.isChore && !kinds.faults[kind]!.raisesLoad,
+  );
   const resultsOf = (kind: string): Promise<Result[]> => {
     if (!ran.has(kind)) ran.set(kind, runKind(kind, kinds.faults[kind]!, names.indexOf(kind)));
     return ran.get(kind)!;

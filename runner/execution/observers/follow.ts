@@ -1,4 +1,4 @@
-import { messageOf, withDeadline, type Clock } from "../../core/index.ts";
+import { messageOf, withDeadline, type Clock, type TimedSurge } from "../../core/index.ts";
 import type { ObserverLine } from "../../platform/index.ts";
 import type { LoginRelay } from "./logins.ts";
 import type { Batch, Begin, Call, Handover } from "./protocol.ts";
@@ -52,6 +52,9 @@ export interface FollowInput {
   readonly clock: Clock;
   runTime(clockMs: number): number;
   share(): number;
+  surges(): readonly TimedSurge[];
+  /** It now follows these surges. */
+  confirm(surges: readonly TimedSurge[]): void;
   readonly logins?: LoginRelay;
   /** Gets each batch once, in order, with how far its times may be off. */
   take(batch: Batch, clockMs: number): void;
@@ -88,6 +91,7 @@ export function follow(input: FollowInput): Followed {
     const isDue = known.calls >= firstCalls && !known.hasBegun;
     const begin = isDue ? { ...input.begin, offsetMs: known.offset.settle() } : undefined;
     const { boot, after } = known;
+    const surges = input.surges();
     const request: Call = {
       token,
       boot,
@@ -96,6 +100,7 @@ export function follow(input: FollowInput): Followed {
       end,
       mostBytes: line.mostBytes,
       share: input.share(),
+      ...(surges.length > 0 && { surges }),
       grants: input.logins?.grants(),
     };
     const sentMs = runTime(clock.now());
@@ -116,6 +121,7 @@ export function follow(input: FollowInput): Followed {
       input.begun();
       begun.resolve();
     }
+    input.confirm(surges);
     input.logins?.heard(answer);
     for (const batch of answer.batches) {
       if (batch.n <= known.after) continue;

@@ -1,4 +1,4 @@
-import { messageOf, rounded, type Clock } from "../../core/index.ts";
+import { messageOf, rounded, type Clock, type TimedSurge } from "../../core/index.ts";
 import type { Journal } from "../../journal/index.ts";
 import type { OpenProbe } from "../../kinds/index.ts";
 import { asker, recordBlindness } from "../ask-probe.ts";
@@ -20,6 +20,7 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
   const kept: Batch[] = [];
   const stops: (() => Promise<void>)[] = [];
   let [count, share, calledMs] = [0, 1, clock.now()];
+  const surges = { all: [] as readonly TimedSurge[] };
   let begun = Promise.resolve();
   let offsetInUseMs: number | undefined;
   let ended: Promise<void> | undefined;
@@ -62,7 +63,7 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
       runTime: (ms) => rounded(ms + offsetMs, 3),
       append: (type, body) => void kept.push({ n: (count += 1), type, body } as Batch),
     };
-    const ask = asker({ journal, clock, blind: recordBlindness(journal, () => {}), share: () => share });
+    const ask = asker({ journal, clock, blind: recordBlindness(journal, () => {}), share: () => share, surges });
     const opened = await Promise.all(
       Object.entries(orders.probes).map(async ([name, { kind, every: everyMs, timeout: timeoutMs }]) => ({
         name,
@@ -81,6 +82,7 @@ export function observer({ orders, clock, boot, open, exit }: ObserverInput): (c
     const nowMs = clock.now();
     if (call.boot === boot) {
       [calledMs, share] = [nowMs, call.share];
+      surges.all = call.surges ?? [];
       kept.splice(0, kept.findLastIndex(({ n }) => n <= call.after) + 1);
       if (call.end) await (ended ??= begun.then(stopAll));
       else if (call.begin && !ended)

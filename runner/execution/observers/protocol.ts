@@ -1,4 +1,5 @@
 import type { ProbeSpec } from "../../../scenarios/schema.ts";
+import type { TimedSurge } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { EntryBodies } from "../../journal/index.ts";
 import type { LoginProblem } from "../../platform/index.ts";
@@ -36,6 +37,8 @@ export interface Call {
   readonly mostBytes: number;
   /** The share of its requests to send. */
   readonly share: number;
+  /** All so far, on the run's clock. */
+  readonly surges?: readonly TimedSurge[] | undefined;
   readonly end: boolean;
   /** The current tokens, sealed. */
   readonly grants?: string | undefined;

@@ -21,6 +21,7 @@ import { streamOf, type OpenedProbe } from "../ask-probe.ts";
 import { StreamState } from "../ask-repeatedly.ts";
 import type { LoginNotes } from "../login-notes.ts";
 import { noteFact, Stop } from "../record.ts";
+import type { Surges } from "../traffic/surges.ts";
 import { follow, type Followed } from "./follow.ts";
 import { credentialsForObservers, loginRelay } from "./logins.ts";
 import { merging, type Expected } from "./merge.ts";
@@ -43,6 +44,7 @@ export interface ObserversInput {
   readonly observerPool?: ObserverPool | undefined;
   readonly lagMs?: number;
   readonly share?: () => number;
+  readonly surges?: Surges;
   readonly stopping?: AbortSignal;
   readonly beyond?: { readonly longestMs: number } | undefined;
 }
@@ -131,6 +133,8 @@ export async function startObservers(input: ObserversInput): Promise<StreamState
       clock,
       runTime: (ms) => journal.runTime(ms),
       share: input.share ?? (() => 1),
+      surges: () => input.surges?.all ?? [],
+      confirm: (surges) => input.surges?.confirm(observer, surges),
       take: (batch, clockMs) => merged.take(observer, streams, batch, clockMs),
       begun() {
         journal.append("observer", { name: observer, ...line.place() });

@@ -16,6 +16,8 @@ export interface OpenLoopOptions {
   readonly clock: Clock;
   /** The share of the requests to send, from 0 to 1; all by default. Unless it is 0, every window gets one. */
   readonly share?: (() => number) | undefined;
+  /** By how much the rate is multiplied at this clock time. */
+  rateFactor?(atMs: number): number;
   /** Takes each window once all of its requests are settled; a later one may come first. */
   record(window: RequestWindow): void;
   /** The harness stalled, and skipped the requests that were due. */
@@ -69,6 +71,9 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   let current = new OpenWindow(startAtMs, startAtMs + windowMs);
   open.add(current);
   let next = 0;
+  /** How much sooner than by `arrivals` the next request is due, after a time at a higher rate. */
+  let aheadMs = 0;
+  let factor = 1;
   let owed = 0;
   let sentMs = startAtMs;
   let sentBeforeMs = startAtMs;
@@ -85,14 +90,21 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     return false;
   }
 
+  /** Moves on from the request that was due at this time, and returns when the next one is. */
+  function advance(dueMs: number): number {
+    next += 1;
+    factor = options.rateFactor?.(dueMs) ?? 1;
+    if (factor !== 1) aheadMs += (arrivals(next) - arrivals(next - 1)) * (1 - 1 / factor);
+    return startAtMs + arrivals(next) - aheadMs;
+  }
+
   function onTick(): void {
     let blindFromMs: number | undefined;
-    let dueMs = startAtMs + arrivals(next);
+    let dueMs = startAtMs + arrivals(next) - aheadMs;
     let readAtMs = Infinity;
     for (let nowMs = clock.now(); dueMs <= nowMs + togetherMs && nowMs < readAtMs; nowMs = clock.now()) {
       if (isSkipped(dueMs)) {
-        next += 1;
-        dueMs = startAtMs + arrivals(next);
+        dueMs = advance(dueMs);
         continue;
       }
       const lateMs = nowMs - dueMs;
@@ -111,12 +123,11 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
         options.sent?.(lateMs);
         send(window, fromMs, nowMs);
       }
-      next += 1;
-      dueMs = startAtMs + arrivals(next);
+      dueMs = advance(dueMs);
     }
     if (blindFromMs !== undefined) options.blind(blindFromMs, clock.now());
     closeSettled();
-    const isAlone = arrivals(next + 1) - arrivals(next) >= togetherMs;
+    const isAlone = arrivals(next + 1) - arrivals(next) >= togetherMs * factor;
     const wakeMs = isAlone ? dueMs : dueMs + togetherMs;
     takeBackTick = clock.schedule(wakeMs < clock.now() ? clock.now() + readMs : wakeMs, onTick);
   }

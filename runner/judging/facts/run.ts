@@ -230,6 +230,12 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
     lastedMs: number,
     neededMs: number.optional(),
   }),
+  fact("load-not-sent", "Too few of a surge's requests were sent", { fault: text, scheduled: number, sent: number }),
+  fact("short-peak", "A surge was at its peak for less than recovery.stableFor", {
+    fault: text,
+    lastedMs: number,
+    neededMs: number,
+  }),
   fact("idle-responses", "Responses had nothing to fix", { responses: list(text), probes: list(text) }),
   fact(
     "left-missing",

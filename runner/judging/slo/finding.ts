@@ -355,7 +355,7 @@ export function requestsIn(stream: StreamHistory, window: Window): RequestSum {
   };
 }
 
-function missing({ windows, spacingMs }: RequestHistory, { fromMs, toMs }: Window): number {
+function missing({ windows, spacingMs, peakSpacingMs = spacingMs }: RequestHistory, { fromMs, toMs }: Window): number {
   let reachedMs = fromMs;
   let missingMs = 0;
   for (const one of windows) {
@@ -365,5 +365,5 @@ function missing({ windows, spacingMs }: RequestHistory, { fromMs, toMs }: Windo
     reachedMs = Math.max(reachedMs, one.toMs);
   }
   missingMs += Math.max(0, toMs - reachedMs);
-  return Math.round(missingMs / spacingMs);
+  return Math.round(missingMs / peakSpacingMs);
 }

@@ -52,16 +52,34 @@ export function recoveryFrom(
   const cutMs = recoveryEndMs(fault, faults, endMs);
   // A probe that lags may report this fault only after the next one.
   const toMs = probe.delayMs && cutMs - fromMs < probe.delayMs + stableForMs ? endMs : cutMs;
-  const whole = { recovery: recoveryOf(probe, { fromMs, toMs, isCut: toMs !== endMs, limitMs }, stableForMs), toMs };
+  const until = (ms: number) => ({
+    recovery: recoveryOf(probe, { fromMs, toMs: ms, isCut: ms !== endMs, limitMs }, stableForMs),
+    toMs: ms,
+  });
+  // Less load is no recovery, and what fails while a service scales back says nothing on when it carried the surge.
+  const surgeEndMs = probe.traits.countsRequests ? endOfSurge(fault, faults) : Infinity;
+  const loaded = surgeEndMs < toMs ? until(surgeEndMs) : undefined;
+  const isCut = fault.surge?.probe === probe.name || (loaded?.recovery?.wasBad && loaded.recovery.at.max === Infinity);
+  const whole = loaded && isCut ? loaded : until(toMs);
   if (!whole.recovery?.wasBad) return whole;
   for (const nextMs of faults
     .map((one) => faultBar(one).min)
-    .filter((ms) => ms > fromMs && ms < toMs)
+    .filter((ms) => ms > fromMs && ms < whole.toMs)
     .sort((a, b) => a - b)) {
     const recovery = recoveryOf(probe, { fromMs, toMs: nextMs, isCut: true, limitMs }, stableForMs);
     if (recovery?.wasBad && recovery.at.max !== Infinity) return { recovery, toMs: nextMs };
   }
   return whole;
+}
+
+/** When the load fell again, for a surge, or a fault that ended during one; otherwise infinite. */
+function endOfSurge(fault: FaultHistory, faults: readonly FaultHistory[]): number {
+  if (fault.surge) return fault.undoingMs ?? Infinity;
+  const overMs = fault.undone?.atMs ?? faultBar(fault).max;
+  const around = faults.findLast(
+    ({ surge, undoingMs = Infinity }) => surge && surge.fromMs <= overMs && overMs < undoingMs,
+  );
+  return around?.undoingMs ?? Infinity;
 }
 
 /**
