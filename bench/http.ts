@@ -3,6 +3,7 @@
  * autocannon, and Node's sockets alone.
  *
  *     node bench/http.ts --token             only requests with a token and a unique id, beside k6
+ *     node bench/http.ts --ramp              only how closely a surge follows its ramp
  *     node bench/http.ts --against <folder>  only plain requests, beside another checkout
  */
 import { execFileSync } from "node:child_process";
@@ -16,7 +17,12 @@ import { printFigures, type Figure } from "./figures.ts";
 import { byTurns, costOf, root, scratchFile, start } from "./measure.ts";
 
 const { values: only } = parseArgs({
-  options: { token: { type: "boolean" }, against: { type: "string" }, rounds: { type: "string", default: "2" } },
+  options: {
+    ramp: { type: "boolean" },
+    token: { type: "boolean" },
+    against: { type: "string" },
+    rounds: { type: "string", default: "2" },
+  },
 });
 const settleSeconds = 3;
 const seconds = 6;
@@ -33,12 +39,14 @@ if (!existsSync(join(k6Folder, "bin/k6"))) {
 // The server has to be cheap: it shares the processors with its client.
 const answer = "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: 2\r\n\r\nok";
 let answered = 0;
+let onRequests: ((count: number) => void) | undefined;
 const server = createServer({ noDelay: true }, (socket) => {
   let rest = "";
   socket.setEncoding("latin1").on("data", (text: string) => {
     const requests = (rest + text).split("\r\n\r\n");
     rest = requests.pop()!;
     answered += requests.length;
+    onRequests?.(requests.length);
     if (requests.length > 0) socket.write(answer.repeat(requests.length), "latin1");
   });
   socket.on("error", () => socket.destroy());
@@ -108,6 +116,25 @@ function against(checkout: string): Promise<Figure[]> {
   return beside("5,000 plain requests a second", ours, checkout, peer, 1);
 }
 
+/** What the server gets in each second of a ramp, which is timed from its first request. */
+async function ramp(): Promise<Figure[]> {
+  const [base, peak] = [1_000, 5_000];
+  const counts: number[] = [];
+  let firstMs: number | undefined;
+  onRequests = (count) => {
+    const second = Math.floor((performance.now() - (firstMs ??= performance.now())) / 1e3);
+    counts[second] = (counts[second] ?? 0) + count;
+  };
+  await sender(root, "firedrill", peak, "", [base, settleSeconds * 1e3, seconds * 1e3].join())();
+  onRequests = undefined;
+  const errors = Array.from({ length: seconds }, (_, second) => {
+    const due = base + ((peak - base) * (second + 0.5)) / seconds;
+    return (100 * Math.abs((counts[settleSeconds + second] ?? 0) - due)) / due;
+  });
+  const what = "a ramp from 1,000 to 5,000 a second, in its worst second";
+  return [{ what, measured: Math.max(...errors), unit: "% off its schedule", limit: 2 }];
+}
+
 async function compare(rate: number, rounds: number, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {
   const own = (name: string): Candidate => sender(root, name, rate);
   const candidates = { ours: own("firedrill"), k6: k6(rate), autocannon: own("autocannon"), sockets: own("sockets") };
@@ -135,11 +162,13 @@ async function compare(rate: number, rounds: number, maxRatios: { cpu: number; l
 }
 
 if (only.against !== undefined) printFigures(await against(only.against));
+else if (only.ramp) printFigures(await ramp());
 else if (only.token) printFigures(await withToken());
 else
   printFigures([
     ...(await compare(5_000, 2, { cpu: 1.25, lateness: 1 })),
     ...(await withToken()),
+    ...(await ramp()),
     ...(await compare(20_000, 1, { cpu: 1.6, lateness: 3 })),
   ]);
 server.close();

@@ -23,6 +23,7 @@ export const faultCoverage: Record<string, Coverage> = {
   "process-kill": real("e2e/process-kill", "kills a supervised process"),
   "process-pause": real("e2e/process-by-port", "is paused together with another one"),
   "service-stop": real("e2e/service-stop", "stops a service with its triggers"),
+  surge: real("e2e/surge", "triples the rate"),
   "etcd-space": real("e2e/etcd-space", "is restored by a sweep when the watchdog"),
 
   "dependency-failure": real("hosts/dependency-failure", "is refused on one port"),

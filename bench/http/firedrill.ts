@@ -2,13 +2,14 @@
 import { realClock } from "../../runner/core/clock.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { keepHeapSmall } from "../../runner/core/process.ts";
+import { surgeFactor } from "../../runner/core/surge.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
 import { Latencies } from "../../runner/judging/traffic/latencies.ts";
 import { connect } from "../../runner/platform/index.ts";
 import { requestSchema } from "../../scenarios/traffic.ts";
 
-const [url, perSecond, seconds, token] = process.argv.slice(2) as [string, string, string, string?];
+const [url, perSecond, seconds, token, ramp] = process.argv.slice(2) as [string, string, string, string?, string?];
 const environment = environmentSchema.parse({
   name: "bench",
   traffic: { hosts: ["127.0.0.1"], maxRate: `${perSecond}/s`, maxRequests: 1e7 },
@@ -22,10 +23,15 @@ await sender.ready?.();
 keepHeapSmall();
 const lateness = new Latencies();
 const warmMs = realClock.now() + 3_000;
+const startAtMs = realClock.now() + 100;
+const peakRate = Number(perSecond);
+const [baseRate = peakRate, afterMs = 0, rampMs = 0] = ramp?.split(",").map(Number) ?? [];
+const surges = ramp ? [{ probe: "bench", baseRate, peakRate, rampMs, fromMs: startAtMs + afterMs }] : [];
 const loop = startOpenLoop({
   sender,
-  arrivals: arrivalsAt(Number(perSecond)),
-  startAtMs: realClock.now() + 100,
+  arrivals: arrivalsAt(baseRate),
+  rateFactor: (atMs) => surgeFactor("bench", surges, atMs),
+  startAtMs,
   windowMs: 100,
   timeoutMs: 1_000,
   clock: realClock,

@@ -37,9 +37,10 @@ describe("the catalogue", () => {
         // As written, since loading leaves out the SLOs of optional probes.
         const drill = parse(text) as Scenario;
         const isForLab = drill.lab === "specimen" && !drill.tags.includes("events");
-        // A survey's cell says how long an outage lasts, and a chore is safer finished.
+        // A survey's cell or a surge says how long an outage lasts, and a chore is safer finished.
         const mustFinish =
-          drill.tags.includes("survey") || drill.faults.some(({ kind }) => kinds.faults[kind]!.traits?.isChore);
+          drill.tags.includes("survey") ||
+          drill.faults.some(({ kind }) => kinds.faults[kind]!.raisesLoad ?? kinds.faults[kind]!.traits?.isChore);
         const lasts = drill.faults.some(
           ({ kind, rolling, signal }) => rolling ?? (kinds.faults[kind]!.undo && signal !== "KILL"),
         );
