@@ -131,8 +131,8 @@ async function ramp(): Promise<Figure[]> {
     const due = base + ((peak - base) * (second + 0.5)) / seconds;
     return (100 * Math.abs((counts[settleSeconds + second] ?? 0) - due)) / due;
   });
-  const what = "a ramp from 1,000 to 5,000 a second, in its worst second";
-  return [{ what, measured: Math.max(...errors), unit: "% off its schedule", limit: 2 }];
+  const what = "a ramp from 1,000 to 5,000 a second, off its schedule in the worst second by";
+  return [{ what, measured: Math.max(...errors), unit: "% of requests", limit: 2 }];
 }
 
 async function compare(rate: number, rounds: number, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {

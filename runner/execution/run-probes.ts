@@ -59,6 +59,7 @@ export interface WatchingInput {
   readonly others?: TakenByOthers | undefined;
   changes(): readonly Change[];
   readonly inForce: ProbeContext["inForce"];
+  readonly areFaultsOver?: ProbeContext["areFaultsOver"];
   readonly failRun?: ProbeContext["failRun"];
   /** The share of the drill's HTTP requests to send; all by default. */
   readonly share?: () => number;
@@ -260,6 +261,7 @@ async function openAll({
       answers,
       milestone,
       note,
+      areFaultsOver: context.areFaultsOver,
       failRun: context.failRun,
       ...traces(context.journal, name, spec.kind),
     };

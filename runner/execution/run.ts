@@ -141,6 +141,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       hit: () => injector.hit(),
       changes: () => changes,
       share: () => control.load,
+      areFaultsOver: () => !injector.isUnfinished(),
       inForce: (kind) => injector.inForce(kind),
       surges,
       failRun,

@@ -133,6 +133,8 @@ export interface ProbeContext {
   hit(): readonly HitTarget[];
   /** The zones that are meant to be down now. What serves there is no proof that a service survives. Only a run has it. */
   readonly lostZones?: (() => readonly string[]) | undefined;
+  /** No fault is in force, or still to come. Only a run has it. */
+  readonly areFaultsOver?: (() => boolean) | undefined;
   changes(): readonly Change[];
   /**
    * The clock intervals in which faults of a kind were in force; `toMs` is Infinity while one still is.

@@ -1,8 +1,9 @@
 import { z } from "zod";
-import { defineProbe, inNamespaces, podNodesRule } from "../kinds/index.ts";
+import { defineProbe, inNamespaces, podNodesRule, type ProbeContext } from "../kinds/index.ts";
 import { followWorkloadScaling, selectedAutoscaler } from "./shared/kubernetes/workload-scaling.ts";
+import { awaitingScaleBack } from "./shared/scaling.ts";
 
-export default defineProbe({
+export default defineProbe<{ scalesBack?: boolean }>({
   summary: "records how an autoscaler reacts, and what stops it",
   description:
     "Follows a workload's HorizontalPodAutoscaler, which may be KEDA's: its metric, the desired and ready pods, and the nodes. The report shows where the time went, and names what stopped the scaling. The run has not recovered while the autoscaler is still at work.",
@@ -11,7 +12,12 @@ export default defineProbe({
     "Without the right to list pods.metrics.k8s.io, the rise of the metric counts as part of the decision, and kept connections go unnoticed. Naming a quota takes the right to list events.",
   ],
   example: { select: { namespace: "shop", owner: "deployment/web" } },
-  schema: z.strictObject({}),
+  schema: z.strictObject({
+    scalesBack: z
+      .boolean()
+      .optional()
+      .describe("After the faults, it has only recovered once it has scaled back to its earlier size"),
+  }),
   traits: { wording: { failed: "scaling went on", still: "scaling had not finished" }, hidesLatency: true },
   selects: ["namespace", "owner"],
   permissions: {
@@ -34,5 +40,8 @@ export default defineProbe({
     selectedAutoscaler(all, select, name);
   },
 
-  open: ({ select = {} }, context) => followWorkloadScaling(select, context),
+  open({ select = {}, scalesBack }, context) {
+    const follow = (own: ProbeContext) => followWorkloadScaling(select, own);
+    return scalesBack ? awaitingScaleBack(context, follow) : follow(context);
+  },
 });

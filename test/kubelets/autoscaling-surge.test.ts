@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { baseRate, deployAutoscaled, useAutoscaling, type AutoscaledOptions } from "./autoscaling/index.ts";
+import { isGood, type Seen } from "./cluster/client.ts";
+import { createNamespace, newUser, type Namespace, type User } from "./cluster/index.ts";
+import { cpSync } from "node:fs";
+
+describe("load on real pods with an autoscaler:", function () {
+  this.timeout("12m");
+  useAutoscaling();
+  let shop: Namespace;
+  let user: User;
+
+  async function setUp(options: AutoscaledOptions = {}): Promise<void> {
+    shop = await createNamespace("surge", { labels: { drills: "allowed" } });
+    user = newUser({ kubeconfig: await shop.admin(), place: "inside" });
+    await deployAutoscaled(shop, "checkout", options);
+    await user.expectExit(0, "init", "--namespace", shop.name, "--name", shop.name);
+  }
+
+  async function runWitnessed(code: number, drill: string, ...settings: string[]): Promise<[JudgedRun, Seen]> {
+    const witness = await shop.client("checkout", { perSecond: 1 });
+    const ended = await user.firedrill("run", drill, "--yes", ...settings.flatMap((one) => ["--set", one]));
+    const keep = process.env["FIREDRILL_TEST_KEEP"];
+    if (keep) cpSync(user.folder, join(keep, shop.name), { recursive: true });
+    assert.equal(ended.code, code, ended.stdout + ended.stderr);
+    return [user.report(), await witness.stop()];
+  }
+
+  /** When its requests failed, from the first fault. */
+  const failuresOf = ({ answers }: Seen, { run }: JudgedRun): number[] =>
+    answers.filter((one) => !isGood(one)).map(({ atMs }) => atMs - Date.parse(run.firstFaultAt!));
+
+  /** The witness lost requests, but none after the load is said to have been carried. */
+  function assertCarried(run: JudgedRun, seen: Seen, fromMs = 0): void {
+    const lastMs = Math.max(...failuresOf(seen, run)) - fromMs;
+    const { max } = run.slos[0]!.times![0]!.length;
+    assert.ok(lastMs > 0 && lastMs < max + 1_000, `carried within ${max} ms, and the last loss was at ${lastMs} ms`);
+  }
+
+  const checkout = ["workload=checkout", "path=/", "carried-within=90s"];
+  const countPods = async (): Promise<number> => (await shop.pods("app=checkout")).length;
+
+  it("a surge is carried, and the extra pods go again without a loss", async () => {
+    await setUp();
+    const surge = [`rate=${baseRate / 2}/s`, "to=5x", "scale-back=true"];
+    const [run, seen] = await runWitnessed(0, "traffic-surge", ...checkout, ...surge);
+    assertCarried(run, seen);
+    assert.equal(await countPods(), 1);
+  });
+
+  it("the autoscaler replaces lost capacity", async () => {
+    // Without load, it would scale down before the drill begins.
+    await setUp({ replicas: 3, autoscaler: { minReplicas: 1, behavior: {} } });
+    const [run, seen] = await runWitnessed(0, "capacity-loss-under-load", ...checkout, `rate=${2.5 * baseRate}/s`);
+    assertCarried(run, seen);
+    assert.ok((await countPods()) >= 3);
+  });
+});
