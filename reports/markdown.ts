@@ -37,6 +37,7 @@ import {
 } from "./words/verdicts.ts";
 import { alsoHitInWords } from "./words/faults.ts";
 import { callersHeads, callersTable, callersTitle } from "./words/callers.ts";
+import { scalingLines } from "./words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts";
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { targetsByZone } from "./words/sentences.ts";
@@ -88,6 +89,7 @@ function sections(run: JudgedRun): string[] {
     warning(run),
     `# ${signs[run.verdict.value]} ${run.verdict.value.toUpperCase()}: ${escaped(run.run.title)}`,
     `**${escaped(run.verdict.summary, 2 * mostCharacters.sentence)}** Exit code ${run.verdict.exitCode} (${exitMeaning(run.verdict.exitCode)}).`,
+    ...scalingLines(run).map((line) => escaped(line, 2 * mostCharacters.sentence)),
     ...remediesInWords(run).flatMap(({ text, command }) => [
       escaped(text, 2 * mostCharacters.sentence),
       ...(command === undefined ? [] : [codeBlock(command)]),

@@ -195,9 +195,9 @@ rect.hatch-off { fill: var(--off); } line.hatch-off { stroke: var(--off-deep); s
 .block.no-leader { fill: url(#hatch-bad); }
 .lane text.no-leader, .lane text.unknown { fill: var(--ink); font-weight: 700; paint-order: stroke; stroke: var(--card); stroke-width: 4px; }
 .curves path { fill: none; stroke-width: 1.6; vector-effect: non-scaling-stroke; stroke-linecap: round; stroke-linejoin: round; }
-.curves .p50 { stroke: var(--good-deep); stroke-width: 2.2; } .curves .p99 { stroke: var(--accent); } .curves .max { stroke: var(--max); stroke-dasharray: 2 3; }
+.curves .p50, .curves .actual { stroke: var(--good-deep); stroke-width: 2.2; } .curves .p99, .curves .wanted { stroke: var(--accent); } .curves .max, .curves .bound { stroke: var(--max); stroke-dasharray: 2 3; }
 .key { font-weight: 650; border-bottom: 2.5px solid; }
-.key.p50 { border-color: var(--good-deep); } .key.p99 { border-color: var(--accent); } .key.max { border-bottom-style: dotted; border-color: var(--max); }
+.key.p50, .key.actual { border-color: var(--good-deep); } .key.p99, .key.wanted { border-color: var(--accent); } .key.max, .key.bound { border-bottom-style: dotted; border-color: var(--max); }
 .curves.over .casing { stroke: var(--card); stroke-width: 4; stroke-opacity: 0.8; }
 .curves .p999 { stroke: var(--bad-text); stroke-width: 1.8; stroke-dasharray: 1.5 5; } .key.p999 { border-bottom-style: dotted; border-color: var(--bad-text); }
 .heat path { fill: var(--heat); shape-rendering: crispEdges; }

@@ -24,6 +24,7 @@ import {
 import { latencyLane, slowdownLane } from "./latency.ts";
 import { andMore, html, name, type Content, type Markup } from "./markup.ts";
 import { loadRequests, streamRequests, totalLanes } from "./requests.ts";
+import { scalingLanes } from "./scaling.ts";
 import { writeLanes } from "./writes.ts";
 import { holderLanes, type HolderLane } from "../words/roles.ts";
 
@@ -111,7 +112,7 @@ ${grid(view, run)}
 ${axisLane(run, view)}
 ${phaseLane(run, view)}
 ${run.measured ? workLane(run, view, run.measured) : run.faults.length > 0 && faultLane(run, view, "faults", run.faults)}${run.responses && run.responses.given.length > 0 && faultLane(run, view, "responses", run.responses.given)}
-${run.probes.map((probe) => [probeLanes(run, view, probe), writeLanes(run, view, probe.name)])}
+${run.probes.map((probe) => [probeLanes(run, view, probe), writeLanes(run, view, probe.name), scalingLanes(run, view, probe.name)])}
 ${run.loads && run.loads.length > 0 && loadRequests(view, run)}
 ${holderLanes(run).map((lane) => holderLane(lane, view))}
 ${run.lives.length > 0 && lifeLanes(run, view)}

@@ -4,6 +4,7 @@ import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/in
 import { outcomeOfWork } from "../words/events.ts";
 import { wholeZones } from "../words/spared.ts";
 import { notBack, recoveryName } from "../words/recoveries.ts";
+import { scalingLines, unitOf } from "../words/scaling.ts";
 import { remediesInWords } from "../words/remedies.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
 import {
@@ -45,9 +46,10 @@ export function hero(run: JudgedRun): Markup {
     ({ text, command }) =>
       html`<p class="unchecked">${text}</p>${command !== undefined && html`<pre class="command unchecked">${command}</pre>`}`,
   );
+  const stages = scalingLines(run).map((line) => html`<p class="unchecked">${figures(line)}</p>`);
   return html`<section class="hero ${value}" aria-labelledby="verdict">
 <div class="word">${sign(value)}<h2 id="verdict"><span class="unseen-text">Verdict: </span>${value}</h2></div>
-<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${remedies}${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
+<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${stages}${remedies}${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
 <dl class="figures">${keyFigures(run).map(
@@ -66,6 +68,7 @@ function keyFigures(run: JudgedRun): Figure[] {
     held(run),
     hit(run),
     lastBack(run),
+    scaled(run),
     withoutLeader(run),
     { name: "score", value: scoreText(run.score.value), detail: name(behindScore(run.score)) },
     { name: "run", value: time(run.run.endMs - run.run.startMs), detail: utcOf(run.run.startedAt) },
@@ -97,8 +100,13 @@ function hit(run: JudgedRun): Figure {
   return { name: "hit", value: count(targets.size, "target"), detail };
 }
 
+function scaled({ scaling: [first] = [] }: JudgedRun): Figure | null {
+  if (!first) return null;
+  return { name: `${unitOf(first)}s`, value: `${first.before} → ${first.peakReady}`, detail: name(first.target) };
+}
+
 function lastBack(run: JudgedRun): Figure | null {
-  const expected = run.waterfall.filter(({ forGood }) => forGood === undefined);
+  const expected = run.waterfall.filter(({ forGood, until }) => forGood === undefined && !until);
   if (expected.length === 0) return null;
   const missing = expected.filter((recovery) => recovery.whole === null);
   if (missing.length > 0) {

@@ -29,6 +29,7 @@ import {
   tally,
 } from "../words/verdicts.ts";
 import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
+import { scalingLines } from "../words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
 import { clockOf, moment, nothing } from "../words/times.ts";
@@ -305,6 +306,9 @@ export function verdict(run: JudgedRun, style: Style): string[] {
   const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
   const last = more.at(-1) ?? first!;
   const below = [
+    ...scalingLines(run)
+      .flatMap((line) => sentenceLines(visible(line), style.columns && style.columns - 2))
+      .map((line) => `  ${line}`),
     ...remediesInWords(run).flatMap(({ text, command }) => [
       ...sentenceLines(visible(text), style.columns),
       ...(command === undefined ? [] : [`  ${visible(command)}`]),

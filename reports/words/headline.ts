@@ -12,6 +12,7 @@ import { causeInWords } from "./findings.ts";
 import { allFailedRequests, longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
+import { lateSurge, scalingInHeadline } from "./scaling.ts";
 import { aside, because, calledOf, clauses, interruption, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
 import { sparedInWords } from "./spared.ts";
@@ -34,6 +35,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
   const summary = [
     ...breachOf(run),
     ...story,
+    ...scalingInHeadline(run),
     ...earlyUndoInWords(run).map(sentence),
     ...callersInHeadline(run).filter((one) => !story.includes(one)),
     // Lost data is named however the run ended.
@@ -229,8 +231,12 @@ function decidedBy(slo: SloFacts, doubt: string, run: RunFacts): string[] {
     (causedBy?.code === "too-late" && !causedBy.slowest) ||
     (causedBy?.code === "stuck" && causedBy.after === "fault");
   const cause = causedBy && !isSaid ? [causeInWords(causedBy)] : [];
-  const others = run.slos.filter((one) => one !== slo && one.verdict === verdict).map((one) => `“${one.name}”`);
+  const surge = verdict === "broken" ? lateSurge(slo, run) : undefined;
+  const others = run.slos
+    .filter((one) => one !== (surge?.slo ?? slo) && one.verdict === verdict)
+    .map((one) => `“${one.name}”`);
   const more = others.length > 0 ? [`also ${verdict}: ${listedInProse(others)}`] : [];
+  if (surge) return [surge.text, ...[...more, ...(doubt ? [`note that ${doubt}`] : [])].map(sentence)];
   const seen = whoSawWhat([slo.probe], run);
   const isGapSaid =
     slo.basis.code === "gap" &&
@@ -284,7 +290,7 @@ function leftBehind(
 ): string {
   if (actsOf(run).length === 0) return "nothing was broken";
   const restored = wasUndone ? "all faults were undone" : "there was nothing to undo";
-  if (notBack.length === 0 && run.waterfall.length === 0) return restored;
+  if (notBack.length === 0 && run.waterfall.every(({ until }) => until)) return restored;
   if (notBack.length > 0)
     return `${restored}, but ${listedInProse(notBack)} ${notBack.length === 1 ? "is" : "are"} not back yet`;
   if (watched?.back === null) return restored;

@@ -67,8 +67,10 @@ export function recoveryName({ target, zone, node }: Recovery): string {
 }
 
 /** How long a target was down, or that it is gone for good; null if its recovery wasn't seen. */
-export function recoveryTime({ whole, forGood, steps }: Recovery): string | null {
+export function recoveryTime({ whole, forGood, steps, until }: Recovery): string | null {
   if (whole === null) return null;
+  if (until === "scaled") return `scaled after ${measuredTime(whole)}`;
+  if (until) return `carried the load ${whole.max === 0 ? "throughout" : `after ${measuredTime(whole)}`}`;
   if (forGood !== undefined) return `gone for good after ${measuredTime(whole)}: ${forGood}`;
   if (whole.max === 0) return "was not seen to be down";
   // Only the undo checked it: the software on it may have taken longer.
@@ -78,7 +80,8 @@ export function recoveryTime({ whole, forGood, steps }: Recovery): string | null
 }
 
 /** Shown when {@link recoveryTime} is null. */
-export function unseenWay({ forGood }: Recovery): string {
+export function unseenWay({ forGood, until }: Recovery): string {
+  if (until) return `not seen to ${until === "scaled" ? "scale" : "carry the load"}`;
   return forGood === undefined ? notBack : `not seen to disappear, and it has no replacement: ${forGood}`;
 }
 

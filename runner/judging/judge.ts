@@ -23,6 +23,7 @@ import { isOpen, verdictOf } from "./verdict.ts";
 import { allowingForLogins } from "./logins.ts";
 import { byObservers, judgedObservers } from "./observers.ts";
 import { narrowed, type RunPart } from "./parts.ts";
+import { judgeScaling } from "./scaling.ts";
 import { scoreOf } from "./score.ts";
 import { surgeOf } from "./surges.ts";
 import type { Window } from "./slo/finding.ts";
@@ -71,6 +72,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   const measured = measuredIn(history);
   const undoneEarly = undoneEarlyIn(history);
   const capacity = judgeCapacity(history.capacity);
+  const scaling = judgeScaling(history);
   const failovers = judgeFailovers(history);
   const observers = judgedObservers(history);
   const responses = judgedResponses(history, (response) => judgedFault(response, history));
@@ -124,7 +126,8 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
     ...holderTimelines(milestones, endMs),
     ...(failovers.length > 0 && { failovers }),
     lives: withDowntime([...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)], targets),
-    waterfall: recoveries,
+    waterfall: [...scaling.flatMap(({ recovery }) => recovery ?? []), ...recoveries],
+    ...(scaling.length > 0 && { scaling: scaling.map(({ facts }) => facts) }),
     ...(capacity.length > 0 && { capacity }),
     ...(history.writes.size > 0 && { writes: judgeWrites(history) }),
     milestones,

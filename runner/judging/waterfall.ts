@@ -45,7 +45,12 @@ export function waterfall(targets: readonly JudgedTarget[], input: WaterfallInpu
     });
 }
 
-function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[], whole: Bar | null): RecoveryFacts {
+export function recoveryBy(
+  target: Target,
+  fault: FaultHistory,
+  steps: readonly Step[],
+  whole: Bar | null,
+): RecoveryFacts {
   const timed = withDurations(inOrder(steps));
   // The SLOs wait for all targets, so that step isn't this target's own, and a check is no cause of delay.
   const own = timed.filter(({ step }) => step !== sloStep && step !== checkStep);
@@ -63,7 +68,7 @@ function recoveryBy(target: Target, fault: FaultHistory, steps: readonly Step[],
   };
 }
 
-function since(begun: Bar, { min, max }: Bar): Bar {
+export function since(begun: Bar, { min, max }: Bar): Bar {
   return { min: Math.max(0, min - begun.max), max: max - begun.min };
 }
 
@@ -161,15 +166,16 @@ export interface OwnLength {
 /** How long each step took by itself, so that runs can be compared step by step. */
 export function ownLengths(waterfall: readonly RecoveryFacts[]): OwnLength[] {
   const longest = new Map<string, OwnLength>();
-  for (const { fault, steps } of waterfall) {
+  for (const { fault, steps, until } of waterfall) {
     // The time of a check depends on when firedrill looked.
     const seen = new Map(
       steps.flatMap(({ step, at }) => (at && step !== checkStep ? [[step, (at.min + at.max) / 2] as const] : [])),
     );
-    for (const { step } of steps) {
+    for (const { step, tookMs } of steps) {
       const endMs = seen.get(step);
       if (step === "fault" || endMs === undefined) continue;
-      const ms = Math.max(0, endMs - beginOf(step, steps, seen));
+      // Each step of a scale-up waits for the one before.
+      const ms = Math.max(0, until ? (tookMs ?? 0) : endMs - beginOf(step, steps, seen));
       const key = JSON.stringify([fault, step]);
       if ((longest.get(key)?.ms ?? -Infinity) < ms) longest.set(key, { fault, step, ms });
     }

@@ -18,6 +18,7 @@ export const scalingSchema = scaledSchema.extend({
   stoppedBy: scalingObstacleSchema.optional().describe("What was still in its way when the fault ended"),
   delayedBy: scalingObstacleSchema.optional().describe("What was in its way for a time"),
   scaledBack: bar.optional().describe("When it was back at its size from before, with no pod still terminating"),
+  stages: list(z.object({ stage: text, tookMs: number })).describe("Its steps in `waterfall`, summed over all rounds"),
   readings: list(scalingReadingSchema.extend({ atMs: instant })).describe("Its state at each change"),
 });
 export type ScalingFacts = z.output<typeof scalingSchema>;

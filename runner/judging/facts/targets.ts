@@ -81,6 +81,10 @@ export const recovery = part({
   },
   facts: {
     id: text.optional().describe("With `fault`, identifies its record in `targets`"),
+    until: z
+      .enum(["load-carried", "scaled"])
+      .optional()
+      .describe("It was scaled up rather than hit, and `whole` ends with this"),
     notReplaced: notReplaced.optional().describe("Why nothing replaces it; `whole` then ends when it was gone"),
   },
   words: { forGood: text.optional().describe("Why nothing replaces it") },

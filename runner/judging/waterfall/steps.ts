@@ -54,7 +54,7 @@ export function newsOf(target: Target, milestones: readonly Milestone[]): Milest
 }
 
 /** A change happened after the old state was last seen, and after the fault that caused it. */
-export function barOf({ notYet, seen }: Milestone, begun: Bar): Bar {
+export function barOf({ notYet, seen }: Pick<Milestone, "notYet" | "seen">, begun: Bar): Bar {
   return { min: Math.min(seen, Math.max(notYet ?? begun.min, begun.min)), max: seen };
 }
 

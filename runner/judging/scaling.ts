@@ -1,0 +1,127 @@
+/** What each autoscaler did under a fault, where the time went, and what was in its way. */
+import { scalingObstacles, type ScalingObstacle, type ScalingReading } from "../core/index.ts";
+import type { EntryBodies } from "../journal/index.ts";
+import type { ScalingFacts } from "./facts/scaling.ts";
+import { faultBar } from "./fault-times.ts";
+import type { RecoveryFacts } from "./judged-run.ts";
+import type { FaultHistory, History } from "./run-history.ts";
+import { windowOf } from "./slo/finding.ts";
+import { recoveryFrom, type Recovered } from "./slo/recovery.ts";
+import { undoBeganMs } from "./until-undo.ts";
+import { recoveryBy, since } from "./waterfall.ts";
+import { scalingSteps, type ScalingStep } from "./waterfall/scaling.ts";
+import { barOf } from "./waterfall/steps.ts";
+
+type Change = EntryBodies["scaling"];
+
+export interface JudgedScaling {
+  readonly facts: ScalingFacts;
+  /** Its row of the waterfall, if it had to scale. */
+  readonly recovery?: RecoveryFacts;
+}
+
+export function judgeScaling(history: History): JudgedScaling[] {
+  const injected = history.faults.filter(({ injectedMs }) => injectedMs !== null);
+  const fault = injected.find(({ surge }) => surge) ?? injected[0];
+  if (!fault) return [];
+  const own = history.scaling.filter(({ probe }) => probe in history.started.scenario.probes);
+  return [...Map.groupBy(own, ({ probe, target }) => `${probe} ${target}`).values()].map((all) =>
+    judgeOne(all, fault, history),
+  );
+}
+
+function judgeOne(all: readonly Change[], fault: FaultHistory, history: History): JudgedScaling {
+  const begun = faultBar(fault);
+  const endMs = Math.min(fault.undoingMs ?? undoBeganMs(fault, history), windowOf(history).toMs);
+  const first = all.findLast(({ seen }) => seen <= begun.min) ?? all[0]!;
+  const changes = [first, ...all.slice(all.indexOf(first) + 1).filter(({ seen }) => seen <= endMs)];
+  const readings = changes.map(({ reading }) => reading);
+  const { probe, target, namespace, autoscaler } = first;
+  const [before, last] = [first.reading.desired, readings.at(-1)!];
+  const peakDesired = Math.max(...readings.map(({ desired }) => desired));
+  const peakReady = Math.max(...readings.map(({ ready }) => ready));
+  const [peakMetric] = readings
+    .flatMap(({ metric }) => metric ?? [])
+    .sort((a, b) => b.value / b.target - a.value / a.target);
+
+  const load = loadUnder(fault, history);
+  const isOverloaded = fault.surge !== undefined && load?.wasBad === true && load.at.max === Infinity;
+  const isNeeded = peakDesired > before || isOverloaded || last.isAboveTarget === true;
+  const stoppedBy = firstOf(last.obstacles);
+  const delayedBy = isNeeded && !stoppedBy ? delayIn(readings) : undefined;
+  const back =
+    all[all.findLastIndex(({ reading: one }) => Math.max(one.desired, one.ready) > before || one.terminating) + 1];
+  const facts: ScalingFacts = {
+    ...{ probe, target, ...(namespace !== undefined && { namespace }), autoscaler, fault: fault.id },
+    outcome: !isNeeded
+      ? "not-needed"
+      : stoppedBy
+        ? "stopped"
+        : peakDesired === before
+          ? "no-reaction"
+          : peakReady > before
+            ? "scaled"
+            : "not-ready",
+    ...{ before, peakDesired, peakReady, max: last.max },
+    ...(peakMetric && { peakMetric }),
+    ...(stoppedBy && { stoppedBy }),
+    ...(delayedBy && { delayedBy }),
+    ...(back && peakReady > before && { scaledBack: barOf(back, begun) }),
+    stages: [],
+    readings: all.map(({ reading, seen }) => ({ atMs: seen, ...reading })),
+  };
+  if (!isNeeded) return { facts };
+
+  const steps = scalingSteps(changes, begun, load?.wasBad ? load.at.max : Infinity);
+  const end = load ? (load.at.max === Infinity ? null : load.at) : (steps.at(-1)?.at ?? null);
+  if (load?.wasBad) steps.push({ stage: "load carried", step: "load carried", at: end, source: "probes" });
+  const recovery = recoveryBy(
+    { kind: namespace === undefined ? "group" : "workload", name: target, id: autoscaler, zone: "", roles: [] },
+    fault,
+    [{ step: "fault", at: begun, source: "journal" }, ...steps.map(({ stage: _, ...step }) => step)],
+    end && since(begun, end),
+  );
+  return {
+    facts: { ...facts, stages: stagesOf(steps, recovery) },
+    recovery: { ...recovery, until: load ? "load-carried" : "scaled" },
+  };
+}
+
+/** When the requests of the surge, or else of the first probe that sends any, were good again. */
+function loadUnder(fault: FaultHistory, history: History): Recovered | undefined {
+  const { slos, recovery } = history.started.scenario;
+  const probe = history.probes.find(({ name, traits }) =>
+    fault.surge ? name === fault.surge.probe : traits.countsRequests,
+  );
+  if (!probe) return undefined;
+  const limitMs = slos.find((slo) => slo.probe === probe.name && slo.recoversWithin !== undefined)?.recoversWithin;
+  const asked = { probe, endMs: windowOf(history).toMs, stableForMs: recovery.stableFor, limitMs };
+  return recoveryFrom(fault, history.faults, asked).recovery ?? undefined;
+}
+
+function firstOf(obstacles: readonly ScalingObstacle[]): ScalingObstacle | undefined {
+  return scalingObstacles.flatMap((code) => obstacles.findLast((one) => one.code === code) ?? [])[0];
+}
+
+/** Waiting for a node is a step of its own, and metrics are often missing for a moment once new pods start. */
+function delayIn(readings: readonly ScalingReading[]): ScalingObstacle | undefined {
+  return firstOf(
+    readings.flatMap(({ obstacles, desired }) =>
+      obstacles.filter(
+        ({ code }) =>
+          code === "quota" ||
+          code === "kept-connections" ||
+          (code !== "no-node-fits" && desired <= readings[0]!.desired),
+      ),
+    ),
+  );
+}
+
+function stagesOf(steps: readonly ScalingStep[], { steps: timed }: RecoveryFacts): ScalingFacts["stages"] {
+  const totals = new Map<string, number>();
+  for (const { step, tookMs } of timed) {
+    const stage = steps.find((one) => one.step === step)?.stage;
+    if (stage !== undefined && tookMs !== null) totals.set(stage, (totals.get(stage) ?? 0) + tookMs);
+  }
+  return [...totals].map(([stage, tookMs]) => ({ stage, tookMs }));
+}
