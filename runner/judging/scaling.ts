@@ -14,6 +14,8 @@ import { barOf } from "./waterfall/steps.ts";
 
 type Change = EntryBodies["scaling"];
 
+const carriedStep = "load carried";
+
 export interface JudgedScaling {
   readonly facts: ScalingFacts;
   /** Its row of the waterfall, if it had to scale. */
@@ -74,7 +76,7 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
 
   const steps = scalingSteps(changes, begun, load?.wasBad ? load.at.max : Infinity);
   const end = load ? (load.at.max === Infinity ? null : load.at) : (steps.at(-1)?.at ?? null);
-  if (load?.wasBad) steps.push({ stage: "load carried", step: "load carried", at: end, source: "probes" });
+  if (load?.wasBad) steps.push({ stage: carriedStep, step: carriedStep, at: end, source: "probes" });
   const recovery = recoveryBy(
     { kind: namespace === undefined ? "group" : "workload", name: target, id: autoscaler, zone: "", roles: [] },
     fault,
@@ -123,5 +125,7 @@ function stagesOf(steps: readonly ScalingStep[], { steps: timed }: RecoveryFacts
     const stage = steps.find((one) => one.step === step)?.stage;
     if (stage !== undefined && tookMs !== null) totals.set(stage, (totals.get(stage) ?? 0) + tookMs);
   }
+  // A load that is carried as soon as the pods are ready took no time of its own.
+  if (totals.get(carriedStep)! < 1_000) totals.delete(carriedStep);
   return [...totals].map(([stage, tookMs]) => ({ stage, tookMs }));
 }

@@ -1,0 +1,153 @@
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import type { JudgedRun } from "../../runner/judging/index.ts";
+import { afterTest } from "../scratch.ts";
+import { baseRate, deployAutoscaled, useAutoscaling, type AutoscaledOptions } from "./autoscaling/index.ts";
+import { usageRise, watchScaling } from "./autoscaling/witness.ts";
+import { createNamespace, images, newUser, nodes, until, type Namespace } from "./cluster/index.ts";
+
+/** kubectl gets each event on a connection of its own, and has to print it. */
+const kubectlDelayMs = 100;
+
+async function newShop(prefix: string, options?: AutoscaledOptions): Promise<Namespace> {
+  const shop = await createNamespace(prefix);
+  await deployAutoscaled(shop, "checkout", options);
+  return shop;
+}
+
+/** With FIREDRILL_TEST_KEEP=<folder>, the run is kept there. */
+async function surge(shop: Namespace, exitCode: number, settings: Record<string, string>) {
+  const user = newUser({ kubeconfig: await shop.admin() });
+  const keep = process.env["FIREDRILL_TEST_KEEP"];
+  if (keep) afterTest(() => cpSync(user.folder, join(keep, shop.name), { recursive: true }));
+  await user.expectExit(0, "init", "--namespace", shop.name);
+  const all = { workload: "checkout", to: "3x", path: "/", rate: `${baseRate}/s`, availability: "10%", ...settings };
+  const sets = Object.entries(all).map(([key, value]) => `--set=${key}=${value}`);
+  const { stdout } = await user.expectExit(exitCode, "run", "traffic-surge", "--yes", ...sets);
+  return { stdout, report: user.report() };
+}
+
+/** A pod that keeps new ones of checkout off every node. */
+function blockNodes(shop: Namespace): Promise<void> {
+  const rule = { labelSelector: { matchLabels: { app: "checkout" } }, topologyKey: "kubernetes.io/os" };
+  return shop.apply({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "blocker" },
+    spec: {
+      nodeName: nodes[0]!.name,
+      terminationGracePeriodSeconds: 0,
+      containers: [{ name: "app", image: images.app }],
+      affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [rule] } },
+    },
+  });
+}
+
+function assertSteps(
+  report: JudgedRun,
+  witness: Awaited<ReturnType<typeof watchScaling>>,
+  rise: [number, number],
+): void {
+  const zeroMs = Date.parse(report.run.firstFaultAt!);
+  const steps = report.waterfall[0]!.steps.filter(({ source }) => source === "kubernetes");
+  steps.forEach(({ step, at, note }, index) => {
+    const printedMs = step.startsWith("autoscaler decided")
+      ? witness.desiredMs(Number.parseInt(note) + 1)
+      : step.startsWith("pod ready")
+        ? witness.readyMs(Number.parseInt(note))
+        : witness.scheduledMs(Number.parseInt(steps[index + 1]!.note));
+    const [fromMs, toMs] = (step === "metric rose" ? rise : [printedMs! - kubectlDelayMs, printedMs!]).map(
+      (ms) => ms - zeroMs,
+    );
+    const both = `${step}: ${Math.round(at!.min)} to ${Math.round(at!.max)} ms, witness at ${toMs} ms`;
+    console.log(`      ${both}`);
+    assert.ok(at!.min <= toMs! && fromMs! <= at!.max, both);
+  });
+}
+
+describe("traffic-surge on real kubelets", function () {
+  this.timeout("8m");
+  useAutoscaling();
+
+  it("holds for a sound autoscaler, with the times that kubectl saw", async () => {
+    const shop = await newShop("sound");
+    const witness = await watchScaling(shop, "checkout");
+    const [{ report, stdout }, rise] = await Promise.all([
+      surge(shop, 0, { "carried-within": "100s" }),
+      usageRise(shop, "checkout", 78),
+    ]);
+    assert.match(report.verdict.summary, /The autoscaler took checkout from 1 to [34] pods/);
+    assert.match(stdout, /^ {2}metric rose .* · autoscaler decided .* · pod ready /m);
+    assertSteps(report, witness, rise);
+  });
+
+  it("breaks if a node comes late, and shows the wait", async () => {
+    const shop = await newShop("late");
+    await blockNodes(shop);
+    const witness = await watchScaling(shop, "checkout");
+    const [{ report, stdout }, rise] = await Promise.all([
+      surge(shop, 1, { "carried-within": "20s", "max-duration": "150s" }),
+      usageRise(shop, "checkout", 78),
+      until("a pod to wait for 15 s", () => Date.now() - (witness.desiredMs(2) ?? Infinity) > 15_000).then(() =>
+        shop.kubectl("delete", "pod", "blocker"),
+      ),
+    ]);
+    assert.match(
+      report.verdict.summary,
+      /^checkout needed .* to carry three times its load \(limit 20 s\), and \d+ requests failed\./,
+    );
+    assert.match(stdout, /^ {2}metric rose .* · autoscaler decided .* · waiting for a node .* · pod ready /m);
+    assert.equal(report.scaling![0]!.stoppedBy, undefined);
+    assertSteps(report, witness, rise);
+  });
+
+  it("says that autoscaling wasn't tested if nothing had to scale", async () => {
+    const { report } = await surge(await newShop("idle"), 0, { rate: "2/s", to: "2x", "carried-within": "20s" });
+    assert.match(report.verdict.summary, /Autoscaling wasn't tested/);
+  });
+
+  async function expectObstacle(shop: Namespace, code: string, words: RegExp, settings: Record<string, string>) {
+    const { report } = await surge(shop, 1, { "carried-within": "10s", ...settings });
+    assert.equal(report.scaling![0]!.stoppedBy?.code, code);
+    assert.match(report.verdict.summary, /^checkout still didn't carry three times its load/);
+    assert.match(report.verdict.summary, words);
+  }
+
+  it("names a missing metric", async () => {
+    const pods = { metric: { name: "requests" }, target: { type: "AverageValue", averageValue: "10" } };
+    const shop = await newShop("no-metric", { active: false, autoscaler: { metrics: [{ type: "Pods", pods }] } });
+    await expectObstacle(shop, "no-metric", /gets no metric \(.*custom metrics API/, { "max-duration": "20s" });
+  });
+
+  it("names a missing resource request", async () => {
+    const sidecars = [{ name: "logs", image: images.app, args: ["--port=8081"] }];
+    const shop = await newShop("no-request", { active: false, sidecars });
+    await expectObstacle(shop, "no-resource-request", /cpu in container logs/, { "max-duration": "20s" });
+  });
+
+  it("names the maximum", async () => {
+    const shop = await newShop("maximum", { autoscaler: { maxReplicas: 1 } });
+    await expectObstacle(shop, "at-maximum", /its maximum of 1/, { "max-duration": "45s" });
+  });
+
+  it("names a quota", async () => {
+    // A quota on pods or CPU would keep the observers out too.
+    const resources = { limits: { cpu: "100m" }, requests: { "ephemeral-storage": "1Mi" } };
+    const shop = await newShop("quota", { container: { resources } });
+    const spec = { hard: { "requests.ephemeral-storage": "1Mi" } };
+    await shop.apply({ apiVersion: "v1", kind: "ResourceQuota", metadata: { name: "team" }, spec });
+    await expectObstacle(shop, "quota", /a quota allows no more \(team, requested: /, { "max-duration": "45s" });
+  });
+
+  it("names that no node fits", async () => {
+    const shop = await newShop("no-node");
+    await blockNodes(shop);
+    await expectObstacle(shop, "no-node-fits", /0\/3 nodes are available: .*anti-affinity/, { "max-duration": "45s" });
+  });
+
+  it("names kept connections", async () => {
+    const settings = { connection: "keep-alive", "max-duration": "80s" };
+    await expectObstacle(await newShop("kept"), "kept-connections", /the new pods stay idle/, settings);
+  });
+});

@@ -1,0 +1,131 @@
+import assert from "node:assert/strict";
+import html from "../../../reports/html.ts";
+import { scalingLines } from "../../../reports/words/scaling.ts";
+import type { ScalingReading } from "../../../runner/core/index.ts";
+import type { RawHole } from "../../../runner/journal/index.ts";
+import { reportSchema } from "../../../runner/judging/index.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
+
+/** A surge of 120 s on two pods. Requests fail until `carriedS`, and the autoscaler changes at the given seconds. */
+function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>>) {
+  const journal = new JournalBuilder(
+    drill({
+      probes: { requests: { kind: "http", every: "100ms" }, autoscaler: { kind: "autoscaler", every: "100ms" } },
+      faults: [{ id: "surge", kind: "surge", at: "0s" }],
+      slos: [{ name: "carried", probe: "requests", recoversWithin: "60s" }],
+    }),
+  );
+  const asked = (fromS: number, toS: number, letter: "g" | "b") =>
+    answers(1_000 * fromS, 1_000 * toS, letter, { everyMs: 100 });
+  const requests = [...asked(-5, 0, "g"), ...asked(0, carriedS, "b"), ...asked(carriedS, 150, "g")];
+  const raw = requests.map(([from, , letter]): (typeof requests)[number] => {
+    const [start, sent] = [from + faultAtMs, from >= 0 && from < 120_000 ? 3 : 1];
+    const times: [number, number, number] = [start, start + 66, start + 2];
+    const bad: RawHole = [...times, null, null, null];
+    const counts = letter === "g" ? { ok: sent, good: times } : { ok: 0, failed: { "5xx": sent }, bad };
+    return [from, from + 100, letter, "", {}, { to: start + 100, ...counts }];
+  });
+  journal
+    .fault(0, "surge", [], {}, "surge")
+    .observe("requests", raw)
+    .observe("autoscaler", asked(-5, 150, "g"));
+  journal.add(1, "surge", {
+    fault: "surge",
+    probe: "requests",
+    baseRate: 10,
+    peakRate: 30,
+    rampMs: 0,
+    from: faultAtMs,
+  });
+  journal.add(120_000, "fault.undone", { fault: "surge", verified: true, said: "", tookMs: 0 });
+  const scaled = { probe: "autoscaler", target: "deployment/checkout", namespace: "shop", autoscaler: "hpa/checkout" };
+  let reading: ScalingReading = { desired: 2, ready: 2, max: 8, nodes: 3, obstacles: [] };
+  for (const [atS, change] of [[-5, {}] as const, ...Object.entries(changes)]) {
+    reading = { ...reading, ...change };
+    const seen = 1_000 * Number(atS) + faultAtMs;
+    journal.add(seen - faultAtMs, "scaling", { ...scaled, reading, notYet: seen - 10, seen });
+  }
+  return judge(journal.end(120_001, 150_000).entries);
+}
+
+const high = { isAboveTarget: true, metric: { name: "cpu", value: 180, target: 70, unit: "%" } } as const;
+const noNode = { pending: 2, obstacles: [{ code: "no-node-fits" }] } as const;
+
+describe("the report of a surge", () => {
+  it("shows where the time went", () => {
+    const run = surge(94, {
+      17: high,
+      32: { desired: 4, ...noNode },
+      80: { pending: 0, obstacles: [], nodes: 4, newNodes: ["node-4"] },
+      94: { ready: 4 },
+    });
+    assert.equal(
+      run.verdict.summary,
+      "checkout needed 94 s to carry three times its load (limit 60 s), and 2820 requests failed. The autoscaler took checkout from 2 to 4 pods.",
+    );
+    assert.deepEqual(scalingLines(run), [
+      "metric rose 17 s · autoscaler decided 15 s · waiting for a node 48 s · pod ready 14 s",
+    ]);
+    assert.equal(run.waterfall[0]!.slowest, "waiting for a node");
+    assert.deepEqual(reportSchema.parse(JSON.parse(JSON.stringify(run))).scaling, run.scaling);
+    const page = String(html.render(run));
+    for (const lane of ["cpu: value up to 180%", "ready up to 4, desired up to 4", "nodes: ready up to 4", "node-4"])
+      assert.ok(page.includes(lane), lane);
+  });
+
+  it("adds up the rounds that the load waited for", () => {
+    const rounds = { 15: { desired: 3 }, 20: { ready: 3 }, 40: { desired: 5 }, 50: { ready: 5 } };
+    const run = surge(50, { 10: high, ...rounds, 70: { desired: 6 }, 80: { ready: 6 }, 140: { desired: 2, ready: 2 } });
+    assert.deepEqual(scalingLines(run), ["metric rose 10 s · autoscaler decided 25 s · pod ready 15 s"]);
+    assert.match(run.verdict.headline, /^Held.* from 2 to 6 pods and back\.$/);
+  });
+
+  it("has no step for a metric that only the decision shows, as with KEDA", () => {
+    assert.deepEqual(scalingLines(surge(40, { 30: { ...high, desired: 4 }, 40: { ready: 4 } })), [
+      "autoscaler decided 30 s · pod ready 10 s",
+    ]);
+  });
+
+  it("names what was in the way when the surge ended, and not what followed from it", () => {
+    const obstacles = [{ code: "at-maximum" }, { code: "kept-connections" }] as const;
+    const run = surge(120, { 10: high, 20: { desired: 8 }, 30: { ready: 8, obstacles }, 130: { obstacles: [] } });
+    assert.match(
+      run.verdict.summary,
+      /^checkout still didn't carry .* from 2 to 8 pods didn't help: the new pods stay idle/,
+    );
+    assert.equal(run.waterfall[0]!.whole, null);
+  });
+
+  it("leaves the wait for a node open if none came", () => {
+    const run = surge(120, { 10: high, 20: { desired: 4, ...noNode } });
+    const missing = run.waterfall[0]!.steps.flatMap(({ step, at }) => (at ? [] : step));
+    assert.deepEqual(missing, ["waiting for a node", "pod ready", "load carried"]);
+    assert.match(run.verdict.summary, /stopped at 2 pods of 4: no node fits/);
+  });
+
+  it("names an obstacle that only delayed the scaling", () => {
+    const run = surge(90, {
+      1: { obstacles: [{ code: "no-metric" }] },
+      80: { ...high, desired: 4, obstacles: [] },
+      90: { ready: 4 },
+    });
+    assert.match(run.verdict.summary, /held up for a time: the autoscaler gets no metric/);
+  });
+
+  it("shows a metric that stays low while requests fail", () => {
+    const { summary } = surge(120, { 10: { metric: { ...high.metric, value: 20 } } }).verdict;
+    assert.match(summary, /left checkout at 2 pods \(cpu reached 20%, and its target is 70%\)/);
+  });
+
+  it("says that autoscaling wasn't tested, and if it couldn't have worked", () => {
+    assert.match(
+      surge(0, {}).verdict.headline,
+      /^Held.* Autoscaling wasn't tested, as checkout needed no more than its 2 pods\.$/,
+    );
+    assert.match(
+      surge(0, { 1: { obstacles: [{ code: "no-metric" }] } }).verdict.summary,
+      /wasn't tested.* could not have scaled/,
+    );
+  });
+});
