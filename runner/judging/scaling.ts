@@ -8,7 +8,7 @@ import type { FaultHistory, History } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";
 import { recoveryFrom, type Recovered } from "./slo/recovery.ts";
 import { undoBeganMs } from "./until-undo.ts";
-import { recoveryBy, since } from "./waterfall.ts";
+import { middle, recoveryBy, since } from "./waterfall.ts";
 import { scalingSteps, type ScalingStep } from "./waterfall/scaling.ts";
 import { barOf } from "./waterfall/steps.ts";
 
@@ -74,9 +74,11 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
   };
   if (!isNeeded) return { facts };
 
-  const steps = scalingSteps(changes, begun, load?.wasBad ? load.at.max : Infinity);
+  // A request counts when it was due, and may be answered thanks to a pod that came after that.
+  const steps = scalingSteps(changes, begun, load?.wasBad ? load.at.max + load.timeoutMs : Infinity);
   const end = load ? (load.at.max === Infinity ? null : load.at) : (steps.at(-1)?.at ?? null);
-  if (load?.wasBad) steps.push({ stage: carriedStep, step: carriedStep, at: end, source: "probes" });
+  const isLast = steps.every(({ at }) => !at || !end || middle(at) <= middle(end));
+  if (load?.wasBad && isLast) steps.push({ stage: carriedStep, step: carriedStep, at: end, source: "probes" });
   const recovery = recoveryBy(
     { kind: namespace === undefined ? "group" : "workload", name: target, id: autoscaler, zone: "", roles: [] },
     fault,
@@ -90,15 +92,16 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
 }
 
 /** When the requests of the surge, or else of the first probe that sends any, were good again. */
-function loadUnder(fault: FaultHistory, history: History): Recovered | undefined {
+function loadUnder(fault: FaultHistory, history: History): (Recovered & { timeoutMs: number }) | null {
   const { slos, recovery } = history.started.scenario;
   const probe = history.probes.find(({ name, traits }) =>
     fault.surge ? name === fault.surge.probe : traits.countsRequests,
   );
-  if (!probe) return undefined;
+  if (!probe) return null;
   const limitMs = slos.find((slo) => slo.probe === probe.name && slo.recoversWithin !== undefined)?.recoversWithin;
   const asked = { probe, endMs: windowOf(history).toMs, stableForMs: recovery.stableFor, limitMs };
-  return recoveryFrom(fault, history.faults, asked).recovery ?? undefined;
+  const found = recoveryFrom(fault, history.faults, asked).recovery;
+  return found && { ...found, timeoutMs: probe.timeoutMs };
 }
 
 function firstOf(obstacles: readonly ScalingObstacle[]): ScalingObstacle | undefined {

@@ -94,7 +94,7 @@ function withDurations(steps: readonly Step[]): StepFacts[] {
   });
 }
 
-function middle({ min, max }: Bar): number {
+export function middle({ min, max }: Bar): number {
   return (min + max) / 2;
 }
 

@@ -56,7 +56,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     ownerMatcher(cluster, { namespace, owner: workload }),
   ]);
   const current = () =>
-    autoscalers.items.values().find((one) => one.namespace === namespace && one.workload === workload);
+    [...autoscalers.items.values()].find((one) => one.namespace === namespace && one.workload === workload);
   const ownPods = (): WatchedPod[] => [...pods.items.values()].filter(isOwned);
   const oldNodes = new Set(nodes?.items.keys());
   const recorder = scalingRecorder(context, { target: workload, namespace, autoscaler: ref });
