@@ -41,6 +41,11 @@ export interface FaultPlan {
   readonly alsoHit?: readonly string[];
   /** It raises the rate of a probe. */
   readonly surge?: Surge;
+  /**
+   * The pods that get that load, if the probe names a Service. `optIn` and `deny` apply to them, but they count towards
+   * no limit, and are not part of the approval, as they come and go.
+   */
+  readonly loadedPods?: readonly Target[];
   /** The ids of the subnets that it cuts off, with everything in them. */
   readonly subnets?: readonly string[];
   /** It hits the control plane of the mesh that serves these namespaces. */

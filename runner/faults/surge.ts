@@ -1,8 +1,10 @@
 import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
+import type { ServiceRef } from "../../scenarios/service.ts";
 import { duration, formatRate, identifier, positiveDuration, rate } from "../../scenarios/values.ts";
-import { ExpectedError, rounded } from "../core/index.ts";
-import { defineFault } from "../kinds/index.ts";
+import { ExpectedError, isOwnedBy, matchesPatterns, rounded, type Target } from "../core/index.ts";
+import { defineFault, inventoryRules, podTarget, serviceAskedBy, type PlanContext } from "../kinds/index.ts";
+import { resources, type V1Service } from "../platform/index.ts";
 
 const toHelp = "give a multiple of the probe's rate, such as 3x, or a rate, such as 150/s";
 
@@ -25,16 +27,19 @@ export default defineFault<z.output<typeof schema>>({
   notes: [
     "`recoversWithin` on its probe is the time until the load is carried. The end of the surge never counts as a recovery.",
     "The peak has to be within the environment's `traffic` limits. If less than 95% of the load was sent, the run is inconclusive.",
+    "If the probe names a Service, `optIn` and `deny` apply to its pods. For a URL, `traffic.hosts` alone decides.",
   ],
   raisesLoad: true,
   undoneBy: "returning to the probe's own rate",
   example: { probe: "http", to: "3x", ramp: "30s" },
   schema,
   selects: [],
-  permissions: { iam: [] },
+  permissions: { iam: [], rbac: inventoryRules, eitherPlatform: true },
 
-  async plan({ id, probe, to, ramp: rampMs = 0 }, { probes, lastsMs }) {
-    const baseRate = Number(probes?.[probe]?.["rate"]);
+  async plan({ id, probe, to, ramp: rampMs = 0 }, context) {
+    const { probes, lastsMs } = context;
+    const service = serviceAskedBy(probes![probe]!);
+    const baseRate = Number(probes![probe]!["rate"]);
     const peakRate = typeof to === "number" ? to : rounded(baseRate * Number.parseFloat(to), 6);
     const [base, peak, ramp] = [formatRate(baseRate), formatRate(peakRate), formatDuration(rampMs)];
     if (!(peakRate > baseRate))
@@ -47,6 +52,7 @@ export default defineFault<z.output<typeof schema>>({
       targets: [],
       says: `raise the rate of probe ${probe} from ${base} to ${peak}${rampMs > 0 ? ` over ${ramp}` : ""}`,
       surge: { probe, baseRate, peakRate, rampMs },
+      ...(service && { loadedPods: await podsOf(service, context) }),
       undo: { fault: id },
       objections: [],
     };
@@ -62,3 +68,15 @@ export default defineFault<z.output<typeof schema>>({
     return "returned to the probe's own rate";
   },
 });
+
+async function podsOf(
+  { namespace, name, workload }: ServiceRef,
+  { inventory, world, signal }: PlanContext,
+): Promise<Target[]> {
+  const pods = inventory.kubernetes?.pods.filter((pod) => pod.namespace === namespace) ?? [];
+  if (name === undefined || pods.length === 0) return pods.filter((pod) => isOwnedBy(pod, workload)).map(podTarget);
+  const client = await world.kubernetes();
+  const service = await client.find<V1Service>({ resource: resources.services, namespace, name }, { signal });
+  // One without a selector may lead to any of them.
+  return pods.filter(({ labels }) => matchesPatterns(labels, service?.spec?.selector ?? {})).map(podTarget);
+}

@@ -125,7 +125,14 @@ export { candidatePods, watchRole, type RoleWatchContext } from "./role-watch.ts
 export type { EventRight } from "./event-rights.ts";
 export { lookupsHitBy, type NamedLookup } from "./lookups.ts";
 export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./mesh-selection.ts";
-export { destinationOf, routeOf, serviceNamedBy, withService, type ServiceRoute } from "./service-probes.ts";
+export {
+  destinationOf,
+  routeOf,
+  serviceAskedBy,
+  serviceNamedBy,
+  withService,
+  type ServiceRoute,
+} from "./service-probes.ts";
 export {
   findService,
   podsBehind,

@@ -45,6 +45,12 @@ export function serviceNamedBy(spec: object, kind: Pick<Probe, "service"> | unde
   return parseService(keys["service"] as string);
 }
 
+/** The Service that a probe with a URL asks, before or after it is planned. */
+export function serviceAskedBy(spec: ProbeSpec): ServiceRef | undefined {
+  const service = routeOf(spec)?.service ?? (spec["service"] as string | undefined);
+  return service === undefined ? undefined : parseService(service);
+}
+
 const rbac = [
   inNamespaces("", ["services"], ["get"]),
   inNamespaces("", ["pods"], ["get", "list"]),

@@ -44,11 +44,11 @@ interface AffectedResources {
 
 /** @param onAws whether the cluster's nodes are machines of this AWS account */
 export function affectedBy(
-  { targets, bystanders = [], groups = [], resources = [] }: PlannedFault,
+  { targets, bystanders = [], loadedPods = [], groups = [], resources = [] }: PlannedFault,
   inventory: Inventory,
   onAws: boolean,
 ): AffectedResources {
-  const all = new Map([...targets, ...bystanders].map((target) => [target.id, target]));
+  const all = new Map([...targets, ...bystanders, ...loadedPods].map((target) => [target.id, target]));
   const { kubernetes } = inventory;
   const things = [...all.values()].flatMap((target): readonly AffectedResource[] => {
     switch (target.kind) {

@@ -19,6 +19,7 @@ import {
   machinesIn,
   podTarget,
   requirementsOf,
+  serviceAskedBy,
   targetOf,
   type Kinds,
   type Permissions,
@@ -47,7 +48,8 @@ export function targetPolicyRefusals(
 ): string[] {
   const { optIn, deny } = environment;
   const ofManaged = managedPolicyRefusals(fault.targets, environment, who);
-  if (!optIn && !deny) return ofManaged;
+  // Nobody knows what is behind a URL, so traffic.hosts is its opt-in.
+  if ((!optIn && !deny) || (fault.surge && !fault.loadedPods)) return ofManaged;
   const { things, opaque } = affectedBy(fault, inventory, environment.aws !== undefined);
   if (things.length === 0 && !fault.targets.some(isManaged))
     return [
@@ -193,7 +195,7 @@ export function namespaceRefusals(
   const { namespaces, extraNamespaces = [] } = environment.kubernetes ?? {};
   if (!namespaces) return [];
   const { id } = fault;
-  const targets = [...fault.targets, ...cutOffPods(fault)];
+  const targets = [...fault.targets, ...cutOffPods(fault), ...(fault.loadedPods ?? [])];
   // A drill can't know where a mesh is installed: selecting one of its parts adds the namespaces that this leads to.
   const { mesh, namespace: named } = faults.find((spec) => spec.id === id)?.select ?? {};
   const isAdded = (name: string): boolean =>
@@ -230,7 +232,12 @@ export function podsSeenBy({ rbac = [] }: Permissions): "some" | "all" | "none" 
  * @returns undefined for the whole cluster: a machine or node may run pods from any namespace.
  */
 export function namespacesHit(
-  { faults, limits, respond = [] }: Pick<Scenario, "faults" | "limits" | "respond">,
+  {
+    faults,
+    limits,
+    probes,
+    respond = [],
+  }: Pick<Scenario, "faults" | "limits" | "respond"> & Partial<Pick<Scenario, "probes">>,
   kinds: Kinds,
   environment: Environment,
 ): Needs["namespaces"] {
@@ -238,7 +245,12 @@ export function namespacesHit(
   const affectsNodes = ofResponses.some(({ rbac }) => rbac?.some(({ resources }) => resources.includes("nodes")));
   if (affectsNodes && asksForPods(environment)) return undefined;
   const places = new Set<string>();
-  for (const { kind, select: written } of faults) {
+  for (const { kind, select: written, probe } of faults) {
+    if (kinds.faults[kind]?.raisesLoad) {
+      const service = serviceAskedBy(probes![String(probe)]!);
+      if (service) places.add(service.namespace);
+      continue;
+    }
     const select = withCandidates(written, environment);
     const seen = podsSeenBy(requirementsOf(kinds.faults[kind], select).permissions);
     if (seen === "all" || (seen === "none" && asksForPods(environment))) return undefined;

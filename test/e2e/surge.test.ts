@@ -57,6 +57,7 @@ describe("a surge, as its server sees it,", function () {
   it("sends nothing if its peak is above the limit", async () => {
     const { stderr } = expectEnded(3, [], await start({ to: "6x" }).ended);
     assert.match(stderr, /probe web at its peak would send 120\/s, but traffic\.maxRate/);
+    await service.expect(3, "plan", "surge.json", "--env", "env.json");
     assert.deepEqual(arrivals, []);
   });
 

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { followPage } from "../e2e/follow-page.ts";
 import { baseRate, deployAutoscaled, useAutoscaling, type AutoscaledOptions } from "./autoscaling/index.ts";
 import { isGood, type Seen } from "./cluster/client.ts";
-import { createNamespace, newUser, type Namespace, type User } from "./cluster/index.ts";
-import { cpSync } from "node:fs";
+import { createNamespace, images, newUser, type Namespace, type User } from "./cluster/index.ts";
+import { clusterAdmin, programPath } from "./cluster/layout.ts";
+import { from } from "./cluster/processes.ts";
 
 describe("load on real pods with an autoscaler:", function () {
   this.timeout("12m");
@@ -12,9 +15,9 @@ describe("load on real pods with an autoscaler:", function () {
   let shop: Namespace;
   let user: User;
 
-  async function setUp(options: AutoscaledOptions = {}): Promise<void> {
+  async function setUp(options: AutoscaledOptions = {}, kubeconfig?: string): Promise<void> {
     shop = await createNamespace("surge", { labels: { drills: "allowed" } });
-    user = newUser({ kubeconfig: await shop.admin(), place: "inside" });
+    user = newUser({ kubeconfig: kubeconfig ?? (await shop.admin()), place: "inside" });
     await deployAutoscaled(shop, "checkout", options);
     await user.expectExit(0, "init", "--namespace", shop.name, "--name", shop.name);
   }
@@ -33,8 +36,8 @@ describe("load on real pods with an autoscaler:", function () {
     answers.filter((one) => !isGood(one)).map(({ atMs }) => atMs - Date.parse(run.firstFaultAt!));
 
   /** The witness lost requests, but none after the load is said to have been carried. */
-  function assertCarried(run: JudgedRun, seen: Seen, fromMs = 0): void {
-    const lastMs = Math.max(...failuresOf(seen, run)) - fromMs;
+  function assertCarried(run: JudgedRun, seen: Seen): void {
+    const lastMs = Math.max(...failuresOf(seen, run));
     const { max } = run.slos[0]!.times![0]!.length;
     assert.ok(lastMs > 0 && lastMs < max + 1_000, `carried within ${max} ms, and the last loss was at ${lastMs} ms`);
   }
@@ -56,5 +59,42 @@ describe("load on real pods with an autoscaler:", function () {
     const [run, seen] = await runWitnessed(0, "capacity-loss-under-load", ...checkout, `rate=${2.5 * baseRate}/s`);
     assertCarried(run, seen);
     assert.ok((await countPods()) >= 3);
+  });
+
+  it("a zone's pods are lost at the peak, and the surge lasts until the load is carried again", async () => {
+    const labelSelector = { matchLabels: { app: "checkout" } };
+    const spread = { maxSkew: 1, topologyKey: "topology.kubernetes.io/zone", whenUnsatisfiable: "DoNotSchedule" };
+    const pod = { topologySpreadConstraints: [{ ...spread, labelSelector }] };
+    // Zones are labels of nodes.
+    await setUp({ replicas: 2, args: ["--start-ms=10000"], pod }, clusterAdmin);
+    const { name } = shop;
+    const select = { namespace: name, owner: "deployment/checkout" };
+    const drill = user.write("peak.yaml", {
+      name: "zone-at-peak",
+      title: "Lose a zone's pods at the peak",
+      why: "It may happen.",
+      probes: {
+        requests: { kind: "http", service: `${name}/checkout`, path: "/", rate: "8/s", every: "500ms", timeout: "2s" },
+        autoscaler: { kind: "autoscaler", select },
+      },
+      baseline: { for: "5s", within: "3m" },
+      faults: [
+        { id: "surge", kind: "surge", probe: "requests", to: "3x", ramp: "3s" },
+        { id: "zone", kind: "pod-kill", after: "surge", at: "4s", graceSeconds: 0, select: { ...select, zone: "any" } },
+      ],
+      slos: [{ name: "the load is carried", probe: "requests", recoversWithin: "90s", from: "surge" }],
+      recovery: { timeout: "4m", stableFor: "5s" },
+    });
+    const [run, seen] = await runWitnessed(0, drill);
+    assertCarried(run, seen);
+  });
+
+  it("the example holds from a laptop, through an observer", async () => {
+    const namespace = await createNamespace("example");
+    await followPage("examples/autoscaling/README.md", {
+      shell: from("laptop", "bash"),
+      variables: { KUBECONFIG: await namespace.admin(), PATH: programPath },
+      replace: { "node:24-slim": images.node, shop: namespace.name },
+    });
   });
 });

@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
 import { drillWithFault, loadKinds } from "../../../runner/kinds/index.ts";
 import type { Outcome } from "../../../runner/platform/http/request.ts";
+import { seeded } from "../../../runner/core/index.ts";
+import { namespacesHit, targetPolicyRefusals } from "../../../runner/planning/index.ts";
 import { loadScenario } from "../../../scenarios/load.ts";
 import { judge } from "../../judged.ts";
 import { interruptAfter, runDrill, Service, serviceKinds } from "../engine.ts";
 import { SimulatedSender } from "../execution/traffic/simulated-sender.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
+import { FakeAws } from "./fake-aws.ts";
 
 const kinds = await loadKinds();
 const traffic = { hosts: ["pay"], maxRate: "1000/s", maxRequests: 1_000_000 };
@@ -140,6 +144,27 @@ describe("a surge", () => {
   it("is undone when the run is interrupted", async () => {
     const { verdict, faults } = await ran(ample, load({}), interruptAfter(5_000));
     assert.deepEqual([verdict.exitCode, faults[0]!.undone?.verified], [130, true]);
+  });
+
+  it("only loads a Service whose pods may be hit, and leaves a URL to traffic.hosts", async () => {
+    const aws = new FakeAws();
+    const inventory = aws.inventory();
+    const refusals = async (probe: object, policy: object): Promise<string> => {
+      const scenario = load({}, { probes: { pay: probe } });
+      const context = { ...scenario, inventory, world: aws.world(), rng: seeded(1), lastsMs: 60_000 };
+      const plan = await kinds.faults["surge"]!.plan(scenario.faults[0]!, context);
+      const environment = sampleEnvironment({ ...policy, kubernetes: { kubeconfig: "k", context: "c" } });
+      assert.deepEqual(namespacesHit(scenario, kinds, environment), probe === pay ? [] : ["shop"]);
+      return targetPolicyRefusals({ ...plan, ...surge, when: "0s" }, environment, inventory).join();
+    };
+    const optIn = { labels: { surges: "allowed" } };
+    for (const service of ["shop/web", { namespace: "shop", workload: "deployment/web" }]) {
+      const probe = { kind: "http", service };
+      assert.match(await refusals(probe, { optIn }), /without the opt-in/);
+      assert.match(await refusals(probe, { deny: { names: ["web*"] } }), /would hit .*web.*denies/);
+      assert.equal(await refusals(probe, { deny: { names: ["other"] } }), "");
+    }
+    assert.equal(await refusals(pay, { optIn }), "");
   });
 
   it("has an example that loads, and explains each mistake", async () => {
