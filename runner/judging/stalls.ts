@@ -41,6 +41,7 @@ function isUndecidedByStall({ basis, measure, slo, lag, exercise }: JudgedSlo): 
     case "alert-unknown":
       return basis.gap?.stalledMs !== undefined;
     case "recovered":
+      if (basis.isOnlyStalled) return true;
       return measure?.code === "recovery" && measure.length.max - (basis.stalledMs ?? -Infinity) <= slo.recoversWithin!;
     case "measured":
       return basis.stalledMs !== undefined;

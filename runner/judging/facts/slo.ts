@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { blameSchema, findingBasisSchema, violationSchema } from "../../consistency/index.ts";
-import { fact, list, number, oneOf, text } from "../../core/index.ts";
+import { fact, flag, list, number, oneOf, text } from "../../core/index.ts";
 import { bar, endless, instant, recorded, stretch } from "./run.ts";
 
 const length = { length: bar, bestMs: endless };
@@ -131,6 +131,7 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     stream: whose,
     stableForMs: number,
     stalledMs: number.optional(),
+    isOnlyStalled: flag.describe("It would have held, but for the checks that firedrill skipped"),
   }),
   fact("never-bad", "It was never seen to go bad", { gap: gap.optional() }),
   fact(

@@ -1,6 +1,6 @@
 import type { Bar } from "../../core/index.ts";
 import { faultBar, partsOf } from "../fault-times.ts";
-import type { Stall } from "../observations.ts";
+import { stalledMs, type Stall } from "../observations.ts";
 import type { FaultHistory } from "../run-history.ts";
 import {
   atMost,
@@ -116,11 +116,19 @@ function judgeFrom(fault: FaultHistory, input: SloInput): { finding: Finding; le
       used: verdict === "broken" ? Math.max(justMore, usedOf(whole.min, limit)) : null,
     });
   }
+  // A short stall skips requests, which may all have failed, so the error bar reaches to the last of them.
+  const isOnlyStalled =
+    verdict === "inconclusive" &&
+    (recovery.knownMs ?? at.max) - begun.min <= limit &&
+    stalledMs(input.blind, at.max - probe.everyMs - probe.timeoutMs, at.max) > 0;
+  const stalled = isOnlyStalled
+    ? { stalledMs: stalledMs(input.blind, at.min, at.max), isOnlyStalled }
+    : mostlyStalled(input.blind, { from: at.min, to: at.max });
   const bestMs = (whole.min + whole.max) / 2;
   return found({
     measure: { code: "recovery", length: whole, bestMs },
     basis: wasBad
-      ? { code: "recovered", ...whose, stableForMs, ...mostlyStalled(input.blind, { from: at.min, to: at.max }) }
+      ? { code: "recovered", ...whose, stableForMs, ...stalled }
       : { code: "never-bad", ...(unseen && { gap: gapIn(probe.name, unseen, input.blind) }) },
     used: usedOf(bestMs, limit),
   });

@@ -8,6 +8,8 @@ import { badAsItBegan, isPendingAt, longestLateMs, toleratedMs, type Window } fr
 export interface Recovered {
   /** On the run's clock; `max` is infinite if it never recovered. The window's start if it never went bad. */
   readonly at: Bar;
+  /** The latest that it was back if the unknown answers were good. */
+  readonly knownMs?: number;
   readonly wasBad: boolean;
   /** The last possible answer was bad. */
   readonly endsBad: boolean;
@@ -124,6 +126,7 @@ function measureAll(probe: ProbeHistory, since: Since, stableForMs: number): Pro
   const { passing } = recoveries[index]!;
   return {
     at,
+    knownMs: Math.max(...recoveries.map((one) => one.knownMs ?? one.at.max)),
     wasBad: recoveries.some((one) => one.wasBad || one.at.max === Infinity),
     endsBad: recoveries.some(({ endsBad }) => endsBad),
     isLost: recoveries.some(({ isLost }) => isLost),
@@ -180,6 +183,7 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
       min: delayMs > 0 ? Math.max(window.fromMs, earliestMs - delayMs) : earliestMs,
       max: Math.max(best.at.max, worst.at.max),
     },
+    knownMs: best.at.max,
     wasBad: best.wasBad || worst.wasBad,
     endsBad: best.endsBad && isNearEnd(lastKnown, probe, window),
     isLost: best.endsBad && stream.isLost === true && !window.isCut,

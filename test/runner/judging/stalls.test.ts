@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { isSpoiledByStall, type JudgedRun } from "../../../runner/judging/index.ts";
 import { sampleRuns } from "../../reports/sample-runs.ts";
-import { answers } from "../journal-builder.ts";
+import { judge } from "../../judged.ts";
+import { answers, drill, JournalBuilder, timeline } from "../journal-builder.ts";
 import { allGood, endMs, outOf } from "./one-slo.ts";
 import { stalledRun } from "./stalled-run.ts";
 
@@ -23,6 +24,24 @@ describe("a run that firedrill's own stall spoiled", () => {
       assert.match(run.verdict.summary, /firedrill itself stalled for (3|2\.9\d*) s/);
       assert.deepEqual(outcome(stalledRun([slo], rows, () => {})), ["inconclusive", false]);
     });
+
+  it("may have recovered in time, and skipped a few checks later", () => {
+    const outcomes = [
+      [6_000, 6_200],
+      [3_000, 3_200],
+    ].map(([fromMs, toMs]) => {
+      const journal = new JournalBuilder(drill({ slos: [{ name: "back", probe: "writes", recoversWithin: "5s" }] }));
+      journal
+        .fault(0, "zone")
+        .observe("writes", timeline(-5_800, "g", 0, "b", 1_000, "g", 6_000, "u", 6_200, "g", endMs));
+      journal.blind(fromMs!, toMs!);
+      return outcome(judge(journal.end(1_000, endMs).entries));
+    });
+    assert.deepEqual(outcomes, [
+      ["inconclusive", true],
+      ["inconclusive", false],
+    ]);
+  });
 
   it("is never one that broke or held", () => {
     assert.deepEqual(outcome(stalledRun([{ longestOutage: "1s" }, { always: true }], outOf(200))), ["broken", false]);

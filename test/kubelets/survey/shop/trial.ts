@@ -54,7 +54,9 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
     console.log(`\n${title}; the witness sent ${testimony.sent}\n${table(cells)}\n`);
     const ran = cells.filter(({ state }) => state !== "not-run");
     if (!cells.some(({ run }) => run !== undefined)) mismatches.push("no cell ran");
-    mismatches.push(...cells.filter(({ skipped }) => skipped?.code === "stopped").map(describeCell));
+    mismatches.push(
+      ...cells.filter(({ skipped }) => /^(stopped|refused)$/.test(skipped?.code ?? "")).map(describeCell),
+    );
     return { cells: ran, mismatches, output };
   }
 
