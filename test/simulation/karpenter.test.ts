@@ -6,7 +6,7 @@ import { judge } from "../judged.ts";
 import type { Raw } from "../raw.ts";
 import { checked } from "../reports/invariants.ts";
 import { zones } from "../runner/sample-platform.ts";
-import { zoneKey, type SimulatedKarpenter } from "./karpenter.ts";
+import { zoneIdKey, zoneKey, type SimulatedKarpenter } from "./karpenter.ts";
 import { quickCluster, quickPlatform, type DrawnLife, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
 import { permitted } from "./policy.ts";
@@ -72,6 +72,13 @@ const requirementsOf = (pool: Raw): object[] => pool.spec.template.spec.requirem
 const requiring = (requirement: object) => (karpenter: SimulatedKarpenter) =>
   karpenter.edit((pool) => requirementsOf(pool).push({ key: zoneKey, ...requirement }));
 
+const spreadBy =
+  (keys: readonly string[], whenUnsatisfiable = "DoNotSchedule") =>
+  (_: SimulatedKarpenter, { platform }: Scene) => {
+    for (const { spec } of platform.aws.kubernetes.all("pods"))
+      spec.topologySpreadConstraints = keys.map((topologyKey) => ({ topologyKey, maxSkew: 1, whenUnsatisfiable }));
+  };
+
 describe("a zone of Karpenter's nodes that loses power", () => {
   for (const hasRealClients of [false, true])
     it(`is refilled in another zone, and no other node is replaced${hasRealClients ? ", through the real clients" : ""}`, async () => {
@@ -83,6 +90,18 @@ describe("a zone of Karpenter's nodes that loses power", () => {
       assert.deepEqual(karpenter.launches, [second, second]);
       assertRestored();
     });
+
+  for (const key of [zoneKey, zoneIdKey])
+    it(`is not refilled for pods that are strictly spread by ${key}`, async () => {
+      const { said, karpenter, assertRestored } = await drill({ before: spreadBy([key]) });
+      assert.match(said, /^broken/);
+      assert.deepEqual(karpenter.launches, [zone, zone]);
+      assertRestored();
+    });
+
+  it("is refilled for pods that only prefer to be spread", async () => {
+    assert.match((await drill({ before: spreadBy([zoneKey, zoneIdKey], "ScheduleAnyway") })).said, /^held/);
+  });
 
   it("keeps the node that wasn't selected, although it drifts", async () => {
     const { said, journal, assertRestored } = await drill({ fault: oneOfTwo });
@@ -184,6 +203,31 @@ describe("a zone of Karpenter's nodes that loses power", () => {
       "if the pool insists on three zones",
       { before: requiring({ operator: "In", values: zones, minValues: 3 }) },
       /asks for 3 zones \(minValues\)/,
+    ],
+    [
+      "if the pool insists on its two zone ids",
+      { before: requiring({ key: zoneIdKey, operator: "In", values: ["az1", "az2"], minValues: 2 }) },
+      /asks for 2 zones \(minValues\)/,
+    ],
+    [
+      "if pods are strictly spread by both labels",
+      { before: spreadBy([zoneKey, zoneIdKey]) },
+      /would free pods.*spread all by one label/,
+    ],
+    [
+      "if pods are strictly spread, and the zone's id is unknown",
+      {
+        before(one, scene) {
+          spreadBy([zoneKey])(one, scene);
+          for (const { metadata } of scene.platform.aws.kubernetes.all("nodeclaims")) delete metadata.labels[zoneIdKey];
+        },
+      },
+      /would free pods.*no NodeClaim there has the label/,
+    ],
+    [
+      "if it can't see how pods are spread",
+      { before: (_, { platform }) => platform.aws.kubernetes.routes.denied.add("list pods") },
+      /may not list pods/,
     ],
     [
       "if a machine belongs to another cluster",

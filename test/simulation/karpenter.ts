@@ -7,6 +7,8 @@ import { workerRole } from "./workers.ts";
 
 const poolKey = "karpenter.sh/nodepool";
 export const zoneKey = "topology.kubernetes.io/zone";
+export const zoneIdKey = "topology.k8s.aws/zone-id";
+const labelsOf = (zone: string): Raw => ({ [zoneKey]: zone, [zoneIdKey]: `id-of-${zone}` });
 /** Drift is marked and acted on sooner than it is cleared, which is the worst order for an undo. */
 const delays = { markMs: 100, disruptMs: 200, clearMs: 6_000, collectMs: 1_500 };
 
@@ -122,8 +124,8 @@ export class SimulatedKarpenter {
   #launch(): void {
     const { aws, boot } = this.#input;
     const pools = aws.kubernetes.all("nodepools");
-    const [offer] = zones.flatMap((zone) =>
-      pools.filter((pool) => fits({ [zoneKey]: zone }, pool)).map((pool) => ({ zone, pool })),
+    const [offer] = this.#zonesForPods(pools).flatMap((zone) =>
+      pools.filter((pool) => fits(labelsOf(zone), pool)).map((pool) => ({ zone, pool })),
     );
     if (!offer) return;
     const { zone, pool } = offer;
@@ -137,13 +139,30 @@ export class SimulatedKarpenter {
     boot(id);
   }
 
+  /**
+   * Strictly spread pods need the emptiest zone. It counts unless the pools rule it out by the very label that they
+   * spread by, whether or not anything can be launched there.
+   */
+  #zonesForPods(pools: readonly Raw[]): readonly string[] {
+    const { kubernetes } = this.#input.aws;
+    const key = kubernetes
+      .all("pods")
+      .flatMap(({ spec }) => spec.topologySpreadConstraints ?? [])
+      .find(({ whenUnsatisfiable }) => whenUnsatisfiable === "DoNotSchedule")?.topologyKey;
+    if (!key) return zones;
+    const sizeOf = (zone: string): number =>
+      kubernetes.all("nodeclaims").filter(({ metadata }) => metadata.labels[zoneKey] === zone).length;
+    const domains = zones.filter((zone) => sizeOf(zone) > 0 || pools.some((pool) => fits(labelsOf(zone), pool, key)));
+    return domains.filter((zone) => sizeOf(zone) === Math.min(...domains.map(sizeOf)));
+  }
+
   #claim(machine: FakeInstance, pool: Raw): void {
     const { id, zone } = machine;
     machine.tags = { ...machine.tags, [poolKey]: pool.metadata.name, "eks:eks-cluster-name": "staging" };
     this.#input.aws.kubernetes.put("nodeclaims", {
       metadata: {
         name: id,
-        labels: { [poolKey]: pool.metadata.name, [zoneKey]: zone },
+        labels: { [poolKey]: pool.metadata.name, ...labelsOf(zone) },
         annotations: { hash: hashOf(pool) },
       },
       status: { providerID: `aws:///${zone}/${id}`, conditions: [] },
@@ -156,9 +175,10 @@ function hashOf({ spec }: Raw): string {
   return JSON.stringify(spec.template, (key, value: unknown) => (key === "requirements" ? undefined : value));
 }
 
-function fits(labels: Raw, { spec }: Raw): boolean {
+function fits(labels: Raw, { spec }: Raw, onlyKey?: string): boolean {
   return spec.template.spec.requirements.every(
-    ({ key, operator, values }: Raw) => values.includes(labels[key]) === (operator === "In"),
+    ({ key, operator, values }: Raw) =>
+      key !== (onlyKey ?? key) || values.includes(labels[key]) === (operator === "In"),
   );
 }
 

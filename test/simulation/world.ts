@@ -71,7 +71,10 @@ function connectionFor(
     body = {},
     query,
   }: KubernetesRequest): Promise<unknown> => {
-    if (resource === "selfsubjectaccessreviews") return { status: { allowed: true } };
+    if (resource === "selfsubjectaccessreviews") {
+      const asked = (body as { spec: { resourceAttributes: Record<string, string> } }).spec.resourceAttributes;
+      return { status: { allowed: !aws.kubernetes.routes.denied.has(`${asked["verb"]} ${asked["resource"]}`) } };
+    }
     if (resource === "pods/proxy") return aws.kubernetes.routes.samples(String(query!["via"]));
     const ref = { resource: resources[resource as keyof typeof resources], namespace, name };
     switch (verb) {

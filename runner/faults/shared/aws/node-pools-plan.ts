@@ -13,11 +13,13 @@ import {
   type NodePool,
 } from "../../../platform/index.ts";
 import { alreadyAnnotated, denial, kubectl } from "../../../undoing/index.ts";
+import { chooseExclusion, zoneIdLabel } from "./node-pool-exclusion.ts";
 import { nodePoolNames, type NodePoolsRecord } from "./node-pools.ts";
 
 /** Only needed if a machine that is hit belongs to Karpenter; the plan then checks them. */
 export const nodePoolRules: readonly RbacRule[] = [
   inCluster("", ["namespaces"], ["get"]),
+  inCluster("", ["pods"], ["list"]),
   inCluster("karpenter.sh", ["nodepools"], ["get", "list", "patch"]),
   inCluster("karpenter.sh", ["nodeclaims"], ["list"]),
 ];
@@ -98,6 +100,8 @@ export async function planNodePools(
   ];
   const changed = candidates.filter(({ obstacle }) => !obstacle);
   if (changed.length === 0) return { objections };
+  const exclusion = await chooseExclusion(zone, claims, client, signal);
+  if ("objection" in exclusion) objections.push(exclusion.objection);
 
   const pools = changed.map(({ pool }) => pool);
   const confined = pools.filter((pool) => listedZones(pool)?.length === 1).map(nameOf);
@@ -173,11 +177,14 @@ function whyProtected(
 function whyUnchangeable(pool: NodePool, zone: string, knownZones: readonly string[]): Obstacle | undefined {
   if (pool.spec.template.spec.nodeClassRef?.group === "eks.amazonaws.com")
     return { why: "which EKS Auto Mode manages", remedy: "use node-drain" };
-  const minZones = Math.max(1, ...zoneRequirements(pool).map(({ minValues = 1 }) => minValues));
+  const byId = pool.spec.template.spec.requirements.filter(({ key }) => key === zoneIdLabel);
+  const minZones = Math.max(1, ...[...zoneRequirements(pool), ...byId].map(({ minValues = 1 }) => minValues));
   const others = (listedZones(pool) ?? knownZones).filter((one) => one !== zone && allows(pool, one));
-  if (minZones === 1 || minZones <= others.length) return undefined;
+  const otherIds = byId.filter(({ operator }) => operator === "In").map(({ values = [] }) => values.length - 1);
+  const left = Math.min(others.length, ...otherIds);
+  if (minZones === 1 || minZones <= left) return undefined;
   return {
-    why: `which asks for ${minZones} zones (minValues) and might launch nothing with ${others.length}`,
+    why: `which asks for ${minZones} zones (minValues) and might launch nothing with ${left}`,
     remedy: "lower minValues",
   };
 }

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, listed } from "../../../core/index.ts";
+import { ExpectedError, listed, Refused } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import type {
   EffectCheck,
@@ -20,7 +20,6 @@ import {
   listNodeClaims,
   meetsRequirement,
   resources,
-  zoneLabel,
   type NodeBudget,
   type NodeClaim,
   type NodePool,
@@ -40,6 +39,7 @@ import {
   waitUntil,
 } from "../../../undoing/index.ts";
 import { requireAdmitted } from "../undo-records.ts";
+import { chooseExclusion, isExclusion, isExclusionInJq } from "./node-pool-exclusion.ts";
 
 /** Stored on each pool. `claims` are those that the cluster had in the zone when the fault began. */
 const left = z.strictObject({ zone: z.string(), claims: z.array(z.string()) });
@@ -53,12 +53,7 @@ export const nodePoolsRecord = z.strictObject({
 export type NodePoolsRecord = z.output<typeof nodePoolsRecord>;
 type PoolRef = NodePoolsRecord["pools"][number];
 
-// List entries have no names, so ours are spelled as nobody else's are: with a zone that doesn't exist, and three zeros.
-const exclusionOf = (zone: string): NodeRequirement => ({
-  key: zoneLabel,
-  operator: "NotIn",
-  values: [zone, "firedrill"],
-});
+// List entries have no names, so ours is spelled as nobody else's is: with three zeros.
 const driftPause: NodeBudget = { nodes: "000", reasons: ["Drifted"] };
 
 /** Karpenter acts on a cache of the API's objects, and doesn't report when that has caught up. */
@@ -69,23 +64,22 @@ const maxConflicts = 5;
 const refOf = ({ name }: PoolRef) => ({ resource: resources.nodepools, name });
 const budgetsOf = ({ spec }: NodePool) => spec.disruption?.budgets ?? [];
 const requirementsOf = ({ spec }: NodePool) => spec.template.spec.requirements;
-const has = <T>(list: readonly T[], entry: T) => list.some((one) => isDeepStrictEqual(one, entry));
-const without = <T>(list: readonly T[], entry: T) => list.filter((one) => !isDeepStrictEqual(one, entry));
-const isExcluded = (pool: NodePool, zone: string) => has(requirementsOf(pool), exclusionOf(zone));
-const isPaused = (pool: NodePool) => has(budgetsOf(pool), driftPause);
+const isPause = (budget: NodeBudget) => isDeepStrictEqual(budget, driftPause);
+const isExcluded = (pool: NodePool) => requirementsOf(pool).some(isExclusion);
+const isPaused = (pool: NodePool) => budgetsOf(pool).some(isPause);
 
 /** Which of our entries a pool is to have; what is left out stays as it is. */
 interface Change {
-  readonly excluded?: boolean;
+  readonly excluded?: NodeRequirement | false;
   readonly paused?: boolean;
   readonly annotations?: object;
 }
 
 /** A merge patch replaces whole lists, so it only applies to the version that they were read from. */
-function patchFor(pool: NodePool, zone: string, { excluded, paused, annotations }: Change): object {
+function patchFor(pool: NodePool, { excluded, paused, annotations }: Change): object {
   const { uid, resourceVersion } = pool.metadata!;
-  const requirements = without(requirementsOf(pool), exclusionOf(zone)).concat(excluded ? [exclusionOf(zone)] : []);
-  const budgets = without(budgetsOf(pool), driftPause).concat(paused ? [driftPause] : []);
+  const requirements = [...requirementsOf(pool).filter((one) => !isExclusion(one)), ...(excluded ? [excluded] : [])];
+  const budgets = [...budgetsOf(pool).filter((one) => !isPause(one)), ...(paused ? [driftPause] : [])];
   return {
     metadata: { uid, resourceVersion, ...(annotations && { annotations }) },
     spec: {
@@ -109,7 +103,7 @@ function markedByOthers(pool: NodePool, fault: string, context: ObserveContext):
 async function changePool(
   ref: PoolRef,
   change: Change,
-  { fault, zone }: NodePoolsRecord,
+  { fault }: NodePoolsRecord,
   context: ObserveContext,
   { dryRun = false } = {},
 ): Promise<void> {
@@ -120,11 +114,12 @@ async function changePool(
     const marked = markedByOthers(pool, fault, context);
     if (marked) throw new ExpectedError(marked);
     try {
-      const now = await client.merge<NodePool>(refOf(ref), patchFor(pool, zone, change), {
+      const now = await client.merge<NodePool>(refOf(ref), patchFor(pool, change), {
         signal: context.signal,
         dryRun,
       });
-      if (change.excluded === !isExcluded(now, zone) || change.paused === !isPaused(now))
+      const { excluded, paused } = change;
+      if ((excluded !== undefined && Boolean(excluded) !== isExcluded(now)) || paused === !isPaused(now))
         throw new ExpectedError(
           `Kubernetes accepted a change of node pool ${ref.name}, but didn't apply it; check its mutating webhooks`,
         );
@@ -135,32 +130,43 @@ async function changePool(
   }
 }
 
+/** The zone's claims, and the requirement that suits the pods of the moment. @throws Refused if none does */
+async function readZone(zone: string, context: FaultPreflightContext | InjectContext) {
+  const { world, signal } = context;
+  const client = await world.kubernetes();
+  const claims = await patiently(context, () => listNodeClaims(client, { zone, signal }));
+  const excluded = await patiently(context, () => chooseExclusion(zone, claims, client, signal));
+  if ("objection" in excluded) throw new Refused([excluded.objection]);
+  return { claims, excluded };
+}
+
 /** Refuses unless dry runs of the change and of its undo pass for all pools. */
 export async function preflightNodePools(record: NodePoolsRecord, context: FaultPreflightContext): Promise<void> {
   const { fault, lastsMs, zone, pools } = record;
   const annotations = annotationsFor(fault, lastsMs, { zone, claims: [] }, context);
+  const { excluded } = await readZone(zone, context);
   for (const ref of pools) {
     const dryRun = (change: Change) => () => changePool(ref, change, record, context, { dryRun: true });
     await requireAdmitted("its undo", dryRun({ excluded: false, paused: false, annotations: noAnnotations }), context);
-    await requireAdmitted("it", dryRun({ excluded: true, paused: true, annotations }), context);
+    await requireAdmitted("it", dryRun({ excluded, paused: true, annotations }), context);
   }
 }
 
 export async function excludeNodePools(record: NodePoolsRecord, context: InjectContext): Promise<void> {
   const { fault, lastsMs, zone, pools } = record;
-  const { world, clock, signal } = context;
+  const { clock, signal } = context;
   if (pools.length === 0) return;
-  const claims = await patiently(context, async () => listNodeClaims(await world.kubernetes(), { zone, signal }));
+  const { claims, excluded } = await readZone(zone, context);
   const annotations = annotationsFor(fault, lastsMs, { zone, claims: claims.map(({ name }) => name) }, context);
   for (const ref of pools)
-    await patiently(context, () => changePool(ref, { excluded: true, paused: true, annotations }, record, context));
+    await patiently(context, () => changePool(ref, { excluded, paused: true, annotations }, record, context));
   await clock.sleep(cacheLagMs, signal);
 }
 
 /** Why the zone is not as a pool's exclusion should keep it. Launches count from any pool, even one that was left alone. */
 function whyNotInForce(pool: NodePool, zone: string, claims: readonly NodeClaim[]): string | undefined {
   const before = left.safeParse(leftOn(pool)).data?.claims;
-  if (!before || !isExcluded(pool, zone) || !isPaused(pool))
+  if (!before || !isExcluded(pool) || !isPaused(pool))
     return `the change to node pool ${pool.metadata!.name} was reverted, perhaps by a GitOps controller`;
   const launched = claims.find(({ name }) => !before.includes(name));
   return launched && `node pool ${launched.pool} launched ${launched.instanceId} in ${zone}`;
@@ -214,7 +220,7 @@ export async function restoreNodePools(record: NodePoolsRecord, context: FaultCo
   const isOurs = (pool: NodePool | undefined): boolean =>
     pool !== undefined &&
     !markedByOthers(pool, fault, context) &&
-    (isOwn(pool, fault, context) || isExcluded(pool, zone) || isPaused(pool));
+    (isOwn(pool, fault, context) || isExcluded(pool) || isPaused(pool));
   const claims = await listNodeClaims(client, { zone, signal });
   const restored: string[] = [];
   await forEachPool(pools, async (ref) => {
@@ -225,7 +231,7 @@ export async function restoreNodePools(record: NodePoolsRecord, context: FaultCo
     const ended = whyNotInForce(pool, zone, claims);
     if (ended) context.hadEnded?.(ended);
     if (!isOurs(pool)) return;
-    if (isExcluded(pool, zone)) await changePool(ref, { excluded: false }, record, context);
+    if (isExcluded(pool)) await changePool(ref, { excluded: false }, record, context);
     if (isPaused(pool)) {
       const otherwise = `Karpenter still marks nodes of pool ${ref.name} in ${zone} as drifted, so the budget that protects them stays; check that Karpenter is running`;
       await waitUntil(context, driftClearsWithinMs, otherwise, async () => !(await hasStaleDrift(ref, zone, context)));
@@ -257,18 +263,18 @@ export function nodePoolsFromTags(fault: string, things: readonly TaggedResource
   return { fault, lastsMs: 0, zone, pools: found.map(({ name, id: uid }) => ({ name, uid })) };
 }
 
-export function restoreNodePoolsByHand({ zone, pools }: NodePoolsRecord, environment: Environment): string[] {
+export function restoreNodePoolsByHand({ pools }: NodePoolsRecord, environment: Environment): string[] {
   return pools.map(({ name }) => {
-    const remove = (path: string, entry: object): string =>
+    const remove = (path: string, condition: string): string =>
       [
         kubectl(environment, "get", "nodepools.karpenter.sh", name, "-o", "json"),
-        `jq ${quoted(`${path} -= ${JSON.stringify([entry])}`)}`,
+        `jq ${quoted(`del(${path}[] | select(${condition}))`)}`,
         // `kubectl replace` would record the whole object as what was last applied.
         kubectl(environment, "patch", "nodepools.karpenter.sh", name, "--type=merge", "--patch-file=/dev/stdin"),
       ].join(" | ");
     const steps = [
-      remove(".spec.template.spec.requirements", exclusionOf(zone)),
-      remove(".spec.disruption.budgets", driftPause),
+      remove(".spec.template.spec.requirements", isExclusionInJq),
+      remove(".spec.disruption.budgets", `. == ${JSON.stringify(driftPause)}`),
     ];
     return steps.join(` && sleep ${driftClearsWithinMs / 1_000} && `);
   });
