@@ -8,23 +8,30 @@ import { againstLimit } from "./slos.ts";
 import { above } from "./times.ts";
 
 /** A clause that can follow `because`. */
-export function obstacleText({ code, detail }: ScalingObstacle, { max }: { readonly max: number }): string {
+export function obstacleText(
+  { code, detail }: ScalingObstacle,
+  scaling: ScalingFacts | { readonly max: number },
+): string {
   const texts: Readonly<Record<ScalingObstacle["code"], string>> = {
     "no-resource-request": "a container has no resource request",
     "no-metric": "the autoscaler gets no metric",
     quota: "a quota allows no more",
-    "no-node-fits": "no node fits the new pods",
+    "no-node-fits":
+      "readings" in scaling && scaling.namespace === undefined ? "EC2 has no capacity" : "no node fits the new pods",
     "kept-connections": "the new pods stay idle, as when clients keep their connections to the old ones",
-    "at-maximum": `the autoscaler is at its maximum of ${max}`,
+    "at-maximum": `the autoscaler is at its maximum of ${scaling.max}`,
   };
   return texts[code] + aside(detail);
 }
 
-const remedies: Readonly<Record<ScalingObstacle["code"], (autoscaler: string) => string>> = {
+const remedies: Readonly<Record<ScalingObstacle["code"], (scaling: ScalingFacts) => string>> = {
   "no-resource-request": () => "give every container a request, or scale on the usage of one container",
-  "no-metric": (autoscaler) => `check the source of the metric of ${autoscaler}`,
+  "no-metric": ({ autoscaler }) => `check the source of the metric of ${autoscaler}`,
   quota: () => "raise the quota",
-  "no-node-fits": () => "add nodes, or check the limits of the node autoscaler and what the pods require",
+  "no-node-fits": ({ namespace }) =>
+    namespace === undefined
+      ? "allow more instance types or zones"
+      : "add nodes, or check the limits of the node autoscaler and what the pods require",
   "kept-connections": () => "limit the age of connections, or balance each request with a proxy",
   "at-maximum": () => "raise the maximum",
 };
@@ -77,14 +84,14 @@ export function scalingInHeadline({ scaling = [], verdict, run }: RunFacts): str
 }
 
 function outcomeOf(scaling: ScalingFacts, isHeld: boolean): string[] {
-  const { outcome, autoscaler, before, peakDesired, peakReady, peakMetric: peak, stoppedBy, delayedBy } = scaling;
+  const { outcome, before, peakDesired, peakReady, peakMetric: peak, stoppedBy, delayedBy } = scaling;
   const [name, size] = [nameOf(scaling), (n: number) => count(n, unitOf(scaling))];
   const metric = aside(
     peak &&
       `${peak.name} reached ${metricValue(peak.value, peak.unit)}, and its target is ${metricValue(peak.target, peak.unit)}`,
   );
   const obstacle = stoppedBy && obstacleText(stoppedBy, scaling);
-  const remedy = stoppedBy ? [remedies[stoppedBy.code](autoscaler)] : [];
+  const remedy = stoppedBy ? [remedies[stoppedBy.code](scaling)] : [];
   const delay = delayedBy ? [`it was held up for a time: ${obstacleText(delayedBy, scaling)}`] : [];
   if (outcome === "not-needed" || (isHeld && peakDesired === before))
     return [

@@ -129,7 +129,7 @@ function addressOf(spec: ProbeSpec, { kinds, world: { environment } }: TrialInpu
   const own = kind.address?.(spec, environment) ?? kind.traffic?.(spec)?.hosts.join(", ");
   if (own) return own;
   if (kind.needs?.includes("etcd")) return environment.etcd?.endpoints?.join(", ");
-  if (kind.needs?.includes("kubernetes")) return "Kubernetes API";
+  if ((kind.needs ?? kind.requirements?.(spec).needs)?.includes("kubernetes")) return "Kubernetes API";
   return environment.aws && callsAws(kind, spec) ? `AWS ${environment.aws.region}` : undefined;
 }
 

@@ -1,4 +1,8 @@
-import type { Activity as SdkActivity, AutoScalingGroup } from "@aws-sdk/client-auto-scaling";
+import type {
+  Activity as SdkActivity,
+  AutoScalingGroup,
+  ScalingPolicy as SdkPolicy,
+} from "@aws-sdk/client-auto-scaling";
 import type { Group } from "../../core/index.ts";
 import { codeOf } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
@@ -15,6 +19,16 @@ export interface Activity {
   /** The service's own clock: UTC milliseconds, whole seconds on the real one. */
   readonly startedAtMs: number;
   readonly endedAtMs: number | undefined;
+}
+
+interface ScalingPolicy {
+  readonly name: string;
+  readonly arn: string;
+  /** Such a policy has an alarm for each direction. */
+  readonly tracksTarget: boolean;
+  /** Of any other policy: the sizes that it sets, or else what it adds. */
+  readonly adjustments: readonly number[];
+  readonly setsSize: boolean;
 }
 
 interface FailedRefresh {
@@ -108,6 +122,13 @@ export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks) {
         failedAtMs: (RollbackDetails?.RollbackStartTime ?? EndTime)?.getTime() ?? 0,
       };
     },
+    /** The group's scaling policies that are enabled. */
+    policies(group: string, signal?: AbortSignal): Promise<ScalingPolicy[]> {
+      return allPages(async (NextToken) => {
+        const page = await send(new sdk.DescribePoliciesCommand({ AutoScalingGroupName: group, NextToken }), signal);
+        return [page.ScalingPolicies?.filter(({ Enabled }) => Enabled !== false).map(toPolicy) ?? [], page.NextToken];
+      });
+    },
     suspend: onProcesses(sdk.SuspendProcessesCommand),
     resume: onProcesses(sdk.ResumeProcessesCommand),
     /** Sets tags on several groups at once; launches don't inherit them. */
@@ -186,6 +207,16 @@ function healthChecksOf({ HealthCheckType = "", TargetGroupARNs = [], LoadBalanc
 function templateOf({ LaunchTemplate }: AutoScalingGroup): Pick<Group, "launchTemplate"> {
   const { LaunchTemplateId: id, Version: version = "$Default" } = LaunchTemplate ?? {};
   return id === undefined ? {} : { launchTemplate: { id, version } };
+}
+
+function toPolicy(policy: SdkPolicy): ScalingPolicy {
+  return {
+    name: policy.PolicyName ?? "",
+    arn: policy.PolicyARN ?? "",
+    tracksTarget: policy.PolicyType === "TargetTrackingScaling",
+    adjustments: [policy, ...(policy.StepAdjustments ?? [])].flatMap((one) => one.ScalingAdjustment ?? []),
+    setsSize: policy.AdjustmentType === "ExactCapacity",
+  };
 }
 
 function toActivity(activity: SdkActivity): Activity {

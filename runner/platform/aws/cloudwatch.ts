@@ -54,6 +54,8 @@ export interface CloudWatchClient {
   /** The first page of names, to suggest one: an account may have thousands. */
   alarmNames(signal: AbortSignal): Promise<string[]>;
   childrenOf(name: string, signal: AbortSignal): Promise<string[]>;
+  /** The metric alarms that invoke this action when they fire. */
+  triggersOf(arn: string, signal: AbortSignal): Promise<{ name: string; firesAbove: boolean }[]>;
   close(): void;
 }
 
@@ -118,6 +120,17 @@ export async function connectCloudWatch(aws: AwsEnvironment, hooks: AwsHooks): P
     },
     childrenOf: async (ChildrenOfAlarmName, signal) =>
       (await allAlarms((NextToken) => describe({ ChildrenOfAlarmName, NextToken }, signal))).map(({ name }) => name),
+    triggersOf: (arn, signal) =>
+      allPages(async (NextToken) => {
+        const page = await describe({ ActionPrefix: arn, NextToken }, signal).catch(rethrow);
+        const triggers = (page.MetricAlarms ?? [])
+          .filter(({ ActionsEnabled, AlarmActions }) => ActionsEnabled !== false && AlarmActions?.includes(arn))
+          .map(({ AlarmName = "", ComparisonOperator = "" }) => ({
+            name: AlarmName,
+            firesAbove: ComparisonOperator.startsWith("Greater"),
+          }));
+        return [triggers, page.NextToken];
+      }),
     close,
   };
 }

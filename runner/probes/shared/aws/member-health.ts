@@ -15,6 +15,7 @@ interface Reading {
 export interface Unhealthy {
   readonly id: string;
   readonly targetGroup: string;
+  readonly askedMs: number;
   readonly isStale: boolean;
 }
 
@@ -122,7 +123,7 @@ export class MemberHealth {
     return failing
       .filter((id) => !this.#veterans.has(id))
       .slice(0, Math.max(0, failing.length - this.#standbys.get(group.name)!.get(arn)!))
-      .map((id) => ({ id, targetGroup: arn.split("/")[1] ?? arn, isStale: askedMs < view.askedMs }));
+      .map((id) => ({ id, targetGroup: arn.split("/")[1] ?? arn, askedMs, isStale: askedMs < view.askedMs }));
   }
 }
 

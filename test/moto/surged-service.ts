@@ -1,0 +1,29 @@
+import { createServer } from "node:http";
+import { afterTest, listen } from "../scratch.ts";
+
+/** A service on loopback, for machines or pods that run nothing. It answers 503 beyond `capacity` requests a second. */
+export async function startService(capacity: number) {
+  const arrivals: number[] = [];
+  const rate = (): number => arrivals.filter((ms) => ms > performance.now() - 3_000).length / 3;
+  const server = createServer((_, response) => {
+    arrivals.push(performance.now());
+    response.writeHead(rate() > service.capacity ? 503 : 200).end();
+  });
+  const service = { capacity, rate, url: `http://127.0.0.1:${await listen(server)}/` };
+  afterTest(() => server.close().closeAllConnections());
+  return service;
+}
+
+/** From 4 requests a second to 12. */
+export function surgeDrill(url: string, select: object, withinSeconds: number): object {
+  return {
+    probes: {
+      requests: { kind: "http", url, rate: "4/s", every: "1s", timeout: "3s" },
+      autoscaler: { kind: "autoscaler", select, timeout: "10s" },
+    },
+    baseline: { for: "5s" },
+    faults: [{ id: "surge", kind: "surge", probe: "requests", to: "3x", for: `${withinSeconds + 10}s` }],
+    slos: [{ name: "the load is carried", probe: "requests", recoversWithin: `${withinSeconds}s` }],
+    recovery: { timeout: "90s", stableFor: "3s" },
+  };
+}
