@@ -57,7 +57,10 @@ const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
   stages: [{ title: "Tests", files, jobs }],
 });
 
-const unit = restOf("**", testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka,ci}/*"));
+const unit = restOf(
+  "**",
+  testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka,karpenter,ci}/*"),
+);
 
 const kafkaEvents = inFolder("kafka", "events settings settings-nats");
 
@@ -249,6 +252,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   },
   ci: oneStep("the CI templates, under act and gitlab-ci-local", restOf("ci"), 2),
   moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
+  karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),
   "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
   "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),
   "hosts-galera": oneStep("MariaDB with Galera, on those hosts", hostsGalera),

@@ -23,6 +23,7 @@ const timeoutSeconds: Readonly<Record<string, number>> = {
   "test/simulation": 300,
   "test/alone": 300,
   "test/kubelets": 300,
+  "test/karpenter": 400,
   "test/hosts": 600,
   "test/kafka": 600,
 };

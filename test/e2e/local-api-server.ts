@@ -77,7 +77,7 @@ export async function startKubeProgram(
 }
 
 /** Waits until the cluster has its default objects. Tests use `sharedApiServer`. */
-export async function startLocalApiServer(): Promise<LocalApiServer> {
+export async function startLocalApiServer(etcdProgram = "etcd"): Promise<LocalApiServer> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-api-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.once("exit", remove);
@@ -88,7 +88,7 @@ export async function startLocalApiServer(): Promise<LocalApiServer> {
     return path;
   };
   const [etcd, authority, { version }] = await Promise.all([
-    startLocalEtcd(1, { within: folder }),
+    startLocalEtcd(1, { within: folder, program: etcdProgram }),
     createAuthority(),
     kubeAssets(),
   ]);

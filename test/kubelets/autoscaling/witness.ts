@@ -10,9 +10,9 @@ interface Line {
   readonly fields: readonly string[];
 }
 
-async function watch(namespace: Namespace, what: string[], paths: string[]): Promise<Line[]> {
+async function watch(kubectl: typeof kubectlCommand, what: string[], paths: string[]): Promise<Line[]> {
   const output = `--output=jsonpath=${paths.map((path) => `{${path}}`).join("|")}{"\\n"}`;
-  const [program, ...args] = kubectlCommand(`--namespace=${namespace.name}`, "get", ...what, "--watch", output);
+  const [program, ...args] = kubectl("get", ...what, "--watch", output);
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
   afterTest(() => child.kill());
   const lines: Line[] = [];
@@ -22,11 +22,12 @@ async function watch(namespace: Namespace, what: string[], paths: string[]): Pro
 }
 
 /** All times are by the wall clock. */
-export async function watchScaling(namespace: Namespace, name: string) {
+export async function watchScaling(namespace: Pick<Namespace, "name">, name: string, command = kubectlCommand) {
+  const kubectl = (...args: string[]) => command(`--namespace=${namespace.name}`, ...args);
   const [autoscaler, pods] = await Promise.all([
-    watch(namespace, ["hpa", name], [".status.desiredReplicas"]),
+    watch(kubectl, ["hpa", name], [".status.desiredReplicas"]),
     watch(
-      namespace,
+      kubectl,
       ["pods", `--selector=app=${name}`],
       [".metadata.name", ".spec.nodeName", '.status.conditions[?(@.type=="Ready")].status'],
     ),

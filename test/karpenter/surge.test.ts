@@ -1,0 +1,115 @@
+import assert from "node:assert/strict";
+import { eventually, settlesAt } from "../eventually.ts";
+import { watchScaling } from "../kubelets/autoscaling/witness.ts";
+import { useMoto } from "../moto/moto.ts";
+import { startService, surgeDrill } from "../moto/surged-service.ts";
+import type { Raw } from "../raw.ts";
+import { serve } from "./platform/cloud.ts";
+import { bootMs, poolPath, startCluster, type Cluster } from "./platform/cluster.ts";
+
+/** kubectl gets each event on a connection of its own, and has to print it. */
+const kubectlDelayMs = 100;
+const ratePerPod = 8;
+
+/** Kubernetes' own autoscaler scales `web` on its requests, which it gets as an external metric, as from KEDA. */
+async function autoscale({ api, create, get }: Cluster, rate: () => number): Promise<void> {
+  const [group, version] = ["external.metrics.k8s.io", "v1beta1"];
+  const apiVersion = `${group}/${version}`;
+  const port = await serve(api, (url) => {
+    if (!url.includes("/requests"))
+      return { apiVersion: "v1", kind: "APIResourceList", groupVersion: apiVersion, resources: [] };
+    const item = { metricName: "requests", timestamp: new Date(), value: rate().toFixed(0) };
+    return { apiVersion, kind: "ExternalMetricValueList", items: [item] };
+  });
+  const service = { namespace: "default", name: "metrics" };
+  const external = { metric: { name: "requests" }, target: { type: "AverageValue", averageValue: `${ratePerPod}` } };
+  await create(
+    { apiVersion: "v1", kind: "Service", metadata: service, spec: { type: "ExternalName", externalName: "localhost" } },
+    {
+      apiVersion: "apiregistration.k8s.io/v1",
+      kind: "APIService",
+      metadata: { name: `${version}.${group}` },
+      spec: {
+        group,
+        version,
+        service: { ...service, port },
+        insecureSkipTLSVerify: true,
+        groupPriorityMinimum: 100,
+        versionPriority: 100,
+      },
+    },
+    {
+      apiVersion: "autoscaling/v2",
+      kind: "HorizontalPodAutoscaler",
+      metadata: { name: "web" },
+      spec: {
+        scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" },
+        maxReplicas: 4,
+        metrics: [{ type: "External", external }],
+        behavior: { scaleDown: { stabilizationWindowSeconds: 20 } },
+      },
+    },
+  );
+  const activity = async () => {
+    const { status } = await get("/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers/web");
+    return status.conditions?.find(({ type }: Raw) => type === "ScalingActive")?.reason;
+  };
+  await settlesAt("ValidMetricFound", activity, 60_000);
+}
+
+describe("a surge that needs a node from real Karpenter", () => {
+  const moto = useMoto();
+
+  async function setUp() {
+    const [cluster, service] = [await startCluster(moto, 1), await startService(ratePerPod)];
+    await autoscale(cluster, service.rate);
+    const surge = async (exitCode: number, withinSeconds: number) => {
+      const { user } = cluster;
+      const drill = user.drill(
+        surgeDrill(service.url, { namespace: "default", owner: "deployment/web" }, withinSeconds),
+      );
+      const { stdout } = await user.expectExit(exitCode, "run", drill, "--env", "env.yaml", "--yes");
+      if (process.env["FIREDRILL_TEST_SHOW"]) console.log(stdout);
+      return user.runs.report();
+    };
+    return { ...cluster, service, surge };
+  }
+
+  it("holds, names the new node, and has the times that kubectl saw", async () => {
+    const { access, get, service, surge } = await setUp();
+    const nodeNames = async (): Promise<string[]> =>
+      (await get("/api/v1/nodes")).items.map(({ metadata }: Raw) => metadata.name);
+    const [old] = await nodeNames();
+    const witness = await watchScaling({ name: "default" }, "web", (...args) => ["kubectl", ...access, ...args]);
+    const [{ run, waterfall, scaling }] = await Promise.all([
+      surge(0, 45),
+      eventually("a second pod", () => witness.readyMs(2), 150_000).then(() => (service.capacity *= 2)),
+    ]);
+    const stepOf = (name: string) => waterfall[0]!.steps.find(({ step }) => step === name)!;
+    const printed = {
+      "autoscaler decided": witness.desiredMs(2),
+      "waiting for a node": witness.scheduledMs(2),
+      "pod ready": witness.readyMs(2),
+    };
+    for (const [step, wallMs] of Object.entries(printed)) {
+      const [{ min, max }, ms] = [stepOf(step).at!, wallMs! - Date.parse(run.firstFaultAt!)];
+      const both = `${step}: ${Math.round(min)} to ${Math.round(max)} ms, witness at ${ms} ms`;
+      console.log(`      ${both}`);
+      assert.ok(min <= ms && ms - kubectlDelayMs <= max, both);
+    }
+    const { note, tookMs } = stepOf("waiting for a node");
+    assert.ok(tookMs! >= bootMs);
+    assert.deepEqual(
+      [note],
+      (await nodeNames()).filter((name) => name !== old),
+    );
+    const { outcome, readings } = scaling![0]!;
+    assert.deepEqual([outcome, readings[0]!.nodes, readings.at(-1)!.nodes], ["scaled", 1, 2]);
+  });
+
+  it("says that no node fits if the pool is at its limit", async () => {
+    const { api, surge } = await setUp();
+    await api.call("PATCH", poolPath, { spec: { limits: { cpu: "2" } } });
+    assert.match((await surge(1, 20)).verdict.summary, /no node fits the new pods.*Insufficient cpu/);
+  });
+});
