@@ -16,7 +16,7 @@ import {
   surveyTitle,
   surveyWarnings,
   surveyWords,
-  unreadWarnings,
+  planWarnings,
   verdictSigns,
 } from "../words/survey.ts";
 import { cellWarnings } from "../words/survey-progress.ts";
@@ -66,7 +66,7 @@ export function surveyPlanText(plan: SurveyPlan, style: Style = plainStyle): str
     wrapped([...zoneNotes(plan), ...measureNotes(plan)], style, "faint"),
     ...skipsOf(plan).map((skip) => findingLines(skip, style)),
     [
-      ...wrapped([...unreadWarnings(plan), ...cellWarnings(plan)], style, "inconclusive"),
+      ...wrapped([...planWarnings(plan), ...cellWarnings(plan)], style, "inconclusive"),
       ...wrapped(outages.length > 0 ? [surveyWords.plannedOutages(outages)] : [], style, "broken"),
       ...wrapped(dependencyWarnings(plan), style, "broken"),
       ...wrapped([planSummary(plan)], style, "strong"),

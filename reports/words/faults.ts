@@ -226,8 +226,9 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
   if (tookMs.length > 0)
     return `${deed}${tookMs.length > 1 ? " one at a time, each" : ""} within ${roughTime(Math.max(...tookMs), "up")}`;
   const healedMs = Math.max(...faults.map(({ healedWithinMs = Infinity }) => healedWithinMs));
+  const healed = targets.every((one) => one.kind === "workload") ? "an autoscaler restored" : "the platform restarted";
   if (healedMs < Infinity)
-    return `${deed}, and the platform restarted ${isOne ? "it" : "them"} by itself within ${roughTime(healedMs, "up")}`;
+    return `${deed}, and ${healed} ${isOne ? "it" : "them"} by itself within ${roughTime(healedMs, "up")}`;
   const lasted = lastsMs !== undefined && faults.every((fault) => fault.lastsMs === plannedMs && fault.undone);
   const ports = portsHit(faults.flatMap((fault) => fault.targets));
   const where =

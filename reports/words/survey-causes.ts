@@ -2,6 +2,7 @@ import type { Cause } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { clauses } from "./sentences.ts";
+import { scalingCauseWords } from "./survey-scaling.ts";
 
 /** Each is a clause without a full stop. */
 export interface CauseWords {
@@ -266,6 +267,8 @@ function diagnosisWords(cause: Cause): CauseWords {
         evidence: `the kubelet restarted container ${cause.container} ${cause.restarts === 1 ? "once" : `${cause.restarts} times`} for failing that check while ${cause.dependency} was away`,
         fix: "give the application a health check that calls no dependency, and point the liveness probe at that",
       };
+    case "scaling-stopped":
+      return scalingCauseWords(cause);
     case "rollout-stops-all":
       return {
         label: "rollout stops all pods",

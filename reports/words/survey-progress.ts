@@ -3,7 +3,7 @@ import type { SurveyCell, SurveyPlan, SurveyResult, SurveyService } from "../../
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { clockTime, inMinutes, roughTime, time } from "../../runner/core/durations.ts";
 import type { Style } from "../format.ts";
-import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, unreadWarnings } from "./survey.ts";
+import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
 import { zoneNotes } from "./survey-zones.ts";
 import { visible } from "./untrusted.ts";
 
@@ -76,7 +76,7 @@ export const savedWords = {
       `${writtenBy}${command}`,
       `To run it:  ${gate}`,
       "It doesn't cover services that are added later, so save it again then. That overwrites your edits.",
-      ...unreadWarnings(plan),
+      ...planWarnings(plan),
       ...zoneNotes(plan),
       ...(leftOut(plan).length > 0 ? ["The gate passes without these cells, which are left out:"] : []),
       ...leftOut(plan).map(({ id, skipped }) => `  ${id}: ${skipWords(skipped!).reason}`),

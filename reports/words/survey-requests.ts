@@ -12,7 +12,7 @@ import { listedInProse } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
 
 /** A plan's cells have no answers yet. */
-type Cell = PlannedCell & Pick<SurveyCell, "requests" | "statuses" | "entryUrls">;
+type Cell = PlannedCell & Pick<SurveyCell, "requests" | "statuses" | "entryUrls" | "scaling">;
 
 const endpointOf = (service: SurveyService) => (service.kind === "workload" ? service.endpoint : undefined);
 const codesOf = (all: readonly (Statuses | undefined)[]): string[] =>
@@ -32,7 +32,8 @@ export function failedRequests({ requests, entryUrls = [] }: Cell): number {
 
 /** All that a cell has seen, unless some real request succeeded in it: `only 404`, `health check`, `TCP only`. */
 export function shallowEvidence(service: SurveyService, cell: Cell): string | undefined {
-  const { requests, statuses, entryUrls = [] } = cell;
+  const { requests, statuses, entryUrls = [], scaling } = cell;
+  if (scaling === "not-needed") return "no scaling";
   if (codesOf(entryUrls.map((one) => one.statuses)).some(isSuccess)) return undefined;
   if (!requests?.sent) return "recovered";
   if (service.measures === "connections") return "TCP only";

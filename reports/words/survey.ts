@@ -23,6 +23,7 @@ import {
   untriedStartNotes,
 } from "./survey-dependencies.ts";
 import { failedRequests, shallowEvidence } from "./survey-requests.ts";
+import { autoscalerWarnings } from "./survey-scaling.ts";
 import { middle } from "./times.ts";
 import { alarmWords } from "./verdicts.ts";
 
@@ -54,6 +55,7 @@ const occasions: Readonly<Record<string, string>> = {
   "pod-killed": "when a pod is killed",
   "pod-frozen": "when a pod freezes",
   "zone-outage": "while a zone is away",
+  surge: "in a surge",
   "machine-lost": "when a machine is lost",
   "member-lost": "when a member is lost",
   "leader-lost": "when its leader is lost",
@@ -284,11 +286,11 @@ function outcomeOf(result: SurveyResult): string {
   );
 }
 
-export function unreadWarnings(plan: SurveyPlan): string[] {
+export function planWarnings(plan: SurveyPlan): string[] {
   const parts = plan.unread.map(({ part, detail }) =>
     sentence(`services may be missing, since ${part} could not be read: ${detail}`),
   );
-  return [...parts, ...unreadSourceNotes(plan), ...untriedStartNotes(plan)];
+  return [...parts, ...unreadSourceNotes(plan), ...untriedStartNotes(plan), ...autoscalerWarnings(plan)];
 }
 
 /** What limits the headline. */
@@ -297,7 +299,7 @@ export function surveyWarnings(result: SurveyResult): string[] {
   return [
     ...(unfinished ? ["The survey has not finished: it is still running, or it was killed."] : []),
     ...(stopped === undefined ? [] : [sentence(`ended early: ${stopped}`)]),
-    ...unreadWarnings(result),
+    ...planWarnings(result),
     ...(retried.length > 0
       ? [`${retryWords.total(retried.length)}: ${listed([...new Set(retried.map(({ cell }) => cell))])}.`]
       : []),
@@ -381,13 +383,13 @@ export const verdictSigns = { held: "✓", broken: "✗", inconclusive: "?" };
 export const surveyWords = {
   legend: [
     ["held", "✓", "held"],
-    ["shallow", "○", "held, but without real requests"],
+    ["shallow", "○", "held, but without real requests or scaling"],
     ["broken", "✗", "broken"],
     ["predicted", "!", "weakness found without a run"],
     ["inconclusive", "?", "no verdict"],
     ["not-run", "–", "not run"],
   ] as const,
-  shallow: "○ marks a cell that held, but without real requests.",
+  shallow: "○ marks a cell that held, but without real requests or scaling.",
   asked: "asked → answered",
   figures: "A figure is how many requests failed, or for how long.",
   openCell: "A cell that ran opens its report.",

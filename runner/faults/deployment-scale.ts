@@ -11,7 +11,7 @@ import {
   workloadTarget,
   type PlanContext,
 } from "../kinds/index.ts";
-import { isForbidden, resources, webhookResources, type V1Deployment } from "../platform/index.ts";
+import { isForbidden, resources, scalerOf, webhookResources, type V1Deployment } from "../platform/index.ts";
 import {
   alreadyHit,
   annotationsFor,
@@ -84,12 +84,28 @@ function scaledBack(same: object, replicas: number | undefined): object {
   };
 }
 
+/** The field managers of Kubernetes' autoscaler, and of KEDA, which scales up from zero by itself. */
+const autoscalers = new Set<string | undefined>(["kube-controller-manager", "keda", "keda-operator"]);
+
+/** How many of the replicas that the fault took an autoscaler has asked for again; undefined if none. */
+function restoredByAutoscaler(live: V1Deployment | undefined, { to, deployments, mesh }: z.output<typeof record>) {
+  const { original = to } = deployments.find(({ uid }) => uid === live?.metadata?.uid) ?? {};
+  const replicas = live?.spec?.replicas ?? to;
+  // A drill of a mesh is about the time without its control plane.
+  if (mesh || Math.min(original, replicas) <= to || !autoscalers.has(scalerOf(live?.metadata))) return undefined;
+  return replicas >= original ? "all" : "some";
+}
+
+const wasScaled = (ref: string, replicas: number, byAutoscaler: boolean): string =>
+  `${ref} was scaled to ${replicas} by ${byAutoscaler ? "its autoscaler" : "someone else"}`;
+
 export default defineFault<{ to: number }>({
   summary: "scales Deployments or Argo Rollouts up or down",
   undoneBy: "restoring the original number of replicas",
   triesUndo: true,
   undoWithinMs: (undo) => (undo?.["mesh"] ? outageUndoMs : 60_000),
   notes: [
+    "If an autoscaler restores all the replicas that it took, that counts as recovery. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone.",
     "With `select.mesh`, it takes down that part of the control plane of the selected pods' mesh. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
@@ -218,6 +234,16 @@ export default defineFault<{ to: number }>({
         const pods = live?.status?.replicas ?? 0;
         // A Rollout has it as a string.
         const isSeen = Number(live?.status?.observedGeneration ?? 0) >= (live?.metadata?.generation ?? 0);
+        const restored = restoredByAutoscaler(live, record.parse(undo));
+        if (restored)
+          return {
+            id,
+            // It may act before the first check, or even before any pod has gone.
+            took: (live?.status?.readyReplicas ?? 0) <= to,
+            inForce: true,
+            isHealed: restored === "all",
+            says: wasScaled(`${kind}/${name}`, live!.spec!.replicas!, true),
+          };
         return {
           id,
           took: live?.metadata?.uid === id && isSeen && pods === to && !untested,
@@ -255,8 +281,9 @@ export default defineFault<{ to: number }>({
       );
       if (ours && spec?.replicas !== original)
         throw new Error(`${kind}/${ref.name} has ${spec?.replicas} replicas, not ${original}`);
-      const others = `${kind}/${ref.name} was scaled to ${now} by someone else`;
-      if (!ours && now !== original) context.notAsBefore?.(others);
+      const restored = restoredByAutoscaler(object, record.parse(undoRecord));
+      const others = wasScaled(`${kind}/${ref.name}`, now, restored !== undefined);
+      if (!ours && now !== original && restored !== "all") context.notAsBefore?.(others);
       const isBack = ours || (mesh && now === original);
       said.push(isBack ? `${kind}/${ref.name} has ${count(original, "replica")} again` : `${others}: left unchanged`);
       if (!mesh) continue;

@@ -16,7 +16,7 @@ export interface Forecast {
   readonly unread: Snapshot["unread"];
   /** The only namespaces that were read; absent if all were. */
   readonly namespaces?: readonly string[];
-  /** Parts that were never read, because the snapshot was saved by an older version. */
+  /** Parts that were never read, as in a snapshot that an older version saved. */
   readonly unasked?: readonly Part[];
   readonly zones: readonly string[];
   readonly roles: readonly string[];
@@ -99,6 +99,7 @@ const since = {
   "mesh certificates": "meshes",
   // Those files don't say which Services select only some pods either.
   services: "meshes",
+  autoscalers: "stuckAutoscalers",
 } as const satisfies Partial<Record<Part, keyof Snapshot>>;
 
 /** Adds what drills have shown. @param runs the newest first */

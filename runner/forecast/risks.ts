@@ -1,5 +1,6 @@
 import type { Outlook } from "./forecast.ts";
 import { severities, type Risk, type Rule } from "./risk.ts";
+import { autoscalersThatCannotScale } from "./risks/autoscalers.ts";
 import { certificatesThatExpire } from "./risks/certificates.ts";
 import { controlPlaneMajority } from "./risks/control-plane.ts";
 import { etcdMajority, etcdUpkeep } from "./risks/etcd.ts";
@@ -45,6 +46,7 @@ const rules: readonly Rule[] = [
   daemonsAllAtOnce,
   daemonsThatOthersNeed,
   withoutReadinessCheck,
+  autoscalersThatCannotScale,
   groupsThatCannotGrow,
   servicesWithoutAddresses,
 ];

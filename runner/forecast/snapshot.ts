@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { scalingObstacleSchema } from "../core/index.ts";
 import { autoscaler, digests, labels, labelSelector, requirement, workloadSpec } from "./declared.ts";
 
 /** A node must match every requirement; a term without any matches no node. */
@@ -328,6 +329,8 @@ export const snapshotSchema = z.object({
   admission: admission.optional(),
   podLabels: z.array(labels).optional(),
   autoscalers: z.array(autoscaler).optional(),
+  /** Those that would add no pod if the load rose. `ref` is what its user edits. */
+  stuckAutoscalers: z.array(autoscaler.extend({ ref: z.string(), obstacle: scalingObstacleSchema })).optional(),
   meshes: z.array(mesh).optional(),
   /** Those of RDS and ElastiCache that can't fail over. */
   dataStores: z.array(dataStore).optional(),

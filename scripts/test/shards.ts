@@ -128,6 +128,8 @@ const survey = inFolder("kubelets", "survey-cells survey-command survey-entry su
 const surveyChanges = inFolder("kubelets", "survey-dependencies change-manifests forecast");
 const surveyRestricted = inFolder("kubelets", "survey-restricted");
 const surveys = [survey, surveyRestricted, surveyCauses, surveyNamespaces, surveyServers, surveyChanges];
+const autoscaling = testFiles("kubelets/autoscaling*");
+const autoscalingSurvey = inFolder("kubelets", "autoscaling-survey");
 const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
 
 /** conda-forge's oldest release since 1.26. All other tests use its newest. */
@@ -265,7 +267,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka", kafkaEvents)),
   "kubelets-pods": oneStep(
     "pods and containers, on real kubelets",
-    restOf("kubelets", inCi, podDrills, dependencies, traffic, users, ...meshes, ...surveys),
+    restOf("kubelets", inCi, podDrills, dependencies, traffic, users, autoscaling, ...meshes, ...surveys),
   ),
   "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
   "kubelets-users": oneStep("a new user's first drills, and the examples", users),
@@ -283,6 +285,11 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-servers-express": someTests("surveys of Express, beside a witness", surveyServers, "among Express"),
   "kubelets-servers-gunicorn": someTests("the same of gunicorn", surveyServers, "among gunicorn"),
   "kubelets-servers-data": someTests("the same of PgBouncer, PostgreSQL and Redis", surveyServers, "among databases"),
+  "autoscaling-drills": oneStep(
+    "surges and what stops an autoscaler, with metrics-server",
+    autoscaling.filter((file) => !autoscalingSurvey.includes(file)),
+  ),
+  "autoscaling-survey": oneStep("autoscalers in forecasts and surveys, and a loss of their metrics", autoscalingSurvey),
   "mesh-drills": someTests("the mesh drills and their remedies, on Linkerd or its stand-in", meshDrills, "on linkerd,"),
   "mesh-production": oneStep("those drills and the survey, as production runs that mesh", meshProduction),
   "mesh-routes": oneStep("failing and slow requests, in that mesh", meshRoutes),

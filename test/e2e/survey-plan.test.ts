@@ -212,6 +212,14 @@ describe("the plan of a survey, on a real API server", function () {
     assert.deepEqual(lengths, ["11s", "41s", undefined, undefined, undefined]);
   });
 
+  it("lowers the rate of a surge so that its peak fits traffic.maxRate", async () => {
+    const spec = { scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 4 };
+    await put("horizontalpodautoscalers/shop/web", "autoscaling/v2", "HorizontalPodAutoscaler", { spec });
+    const seen = await plan({ only: ["surge"], set: { surge: "5x" } });
+    assert.equal(cell("web/surge", seen).entry?.set["rate"], "2400/m");
+    assert.deepEqual([outcomes("grpc", seen), outcomes("unlabelled", seen)], ["not-applicable", "not-opted-in"]);
+  });
+
   it("freezes the container behind the Service, although a sidecar comes first", () =>
     assert.equal(cell("logged/pod-frozen").entry!.set["container"], "app"));
 

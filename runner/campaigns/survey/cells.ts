@@ -58,7 +58,10 @@ export class SurveyCells implements Reporter<PlannedRun> {
    */
   async resume({ cells, lastRunMs }: Pick<CellsCheckpoint, "cells" | "lastRunMs">): Promise<string[]> {
     const earlier = new Map(cells.map((one) => [one.id, one]));
-    const candidates = this.#plan.cells.filter(({ id, entry }) => entry && earlier.has(id));
+    // A surge also depends on the autoscaler, quotas and nodes, which no fingerprint covers.
+    const candidates = this.#plan.cells.filter(
+      ({ id, entry, failure }) => entry && earlier.has(id) && failure !== "surge",
+    );
     await forEach([...Map.groupBy(candidates, ({ service }) => service)], async ([service, own]) => {
       const now = await this.#fingerprint(own[0]!);
       const lastMs = lastRunMs[service] ?? 0;

@@ -39,6 +39,7 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
         ? judged.verdict.summary
         : error,
     ...(judged && keptOf(judged)),
+    ...(judged?.scaling?.[0] && { scaling: judged.scaling[0].outcome }),
     tookMs,
     ...(judged && figuresOf(judged, entryUrlNamesOf(cell))),
     causes: [],

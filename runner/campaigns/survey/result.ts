@@ -1,5 +1,6 @@
 /** A survey as plain facts: services are its rows, failures its columns. `SurveyResult` is also survey.json. */
-import type { Bar } from "../../core/index.ts";
+import type { Bar, ScalingObstacle } from "../../core/index.ts";
+import type { JudgedRun } from "../../judging/index.ts";
 import type { Cause } from "./causes/cause.ts";
 import type { Dependency, DependencyFailure, DependencySearch } from "./dependencies/dependency.ts";
 
@@ -10,8 +11,12 @@ export const failuresOf = {
   etcd: ["member-lost", "leader-lost"],
 } as const;
 
-/** `zone-outage` has no runs of its own: its cells share one for each zone. */
-export type FailureId = (typeof failuresOf)[keyof typeof failuresOf][number] | "zone-outage" | DependencyFailure;
+/** `zone-outage` has no runs of its own: its cells share one for each zone. `surge` only runs on request. */
+export type FailureId =
+  | (typeof failuresOf)[keyof typeof failuresOf][number]
+  | "zone-outage"
+  | "surge"
+  | DependencyFailure;
 
 /**
  * What a service's cells measure. `requests`: HTTP or gRPC. `connections`: only that its port accepts them. `writes`:
@@ -39,6 +44,13 @@ export interface WorkloadService extends Row {
   readonly namespace: string;
   /** `deployment/checkout` */
   readonly workload: string;
+  /** `ref` is `hpa/checkout`, or KEDA's `scaledobject/checkout`. With an `obstacle`, it couldn't scale up at the start. */
+  readonly autoscaler?: {
+    readonly ref: string;
+    readonly min: number;
+    readonly max: number;
+    readonly obstacle?: ScalingObstacle;
+  };
   /** The Kubernetes Service that is asked. */
   readonly endpoint?: {
     readonly service: string;
@@ -223,6 +235,8 @@ export interface SurveyCell extends PlannedCell {
   readonly recovery?: Bar;
   /** How many pods were killed at the end of their grace period. That breaks the cell, even if its run held. */
   readonly killedPods?: number;
+  /** For `surge`: what its autoscaler did. */
+  readonly scaling?: NonNullable<JudgedRun["scaling"]>[number]["outcome"];
   /** For `zone-outage`: the worst zone, which the other keys are about. */
   readonly zone?: string;
   /** For `zone-outage`: each zone in which the service had replicas, or failed without any. */

@@ -1,6 +1,7 @@
 import type { Labels } from "../../core/index.ts";
 import {
   amountOf,
+  autoscalerStateOf,
   isOfDeployment,
   listAll,
   ownerOf,
@@ -9,6 +10,7 @@ import {
   unlessForbidden,
   unlessGone,
   whereToList,
+  whyCannotScale,
   type KubernetesConnection,
   type Resource,
   type V1EndpointSlice,
@@ -44,6 +46,7 @@ export type ClusterParts = Pick<
   | "admission"
   | "podLabels"
   | "autoscalers"
+  | "stuckAutoscalers"
 >;
 
 /** Only the fields that the scheduler uses are read: the others make up most of a pod. */
@@ -145,11 +148,11 @@ export async function readCluster({
   const samples = found.length > 0 ? [...seen.samples.values()] : [];
   const [admission, autoscalers, meshes] = await Promise.all([
     samples.length > 0 ? attempt("webhooks", () => readAdmission(ofCluster), undefined) : undefined,
-    // Only the forecast of a change needs them, so a role may well lack the right.
+    // A role may well lack the right.
     workloads.length > 0
       ? attempt(
           "autoscalers",
-          () => unlessGone(unlessForbidden(list(resources.horizontalpodautoscalers, autoscalerOf))),
+          () => unlessGone(unlessForbidden(list(resources.horizontalpodautoscalers, liveAutoscalerOf))),
           undefined,
         )
       : [],
@@ -171,7 +174,10 @@ export async function readCluster({
     podLabels: seen.labels,
     webhooks: admission ? webhooksFor(admission, samples) : [],
     ...(admission && { admission }),
-    ...(autoscalers && { autoscalers }),
+    ...(autoscalers && {
+      autoscalers: autoscalers.map(({ seen: one }) => one),
+      stuckAutoscalers: autoscalers.flatMap(({ stuck }) => stuck ?? []),
+    }),
     meshes,
     ...(namespaces === undefined ? {} : { namespaces: [...namespaces] }),
   };
@@ -271,10 +277,19 @@ export function budgetOf({ metadata, spec, status }: V1PodDisruptionBudget): Sna
   };
 }
 
-export function autoscalerOf({ metadata, spec }: Partial<V1HorizontalPodAutoscaler>): SeenAutoscaler {
+export function autoscalerOf({
+  metadata,
+  spec,
+}: Pick<Partial<V1HorizontalPodAutoscaler>, "metadata" | "spec">): SeenAutoscaler {
   const { scaleTargetRef: target, minReplicas: min = 1, maxReplicas: max } = spec!;
   const { namespace = "", name = "" } = metadata ?? {};
   return { namespace, name, workload: `${target.kind.toLowerCase()}/${target.name}`, min, max };
+}
+
+function liveAutoscalerOf(raw: Parameters<typeof autoscalerStateOf>[0]) {
+  const [seen, state] = [autoscalerOf(raw), autoscalerStateOf(raw)];
+  const obstacle = whyCannotScale(state);
+  return { seen, stuck: obstacle && { ...seen, ref: state.ref, obstacle } };
 }
 
 /** Older volumes only have their zone as a label. */

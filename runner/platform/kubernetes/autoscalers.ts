@@ -55,3 +55,8 @@ function metricOf(spec: V2MetricSpec, status: V2MetricStatus | undefined): Autos
     target: amountOf(source.target[measure]),
   };
 }
+
+/** Why it would add no pod if the load rose now. One with a fixed size only counts once it wants more. */
+export function whyCannotScale({ obstacle, min, max, desired }: AutoscalerState): ScalingObstacle | undefined {
+  return obstacle ?? (min < max && desired >= max ? { code: "at-maximum" } : undefined);
+}

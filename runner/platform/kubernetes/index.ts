@@ -38,7 +38,7 @@ export {
   pauseAfter,
   unlessGone,
 } from "./failure.ts";
-export { autoscalerStateOf } from "./autoscalers.ts";
+export { autoscalerStateOf, whyCannotScale } from "./autoscalers.ts";
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
 export { podMetrics } from "./pod-metrics.ts";
@@ -50,7 +50,7 @@ export { containerOn, isAuxiliaryName, probePortOf, servicePortsOf, type Service
 export * from "./webhooks.ts";
 export * from "./routes.ts";
 export { readIngressRoutes, type IngressRoute } from "./ingress.ts";
-export { shrinkers } from "./watched.ts";
+export { scalerOf, shrinkers } from "./watched.ts";
 export { deleteJob, jobProgress } from "./jobs.ts";
 export { answersFunction } from "./far-end.ts";
 export { containersOf, healthChecksOf } from "./objects.ts";

@@ -188,7 +188,7 @@ function templateOf({ metadata, spec }: V1PodTemplateSpec = {}): PodTemplate {
 }
 
 /** Who last set the number of replicas. Lists omit this; watches don't. */
-function scalerOf(metadata: V1ObjectMeta | undefined): string | undefined {
+export function scalerOf(metadata: V1ObjectMeta | undefined): string | undefined {
   const setters = (metadata?.managedFields ?? []).filter(
     ({ fieldsV1 }) => "f:replicas" in ((fieldsV1 as { "f:spec"?: object } | undefined)?.["f:spec"] ?? {}),
   );

@@ -20,6 +20,25 @@ describe("deployment-scale", () => {
     assert.equal(await one.undo(plan), "deployment/web has 6 replicas again");
   });
 
+  for (const [manager, replicas, isHealed, inForce, isAsBefore] of [
+    ["kube-controller-manager", 6, true, true, true],
+    ["kube-controller-manager", 8, true, true, true],
+    ["kube-controller-manager", 4, false, true, false],
+    ["kube-controller-manager", 1, false, false, false],
+    ["argocd-controller", 6, false, false, true],
+    ["kubectl", 8, false, false, false],
+  ] as const)
+    it(`${isHealed ? "has" : "hasn't"} recovered once ${manager} has asked for ${replicas} of 6 replicas`, async () => {
+      const [one, plan] = await injected(deploymentScale, { select: web, to: 2 });
+      const { metadata, spec } = one.kubernetes.get("deployments", "web");
+      Object.assign(metadata, { managedFields: [{ manager, fieldsV1: { "f:spec": { "f:replicas": {} } } }] });
+      spec.replicas = replicas;
+      const [seen] = await one.observe(plan);
+      await one.undo(plan);
+      assert.deepEqual([!!seen!.isHealed, seen!.inForce, one.missed.length === 0], [isHealed, inForce, isAsBefore]);
+      assert.equal(one.kubernetes.get("deployments", "web").spec.replicas, replicas);
+    });
+
   it("ignores stale ownership tags that came back from a ReplicaSet", async () => {
     const one = underTest(deploymentScale);
     const first = await one.plan({ select: web });

@@ -72,6 +72,7 @@ describe("a forecast in CI", () => {
           webhooks: [],
           meshes: [],
           dataStores: [],
+          stuckAutoscalers: [],
           certificates: [{ of: "api-server", at: "api:443", from: "2026-01-01T00:00:00.000Z", until }],
         }),
       );
@@ -79,7 +80,17 @@ describe("a forecast in CI", () => {
     assert.deepEqual(
       [sound.unasked, ending.unasked],
       [
-        ["balancers", "topics", "databases", "subnets", "certificates", "webhooks", "mesh certificates", "services"],
+        [
+          "balancers",
+          "topics",
+          "databases",
+          "subnets",
+          "certificates",
+          "webhooks",
+          "mesh certificates",
+          "services",
+          "autoscalers",
+        ],
         undefined,
       ],
     );

@@ -81,6 +81,8 @@ const weaknesses: Readonly<
     "minAvailable: 2",
   ],
   "a budget for nobody": [({ budgets }) => (budgets[0]!.pods = 0), ["budget-empty bank/payments"], "0"],
+  "an autoscaler without its metric": [stuck("no-metric"), ["autoscaler-inactive bank/payments"], "False"],
+  "an autoscaler at its maximum": [stuck("at-maximum"), ["autoscaler-at-maximum bank/payments"], "3"],
   "no readiness check": [
     ({ workloads }) => (workloads[0]!.checked = false),
     ["no-readiness bank/deployment/payments"],
@@ -144,6 +146,12 @@ function certificate(
 function launchInto(snapshot: Snapshot, free: readonly number[]): void {
   snapshot.subnets = zones.map((zone, index) => ({ id: `subnet-${index}`, zone, freeAddresses: free[index]! }));
   snapshot.groups[5]!.subnets = snapshot.subnets.map(({ id }) => id);
+}
+
+function stuck(code: "no-metric" | "at-maximum") {
+  const one = { namespace: "bank", name: "payments", workload: "deployment/payments", min: 2, max: 3 };
+  const stuckAutoscalers = [{ ...one, ref: "hpa/payments", obstacle: { code } }];
+  return (snapshot: object) => Object.assign(snapshot, { autoscalers: [one], stuckAutoscalers });
 }
 
 describe("the risks of a forecast", () => {

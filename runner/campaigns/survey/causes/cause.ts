@@ -1,3 +1,4 @@
+import type { ScalingObstacle } from "../../../core/index.ts";
 import type { JudgedRun } from "../../../judging/index.ts";
 
 /** A cell of a Kubernetes workload that isn't green. */
@@ -94,6 +95,13 @@ export type Diagnosis =
       readonly latency?: { readonly beforeMs: number; readonly duringMs: number };
       /** Requests timed out at one of those very pods. */
       readonly timedOut?: true;
+    }
+  | {
+      readonly code: "scaling-stopped";
+      readonly obstacle: ScalingObstacle;
+      readonly autoscaler: string;
+      readonly max: number;
+      readonly peakReady: number;
     }
   | { readonly code: "one-replica"; readonly autoscaler?: string }
   | {

@@ -1,6 +1,7 @@
 import type { World } from "../../../platform/index.ts";
 import type { Cause, FailedCell } from "./cause.ts";
 import { readConfiguration, type Configuration } from "./configuration.ts";
+import { noFix } from "./fix.ts";
 import { handoverCauses } from "./handover.ts";
 import { livenessCauses, readinessCauses } from "./health-checks.ts";
 import { overloadOf } from "./overload.ts";
@@ -16,6 +17,7 @@ import { isGraceful, timelineOf, type Timeline } from "./timeline.ts";
  * @throws KubernetesFailure if the API doesn't answer
  */
 export async function findCauses(world: World, cell: FailedCell): Promise<Cause[]> {
+  if (cell.failure === "surge") return scalingCauses(cell);
   const configuration = await readConfiguration(world, cell);
   if (!configuration) return [];
   const timeline = cell.run && timelineOf(cell.run, Object.keys(world.environment.survey?.entryUrls ?? {}));
@@ -27,6 +29,13 @@ export async function findCauses(world: World, cell: FailedCell): Promise<Cause[
     cell,
     { ...configuration, processes: await readProcesses(world, configuration, containers) },
     timeline,
+  );
+}
+
+/** How much capacity to pay for is the user's decision, so there is no command. */
+function scalingCauses({ run }: FailedCell): Cause[] {
+  return (run?.scaling ?? []).flatMap(({ stoppedBy: obstacle, autoscaler, max, peakReady }): Cause[] =>
+    obstacle ? [{ code: "scaling-stopped", obstacle, autoscaler, max, peakReady, fix: noFix }] : [],
   );
 }
 

@@ -12,6 +12,7 @@ import type { CellCheck } from "./obstacles.ts";
 import { readSurveyed, type Platform } from "./read.ts";
 import type { Candidate, DraftCell, Row } from "./row.ts";
 import { isExempt, parseOverrides, settingsOf } from "./settings.ts";
+import { withSurgeOnRequest } from "./surge.ts";
 import { findWorkloads } from "./workloads.ts";
 import { withOutageCell, withZoneOutage, type ZoneOptions } from "./zone-outage.ts";
 
@@ -55,14 +56,14 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     ids.map(async (id) => {
       const candidate = candidates.get(id)!;
       const { settings, problem } = settingsOf(id, candidate, overrides);
-      return { ...(await candidate.plan(id, settings)), problem };
+      return { ...withSurgeOnRequest(await candidate.plan(id, settings), options.only ?? [], ids), problem };
     }),
   );
   const found = options.dependencies ? await withDependencies(standard, world, platform, options) : undefined;
   const rows = (found?.rows ?? standard).map((row) => withOutageCell(row, platform));
   const isSelected = selectionOf(options.only ?? [], rows);
   const shown = rows.filter((row) => row.cells.some((cell) => isSelected(row, cell)));
-  const failures = mildestFirst.filter((failure) =>
+  const failures = [...mildestFirst, "surge" as const].filter((failure) =>
     shown.some((row) => row.cells.some((cell) => cell.failure === failure && isSelected(row, cell))),
   );
   const entryIds = new Set<string>();
@@ -72,7 +73,9 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
   const ofDependencies = [...new Set(shown.flatMap((row) => row.cells.map(({ failure }) => failure)))]
     .filter(isAboutDependency)
     .sort((a, b) => Number(a.startsWith("starting")) - Number(b.startsWith("starting")) || a.localeCompare(b));
-  const drafts = [...failures, ...ofDependencies].flatMap((failure) =>
+  // After a surge, pods go away for minutes, which another cell would take for its own doing.
+  const inOrder = [...failures, ...ofDependencies].sort((a, b) => Number(a === "surge") - Number(b === "surge"));
+  const drafts = inOrder.flatMap((failure) =>
     shown.flatMap((row) => row.cells.filter((draft) => draft.failure === failure).map((draft) => ({ row, draft }))),
   );
   const planned = drafts.map(({ row, draft }) => {

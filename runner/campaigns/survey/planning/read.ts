@@ -1,13 +1,23 @@
 /** Reads the inventory that drills are planned on, and what stands in front of its workloads. Lists everything once. */
 import { suggest } from "../../../../scenarios/nearest.ts";
-import { ExpectedError, messageOf, Refused, type Clock, type WatchedSlice } from "../../../core/index.ts";
+import {
+  ExpectedError,
+  messageOf,
+  Refused,
+  type AutoscalerState,
+  type Clock,
+  type WatchedSlice,
+} from "../../../core/index.ts";
 import { discover, patiently } from "../../../planning/index.ts";
 import {
+  autoscalerStateOf,
   isForbidden,
   ownerOf,
   readIngressRoutes,
   resources,
   shrinkers,
+  unlessForbidden,
+  unlessGone,
   type IngressRoute,
   type KubernetesObject,
   type Resource,
@@ -38,6 +48,8 @@ export interface Platform extends View, Pick<SurveyPlan, "namespaces" | "unread"
   readonly routes: ReadonlyMap<string, readonly IngressRoute[]>;
   readonly slices: readonly WatchedSlice[];
   readonly budgets: readonly V1PodDisruptionBudget[];
+  /** By `shop/deployment/web`; undefined if they may not be listed. */
+  readonly autoscalers?: ReadonlyMap<string, AutoscalerState>;
 }
 
 const withTemplates: readonly Resource[] = [resources.deployments, resources.statefulsets, resources.daemonsets];
@@ -78,7 +90,7 @@ export async function readSurveyed(
   };
   const unread: SurveyPlan["unread"][number][] = [];
   const onlyCluster = { ...world, environment: { ...environment, aws: undefined, etcd: undefined, reach: undefined } };
-  const [{ inventory }, services, slices, budgets, { routes, denied }] = await Promise.all([
+  const [{ inventory }, services, slices, budgets, { routes, denied }, autoscalers] = await Promise.all([
     discover(named.length > 0 ? onlyCluster : world, clock, { kubernetes: true, namespaces: wanted, inspect }, stop),
     list<V1Service>(resources.services),
     list(resources.endpointslices, shrinkers.endpointslices),
@@ -90,6 +102,7 @@ export async function readSurveyed(
     environment.kubernetes
       ? patiently(world, clock, async (signal) => readIngressRoutes(await world.kubernetes(), wanted, signal), { stop })
       : { routes: [], denied: [] },
+    unlessGone(unlessForbidden(list(resources.horizontalpodautoscalers, autoscalerEntry))),
   ]);
   const known = inventory.kubernetes?.namespaces.map(({ name }) => name) ?? [];
   const missing = named.find((name) => !known.includes(name));
@@ -109,7 +122,13 @@ export async function readSurveyed(
     ...(denied.length > 0 && { unreadRoutes: denied }),
     slices,
     budgets,
+    ...(autoscalers && { autoscalers: new Map(autoscalers) }),
   };
+}
+
+function autoscalerEntry(raw: Parameters<typeof autoscalerStateOf>[0]): [string, AutoscalerState] {
+  const state = autoscalerStateOf(raw);
+  return [`${raw.metadata?.namespace}/${state.workload}`, state];
 }
 
 function requireAllowed(named: readonly string[], { environment: { name, kubernetes } }: World): void {

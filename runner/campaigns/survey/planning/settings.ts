@@ -11,7 +11,7 @@ import { failuresOf } from "../result.ts";
 import { misplacedExempt, type Place } from "./exemptions.ts";
 
 const failures = [...new Set(Object.values(failuresOf).flat())];
-const exemptions = ["all", "none", "dependencies", "starting-without", ...failures, "zone-outage"];
+const exemptions = ["all", "none", "dependencies", "starting-without", ...failures, "zone-outage", "surge"];
 const itemsOf = (text: string): string[] => text.split(",").map((item) => item.trim());
 const name = (error: string) => z.string().regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, { error });
 
@@ -40,6 +40,10 @@ const schemas = {
   "frozen-failover-within": positiveDuration,
   "recovers-within": positiveDuration,
   "stable-for": positiveDuration,
+  surge: z.string().refine((text) => /^\d+(\.\d+)?x$/.test(text) && Number.parseFloat(text) > 1, {
+    error: "give a multiple above 1, such as 3x",
+  }),
+  "carried-within": positiveDuration,
   exempt: z.string().superRefine((text, context) => {
     const unknown = itemsOf(text).find((item) => !exemptions.includes(item));
     if (unknown !== undefined) context.addIssue(suggestOne(unknown, exemptions));

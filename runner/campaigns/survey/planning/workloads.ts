@@ -6,7 +6,7 @@ import { budgetOf } from "../../../forecast/index.ts";
 import { isOwnPod, podTarget, workloadTarget, type Backends } from "../../../kinds/index.ts";
 import { mostDown } from "../../../planning/index.ts";
 import { isProxyContainer, matchesSelector, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
-import type { FailureId, ForecastOutage, SkipReason } from "../result.ts";
+import type { FailureId, ForecastOutage, SkipReason, WorkloadService } from "../result.ts";
 import { measurementOf, requestParameters, type Measurement } from "./endpoint.ts";
 import { entryUrlsOf } from "./entry-urls.ts";
 import type { Place } from "./exemptions.ts";
@@ -25,6 +25,7 @@ import {
   type Row,
 } from "./row.ts";
 import type { Settings } from "./settings.ts";
+import { autoscalerOf, surgeCell } from "./surge.ts";
 import { freezeMs, runOverheadMs, startMs, stopMs } from "./timing.ts";
 
 interface Found {
@@ -139,6 +140,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   const isUnchecked = !measured.endpoint && !found.podSpec?.containers.every(({ readinessProbe }) => readinessProbe);
   const stableFor = settings["stable-for"] ?? (isUnchecked ? "30s" : outlasting(settings.timeout));
   const maxDown = mostDown(environment.limits.podsOfWorkload, desired);
+  const refusal: SkipReason | undefined = problem === undefined ? undefined : { code: "refused", detail: problem };
   const cellOf = (
     failure: FailureId,
     { takes, set, estimatedMs, excluded, forecast, obstacle }: Failure,
@@ -154,7 +156,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
       drill: `survey-${failure}`,
       set: { ...common, ...rates, ...set, "stable-for": watchFor, ...(takes >= desired && { "max-down": "all" }) },
       estimatedMs: runOverheadMs + estimatedMs + (parseDuration(watchFor ?? "") ?? 0),
-      excluded: policy ?? (problem === undefined ? excluded : { code: "refused", detail: problem }),
+      excluded: policy ?? refusal ?? excluded,
       forecast,
       obstacle:
         obstacle ??
@@ -163,18 +165,20 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
         limitReason(environment, "pods", takes, count(desired, "pod")),
     };
   };
+  const service: WorkloadService = {
+    id,
+    kind: "workload",
+    name: nameInRef(ref),
+    namespace,
+    workload: ref,
+    replicas: desired,
+    zones: zonesOf(pods),
+    ...measured,
+    ...autoscalerOf(namespace, ref, platform),
+    settings,
+  };
   return {
-    service: {
-      id,
-      kind: "workload",
-      name: nameInRef(ref),
-      namespace,
-      workload: ref,
-      replicas: desired,
-      zones: zonesOf(pods),
-      ...measured,
-      settings,
-    },
+    service,
     ready: pods.filter(({ ready }) => ready).length,
     cells: [
       cellOf("evicted", evicted(subject)),
@@ -182,6 +186,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
       cellOf("pod-killed", killed(subject)),
       cellOf("pod-frozen", frozen(subject)),
       cellOf("zone-lost", zoneLost(subject)),
+      surgeCell(service, podPolicy ?? refusal, platform),
     ],
   };
 }

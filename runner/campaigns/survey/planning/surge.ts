@@ -1,0 +1,69 @@
+/** A workload's autoscaler, and the cell that tests it. */
+import { parseDuration } from "../../../../scenarios/duration.ts";
+import { whyCannotScale } from "../../../platform/index.ts";
+import type { SkipReason, WorkloadService } from "../result.ts";
+import { requestParameters } from "./endpoint.ts";
+import { maxOwnRate } from "./entry-urls.ts";
+import type { Platform } from "./read.ts";
+import { requestRate, type DraftCell, type Row } from "./row.ts";
+import type { Settings } from "./settings.ts";
+import { runOverheadMs } from "./timing.ts";
+
+/** As in the drill. */
+const defaults = { surge: "3x", carriedWithin: "60s" };
+
+export function autoscalerOf(namespace: string, ref: string, platform: Platform): Pick<WorkloadService, "autoscaler"> {
+  const state = platform.autoscalers?.get(`${namespace}/${ref}`);
+  if (!state) return {};
+  const obstacle = whyCannotScale(state);
+  return { autoscaler: { ref: state.ref, min: state.min, max: state.max, ...(obstacle && { obstacle }) } };
+}
+
+/** @param refusal why nothing may be done to its pods */
+export function surgeCell(service: WorkloadService, refusal: SkipReason | undefined, platform: Platform): DraftCell {
+  const { namespace, workload, endpoint, replicas } = service;
+  const settings: Settings = service.settings;
+  const { surge: to = defaults.surge, "carried-within": carriedWithin, timeout, availability } = settings;
+  const perSecond = Math.min(
+    requestRate(settings, replicas, platform.environment).perSecond,
+    maxOwnRate(platform.environment) / Number.parseFloat(to),
+  );
+  return {
+    failure: "surge",
+    drill: "traffic-surge",
+    set: {
+      namespace,
+      workload,
+      service: endpoint?.service,
+      ...requestParameters(service),
+      // The guard refuses a rate that is set too high for its surge.
+      rate: settings.rate ?? `${Math.floor(perSecond * 60)}/m`,
+      to,
+      timeout,
+      availability,
+      "carried-within": carriedWithin,
+    },
+    estimatedMs: 3 * runOverheadMs + parseDuration(carriedWithin ?? defaults.carriedWithin)!,
+    excluded: refusal ?? whyNoSurge(service, platform),
+  };
+}
+
+function whyNoSurge(service: WorkloadService, { autoscalers }: Platform): SkipReason | undefined {
+  if (!autoscalers) return { code: "refused", detail: "a surge needs the right to list horizontalpodautoscalers" };
+  if (!service.autoscaler) return { code: "not-applicable", detail: "the service has no autoscaler" };
+  if (service.noRequests === "not-allowed")
+    return { code: "refused", detail: "traffic.hosts allows no requests to the service" };
+  return service.measures === "requests" ? undefined : { code: "needs-requests" };
+}
+
+/**
+ * Drops the surge, unless `--only` or the service's settings ask for it.
+ *
+ * @param ids of all services, one of which may be called `surge`
+ */
+export function withSurgeOnRequest(row: Row, only: readonly string[], ids: readonly string[]): Row {
+  const { id, settings } = row.service;
+  const isNamed = only.includes(`${id}/surge`) || (only.includes("surge") && !ids.includes("surge"));
+  if (isNamed || "surge" in settings) return row;
+  return { ...row, cells: row.cells.filter(({ failure }) => failure !== "surge") };
+}
