@@ -134,7 +134,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     case "too-short":
       return tooShortInWords(doubt, inProse(fault!, run));
     case "load-not-sent":
-      return `only ${doubt.sent} of the surge's ${doubt.scheduled} requests could be sent; lower the rate, spread it over more observers, or use a machine that is less busy`;
+      return `only ${doubt.sent} of ${doubt.scheduled} requests could be sent during the surge; lower the rate, spread it over more observers, or use a machine that is less busy`;
     case "short-peak":
       return `the surge was at its peak for only ${roughTime(doubt.lastedMs, "down")}, and recovery.stableFor is ${time(doubt.neededMs)}; make it last longer`;
     case "idle-responses":

@@ -261,15 +261,8 @@ export function readHistory(entries: Iterable<Entry>): History {
         break;
       case "milestone": {
         const { facet, subject, state, detail, notYet, seen, source } = entry;
-        milestones.push({
-          facet,
-          subject,
-          state,
-          ...(detail ? { detail } : {}),
-          notYet: notYet === null ? null : notYet - zeroMs,
-          seen: seen - zeroMs,
-          source,
-        });
+        const times = { notYet: notYet === null ? null : notYet - zeroMs, seen: seen - zeroMs };
+        milestones.push({ facet, subject, state, ...(detail && { detail }), ...times, source });
         break;
       }
       case "capacity":

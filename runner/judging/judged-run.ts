@@ -11,7 +11,6 @@ import {
   probeWordingSchema,
   revisionSchema,
   remedySchema,
-  surgeSchema,
   targetSchema,
   text,
   wellAgainSchema,
@@ -55,7 +54,7 @@ import {
 import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
-import { scalingSchema } from "./facts/scaling.ts";
+import { scalingSchema, sentSurgeSchema } from "./facts/scaling.ts";
 import { writesSchema } from "./facts/writes.ts";
 import { added, part } from "./facts/part.ts";
 import { failoverSchema, recovery, step, targetFactsSchema, uncheckedSchema } from "./facts/targets.ts";
@@ -159,10 +158,7 @@ const fault = part({
       ),
     healedWithinMs: number.optional().describe("The platform ended it by itself, at most this long after it began"),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),
-    surge: surgeSchema
-      .extend({ fromMs: number, scheduled: number, sent: number })
-      .optional()
-      .describe("If it raised a probe's rate: its schedule, and how many requests were due and sent meanwhile"),
+    surge: sentSurgeSchema.optional(),
     among: number.optional().describe("How many pods the workload had, if it hit pods of just one"),
   },
   words: {},

@@ -8,10 +8,11 @@ import type { FaultHistory, History } from "./run-history.ts";
 /** With less, a service that coped may owe that to the requests that it never got. */
 const minSentShare = 0.95;
 
-/** Undefined for any other fault. */
-export function surgeOf(fault: FaultHistory, { probes, endMs }: History): FaultFacts["surge"] {
-  const { surge, injectedMs: fromMs, undoingMs: toMs = endMs } = fault;
-  if (!surge || fromMs === null) return undefined;
+/** Undefined for any other fault. @param sinceMs leaves out the requests before this time */
+export function surgeOf(fault: FaultHistory, { probes, endMs }: History, sinceMs = -Infinity): FaultFacts["surge"] {
+  const { surge, injectedMs, undoingMs: toMs = endMs } = fault;
+  if (!surge || injectedMs === null) return undefined;
+  const fromMs = Math.min(toMs, Math.max(injectedMs, sinceMs));
   const streams = probes.find(({ name }) => name === surge.probe)?.streams ?? [];
   let sent = 0;
   for (const window of streams.flatMap(({ requests }) => requests?.windows ?? [])) {
@@ -27,10 +28,13 @@ export function loadNotSent(history: History): Doubt[] {
   // The requests that were in flight when a run was cut short have no result.
   if (!history.phases.some(({ phase }) => phase === "recover")) return [];
   return history.faults.flatMap((fault): Doubt[] => {
-    const { scheduled = 0, sent = 0 } = surgeOf(fault, history) ?? {};
-    return sent < Math.floor(minSentShare * scheduled)
-      ? [{ code: "load-not-sent", fault: fault.id, scheduled, sent }]
-      : [];
+    const whole = surgeOf(fault, history);
+    if (!whole) return [];
+    // A long ramp would hide that the peak was out of reach.
+    const short = [whole, surgeOf(fault, history, whole.fromMs + whole.rampMs)!].find(
+      ({ scheduled, sent }) => sent < Math.floor(minSentShare * scheduled),
+    );
+    return short ? [{ code: "load-not-sent", fault: fault.id, scheduled: short.scheduled, sent: short.sent }] : [];
   });
 }
 

@@ -28,7 +28,7 @@ describe("the preflight of", () => {
 });
 
 describe("a second fault on the same targets", () => {
-  for (const [kind, fault] of faults.filter(([, { undo }]) => undo))
+  for (const [kind, fault] of faults.filter(([, { fromTags }]) => fromTags))
     it(`meets the ownership tags of ${kind} only where the plan foresees it`, async () => {
       const spec = someTargets(fault, 2);
       const [{ aws, clock }, first] = await injected(fault, spec);

@@ -1,6 +1,18 @@
 import { z } from "zod";
-import { list, number, scaledSchema, scalingObstacleSchema, scalingReadingSchema, text } from "../../core/index.ts";
+import {
+  list,
+  number,
+  scaledSchema,
+  scalingObstacleSchema,
+  scalingReadingSchema,
+  surgeSchema,
+  text,
+} from "../../core/index.ts";
 import { bar, instant } from "./run.ts";
+
+export const sentSurgeSchema = surgeSchema
+  .extend({ fromMs: instant, scheduled: number, sent: number })
+  .describe("The rise of a probe's rate: its schedule, and how many requests were due and sent meanwhile");
 
 export const scalingSchema = scaledSchema.extend({
   probe: text,

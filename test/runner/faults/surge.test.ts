@@ -132,8 +132,17 @@ describe("a surge", () => {
     for (const model of [ample, scalesAfter(Infinity)]) {
       let count = 0;
       const { verdict } = await ran((rate, ms) => (rate > 30 && ++count % 10 === 0 ? "unknown" : model(rate, ms)));
-      assert.match(verdict.headline, /^Inconclusive: Only \d+ of the surge's \S+ requests/);
+      assert.match(verdict.headline, /^Inconclusive: Only \d+ of \d+ requests could be sent/);
     }
+  });
+
+  it("is inconclusive if only its peak couldn't be sent in full", async () => {
+    let count = 0;
+    const { verdict } = await ran(
+      (rate) => (rate > 59.9 && ++count % 5 === 0 ? "unknown" : "ok"),
+      load({ ramp: "30s" }),
+    );
+    assert.equal(verdict.doubts?.[0]?.code, "load-not-sent", verdict.headline);
   });
 
   it("is inconclusive if it hardly reached its peak", async () => {
