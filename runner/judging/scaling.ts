@@ -34,9 +34,8 @@ export function judgeScaling(history: History): JudgedScaling[] {
 
 function judgeOne(all: readonly Change[], fault: FaultHistory, history: History): JudgedScaling {
   const begun = faultBar(fault);
-  const endMs = Math.min(fault.undoingMs ?? undoBeganMs(fault, history), windowOf(history).toMs);
-  const first = all.findLast(({ seen }) => seen <= begun.min) ?? all[0]!;
-  const changes = [first, ...all.slice(all.indexOf(first) + 1).filter(({ seen }) => seen <= endMs)];
+  const changes = changesUnder(fault, all, history);
+  const first = changes[0]!;
   const readings = changes.map(({ reading }) => reading);
   const { probe, target, namespace, autoscaler } = first;
   const [before, last] = [first.reading.desired, readings.at(-1)!];
@@ -48,7 +47,8 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
 
   const load = loadUnder(fault, history);
   const isOverloaded = fault.surge !== undefined && load?.wasBad === true && load.at.max === Infinity;
-  const isNeeded = peakDesired > before || isOverloaded || last.isAboveTarget === true;
+  const wasCut = first.seen > begun.min;
+  const isNeeded = peakDesired > before || isOverloaded || wasCut || last.isAboveTarget === true;
   const stoppedBy = firstOf(last.obstacles);
   const delayedBy = isNeeded && !stoppedBy ? delayIn(readings) : undefined;
   const back =
@@ -89,6 +89,19 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
     facts: { ...facts, stages: stagesOf(steps, recovery) },
     recovery: { ...recovery, until: load ? "load-carried" : "scaled" },
   };
+}
+
+/** The state that the autoscaler had to start from, and each change until the fault ended. */
+function changesUnder(fault: FaultHistory, all: readonly Change[], history: History): Change[] {
+  const before = all.findLast(({ seen }) => seen <= faultBar(fault).min) ?? all[0]!;
+  const later = all.slice(all.indexOf(before) + 1).filter(({ seen }) => seen <= windowOf(history).toMs);
+  const during = later.filter(({ seen }) => seen <= (fault.undoingMs ?? undoBeganMs(fault, history)));
+  const { desired } = before.reading;
+  const isHit = fault.targets.some(({ kind, workload }) => kind === "workload" && workload === before.target);
+  const cut = during.findIndex(({ reading }) => isHit && reading.desired < desired && reading.ready <= reading.desired);
+  if (cut < 0) return [before, ...during];
+  // If the autoscaler has asked for all that the fault took, the undo adds nothing.
+  return (during.at(-1)!.reading.desired >= desired ? later : during).slice(cut);
 }
 
 /** When the requests of the surge, or else of the first probe that sends any, were good again. */

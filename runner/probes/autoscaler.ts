@@ -16,6 +16,7 @@ const forWorkload = {
     optionalRbac: [
       inNamespaces("metrics.k8s.io", ["pods"], ["list"]),
       inNamespaces("", ["events"], ["list"]),
+      inNamespaces("apps", ["deployments", "statefulsets"], ["list", "watch"]),
       podNodesRule,
     ],
   },

@@ -89,8 +89,8 @@ describe("traffic-surge on real kubelets", function () {
     const [{ report, stdout }, rise] = await Promise.all([
       surge(shop, 1, { "carried-within": "20s", "max-duration": "150s" }),
       usageRise(shop, "checkout", 78),
-      until("a pod to wait for 15 s", () => Date.now() - (witness.desiredMs(2) ?? Infinity) > 15_000).then(() =>
-        shop.kubectl("delete", "pod", "blocker"),
+      until("a pod to wait for 15 s", () => Date.now() - (witness.desiredMs(2) ?? Infinity) > 15_000, 300_000).then(
+        () => shop.kubectl("delete", "pod", "blocker"),
       ),
     ]);
     assert.match(
@@ -108,7 +108,7 @@ describe("traffic-surge on real kubelets", function () {
   });
 
   async function expectObstacle(shop: Namespace, code: string, words: RegExp, settings: Record<string, string>) {
-    const { report } = await surge(shop, 1, { "carried-within": "10s", ...settings });
+    const { report } = await surge(shop, 1, { "carried-within": "10s", "settles-within": "60s", ...settings });
     assert.equal(report.scaling![0]!.stoppedBy?.code, code);
     assert.match(report.verdict.summary, /^checkout still didn't carry three times its load/);
     assert.match(report.verdict.summary, words);

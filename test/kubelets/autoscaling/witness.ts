@@ -50,12 +50,16 @@ export async function usageRise(namespace: Namespace, name: string, milliCores: 
   type Metrics = { items: { containers: { usage: { cpu: string } }[] }[] };
   const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${namespace.name}/pods?labelSelector=app%3D${name}`;
   let notYetMs = Date.now();
-  await until("the usage to rise", async () => {
-    const askedMs = Date.now();
-    const cpu = (await api<Metrics>(path)).items[0]?.containers[0]?.usage.cpu ?? "0";
-    const hasRisen = Number.parseInt(cpu) / ({ n: 1e6, u: 1e3 }[cpu.at(-1)!] ?? 1) >= milliCores;
-    if (!hasRisen) notYetMs = askedMs;
-    return hasRisen;
-  });
+  await until(
+    "the usage to rise",
+    async () => {
+      const askedMs = Date.now();
+      const cpu = (await api<Metrics>(path)).items[0]?.containers[0]?.usage.cpu ?? "0";
+      const hasRisen = Number.parseInt(cpu) / ({ n: 1e6, u: 1e3 }[cpu.at(-1)!] ?? 1) >= milliCores;
+      if (!hasRisen) notYetMs = askedMs;
+      return hasRisen;
+    },
+    300_000,
+  );
   return [notYetMs, Date.now()];
 }

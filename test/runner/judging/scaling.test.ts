@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import { scalingLines } from "../../../reports/words/scaling.ts";
-import type { ScalingReading } from "../../../runner/core/index.ts";
+import type { ScalingReading, Target } from "../../../runner/core/index.ts";
 import type { RawHole } from "../../../runner/journal/index.ts";
 import { reportSchema } from "../../../runner/judging/index.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
 
 /** A surge of 120 s on two pods. Requests fail until `carriedS`, and the autoscaler changes at the given seconds. */
-function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>>) {
+function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>>, targets: Target[] = []) {
   const journal = new JournalBuilder(
     drill({
       probes: { requests: { kind: "http", every: "100ms" }, autoscaler: { kind: "autoscaler", every: "100ms" } },
@@ -27,7 +27,7 @@ function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>
     return [from, from + 100, letter, "", {}, { to: start + 100, ...counts }];
   });
   journal
-    .fault(0, "surge", [], {}, "surge")
+    .fault(0, "surge", targets, {}, "surge")
     .observe("requests", raw)
     .observe("autoscaler", asked(-5, 150, "g"));
   journal.add(1, "surge", {
@@ -95,6 +95,20 @@ describe("the report of a surge", () => {
       /^checkout still didn't carry .* from 2 to 8 pods didn't help: the new pods stay idle/,
     );
     assert.equal(run.waterfall[0]!.whole, null);
+  });
+
+  it("starts from what is left if the fault scaled the workload down", () => {
+    const hit: Target = {
+      kind: "workload",
+      name: "checkout",
+      id: "1",
+      zone: "",
+      roles: [],
+      workload: "deployment/checkout",
+    };
+    const run = surge(30, { 1: { desired: 1 }, 2: { ready: 1 }, 20: { desired: 2 }, 30: { ready: 2 } }, [hit]);
+    assert.match(run.verdict.summary, /The autoscaler took checkout from 1 to 2 pods\./);
+    assert.deepEqual(scalingLines(run), ["autoscaler decided 20 s · pod ready 10 s"]);
   });
 
   it("leaves the wait for a node open if none came", () => {

@@ -23,7 +23,7 @@ import {
 } from "../../../platform/index.ts";
 import { scalingRecorder } from "../scaling.ts";
 import { requireKubernetes, watchedStream } from "../watches.ts";
-import { ownerMatcher } from "./custom-workloads.ts";
+import { collectionsOf, ownerMatcher } from "./custom-workloads.ts";
 import { scalingReadingOf, type UsageSample } from "./scaling-reading.ts";
 import { isAlive } from "./standing.ts";
 
@@ -49,14 +49,22 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
   const cluster = requireKubernetes(context);
   const autoscalers = await cluster.open({ collection: "horizontalpodautoscalers", namespace: select.namespace });
   const { namespace, workload, ref } = selectedAutoscaler([...autoscalers.items.values()], select, name);
-  const [client, pods, nodes, isOwned] = await Promise.all([
+  const [collection, ...others] = collectionsOf({ owner: workload });
+  const [client, pods, nodes, isOwned, workloads] = await Promise.all([
     context.world.kubernetes(),
     cluster.open({ collection: "pods", namespace }),
     unlessForbidden(cluster.open({ collection: "nodes" })),
     ownerMatcher(cluster, { namespace, owner: workload }),
+    others.length > 0 ? undefined : unlessForbidden(cluster.open({ collection: collection!, namespace })),
   ]);
-  const current = () =>
-    [...autoscalers.items.values()].find((one) => one.namespace === namespace && one.workload === workload);
+  const current = (): AutoscalerState | undefined => {
+    const found = [...autoscalers.items.values()].find(
+      (one) => one.namespace === namespace && one.workload === workload,
+    );
+    // If a fault scales the workload down, the autoscaler's status doesn't show that.
+    const replicas = [...(workloads?.items.values() ?? [])].find((one) => one.ref === workload)?.desired ?? Infinity;
+    return found && { ...found, desired: Math.min(found.desired, replicas) };
+  };
   const ownPods = (): WatchedPod[] => [...pods.items.values()].filter(isOwned);
   const oldNodes = new Set(nodes?.items.keys());
   const recorder = scalingRecorder(context, { target: workload, namespace, autoscaler: ref });
@@ -74,7 +82,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     };
     recorder.record(reading, at);
   };
-  const collections = [autoscalers, pods, ...(nodes ? [nodes] : [])];
+  const collections = [autoscalers, pods, ...(nodes ? [nodes] : []), ...(workloads ? [workloads] : [])];
   record({ notYetMs: clock.now(), seenMs: clock.now() });
   const unsubscribes = collections.map((one) => one.onChange(record));
 
