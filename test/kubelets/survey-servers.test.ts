@@ -4,14 +4,11 @@ import { expectWitnessedSurvey, stopBackends, type Trial } from "./survey/shop/t
 
 const command = ["node", "src/server.mjs"];
 const env = (name: string, value: string) => [{ name, value }];
-/** Sends PostgreSQL's SSLRequest, which only a running server answers. */
-const handshake = {
+const pgIsReady = {
   tcpSocket: null,
-  exec: {
-    command: ["sh", "-c", String.raw`(printf '\0\0\0\10\4\322\26\57'; sleep 0.2) | nc 127.0.0.1 6432 | grep -q N`],
-  },
+  exec: { command: ["/usr/lib/postgresql/15/bin/pg_isready", "--host=127.0.0.1", "--port=6432", "--username=shop"] },
   periodSeconds: 2,
-  timeoutSeconds: 1,
+  timeoutSeconds: 2,
   failureThreshold: 2,
 };
 
@@ -59,7 +56,7 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
         through: "orders",
         causes: ["exits-with-requests", "no-readiness"],
         byHand: {
-          pgbouncer: { readinessProbe: handshake },
+          pgbouncer: { readinessProbe: pgIsReady },
           orders: { env: [...env("POOL_RECYCLE_SECONDS", "1"), ...env("QUERY_TIMEOUT_SECONDS", "1")] },
         },
       },

@@ -73,7 +73,7 @@ export const serverImages = {
   pgbouncer: {
     name: "docker.io/test/pgbouncer:1",
     shell: true,
-    layers: [{ debian: ["pgbouncer", "dash"] }],
+    layers: [{ debian: ["pgbouncer", "postgresql-client-15", "dash"] }],
     config: { User: "70", Cmd: ["pgbouncer", "/etc/pgbouncer/pgbouncer.ini"] },
   },
   postgres: {
