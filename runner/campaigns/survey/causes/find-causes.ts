@@ -54,7 +54,10 @@ export function causesOf(
   // What it clearly explains is no evidence against a hook or a probe.
   const failures = overload && !overload.cause.suspected ? overload.rest : timeline.failures;
   const others = podCauses(failure, configuration, { ...timeline, failures }, kills);
-  return overload ? [...others, overload.cause] : others;
+  if (!overload) return others;
+  // More replicas don't cure a cell whose application has to change too.
+  const isCurable = others.every(({ fix, suspected }) => suspected || fix.commands.length > 0);
+  return [...others, isCurable ? overload.cause : withoutCommands(overload.cause)];
 }
 
 function podCauses(failure: string, configuration: Configuration, timeline: Timeline, kills: Cause[]): Cause[] {

@@ -55,6 +55,13 @@ describe("the causes of failures while pods are missing", () => {
       {},
       queued([...failing(0, 1000), ...at("web-2")]),
     ],
+    [
+      "the old pod also drops its kept connections",
+      "exits-with-requests, overloaded",
+      "evicted",
+      {},
+      queued([...failing(0, 500).map((one): FailedWindow => ({ ...one, via: "kept", wasCut: true })), ...at("web-2")]),
+    ],
   ];
   for (const [when, expected, ...input] of rows)
     it(`are ${expected || "not found"} if ${when}`, () => {
