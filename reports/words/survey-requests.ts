@@ -33,7 +33,7 @@ export function failedRequests({ requests, entryUrls = [] }: Cell): number {
 /** All that a cell has seen, unless some real request succeeded in it: `only 404`, `health check`, `TCP only`. */
 export function shallowEvidence(service: SurveyService, cell: Cell): string | undefined {
   const { requests, statuses, entryUrls = [], scaling } = cell;
-  if (scaling === "not-needed") return "no scaling";
+  if (scaling && scaling !== "scaled") return scaling === "stopped" ? "scaling stopped" : "no scaling";
   if (codesOf(entryUrls.map((one) => one.statuses)).some(isSuccess)) return undefined;
   if (!requests?.sent) return "recovered";
   if (service.measures === "connections") return "TCP only";
