@@ -35,12 +35,11 @@ import {
   signs,
   tally,
 } from "./words/verdicts.ts";
-import { alsoHitInWords } from "./words/faults.ts";
+import { alsoHitInWords, targetsInWords } from "./words/faults.ts";
 import { callersHeads, callersTable, callersTitle } from "./words/callers.ts";
 import { scalingLines } from "./words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts";
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
-import { targetsByZone } from "./words/sentences.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
 import { writesInLines, writesTitle } from "./words/writes.ts";
 
@@ -224,7 +223,7 @@ function faults(run: JudgedRun): string {
     fault.injectedMs === null ? "not injected" : moment(fault.injectedMs),
     code(fault.id),
     code(fault.kind),
-    `${escaped(targetsByZone(fault.targets))}${escaped(alsoHitInWords(fault, run), mostCharacters.sentence)}`,
+    `${escaped(targetsInWords(fault))}${escaped(alsoHitInWords(fault, run), mostCharacters.sentence)}`,
     escaped(state(fault)),
     escaped(fault.sum),
   ]);

@@ -4,7 +4,8 @@ import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } 
 import { tickName } from "../words/lengths.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
 import { chartWords, totalRequests } from "../words/requests.ts";
-import { cut, firstLabel, targetsByZone } from "../words/sentences.ts";
+import { targetsInWords } from "../words/faults.ts";
+import { cut, firstLabel } from "../words/sentences.ts";
 import { clock, moment, zeroOf } from "../words/times.ts";
 import { longestOutage, plainWords, streamInWords } from "../words/verdicts.ts";
 import {
@@ -177,7 +178,7 @@ function faultLane(run: JudgedRun, view: View, called: "faults" | "responses", f
 export function faultInWords(fault: JudgedFault): string {
   const { undone, error, injectedMs } = fault;
   return [
-    `${fault.kind} on ${targetsByZone(fault.targets)}`,
+    `${fault.kind} on ${targetsInWords(fault)}`,
     injectedMs === null ? "not injected" : `injected at ${moment(injectedMs)}`,
     error !== null && `failed: ${error}`,
     undone && `${undone.verified ? "undone" : "undo not verified"} at ${moment(undone.atMs)}: ${undone.said}`,

@@ -92,6 +92,9 @@ function hit(run: JudgedRun): Figure {
   const targets = new Set(injected.flatMap((fault) => fault.targets.map((target) => target.id)));
   const zones = run.plan ? wholeZones(run.plan) : [];
   if (injected.length === 0) return { name: "hit", value: "nothing", detail: plainWords.noFault };
+  const { surge } = injected[0]!;
+  if (surge && targets.size === 0)
+    return { name: "peak load", value: `${Number(surge.peakRate.toFixed(2))}/s`, detail: name(surge.probe) };
   const isAll = injected.every((fault) => fault.targets.every(({ zone }) => zones.includes(zone)));
   const detail =
     zones.length > 0

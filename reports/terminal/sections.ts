@@ -4,9 +4,9 @@ import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
 import type { Style } from "../format.ts";
 import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "../words/columns.ts";
 import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
-import { alsoHitInWords } from "../words/faults.ts";
+import { alsoHitInWords, targetsInWords } from "../words/faults.ts";
 import { remediesInWords } from "../words/remedies.ts";
-import { cut, targetsByZone } from "../words/sentences.ts";
+import { cut } from "../words/sentences.ts";
 import { loadRows, requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
 import {
   criticalPath,
@@ -101,7 +101,7 @@ function faults(run: JudgedRun, style: Style, max: number): string[] {
     fault.injectedMs === null ? "not done" : moment(fault.injectedMs),
     visible(fault.id),
     visible(fault.kind),
-    `${visible(targetsByZone(fault.targets))}${visible(alsoHitInWords(fault, run))}${faultState(fault)}`,
+    `${visible(targetsInWords(fault))}${visible(alsoHitInWords(fault, run))}${faultState(fault)}`,
   ]);
   return [style.strong("Injected"), ...indented(rows, style, [[3, ""]]), ...rest(more, "fault")];
 }

@@ -13,7 +13,7 @@ import type {
   Spared,
 } from "../../runner/judging/index.ts";
 import { absenceInWords } from "./endings.ts";
-import { aside, because, clauses, firstClauses, was } from "./sentences.ts";
+import { aside, because, clauses, firstClauses, targetsByZone, was } from "./sentences.ts";
 import { failedLoginInWords } from "./logins.ts";
 import { holderInWords, missedFailoverInWords } from "./roles.ts";
 import { missedOverlapInWords, tooShortInWords } from "./timing.ts";
@@ -72,6 +72,15 @@ function sparedInPart({ targets, spared }: FaultFacts): string {
     spared.map(({ target }) => target.name),
     3,
   )})${because(whySpared(spared))}`;
+}
+
+/** What a fault aimed at, for a table. */
+export function targetsInWords({ targets, surge }: Pick<FaultFacts, "targets" | "surge">): string {
+  return surge ? `probe ${surge.probe}, ${riseOf(surge)} requests a second` : targetsByZone(targets);
+}
+
+function riseOf({ baseRate, peakRate }: NonNullable<FaultFacts["surge"]>): string {
+  return `from ${Number(baseRate.toFixed(2))} to ${Number(peakRate.toFixed(2))}`;
 }
 
 /** What a fault hit besides its targets, to follow their names; empty if nothing. */
@@ -237,9 +246,7 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
 }
 
 function surgesInWords(faults: readonly FaultFacts[]): string {
-  const rises = faults.flatMap(({ surge }) =>
-    surge ? `from ${Number(surge.baseRate.toFixed(2))} to ${Number(surge.peakRate.toFixed(2))}` : [],
-  );
+  const rises = faults.flatMap(({ surge }) => (surge ? riseOf(surge) : []));
   return `the load rose ${listedInProse(rises)} requests a second`;
 }
 

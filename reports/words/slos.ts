@@ -276,7 +276,10 @@ function basisOf(slo: SloFacts): string {
       const state = !last
         ? `not yet good for ${time(stableForMs)} in a row`
         : `${last.value === "bad" ? "still bad" : "no data"}${aside(last.why)}`;
-      return clauses(`${whose}${state} when the run ended`, isLost && "it can't recover, so the run didn't wait");
+      return clauses(
+        `${whose}${state} when the ${basis.untilSurgeEnd ? "surge" : "run"} ended`,
+        isLost && "it can't recover, so the run didn't wait",
+      );
     }
     case "fired":
       return verdict === "inconclusive" ? tooClose(slo) : `quiet at the fault, then “${basis.why}”`;

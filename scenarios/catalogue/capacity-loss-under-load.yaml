@@ -13,7 +13,7 @@ parameters:
   service: { names: service, optional: true, description: its Service; follows from the workload }
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: a path that costs what real requests do; by default that of its readiness probe }
-  rate: { default: 20/s, description: the load; it should need more replicas than are left }
+  rate: { default: 20/s, description: the load; it should need all the replicas }
   replicas: { default: 1, description: how many replicas are left }
   timeout: { default: 2s, description: how long a request may take }
   carried-within: { default: 60s, description: how long until all requests succeed again }

@@ -144,6 +144,7 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
       of: number,
       isLost: z.boolean(),
       stableForMs: number,
+      untilSurgeEnd: flag.describe("It was only judged until a surge ended"),
     },
   ),
   fact("fired", "The alert was quiet at the fault, and fired after it", { why: recorded }),

@@ -111,6 +111,7 @@ function judgeFrom(fault: FaultHistory, input: SloInput): { finding: Finding; le
         down,
         of: probe.streams.length,
         isLost,
+        ...(input.faults.some(({ surge, undoingMs }) => surge && undoingMs === toMs) && { untilSurgeEnd: true }),
         stableForMs,
       },
       used: verdict === "broken" ? Math.max(justMore, usedOf(whole.min, limit)) : null,

@@ -101,6 +101,7 @@ describe("a surge", () => {
   it("is broken if the load is never carried, and gives up at its maximum", async () => {
     const { verdict, slos, faults } = await ran(scalesAfter(Infinity), load({ maxDuration: "15s" }));
     assert.deepEqual([verdict.value, slos[0]!.measure?.code], ["broken", "no-recovery"], verdict.headline);
+    assert.match(slos[0]!.reason, /still bad \(5xx\) when the surge ended/);
     assertNear(faults[0]!.lastedMs, 15_000, 10);
   });
 
