@@ -1,5 +1,5 @@
 /** A workload's autoscaler, and the cell that tests it. */
-import { parseDuration } from "../../../../scenarios/duration.ts";
+import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import { whyCannotScale } from "../../../platform/index.ts";
 import type { SkipReason, WorkloadService } from "../result.ts";
 import { requestParameters } from "./endpoint.ts";
@@ -11,6 +11,10 @@ import { runOverheadMs } from "./timing.ts";
 
 /** As in the drill. */
 const defaults = { surge: "3x", carriedWithin: "60s" };
+/** The drill's baseline, and the time for which its recovery has to last. */
+const steadyMs = 40_000;
+/** Past its limit, a service stays overloaded only for long enough to show what stops its autoscaler. */
+const overtimeMs = 60_000;
 
 export function autoscalerOf(namespace: string, ref: string, platform: Platform): Pick<WorkloadService, "autoscaler"> {
   const state = platform.autoscalers?.get(`${namespace}/${ref}`);
@@ -24,6 +28,7 @@ export function surgeCell(service: WorkloadService, refusal: SkipReason | undefi
   const { namespace, workload, endpoint, replicas } = service;
   const settings: Settings = service.settings;
   const { surge: to = defaults.surge, "carried-within": carriedWithin, timeout, availability } = settings;
+  const limitMs = parseDuration(carriedWithin ?? defaults.carriedWithin)!;
   const perSecond = Math.min(
     requestRate(settings, replicas, platform.environment).perSecond,
     maxOwnRate(platform.environment) / Number.parseFloat(to),
@@ -42,8 +47,9 @@ export function surgeCell(service: WorkloadService, refusal: SkipReason | undefi
       timeout,
       availability,
       "carried-within": carriedWithin,
+      "max-duration": formatDuration(limitMs + overtimeMs),
     },
-    estimatedMs: 3 * runOverheadMs + parseDuration(carriedWithin ?? defaults.carriedWithin)!,
+    estimatedMs: runOverheadMs + steadyMs + limitMs,
     excluded: refusal ?? whyNoSurge(service, platform),
   };
 }
