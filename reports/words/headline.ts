@@ -12,7 +12,7 @@ import { causeInWords } from "./findings.ts";
 import { allFailedRequests, longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
-import { lateSurge, scalingInHeadline } from "./scaling.ts";
+import { carriedWithin, lateSurge, scalingInHeadline } from "./scaling.ts";
 import { aside, because, calledOf, clauses, interruption, sentence, was } from "./sentences.ts";
 import { measuredOf, reasonFor } from "./slos.ts";
 import { sparedInWords } from "./spared.ts";
@@ -192,11 +192,12 @@ function held(run: RunFacts, withinMs = 0): string[] {
   const uneven = unevenGroups(run);
   // Not worth a sentence of its own if it is about as long as the replacement took.
   const recovered =
-    !run.measured && withinMs > 1.25 * replacedMs
+    carriedWithin(run) ??
+    (!run.measured && withinMs > 1.25 * replacedMs
       ? [`Within ${roughTime(Math.max(withinMs, outageMs), "up")} of the fault, ${whatWasChecked(run)}.`]
       : run.targets.some(({ before }) => before.some(({ code }) => code === "role" || code === "health-check"))
         ? [`At the end, ${whatWasChecked(run)}.`]
-        : [];
+        : []);
   const outcome =
     noticed.length + recovered.length + replacedMs > 0
       ? [...noticed, ...recovered, ...uneven]

@@ -77,6 +77,15 @@ export function lateSurge(
   };
 }
 
+/** For a held run whose only fault is a surge: when that was undone says nothing about the service. */
+export function carriedWithin({ faults, slos }: RunFacts): string[] | undefined {
+  const surge = faults.length === 1 ? faults[0]!.surge : undefined;
+  if (!surge) return undefined;
+  const slo = slos.find(({ probe, form }) => probe === surge.probe && form === "recoversWithin");
+  const withinMs = (slo && againstLimit(slo))?.length.max ?? 0;
+  return withinMs > 0 ? [`The load was carried within ${roughTime(withinMs, "up")}.`] : [];
+}
+
 /** Sentences for the headline of a run that finished. */
 export function scalingInHeadline({ scaling = [], verdict, run }: RunFacts): string[] {
   if (run.outcome !== "finished" || verdict.doubts.some(({ code }) => code === "load-not-sent")) return [];

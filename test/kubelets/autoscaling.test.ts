@@ -11,7 +11,7 @@ import { createNamespace, images, newUser, nodes, until, type Namespace } from "
 const kubectlDelayMs = 100;
 
 async function newShop(prefix: string, options?: AutoscaledOptions): Promise<Namespace> {
-  const shop = await createNamespace(prefix);
+  const shop = await createNamespace(prefix, { labels: { drills: "allowed" } });
   await deployAutoscaled(shop, "checkout", options);
   return shop;
 }
@@ -28,20 +28,23 @@ async function surge(shop: Namespace, exitCode: number, settings: Record<string,
   return { stdout, report: user.report() };
 }
 
-/** A pod that keeps new ones of checkout off every node. */
-function blockNodes(shop: Namespace): Promise<void> {
-  const rule = { labelSelector: { matchLabels: { app: "checkout" } }, topologyKey: "kubernetes.io/os" };
-  return shop.apply({
+/** No node fits a new pod of checkout while the pod `blocker` exists. */
+async function blockedShop(prefix: string): Promise<Namespace> {
+  const labels = { app: "blocker" };
+  const rule = { labelSelector: { matchLabels: labels }, topologyKey: "kubernetes.io/os" };
+  const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [rule] } };
+  const shop = await newShop(prefix, { pod: { affinity } });
+  await shop.apply({
     apiVersion: "v1",
     kind: "Pod",
-    metadata: { name: "blocker" },
+    metadata: { name: "blocker", labels },
     spec: {
       nodeName: nodes[0]!.name,
       terminationGracePeriodSeconds: 0,
       containers: [{ name: "app", image: images.app }],
-      affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [rule] } },
     },
   });
+  return shop;
 }
 
 function assertSteps(
@@ -83,8 +86,7 @@ describe("traffic-surge on real kubelets", function () {
   });
 
   it("breaks if a node comes late, and shows the wait", async () => {
-    const shop = await newShop("late");
-    await blockNodes(shop);
+    const shop = await blockedShop("late");
     const witness = await watchScaling(shop, "checkout");
     const [{ report, stdout }, rise] = await Promise.all([
       surge(shop, 1, { "carried-within": "20s", "max-duration": "150s" }),
@@ -141,8 +143,7 @@ describe("traffic-surge on real kubelets", function () {
   });
 
   it("names that no node fits", async () => {
-    const shop = await newShop("no-node");
-    await blockNodes(shop);
+    const shop = await blockedShop("no-node");
     await expectObstacle(shop, "no-node-fits", /0\/3 nodes are available: .*anti-affinity/, { "max-duration": "45s" });
   });
 

@@ -78,7 +78,7 @@ describe("the report of a surge", () => {
     const rounds = { 15: { desired: 3 }, 20: { ready: 3 }, 40: { desired: 5 }, 50: { ready: 5 } };
     const run = surge(50, { 10: high, ...rounds, 70: { desired: 6 }, 80: { ready: 6 }, 140: { desired: 2, ready: 2 } });
     assert.deepEqual(scalingLines(run), ["metric rose 10 s · autoscaler decided 25 s · pod ready 15 s"]);
-    assert.match(run.verdict.headline, /^Held.* from 2 to 6 pods and back\.$/);
+    assert.match(run.verdict.headline, /^Held.* carried within 51 s.* from 2 to 6 pods and back\.$/);
   });
 
   it("has no step for a metric that only the decision shows, as with KEDA", () => {
