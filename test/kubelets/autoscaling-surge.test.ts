@@ -42,7 +42,7 @@ describe("load on real pods with an autoscaler:", function () {
     assert.ok(lastMs > 0 && lastMs < max + 1_000, `carried within ${max} ms, and the last loss was at ${lastMs} ms`);
   }
 
-  const checkout = ["workload=checkout", "path=/", "carried-within=90s"];
+  const checkout = ["workload=checkout", "path=/", "carried-within=60s"];
   const countPods = async (): Promise<number> => (await shop.pods("app=checkout")).length;
 
   it("a surge is carried, and the extra pods go again without a loss", async () => {
@@ -55,10 +55,10 @@ describe("load on real pods with an autoscaler:", function () {
 
   it("the autoscaler replaces lost capacity", async () => {
     // Without load, it would scale down before the drill begins.
-    await setUp({ replicas: 3, autoscaler: { minReplicas: 1, behavior: {} } });
-    const [run, seen] = await runWitnessed(0, "capacity-loss-under-load", ...checkout, `rate=${2.5 * baseRate}/s`);
+    await setUp({ replicas: 2, autoscaler: { minReplicas: 1, maxReplicas: 2, behavior: {} } });
+    const [run, seen] = await runWitnessed(0, "capacity-loss-under-load", ...checkout, `rate=${2 * baseRate}/s`);
     assertCarried(run, seen);
-    assert.ok((await countPods()) >= 3);
+    assert.equal(await countPods(), 2);
   });
 
   it("a zone's pods are lost at the peak, and the surge lasts until the load is carried again", async () => {
@@ -82,7 +82,7 @@ describe("load on real pods with an autoscaler:", function () {
         { id: "surge", kind: "surge", probe: "requests", to: "3x", ramp: "3s" },
         { id: "zone", kind: "pod-kill", after: "surge", at: "4s", graceSeconds: 0, select: { ...select, zone: "any" } },
       ],
-      slos: [{ name: "the load is carried", probe: "requests", recoversWithin: "90s", from: "surge" }],
+      slos: [{ name: "the load is carried", probe: "requests", recoversWithin: "45s", from: "surge" }],
       recovery: { timeout: "4m", stableFor: "5s" },
     });
     const [run, seen] = await runWitnessed(0, drill);
