@@ -269,6 +269,13 @@ function diagnosisWords(cause: Cause): CauseWords {
       };
     case "scaling-stopped":
       return scalingCauseWords(cause);
+    case "rollout-stuck":
+      return {
+        label: "rollout is stuck",
+        cause: "no node has room for an extra pod, so the rollout is still stuck",
+        evidence: `the old pods go on serving, and ${cause.pod} is pending: ${cause.why}`,
+        fix: "add a node, or let one old pod stop first if the others can carry the load; kubectl rollout undo cancels this rollout",
+      };
     case "rollout-stops-all":
       return {
         label: "rollout stops all pods",

@@ -91,6 +91,13 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
     await expectSurvey({ objects, expected: { catalog: { cause: "no-sigterm", onlyAdvice: true } } }, "--only=evicted");
   });
 
+  it("for a rollout that finds no node for its extra pod", () => {
+    const apart = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: { app: "web" } } };
+    const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] } };
+    const web: TestService = { cause: "rollout-stuck", replicas: 3, pod: { affinity } };
+    return expectSurvey(namespaceOf({ web }), "--only=rollout", "--set=recovers-within=45s", "--set=rate=20/s");
+  });
+
   if (!all) return;
 
   for (const [what, name, server, expected] of shutdowns) {

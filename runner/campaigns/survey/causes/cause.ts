@@ -125,6 +125,8 @@ export type Diagnosis =
       readonly dependency: string;
       readonly restarts: number;
     }
+  /** The scheduler finds no node for the extra `pod` of a rollout, and no old one may stop first. */
+  | { readonly code: "rollout-stuck"; readonly pod: string; readonly why: string }
   /** A rollout stops all pods before a new one is ready. `setting`: `type: Recreate`, or `maxUnavailable: 100%`. */
   | { readonly code: "rollout-stops-all"; readonly setting: string };
 

@@ -14,6 +14,8 @@ export function redundancyCauses(
   timeline: Timeline | undefined,
 ): Cause[] {
   const blocking = failure === "evicted" && !timeline?.stops.length ? blockingBudgets(configuration) : [];
+  const stuck = failure === "rollout" && timeline?.stops.length === 0 && stuckRollout(configuration);
+  if (stuck) return [stuck];
   if (timeline?.failures.length === 0) return blocking;
   // A Deployment can start a second pod for a rollout.
   if (failure === "rollout" && configuration.ref.startsWith("deployment/")) return stopsAll(configuration, timeline);
@@ -91,6 +93,25 @@ function budgetFix(configuration: Configuration, budget: V1PodDisruptionBudget):
     commands: [...before.commands, ...commands],
     manifest: [...(before.manifest ?? []), ...manifest],
     ...managerOf(budget),
+  };
+}
+
+function stuckRollout(configuration: Configuration): Cause | undefined {
+  const { pods, replicas, ref } = configuration;
+  const [waiting] = pods.flatMap(({ metadata, status }) =>
+    (status?.conditions ?? [])
+      .filter(({ reason }) => reason === "Unschedulable")
+      .map(({ message = "" }) => ({ pod: metadata!.name!, why: message.split(". ")[0]! })),
+  );
+  if (!waiting || !ref.startsWith("deployment/")) return undefined;
+  // An old pod that leaves a cordoned node makes no room, and the only pod must not leave at all.
+  const makesRoom = /anti-affinity|free ports|Insufficient/.test(waiting.why) && !/unschedulable/.test(waiting.why);
+  const strategy = { rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } };
+  const isSafe = makesRoom && replicas > 1 && !stateSignOf(configuration);
+  return {
+    code: "rollout-stuck",
+    ...waiting,
+    fix: isSafe ? workloadFix(configuration, mergePatch(ref, { strategy })) : noFix,
   };
 }
 
