@@ -81,6 +81,7 @@ export function podsPrediction(
         kind === "node" ? [name] : kind === "instance" && node !== undefined ? [node] : [],
       ),
     );
+    for (const { name, instanceId = "" } of inventory.kubernetes?.nodes ?? []) if (ids.has(instanceId)) nodes.add(name);
     return pods.filter(({ uid, node }) => !ids.has(uid) && !nodes.has(node ?? "")).length;
   };
   const wanted = wantedOfThoseThere(atLeast, pods.length);
