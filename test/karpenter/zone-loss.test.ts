@@ -34,6 +34,7 @@ async function loseZone({ user, get }: Cluster, exitCode: number, select: object
   });
   const { stdout } = await user.expectExit(exitCode, "run", drill, "--env", "env.yaml", "--yes");
   if (process.env["FIREDRILL_TEST_SHOW"]) console.log(stdout);
+  assert.doesNotMatch(stdout, /not hit, which is enough/);
   assert.deepEqual(await settings(), before);
 }
 

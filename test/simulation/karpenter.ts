@@ -10,7 +10,7 @@ export const zoneKey = "topology.kubernetes.io/zone";
 export const zoneIdKey = "topology.k8s.aws/zone-id";
 const labelsOf = (zone: string): Raw => ({ [zoneKey]: zone, [zoneIdKey]: `id-of-${zone}` });
 /** Drift is marked and acted on sooner than it is cleared, which is the worst order for an undo. */
-const delays = { markMs: 100, disruptMs: 200, clearMs: 6_000, collectMs: 1_500 };
+const delays = { markMs: 100, disruptMs: 200, clearMs: 6_000, collectMs: 1_500, drainMs: 5_000 };
 
 interface KarpenterInput {
   readonly aws: FakeAws;
@@ -84,11 +84,17 @@ export class SimulatedKarpenter {
       when(
         `collects ${id}`,
         delays.collectMs,
-        () => machine.state !== "running",
+        () => machine.state !== "running" && !claim.metadata.deletionTimestamp,
         () => {
           machine.state = "terminated";
-          aws.kubernetes.drop("nodeclaims", claim);
+          claim.metadata.deletionTimestamp = "2026-01-02T03:04:05Z";
         },
+      );
+      when(
+        `drains ${id}`,
+        delays.drainMs,
+        () => !!claim.metadata.deletionTimestamp,
+        () => aws.kubernetes.drop("nodeclaims", claim),
       );
       when(
         `marks ${id}`,
@@ -116,8 +122,13 @@ export class SimulatedKarpenter {
         },
       );
     }
-    const isShort = (): boolean => aws.hasCapacity && aws.kubernetes.all("nodeclaims").length < this.needed;
+    const isShort = (): boolean => aws.hasCapacity && this.#liveClaims().length < this.needed;
     when("launches", launchMs, isShort, () => this.#launch());
+  }
+
+  /** A deleted claim stays until its node is drained, and its replacement doesn't wait for that. */
+  #liveClaims(): Raw[] {
+    return this.#input.aws.kubernetes.all("nodeclaims").filter(({ metadata }) => !metadata.deletionTimestamp);
   }
 
   /** The first zone is the cheapest, so it is used if any pool allows it. */
@@ -151,7 +162,7 @@ export class SimulatedKarpenter {
       .find(({ whenUnsatisfiable }) => whenUnsatisfiable === "DoNotSchedule")?.topologyKey;
     if (!key) return zones;
     const sizeOf = (zone: string): number =>
-      kubernetes.all("nodeclaims").filter(({ metadata }) => metadata.labels[zoneKey] === zone).length;
+      this.#liveClaims().filter(({ metadata }) => metadata.labels[zoneKey] === zone).length;
     const domains = zones.filter((zone) => sizeOf(zone) > 0 || pools.some((pool) => fits(labelsOf(zone), pool, key)));
     return domains.filter((zone) => sizeOf(zone) === Math.min(...domains.map(sizeOf)));
   }

@@ -106,6 +106,7 @@ export async function startCloud(api: LocalApiServer, { boto3 }: Moto) {
       const Filters = [{ Name: "instance-state-name", Values: ["stopped", "terminated"] }];
       const { Reservations } = await boto3<Raw>("ec2", "describe_instances", { Filters });
       const lost = Reservations.map(({ Instances }: Raw) => Instances[0].InstanceId);
+      if (lost.length === 0) continue;
       const claims: Raw = await api.call("GET", claimsPath);
       for (const { metadata, status } of claims.items)
         if (!metadata.deletionTimestamp && lost.includes(status?.providerID?.split("/").at(-1)))

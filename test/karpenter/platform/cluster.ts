@@ -111,7 +111,7 @@ export async function startCluster(moto: Moto, replicas: number, spread?: object
   const readyPods = async (): Promise<number> =>
     (await get("/apis/apps/v1/namespaces/default/deployments/web")).status.readyReplicas ?? 0;
 
-  await kubectl("create", "--validate=false", "-f", crds);
+  await kubectl("create", "--validate=false", "-f", `${crds}/`);
   await kubectl("wait", "--for=condition=Established", "crd", "--all");
   const cloud = await startCloud(api, moto);
   await create(nodeClass, nodePool, web(replicas, spread));
@@ -120,7 +120,7 @@ export async function startCluster(moto: Moto, replicas: number, spread?: object
   const clusterUid = (await get("/api/v1/namespaces/kube-system")).metadata.uid;
   const user = moto.newUser({
     kubernetes: { kubeconfig: api.kubeconfig, context: "local", clusterUid },
-    optIn: { tags: optIn, labels: optIn },
+    optIn: { tags: optIn, labels: { ...optIn } },
   });
   return { ...cloud, api, access, user, kubectl, create, get, readyPods };
 }
