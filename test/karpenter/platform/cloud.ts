@@ -12,6 +12,7 @@ import { afterTest } from "../../scratch.ts";
 
 export const zoneKey = "topology.kubernetes.io/zone";
 export const zoneIdKey = "topology.k8s.aws/zone-id";
+export const zoneIds = zones.map((_, index) => `euw1-az${index + 1}`);
 export const claimsPath = "/apis/karpenter.sh/v1/nodeclaims";
 
 /** As on AWS, each offering has its zone's name and id. The first zone is the cheapest. */
@@ -25,7 +26,7 @@ export const instanceType = {
     Requirements: Object.entries({
       "karpenter.sh/capacity-type": "on-demand",
       [zoneKey]: zone,
-      [zoneIdKey]: `euw1-az${index + 1}`,
+      [zoneIdKey]: zoneIds[index],
     }).map(([key, value]) => ({ key, operator: "In", values: [value] })),
   })),
 };

@@ -11,7 +11,7 @@ import { optIn } from "../../moto/account.ts";
 import type { Moto } from "../../moto/moto.ts";
 import type { Raw } from "../../raw.ts";
 import { afterTest, put, tempFolder } from "../../scratch.ts";
-import { instanceType, startCloud } from "./cloud.ts";
+import { instanceType, startCloud, zoneIdKey, zoneIds } from "./cloud.ts";
 import { relayTo } from "./isolated.ts";
 
 export const poolPath = "/apis/karpenter.sh/v1/nodepools/default";
@@ -93,7 +93,7 @@ async function startControllers({ kubeconfig, port }: LocalApiServer, home: stri
 }
 
 /** A cluster for one test, whose Deployment `web` is ready on nodes of the pool `default`. */
-export async function startCluster(moto: Moto, replicas: number, spread?: object) {
+export async function startCluster(moto: Moto, replicas: number, spread?: Record<string, string>) {
   const [crds, home] = [given("crds"), tempFolder()];
   // kwok's watches need the progress notifications of a newer etcd.
   const api = await startLocalApiServer(etcds.at(-1)!.program);
@@ -115,6 +115,11 @@ export async function startCluster(moto: Moto, replicas: number, spread?: object
   await kubectl("wait", "--for=condition=Established", "crd", "--all");
   const cloud = await startCloud(api, moto);
   await create(nodeClass, nodePool, web(replicas, spread));
+  if (spread?.["topologyKey"] === zoneIdKey) {
+    // Unlike those of AWS, kwok's instance types don't list their zones' ids, so the pool has to.
+    const requirements = [{ key: zoneIdKey, operator: "In", values: zoneIds }];
+    await api.call("PATCH", poolPath, { spec: { template: { spec: { requirements } } } });
+  }
   await startControllers(api, home);
   await settlesAt(replicas, readyPods, 120_000);
   const clusterUid = (await get("/api/v1/namespaces/kube-system")).metadata.uid;
