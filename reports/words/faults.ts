@@ -144,6 +144,8 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
       return tooShortInWords(doubt, inProse(fault!, run));
     case "load-not-sent":
       return `only ${doubt.sent} of ${doubt.scheduled} requests could be sent during the surge; lower the rate, spread it over more observers, or use a machine that is less busy`;
+    case "scaled-by-others":
+      return `${doubt.target} had help with the surge; run the drill again while nobody else scales it`;
     case "short-peak":
       return `the surge was at its peak for only ${roughTime(doubt.lastedMs, "down")}, and recovery.stableFor is ${time(doubt.neededMs)}; make it last longer`;
     case "idle-responses":
@@ -236,8 +238,15 @@ function deedOf(faults: readonly FaultFacts[], run: RunFacts): string {
     return `${deed}${tookMs.length > 1 ? " one at a time, each" : ""} within ${roughTime(Math.max(...tookMs), "up")}`;
   const healedMs = Math.max(...faults.map(({ healedWithinMs = Infinity }) => healedWithinMs));
   const healed = targets.every((one) => one.kind === "workload") ? "an autoscaler restored" : "the platform restarted";
+  const isByMinimum =
+    isOne &&
+    targets.length > 0 &&
+    targets.every(({ workload }) =>
+      run.scaling?.some(({ target, outcome }) => target === workload && outcome === "minimum-restored"),
+    );
+  const how = isByMinimum ? "to its minimum" : "by itself";
   if (healedMs < Infinity)
-    return `${deed}, and ${healed} ${isOne ? "it" : "them"} by itself within ${roughTime(healedMs, "up")}`;
+    return `${deed}, and ${healed} ${isOne ? "it" : "them"} ${how} within ${roughTime(healedMs, "up")}`;
   const lasted = lastsMs !== undefined && faults.every((fault) => fault.lastsMs === plannedMs && fault.undone);
   const ports = portsHit(faults.flatMap((fault) => fault.targets));
   const where =

@@ -13,6 +13,9 @@ export function obstacleText(
   scaling: ScalingFacts | { readonly max: number },
 ): string {
   const texts: Readonly<Record<ScalingObstacle["code"], string>> = {
+    "no-target": "the autoscaler can't read or scale its target",
+    "ambiguous-selector": "several autoscalers select the same pods",
+    "scale-up-disabled": "the autoscaler is set never to scale up",
     "no-resource-request": "a container has no resource request",
     "no-metric": "the autoscaler gets no metric",
     quota: "a quota allows no more",
@@ -25,6 +28,9 @@ export function obstacleText(
 }
 
 const remedies: Readonly<Record<ScalingObstacle["code"], (scaling: ScalingFacts) => string>> = {
+  "no-target": ({ autoscaler }) => `check the scaleTargetRef of ${autoscaler}`,
+  "ambiguous-selector": () => "keep one autoscaler for these pods",
+  "scale-up-disabled": ({ autoscaler }) => `remove scaleUp.selectPolicy from ${autoscaler}`,
   "no-resource-request": () => "give every container a request, or scale on the usage of one container",
   "no-metric": ({ autoscaler }) => `check the source of the metric of ${autoscaler}`,
   quota: () => "raise the quota",
@@ -102,14 +108,17 @@ function outcomeOf(scaling: ScalingFacts, isHeld: boolean): string[] {
   const obstacle = stoppedBy && obstacleText(stoppedBy, scaling);
   const remedy = stoppedBy ? [remedies[stoppedBy.code](scaling)] : [];
   const delay = delayedBy ? [`it was held up for a time: ${obstacleText(delayedBy, scaling)}`] : [];
+  const unable = obstacle ? [`it could not have scaled: ${obstacle}`, ...remedy] : [];
+  if (outcome === "scaled-by-others") {
+    const { raised, to, by = "someone else" } = scaling.intervention!;
+    return [`autoscaling wasn't tested on its own, as ${by} raised the ${raised} of ${name} to ${to}`, ...unable];
+  }
   if (outcome === "not-needed" || (isHeld && peakDesired === before))
-    return [
-      `autoscaling wasn't tested, as ${name} needed no more than its ${size(before)}${metric}`,
-      ...(obstacle ? [`it could not have scaled: ${obstacle}`] : []),
-      ...remedy,
-    ];
+    return [`autoscaling wasn't tested, as ${name} needed no more than its ${size(before)}${metric}`, ...unable];
   const grown = `from ${before} to ${size(peakReady)}`;
   switch (outcome) {
+    case "minimum-restored":
+      return [`only the autoscaler's minimum took ${name} ${grown}, so scaling on load wasn't tested`, ...unable];
     case "scaled":
       return [`the autoscaler took ${name} ${grown}${scaling.scaledBack ? " and back" : ""}`, ...delay];
     case "stopped":

@@ -5,6 +5,9 @@ import type { ScalingObstacle } from "../../runner/core/index.ts";
 import { obstacleText } from "./scaling.ts";
 
 const remedies: Readonly<Record<ScalingObstacle["code"], { label: string; fix: string }>> = {
+  "no-target": { label: "no target", fix: "check the autoscaler's scaleTargetRef" },
+  "ambiguous-selector": { label: "several autoscalers", fix: "keep one autoscaler for these pods" },
+  "scale-up-disabled": { label: "scale-up disabled", fix: "remove its scaleUp.selectPolicy" },
   "no-resource-request": { label: "no resource request", fix: "give every container a request, sidecars too" },
   "no-metric": { label: "no metric", fix: "check the metric's name, and that its server or adapter is running" },
   quota: { label: "quota", fix: "raise the namespace's quota, or lower the pods' requests" },

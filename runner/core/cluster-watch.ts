@@ -145,6 +145,10 @@ export interface AutoscalerState {
   readonly min: number;
   readonly max: number;
   readonly desired: number;
+  /** The workload's size when it last looked. */
+  readonly replicas?: number;
+  /** What it raised that to, if it did. */
+  readonly scalingTo?: number;
   /** The share by which a metric may exceed its target without any scaling. */
   readonly tolerance: number;
   readonly metrics: readonly AutoscalerMetric[];

@@ -4,6 +4,9 @@ import { flag, list, number, text } from "./shapes.ts";
 
 /** Each can cause those after it: pods that never come keep the metric high, which leads to the maximum. */
 export const scalingObstacles = [
+  "no-target",
+  "ambiguous-selector",
+  "scale-up-disabled",
   "no-resource-request",
   "no-metric",
   "quota",
@@ -25,7 +28,11 @@ export const scalingReadingSchema = z.object({
   isAboveTarget: flag.describe("By more than the autoscaler tolerates"),
   desired: number,
   ready: number,
+  min: number.optional(),
   max: number,
+  replicas: number.optional().describe("The size that the workload is set to"),
+  scaledBy: text.optional().describe("The field manager that set it, if the API says"),
+  scalingTo: number.optional().describe("The autoscaler reports that it has just raised the size to this"),
   pending: number.optional().describe("Pods for which the scheduler has found no node"),
   terminating: number.optional(),
   nodes: number.optional().describe("The cluster's ready nodes, if they may be read"),
@@ -42,6 +49,11 @@ export const scaledSchema = z.object({
 export type ScalingObstacle = z.output<typeof scalingObstacleSchema>;
 export type ScalingReading = z.output<typeof scalingReadingSchema>;
 export type Scaled = z.output<typeof scaledSchema>;
+
+/** The field managers of Kubernetes' autoscaler, and of KEDA, which scales up from zero by itself. */
+export function isAutoscalerManager(manager = ""): boolean {
+  return ["kube-controller-manager", "keda", "keda-operator"].includes(manager);
+}
 
 /** Whether it has all that it wants, or can't get more. Pods without a node may still get one. */
 export function isAtRest({ isAboveTarget, desired, ready, max, terminating, obstacles }: ScalingReading): boolean {

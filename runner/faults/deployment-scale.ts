@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, ExpectedError, type FaultPlan, type Workload } from "../core/index.ts";
+import { count, ExpectedError, isAutoscalerManager, type FaultPlan, type Workload } from "../core/index.ts";
 import {
   defineFault,
   inCluster,
@@ -84,15 +84,12 @@ function scaledBack(same: object, replicas: number | undefined): object {
   };
 }
 
-/** The field managers of Kubernetes' autoscaler, and of KEDA, which scales up from zero by itself. */
-const autoscalers = new Set<string | undefined>(["kube-controller-manager", "keda", "keda-operator"]);
-
 /** How many of the replicas that the fault took an autoscaler has asked for again; undefined if none. */
 function restoredByAutoscaler(live: V1Deployment | undefined, { to, deployments, mesh }: z.output<typeof record>) {
   const { original = to } = deployments.find(({ uid }) => uid === live?.metadata?.uid) ?? {};
   const replicas = live?.spec?.replicas ?? to;
   // A drill of a mesh is about the time without its control plane.
-  if (mesh || Math.min(original, replicas) <= to || !autoscalers.has(scalerOf(live?.metadata))) return undefined;
+  if (mesh || Math.min(original, replicas) <= to || !isAutoscalerManager(scalerOf(live?.metadata))) return undefined;
   return replicas >= original ? "all" : "some";
 }
 
@@ -169,7 +166,7 @@ export default defineFault<{ to: number }>({
         ...(changed.length > 0
           ? []
           : [
-              `${picked.map(({ ref }) => ref).join(", ")} ${picked.length === 1 ? "has" : "have"} ${spec.to} replicas already: nothing would change`,
+              `${picked.map(({ ref }) => ref).join(", ")} ${picked.length === 1 ? "has" : "have"} ${count(spec.to, "replica")} already: nothing would change`,
             ]),
         ...changed.flatMap((one) => alreadyHit(one) ?? []),
         ...(rollouts ?? []).flatMap((one) => whyNotScalable(one, context) ?? []),

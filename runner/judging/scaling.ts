@@ -1,6 +1,7 @@
 /** What each autoscaler did under a fault, where the time went, and what was in its way. */
-import { scalingObstacles, type ScalingObstacle, type ScalingReading } from "../core/index.ts";
+import { isAutoscalerManager, scalingObstacles, type ScalingObstacle, type ScalingReading } from "../core/index.ts";
 import type { EntryBodies } from "../journal/index.ts";
+import type { Doubt } from "./facts/run.ts";
 import type { ScalingFacts } from "./facts/scaling.ts";
 import { faultBar } from "./fault-times.ts";
 import type { RecoveryFacts } from "./judged-run.ts";
@@ -53,17 +54,20 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
   const delayedBy = isNeeded && !stoppedBy ? delayIn(readings) : undefined;
   const back =
     all[all.findLastIndex(({ reading: one }) => Math.max(one.desired, one.ready) > before || one.terminating) + 1];
+  const intervention = interventionIn(changes, all);
+  const outcome = (): ScalingFacts["outcome"] => {
+    if (intervention) return "scaled-by-others";
+    if (!isNeeded) return "not-needed";
+    if (peakDesired > before && peakDesired === first.reading.min && peakReady >= peakDesired)
+      return "minimum-restored";
+    if (stoppedBy) return "stopped";
+    if (peakDesired === before) return "no-reaction";
+    return peakReady > before ? "scaled" : "not-ready";
+  };
   const facts: ScalingFacts = {
     ...{ probe, target, ...(namespace !== undefined && { namespace }), autoscaler, fault: fault.id },
-    outcome: !isNeeded
-      ? "not-needed"
-      : stoppedBy
-        ? "stopped"
-        : peakDesired === before
-          ? "no-reaction"
-          : peakReady > before
-            ? "scaled"
-            : "not-ready",
+    outcome: outcome(),
+    ...(intervention && { intervention }),
     ...{ before, peakDesired, peakReady, max: last.max },
     ...(peakMetric && { peakMetric }),
     ...(stoppedBy && { stoppedBy }),
@@ -72,7 +76,7 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
     stages: [],
     readings: all.map(({ reading, seen }) => ({ atMs: seen, ...reading })),
   };
-  if (!isNeeded) return { facts };
+  if (!isNeeded || intervention) return { facts };
 
   // A request counts when it was due, and may be answered thanks to a pod that came after that.
   const steps = scalingSteps(changes, begun, load?.wasBad ? load.at.max + load.timeoutMs : Infinity);
@@ -89,6 +93,34 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
     facts: { ...facts, stages: stagesOf(steps, recovery) },
     recovery: { ...recovery, until: load ? "load-carried" : "scaled" },
   };
+}
+
+/** A surge that was carried with somebody's help proves nothing, unless that help is part of the drill. */
+export function scaledByOthers(history: History): Doubt[] {
+  if (!history.faults.some(({ surge }) => surge)) return [];
+  return judgeScaling(history).flatMap(({ facts: { intervention, fault, target } }): Doubt[] =>
+    intervention && intervention.by !== "firedrill" && history.responses.length === 0
+      ? [{ code: "scaled-by-others", fault, target }]
+      : [],
+  );
+}
+
+/** An autoscaler adopts a size that others set, so `desired` doesn't tell who decided. */
+function interventionIn(changes: readonly Change[], all: readonly Change[]): ScalingFacts["intervention"] {
+  const first = changes[0]!.reading;
+  for (const [index, { reading }] of changes.slice(1).entries()) {
+    const previous = changes[index]!;
+    const { min = 0, max, desired, replicas = 0, scaledBy: by } = reading;
+    if (min > Math.max(previous.reading.min ?? min, previous.reading.desired)) return { raised: "minimum", to: min };
+    if (max > first.max && desired > first.max) return { raised: "maximum", to: max };
+    if (replicas <= Math.max(first.replicas ?? 0, previous.reading.replicas ?? replicas) || isAutoscalerManager(by))
+      continue;
+    // The manager may be unknown, or have another name in this distribution.
+    const isClaimed = all.slice(all.indexOf(previous)).some((one) => one.reading.scalingTo === replicas);
+    if (!isClaimed || by?.startsWith("kubectl"))
+      return { raised: "replicas", to: replicas, ...(by !== undefined && { by }) };
+  }
+  return undefined;
 }
 
 /** The state that the autoscaler had to start from, and each change until the fault ended. */

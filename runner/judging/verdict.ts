@@ -18,6 +18,7 @@ import {
   type History,
   type ProbeHistory,
 } from "./run-history.ts";
+import { scaledByOthers } from "./scaling.ts";
 import { windowOf, type Window } from "./slo/finding.ts";
 import { recoveryOf, type ProbeRecovered } from "./slo/recovery.ts";
 import { loadNotSent, shortPeaks } from "./surges.ts";
@@ -60,6 +61,7 @@ export function verdictOf(
       worst === "broken" ? [] : leftMissing({ ...history, probes }, records),
       // An SLO that did not hold has its own reason.
       worst === "held" ? notTogether(history, records) : [],
+      worst === "held" ? scaledByOthers(history) : [],
       worst === "held" ? shortPeaks(history) : [],
       worst === "held" ? tooShort(history) : [],
       worst === "held" && outcome === "finished" ? missedFailovers(history) : [],

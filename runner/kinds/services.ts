@@ -116,7 +116,12 @@ export function requireServicesOf(workload: string, backends: Backends<Backend>)
   const names = servicesOfWorkload(workload, backends);
   if (names.length > 0) return names;
   const namesake = backends.slices.find(({ service }) => workload.endsWith(`/${service}`))?.service;
-  const hint = namesake === undefined ? "" : `; check the selector of Service ${namesake}`;
+  const hasPods = backends.pods.some((pod) => isOwnedBy(pod, workload) && !pod.terminating);
+  const hint = !hasPods
+    ? ": it has none; if it is scaled to zero, scale it up first"
+    : namesake === undefined
+      ? ""
+      : `; check the selector of Service ${namesake}`;
   throw new NothingSelected(
     `no Service in namespace ${quoted(backends.namespace)} selects the pods of ${workload}${hint}`,
   );

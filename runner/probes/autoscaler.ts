@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { Select } from "../../scenarios/select.ts";
 import { ExpectedError } from "../core/index.ts";
 import { defineProbe, inNamespaces, podNodesRule, type ProbeContext } from "../kinds/index.ts";
+import { stuckAutoscalerWords, whyCannotScale } from "../platform/index.ts";
 import { followGroupScaling, selectedPolicies } from "./shared/aws/group-scaling.ts";
 import { followWorkloadScaling, selectedAutoscaler } from "./shared/kubernetes/workload-scaling.ts";
 import { awaitingScaleBack } from "./shared/scaling.ts";
@@ -69,8 +70,12 @@ export default defineProbe<{ scalesBack?: boolean }>({
       return { awsCalls: { service: "monitoring", action: "DescribeAlarms", perCheck: 1 } };
     }
     const all = await kubernetes!.list({ collection: "horizontalpodautoscalers", namespace: select.namespace });
-    selectedAutoscaler(all, select, name);
-    return {};
+    const autoscaler = selectedAutoscaler(all, select, name);
+    const obstacle = whyCannotScale(autoscaler);
+    if (!obstacle) return {};
+    const { says, fix } = stuckAutoscalerWords(obstacle, autoscaler);
+    const detail = obstacle.detail ? ` (${obstacle.detail})` : "";
+    return { warnings: [`follows ${autoscaler.ref}, which ${says}${detail}. ${fix.slice(0, -1)}`] };
   },
 
   open({ select = {}, scalesBack }, context) {

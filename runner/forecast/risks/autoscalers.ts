@@ -1,39 +1,30 @@
+import { stuckAutoscalerWords } from "../../platform/index.ts";
 import type { Finding, Seen } from "../risk.ts";
 
 export function autoscalersThatCannotScale({ snapshot: { autoscalers = [], stuckAutoscalers = [] } }: Seen): Finding[] {
   const byName = new Map(autoscalers.map((one) => [`${one.namespace}/${one.name}`, one]));
-  return stuckAutoscalers.flatMap(({ namespace, name, ref, max, obstacle: { code, detail } }): Finding[] => {
+  return stuckAutoscalers.flatMap(({ namespace, name, ref, workload, max, obstacle }): Finding[] => {
+    const { code } = obstacle;
     const id = `${namespace}/${name}`;
-    // A change may delete it, or raise its maximum.
+    // A change may delete it, give it another target, or raise its maximum.
     const now = byName.get(id);
-    if (!now || (code === "at-maximum" && now.max > max)) return [];
-    const object = `HorizontalPodAutoscaler ${id}`;
-    const common = {
-      severity: "medium",
-      part: "autoscalers",
-      leads: `No pod is added to ${now.workload} when its load rises.`,
-      proof: { drill: "traffic-surge", set: { namespace, workload: now.workload } },
-    } as const;
-    if (code === "at-maximum")
-      return [
-        {
-          id: `autoscaler-at-maximum ${id}`,
-          ...common,
-          says: `the autoscaler ${id} has reached its maximum of ${now.max}`,
-          evidence: [{ object, field: "spec.maxReplicas", value: String(now.max) }],
-          fix: `Raise the maximum of ${ref}.`,
-        },
-      ];
-    const lacksRequest = code === "no-resource-request";
+    if (!now || (code === "no-target" && now.workload !== workload) || (code === "at-maximum" && now.max > max))
+      return [];
+    const { says, field, value, fix } = stuckAutoscalerWords(obstacle, { ref, max: now.max });
     return [
       {
-        id: `autoscaler-inactive ${id}`,
-        ...common,
-        says: `the autoscaler ${id} is inactive: ${lacksRequest ? "a container has no resource request" : "it gets no metric"}`,
-        evidence: [{ object, field: "condition ScalingActive", value: detail ? `False: ${detail}` : "False" }],
-        fix: lacksRequest
-          ? "Give every container of its pods a request, sidecars too."
-          : "Check the metric's name, and that metrics-server or the metric's adapter is running.",
+        id: `autoscaler-${code === "at-maximum" ? code : "inactive"} ${id}`,
+        severity: "medium",
+        part: "autoscalers",
+        says: `the autoscaler ${id} ${says}`,
+        leads: `No pod is added to ${now.workload} when its load rises.`,
+        evidence: [{ object: `HorizontalPodAutoscaler ${id}`, field, value }],
+        fix,
+        // The drill needs a workload with exactly one autoscaler.
+        ...(code !== "no-target" &&
+          code !== "ambiguous-selector" && {
+            proof: { drill: "traffic-surge", set: { namespace, workload: now.workload } },
+          }),
       },
     ];
   });

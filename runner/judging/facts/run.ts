@@ -231,6 +231,10 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
     neededMs: number.optional(),
   }),
   fact("load-not-sent", "Too few of a surge's requests were sent", { fault: text, scheduled: number, sent: number }),
+  fact("scaled-by-others", "Somebody other than the autoscaler added capacity during a surge", {
+    fault: text,
+    target: text,
+  }),
   fact("short-peak", "A surge was at its peak for less than recovery.stableFor", {
     fault: text,
     lastedMs: number,

@@ -14,28 +14,43 @@ export function autoscalerStateOf({ metadata, spec, status }: Partial<V2Horizont
   const keda = metadata?.ownerReferences?.find(({ kind }) => kind === "ScaledObject");
   const { tolerance = defaultTolerance } = (spec?.behavior?.scaleUp ?? {}) as { tolerance?: string };
   const conditions = status?.conditions ?? [];
-  const inactive = conditions.find((one) => one.type === "ScalingActive" && one.status === "False");
+  const failed = conditions.filter((one) => one.status === "False");
+  // A conflict is retried at once.
+  const inactive =
+    failed.find(({ type, message }) => type === "AbleToScale" && !message?.includes("has been modified")) ??
+    failed.find(({ type }) => type === "ScalingActive");
   const limit = conditions.find((one) => one.type === "ScalingLimited" && one.status === "True");
   // An inactive autoscaler keeps its other conditions, and may keep its last values.
   const values = inactive ? [] : (status?.currentMetrics ?? []);
-  const obstacle = inactive
-    ? whyInactive(inactive)
-    : limit?.reason === "TooManyReplicas" && { code: "at-maximum" as const };
+  const obstacle: ScalingObstacle | undefined | false =
+    spec?.behavior?.scaleUp?.selectPolicy === "Disabled"
+      ? { code: "scale-up-disabled" }
+      : inactive
+        ? whyInactive(inactive)
+        : limit?.reason === "TooManyReplicas" && { code: "at-maximum" };
+  const { currentReplicas: replicas = 0, desiredReplicas: desired = 0 } = status ?? {};
+  const min = spec?.minReplicas ?? 1;
   return {
     ref: keda ? `scaledobject/${keda.name}` : `hpa/${metadata?.name ?? ""}`,
     workload: `${spec?.scaleTargetRef.kind.toLowerCase()}/${spec?.scaleTargetRef.name}`,
-    min: spec?.minReplicas ?? 1,
+    min,
     max: spec?.maxReplicas ?? 1,
-    desired: (inactive ? status?.currentReplicas : status?.desiredReplicas) ?? 0,
+    // It enforces its minimum even without a metric.
+    desired: inactive ? Math.max(replicas, Math.min(desired, min)) : desired,
+    ...(replicas > 0 && { replicas }),
+    ...(desired > replicas && { scalingTo: desired }),
     tolerance: amountOf(tolerance),
     metrics: (spec?.metrics ?? []).flatMap((metric, index) => metricOf(metric, values[index]) ?? []),
     ...(obstacle && { obstacle }),
   };
 }
 
-function whyInactive({ reason, message = "" }: V2HorizontalPodAutoscalerCondition): ScalingObstacle | undefined {
+function whyInactive({ type, reason, message = "" }: V2HorizontalPodAutoscalerCondition): ScalingObstacle | undefined {
   // Its workload was scaled to zero, as KEDA does with an idle one.
   if (reason === "ScalingDisabled") return undefined;
+  if (type === "AbleToScale" || reason === "InvalidSelector")
+    return { code: "no-target", detail: message.replace(/^the HPA controller was unable to [^:]*: /, "") };
+  if (reason === "AmbiguousSelector") return { code: "ambiguous-selector", detail: message };
   const request = /missing (?:pod-level )?request for \S+(?: in container \S+)?/.exec(message)?.[0];
   if (request) return { code: "no-resource-request", detail: request };
   return { code: "no-metric", detail: message.replace(/^(?:[^:]*(?:unable|failed) to (?:compute|get)[^:]*: )+/, "") };
@@ -59,4 +74,44 @@ function metricOf(spec: V2MetricSpec, status: V2MetricStatus | undefined): Autos
 /** Why it would add no pod if the load rose now. One with a fixed size only counts once it wants more. */
 export function whyCannotScale({ obstacle, min, max, desired }: AutoscalerState): ScalingObstacle | undefined {
   return obstacle ?? (min < max && desired >= max ? { code: "at-maximum" } : undefined);
+}
+
+/** For what {@link whyCannotScale} found: a phrase to follow the autoscaler's name, the evidence, and the fix. */
+export function stuckAutoscalerWords(
+  { code, detail }: ScalingObstacle,
+  { ref, max }: Pick<AutoscalerState, "ref" | "max">,
+) {
+  const inactive = (why: string, fix: string, field = "condition ScalingActive") => ({
+    says: `is inactive: ${why}`,
+    field,
+    value: detail ? `False: ${detail}` : "False",
+    fix,
+  });
+  if (code === "at-maximum")
+    return {
+      says: `has reached its maximum of ${max}`,
+      field: "spec.maxReplicas",
+      value: String(max),
+      fix: `Raise the maximum of ${ref}.`,
+    };
+  if (code === "scale-up-disabled")
+    return {
+      says: "is set never to scale up",
+      field: "spec.behavior.scaleUp.selectPolicy",
+      value: "Disabled",
+      fix: `Remove scaleUp.selectPolicy from ${ref}.`,
+    };
+  if (code === "no-target")
+    return inactive("it can't read or scale its target", `Check the scaleTargetRef of ${ref}.`, "status.conditions");
+  if (code === "ambiguous-selector")
+    return inactive(
+      "several autoscalers select the same pods",
+      "Keep one autoscaler for these pods, with all the metrics.",
+    );
+  if (code === "no-resource-request")
+    return inactive("a container has no resource request", "Give every container of its pods a request, sidecars too.");
+  return inactive(
+    "it gets no metric",
+    "Check the metric's name, and that metrics-server or the metric's adapter is running.",
+  );
 }

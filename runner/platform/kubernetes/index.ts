@@ -38,7 +38,7 @@ export {
   pauseAfter,
   unlessGone,
 } from "./failure.ts";
-export { autoscalerStateOf, whyCannotScale } from "./autoscalers.ts";
+export { autoscalerStateOf, stuckAutoscalerWords, whyCannotScale } from "./autoscalers.ts";
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
 export { podMetrics } from "./pod-metrics.ts";

@@ -82,6 +82,12 @@ const weaknesses: Readonly<
   ],
   "a budget for nobody": [({ budgets }) => (budgets[0]!.pods = 0), ["budget-empty bank/payments"], "0"],
   "an autoscaler without its metric": [stuck("no-metric"), ["autoscaler-inactive bank/payments"], "False"],
+  "an autoscaler without its target": [stuck("no-target"), ["autoscaler-inactive bank/payments"], "False"],
+  "an autoscaler that may not scale up": [
+    stuck("scale-up-disabled"),
+    ["autoscaler-inactive bank/payments"],
+    "Disabled",
+  ],
   "an autoscaler at its maximum": [stuck("at-maximum"), ["autoscaler-at-maximum bank/payments"], "3"],
   "no readiness check": [
     ({ workloads }) => (workloads[0]!.checked = false),
@@ -148,7 +154,7 @@ function launchInto(snapshot: Snapshot, free: readonly number[]): void {
   snapshot.groups[5]!.subnets = snapshot.subnets.map(({ id }) => id);
 }
 
-function stuck(code: "no-metric" | "at-maximum") {
+function stuck(code: "no-metric" | "no-target" | "scale-up-disabled" | "at-maximum") {
   const one = { namespace: "bank", name: "payments", workload: "deployment/payments", min: 2, max: 3 };
   const stuckAutoscalers = [{ ...one, ref: "hpa/payments", obstacle: { code } }];
   return (snapshot: object) => Object.assign(snapshot, { autoscalers: [one], stuckAutoscalers });

@@ -40,7 +40,7 @@ function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>
   });
   journal.add(120_000, "fault.undone", { fault: "surge", verified: true, said: "", tookMs: 0 });
   const scaled = { probe: "autoscaler", target: "deployment/checkout", namespace: "shop", autoscaler: "hpa/checkout" };
-  let reading: ScalingReading = { desired: 2, ready: 2, max: 8, nodes: 3, obstacles: [] };
+  let reading: ScalingReading = { desired: 2, ready: 2, replicas: 2, min: 1, max: 8, nodes: 3, obstacles: [] };
   for (const [atS, change] of [[-5, {}] as const, ...Object.entries(changes)]) {
     reading = { ...reading, ...change };
     const seen = 1_000 * Number(atS) + faultAtMs;
@@ -50,6 +50,14 @@ function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>
 }
 
 const high = { isAboveTarget: true, metric: { name: "cpu", value: 180, target: 70, unit: "%" } } as const;
+const hit: Target = {
+  kind: "workload",
+  name: "checkout",
+  id: "1",
+  zone: "",
+  roles: [],
+  workload: "deployment/checkout",
+};
 const noNode = { pending: 2, obstacles: [{ code: "no-node-fits" }] } as const;
 
 describe("the report of a surge", () => {
@@ -98,17 +106,43 @@ describe("the report of a surge", () => {
   });
 
   it("starts from what is left if the fault scaled the workload down", () => {
-    const hit: Target = {
-      kind: "workload",
-      name: "checkout",
-      id: "1",
-      zone: "",
-      roles: [],
-      workload: "deployment/checkout",
-    };
     const run = surge(30, { 1: { desired: 1 }, 2: { ready: 1 }, 20: { desired: 2 }, 30: { ready: 2 } }, [hit]);
     assert.match(run.verdict.summary, /The autoscaler took checkout from 1 to 2 pods\./);
     assert.deepEqual(scalingLines(run), ["autoscaler decided 20 s · pod ready 10 s"]);
+  });
+
+  it("says if only the minimum restored the workload", () => {
+    const cut = { min: 2, desired: 1, ready: 1, obstacles: [{ code: "no-metric" }] } as const;
+    const { summary } = surge(0, { 1: cut, 4: { desired: 2 }, 8: { ready: 2 } }, [hit]).verdict;
+    assert.match(summary, /minimum took checkout from 1 to 2 pods, so scaling on load wasn't tested.* gets no metric/);
+  });
+
+  const help: Record<string, Partial<ScalingReading>> = {
+    "kubectl raised the replicas": { replicas: 9, scaledBy: "kubectl" },
+    "someone else raised the replicas": { replicas: 9 },
+    "someone else raised the minimum": { min: 9, max: 9 },
+    "someone else raised the maximum": { max: 9 },
+  };
+  for (const [what, change] of Object.entries(help))
+    it(`doesn't hold, or credit the autoscaler, if ${what}`, () => {
+      const changes = { 10: high, 20: change, 25: { desired: 9 }, 30: { ready: 9 } };
+      const run = surge(30, changes);
+      assert.match(run.verdict.headline, new RegExp(`^Inconclusive.*${what} of checkout to 9\\.$`));
+      assert.deepEqual(scalingLines(run), []);
+      assert.equal(surge(90, changes).verdict.value, "broken");
+    });
+
+  it("holds if the autoscaler scaled, under any name, and others changed nothing that mattered", () => {
+    const runs: Parameters<typeof surge>[1][] = [
+      { 5: { scaledBy: "kubectl" }, 20: { replicas: 4, scaledBy: "kube-controller-manager" } },
+      { 20: { replicas: 4, scaledBy: "k3s" }, 21: { scalingTo: 4 } },
+      { 20: { scalingTo: 4 }, 21: { replicas: 4, scalingTo: undefined } },
+      { 40: { min: 4, max: 9 }, 130: { replicas: 6, scaledBy: "kubectl" } },
+    ];
+    for (const changes of runs) {
+      const { headline } = surge(30, { ...changes, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
+      assert.match(headline, /^Held.* The autoscaler took checkout from 2 to 4/);
+    }
   });
 
   it("leaves the wait for a node open if none came", () => {

@@ -242,6 +242,11 @@ describe("a probe that names a Service", () => {
     [{ service: "shop/web:82" }, twoPorts, /no TCP port 82; it has 81 \(http\), 3000/],
     [byWorkload, { services: {} }, /no Service in namespace shop selects the pods of deployment\/web/],
     [byWorkload, { services: { web: [] } }, /check the selector of Service web/],
+    [
+      { service: { namespace: "shop", workload: "deployment/idle" } },
+      { services: { idle: [] } },
+      /it has none; if it is scaled to zero/,
+    ],
     [{}, database, /use kind: tcp/],
     [{}, { service: { type: "ExternalName", externalName: "pay" } }, /only another name for pay/],
     [{ kind: "tcp" }, { containers: meshed }, /the mesh accepts connections/],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { isAtRest } from "../../../runner/core/index.ts";
 import { autoscalerStateOf, shrinkers } from "../../../runner/platform/index.ts";
+import probe from "../../../runner/probes/autoscaler.ts";
 import {
   scalingReadingOf,
   type ScalingInput,
@@ -74,6 +75,37 @@ describe("autoscaler", () => {
       detail: "no metrics returned",
     });
     assert.equal(inactive("ScalingDisabled").obstacle, undefined);
+  });
+
+  it("knows the other ways to be inactive", () => {
+    const unable = (reason: string, message: string) => hpa({ type: "AbleToScale", status: "False", reason, message });
+    const states = [
+      unable("FailedGetScale", 'deployments/scale.apps "wbe" not found'),
+      unable("FailedUpdateScale", "the object has been modified"),
+      inactive("AmbiguousSelector"),
+      autoscalerStateOf({ spec: { ...spec, behavior: { scaleUp: { selectPolicy: "Disabled" } } } }),
+    ];
+    assert.deepEqual(
+      states.map(({ obstacle }) => obstacle?.code),
+      ["no-target", undefined, "ambiguous-selector", "scale-up-disabled"],
+    );
+  });
+
+  it("tells a size that it set from one that it adopted", () => {
+    const from = (currentReplicas: number) =>
+      read({ autoscaler: autoscalerStateOf({ spec, status: { currentReplicas, desiredReplicas: 2 } }) });
+    assert.deepEqual([from(1).scalingTo, from(2).scalingTo, from(2).replicas], [2, undefined, 2]);
+  });
+
+  it("warns in the plan if it is inactive or at its maximum", async () => {
+    const warning = async (state: object) => {
+      const context = { name: "p", kubernetes: { list: async () => [state] } };
+      const limits = await probe.preflight!({ select: { owner: "deployment/web" } } as never, context as never);
+      return limits?.warnings?.join() ?? "";
+    };
+    assert.match(await warning(hpa()), /hpa\/web, which has reached its maximum of 2/);
+    assert.match(await warning(inactive("FailedGetPodsMetric", "no adapter")), /gets no metric \(no adapter\)/);
+    assert.equal(await warning({ ...hpa(), max: 3 }), "");
   });
 
   it("doesn't blame the maximum while pods are missing, or a quota once they exist", () => {

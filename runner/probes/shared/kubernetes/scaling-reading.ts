@@ -29,7 +29,7 @@ export interface ScalingInput {
 }
 
 export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingInput): ScalingReading {
-  const { desired, max, tolerance, obstacle } = autoscaler;
+  const { desired, min, max, replicas, scalingTo, tolerance, obstacle } = autoscaler;
   const alive = pods.filter(isAlive);
   const ready = alive.filter((pod) => pod.ready).length;
   const pending = alive.filter(({ node, waits }) => node === undefined && waits?.reason === "Unschedulable");
@@ -49,7 +49,10 @@ export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingIn
     ...(metric && metric.value > metric.target * (1 + tolerance) && { isAboveTarget: true }),
     desired,
     ready,
+    min,
     max,
+    ...(replicas !== undefined && { replicas }),
+    ...(scalingTo !== undefined && { scalingTo }),
     ...(pending.length > 0 && { pending: pending.length }),
     ...(terminating > 0 && { terminating }),
     obstacles: obstacles.flatMap((one) => one || []),

@@ -37,9 +37,11 @@ export function selectedAutoscaler<T extends AutoscalerState>(all: readonly T[],
     (found.length > 0 ? found : all).map(({ ref, workload }) => `${ref} scales ${workload}`),
     5,
   );
+  const isShared = new Set(found.map(({ workload }) => workload)).size === 1;
+  const remedy = isShared ? "they disable each other, so keep only one" : "select a workload that has one";
   throw new ExpectedError(
     found.length > 0
-      ? `probe ${probe}: select ${describeSelect(select)} matches several autoscalers (${names}); select a workload that has one`
+      ? `probe ${probe}: select ${describeSelect(select)} matches several autoscalers (${names}); ${remedy}`
       : `probe ${probe}: no HorizontalPodAutoscaler scales ${describeSelect(select)}; ${all.length > 0 ? names : "add one with kubectl autoscale"}`,
   );
 }
@@ -57,13 +59,14 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     ownerMatcher(cluster, { namespace, owner: workload }),
     others.length > 0 ? undefined : unlessForbidden(cluster.open({ collection: collection!, namespace })),
   ]);
+  const scaled = () => [...(workloads?.items.values() ?? [])].find((one) => one.ref === workload);
   const current = (): AutoscalerState | undefined => {
     const found = [...autoscalers.items.values()].find(
       (one) => one.namespace === namespace && one.workload === workload,
     );
     // If a fault scales the workload down, the autoscaler's status doesn't show that.
-    const replicas = [...(workloads?.items.values() ?? [])].find((one) => one.ref === workload)?.desired ?? Infinity;
-    return found && { ...found, desired: Math.min(found.desired, replicas) };
+    const replicas = scaled()?.desired;
+    return found && replicas !== undefined ? { ...found, replicas, desired: Math.min(found.desired, replicas) } : found;
   };
   const ownPods = (): WatchedPod[] => [...pods.items.values()].filter(isOwned);
   const oldNodes = new Set(nodes?.items.keys());
@@ -75,8 +78,10 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     const [autoscaler, own, all] = [current(), ownPods(), [...(nodes?.items.values() ?? [])]];
     if (!autoscaler) return;
     const added = all.filter((one) => !oldNodes.has(one.uid) && own.some(({ node }) => node === one.name));
+    const scaledBy = scaled()?.scaledBy;
     const reading = {
       ...scalingReadingOf({ autoscaler, pods: own, samples, quota }),
+      ...(scaledBy !== undefined && { scaledBy }),
       ...(all.length > 0 && { nodes: all.filter(({ ready }) => ready).length }),
       ...(added.length > 0 && { newNodes: added.map((one) => one.name) }),
     };
