@@ -25,7 +25,7 @@ export function scalingCauseWords(cause: Extract<Cause, { code: "scaling-stopped
 }
 
 /** The autoscalers that were stuck before anything ran, and the surges that tested none. */
-export function autoscalerWarnings({ services, cells }: SurveyPlan): string[] {
+export function autoscalerWarnings({ services, cells, orphanedAutoscalers = [] }: SurveyPlan): string[] {
   const stuck = services.flatMap((service) => {
     const { obstacle, max = 0 } = (service.kind === "workload" && service.autoscaler) || {};
     return obstacle
@@ -36,6 +36,9 @@ export function autoscalerWarnings({ services, cells }: SurveyPlan): string[] {
   return [
     ...[...Map.groupBy(stuck, ({ why }) => why)].map(
       ([why, same]) => `${listedInProse(same.map(({ id }) => id))} can't scale up, because ${why}.`,
+    ),
+    ...orphanedAutoscalers.map(
+      ({ ref, target }) => `${ref} scales nothing, because it can't find ${target}; ${remedies["no-target"].fix}.`,
     ),
     ...(untested.length > 0
       ? [

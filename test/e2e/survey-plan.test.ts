@@ -220,6 +220,13 @@ describe("the plan of a survey, on a real API server", function () {
     assert.deepEqual([outcomes("grpc", seen), outcomes("unlabelled", seen)], ["not-applicable", "not-opted-in"]);
   });
 
+  it("lists an autoscaler whose target is missing", async () => {
+    const spec = { scaleTargetRef: { kind: "Deployment", name: "wbe" }, maxReplicas: 4 };
+    const status = { conditions: [{ type: "AbleToScale", status: "False", reason: "FailedGetScale" }] };
+    await put("horizontalpodautoscalers/shop/typo", "autoscaling/v2", "HorizontalPodAutoscaler", { spec, status });
+    assert.deepEqual((await plan({})).orphanedAutoscalers, [{ ref: "hpa/typo", target: "shop/deployment/wbe" }]);
+  });
+
   it("freezes the container behind the Service, although a sidecar comes first", () =>
     assert.equal(cell("logged/pod-frozen").entry!.set["container"], "app"));
 

@@ -190,6 +190,8 @@ export interface SurveyPlan<Cell extends PlannedCell = PlannedCell> {
   }[];
   /** `ingresses` or `httproutes`, if they may not be listed. */
   readonly unreadRoutes?: readonly string[];
+  /** Autoscalers that belong to no service, as their target is missing: `hpa/web` for `shop/deployment/wbe`. */
+  readonly orphanedAutoscalers?: readonly { readonly ref: string; readonly target: string }[];
   /** Absent unless dependencies were asked for. */
   readonly dependencySearch?: DependencySearch;
 }

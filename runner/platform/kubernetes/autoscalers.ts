@@ -102,7 +102,11 @@ export function stuckAutoscalerWords(
       fix: `Remove scaleUp.selectPolicy from ${ref}.`,
     };
   if (code === "no-target")
-    return inactive("it can't read or scale its target", `Check the scaleTargetRef of ${ref}.`, "status.conditions");
+    return inactive(
+      "it can't read or scale its target",
+      `Check the scaleTargetRef of ${ref}.`,
+      "condition AbleToScale or ScalingActive",
+    );
   if (code === "ambiguous-selector")
     return inactive(
       "several autoscalers select the same pods",

@@ -62,3 +62,10 @@ describe("a survey's row", () => {
     assert.match(surveyText({ ...result, cells }), /Users need db: .* requests to pay failed/);
   });
 });
+
+describe("the plan of a survey", () => {
+  it("warns of an autoscaler whose target is missing", () => {
+    const orphanedAutoscalers = [{ ref: "hpa/web", target: "shop/deployment/wbe" }];
+    assert.match(surveyPlanText(surveyWith({}, at({}), { orphanedAutoscalers })), /hpa\/web scales nothing/);
+  });
+});

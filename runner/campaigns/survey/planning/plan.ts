@@ -12,7 +12,7 @@ import type { CellCheck } from "./obstacles.ts";
 import { readSurveyed, type Platform } from "./read.ts";
 import type { Candidate, DraftCell, Row } from "./row.ts";
 import { isExempt, parseOverrides, settingsOf } from "./settings.ts";
-import { withSurgeOnRequest } from "./surge.ts";
+import { orphanedAutoscalersOf, withSurgeOnRequest } from "./surge.ts";
 import { findWorkloads } from "./workloads.ts";
 import { withOutageCell, withZoneOutage, type ZoneOptions } from "./zone-outage.ts";
 
@@ -116,6 +116,7 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     cells,
     estimatedMs: cells.reduce((sum, { estimatedMs = 0 }) => sum + estimatedMs, 0),
     unread: platform.unread,
+    ...orphanedAutoscalersOf(platform),
     ...(entryUrls.length > 0 && { entryUrls }),
     ...(platform.unreadRoutes && { unreadRoutes: platform.unreadRoutes }),
     ...(found && {

@@ -1,7 +1,7 @@
 /** A workload's autoscaler, and the cell that tests it. */
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import { whyCannotScale } from "../../../platform/index.ts";
-import type { SkipReason, WorkloadService } from "../result.ts";
+import type { SkipReason, SurveyPlan, WorkloadService } from "../result.ts";
 import { requestParameters } from "./endpoint.ts";
 import { maxOwnRate } from "./entry-urls.ts";
 import type { Platform } from "./read.ts";
@@ -21,6 +21,19 @@ export function autoscalerOf(namespace: string, ref: string, platform: Platform)
   if (!state) return {};
   const obstacle = whyCannotScale(state);
   return { autoscaler: { ref: state.ref, min: state.min, max: state.max, ...(obstacle && { obstacle }) } };
+}
+
+export function orphanedAutoscalersOf({
+  autoscalers,
+  namespaces,
+  samples,
+}: Platform): Pick<SurveyPlan, "orphanedAutoscalers"> {
+  const found = [...(autoscalers ?? [])].flatMap(([target, { ref, obstacle }]) =>
+    obstacle?.code === "no-target" && !samples.has(target) && namespaces.includes(target.split("/")[0]!)
+      ? { ref, target }
+      : [],
+  );
+  return found.length > 0 ? { orphanedAutoscalers: found } : {};
 }
 
 /** @param refusal why nothing may be done to its pods */
