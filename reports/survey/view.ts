@@ -228,7 +228,7 @@ function withoutCause(result: SurveyResult, service: SurveyService, cell: Survey
     anchor: anchorOf("cell", cell.id),
     tone: tones[cell.state],
     summary,
-    evidence: cell.headline ? [cell.headline] : [],
+    evidence: cell.headline ? [cellDescription(cell)] : [],
     steps: [advice === undefined ? checkStep(result, [cell]) : { label: "fix", advice, commands: [] }],
   };
 }

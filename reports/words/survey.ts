@@ -107,7 +107,9 @@ function impactOf(cell: SurveyCell): string | undefined {
 }
 
 /** What became of a cell, in full. */
-export function cellDescription({ skipped, forecast, headline, state }: SurveyCell): string {
+export function cellDescription({ skipped, forecast, headline, state, exitedEarly }: SurveyCell): string {
+  if (exitedEarly)
+    return `A stopping pod's health check failed, and its container ${exitedEarly} had exited before the others. Real requests may have failed too. To find out, give the service a path that does real work.`;
   if (skipped?.code === "forecast-down" && forecast)
     return `Not run, since it would go down: ${forecastReason(forecast)}.`;
   return skipped ? sentence(`not run: ${skipWords(skipped).reason}`) : (headline ?? sentence(state));

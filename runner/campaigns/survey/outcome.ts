@@ -5,7 +5,8 @@ import type { JudgedRun } from "../../judging/index.ts";
 import type { EndedRun } from "../gate/result.ts";
 import { groupSubject, workloadSubject, type Lack } from "../health.ts";
 import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
-import { countKilledPods, isGraceful } from "./causes/timeline.ts";
+import { firstToExit } from "./causes/helper-containers.ts";
+import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
 import { isAboutDependency } from "./dependencies/dependency.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
 
@@ -28,11 +29,14 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
   if (skipped) return { ...skippedCell(cell, skipped), ...link };
   // Whatever such a pod was working on is lost, though no probe may have been waiting for it.
   const killedPods = judged && isGraceful(cell.failure) ? countKilledPods(judged) : 0;
-  const state = stateOf(ended);
+  const ofRun = stateOf(ended);
+  const state = killedPods > 0 && ofRun === "held" ? "broken" : ofRun;
+  const exitedEarly = state === "held" && isGraceful(cell.failure) ? earlyExitBehindErrors(judged!) : undefined;
   return {
     ...cell,
     ...link,
-    state: killedPods > 0 && state === "held" ? "broken" : state,
+    state: exitedEarly ? "inconclusive" : state,
+    ...(exitedEarly && { exitedEarly }),
     ...(killedPods > 0 && { killedPods }),
     headline:
       judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
@@ -44,6 +48,20 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
     ...(judged && figuresOf(judged, entryUrlNamesOf(cell))),
     causes: [],
   };
+}
+
+/**
+ * On kept connections, a health check's errors count as good, as a pod may give them on purpose while it drains. One that
+ * has lost a container, such as PHP-FPM, may be failing its callers too.
+ */
+function earlyExitBehindErrors(run: JudgedRun): string | undefined {
+  const kept = run.probes.filter(({ name }) => name === "kept");
+  const errors = Object.entries(statusesOf(kept) ?? {}).reduce(
+    (sum, [status, count]) => sum + (Number(status) >= 500 ? count : 0),
+    0,
+  );
+  const timeline = errors > countsOf(kept).failed ? timelineOf(run) : undefined;
+  return timeline && firstToExit(timeline);
 }
 
 function skipReasonOf({ exitCode, cutShortAfterMs, error, judged }: CellRun): SkipReason | undefined {

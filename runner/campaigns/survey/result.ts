@@ -237,6 +237,8 @@ export interface SurveyCell extends PlannedCell {
   readonly recovery?: Bar;
   /** How many pods were killed at the end of their grace period. That breaks the cell, even if its run held. */
   readonly killedPods?: number;
+  /** A container that exited before the rest of its pod, whose health check then failed. The cell is inconclusive. */
+  readonly exitedEarly?: string;
   /** For `surge`: what its autoscaler did. */
   readonly scaling?: NonNullable<JudgedRun["scaling"]>[number]["outcome"];
   /** For `zone-outage`: the worst zone, which the other keys are about. */

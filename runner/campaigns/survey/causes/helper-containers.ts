@@ -21,6 +21,13 @@ interface Context {
   readonly ofNew: ReadonlySet<FailedWindow>;
 }
 
+/** A container that exited as soon as its pod was told to stop, while another went on. */
+export function firstToExit({ stops }: Timeline): string | undefined {
+  return stops.flatMap(({ atMs, exits = [] }) =>
+    exits.filter((one) => one.atMs - atMs < propagationMs && exits.some((other) => other.atMs - one.atMs >= minLeadMs)),
+  )[0]?.container;
+}
+
 /** The containers that exited while the serving one went on, if that then answered with errors. */
 export function earlyExitCauses(
   configuration: Configuration,
