@@ -60,7 +60,7 @@ function earlyExitBehindErrors(run: JudgedRun): string | undefined {
     (sum, [status, count]) => sum + (Number(status) >= 500 ? count : 0),
     0,
   );
-  const timeline = errors > countsOf(kept).failed ? timelineOf(run) : undefined;
+  const timeline = errors > countsOf(kept).failed ? timelineOf(run, []) : undefined;
   return timeline && firstToExit(timeline);
 }
 

@@ -25,7 +25,7 @@ function evicted(statuses: Record<number, number>, phpExitMs: number) {
     probes: [{ ...probe, name: "kept", streams: [stream] }],
     milestones: [change("terminating", 0), change("exited", phpExitMs, "php"), change("exited", 6_000, "apache")],
   } as unknown as JudgedRun;
-  const cell = { id: "blog/evicted", service: "blog", failure: "evicted", estimatedMs: 0 };
+  const cell = { id: "blog/evicted", service: "blog", failure: "evicted", estimatedMs: 0 } as const;
   return cellOfRun(cell, { run: "run", exitCode: 0, tookMs: 0, error: "", judged });
 }
 
