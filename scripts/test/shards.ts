@@ -129,6 +129,7 @@ const surveyChanges = inFolder("kubelets", "survey-dependencies change-manifests
 const surveyRestricted = inFolder("kubelets", "survey-restricted");
 const surveys = [survey, surveyRestricted, surveyCauses, surveyNamespaces, surveyServers, surveyChanges];
 const autoscaling = testFiles("kubelets/autoscaling*");
+const autoscalingLoad = inFolder("kubelets", "autoscaling-surge");
 const autoscalingSurvey = inFolder("kubelets", "autoscaling-survey");
 const users = inFolder("kubelets", "examples fitting-drills namespace new-user verdicts");
 
@@ -287,8 +288,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   "kubelets-servers-data": someTests("the same of PgBouncer, PostgreSQL and Redis", surveyServers, "among databases"),
   "autoscaling-drills": oneStep(
     "surges and what stops an autoscaler, with metrics-server",
-    autoscaling.filter((file) => !autoscalingSurvey.includes(file)),
+    autoscaling.filter((file) => ![...autoscalingLoad, ...autoscalingSurvey].includes(file)),
   ),
+  "autoscaling-load": oneStep("scaling back, and capacity that is lost under load", autoscalingLoad),
   "autoscaling-survey": oneStep("autoscalers in forecasts and surveys, and a loss of their metrics", autoscalingSurvey),
   "mesh-drills": someTests("the mesh drills and their remedies, on Linkerd or its stand-in", meshDrills, "on linkerd,"),
   "mesh-production": oneStep("those drills and the survey, as production runs that mesh", meshProduction),
