@@ -24,7 +24,7 @@ interface Overload {
  * suspect. Both have to show before the pods are replaced, as a new pod that starts slowly looks much the same.
  */
 export function overloadOf(failure: string, configuration: Configuration, timeline: Timeline): Overload | undefined {
-  const { failures, stops, hit, latencies } = timeline;
+  const { failures, stops, hit, latencies = [] } = timeline;
   const { fromMs, toMs, lost } = shortageOf(failure, timeline);
   const left = configuration.replicas - lost;
   if (lost === 0 || left < 1) return undefined;

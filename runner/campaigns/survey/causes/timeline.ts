@@ -41,7 +41,7 @@ export interface Timeline {
   /** In order. */
   readonly failures: readonly FailedWindow[];
   /** The median latency of successful requests on new connections, for about each second. */
-  readonly latencies: readonly { readonly atMs: number; readonly p50: number }[];
+  readonly latencies?: readonly { readonly atMs: number; readonly p50: number }[];
   readonly stops: readonly Stop[];
   /** When each new pod became ready. */
   readonly readyMs: readonly number[];
