@@ -58,13 +58,10 @@ describe("real Karpenter that loses a zone", () => {
     await settlesAt(3, readyPods, 60_000);
   });
 
-  for (const [key, does, exitCode] of [
-    [zoneKey, "breaks", 1],
-    [zoneIdKey, "refuses", 3],
-  ] as const)
-    it(`${does} the drill if pods are strictly spread by ${key}`, async () => {
+  for (const key of [zoneKey, zoneIdKey])
+    it(`breaks the drill if pods are strictly spread by ${key}`, async () => {
       const cluster = await startCluster(moto, 3, strictly(key));
-      await loseZone(cluster, exitCode);
+      await loseZone(cluster, 1);
       assert.deepEqual(await zonesOf(cluster), zones);
       assert.equal(await cluster.readyPods(), 3);
     });

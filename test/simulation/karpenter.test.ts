@@ -91,12 +91,13 @@ describe("a zone of Karpenter's nodes that loses power", () => {
       assertRestored();
     });
 
-  it(`is not refilled for pods that are strictly spread by ${zoneKey}`, async () => {
-    const { said, karpenter, assertRestored } = await drill({ before: spreadBy([zoneKey]) });
-    assert.match(said, /^broken/);
-    assert.deepEqual(karpenter.launches, [zone, zone]);
-    assertRestored();
-  });
+  for (const key of [zoneKey, zoneIdKey])
+    it(`is not refilled for pods that are strictly spread by ${key}`, async () => {
+      const { said, karpenter, assertRestored } = await drill({ before: spreadBy([key]) });
+      assert.match(said, /^broken/);
+      assert.deepEqual(karpenter.launches, [zone, zone]);
+      assertRestored();
+    });
 
   it("is refilled for pods that only prefer to be spread", async () => {
     assert.match((await drill({ before: spreadBy([zoneKey, zoneIdKey], "ScheduleAnyway") })).said, /^held/);
@@ -209,9 +210,9 @@ describe("a zone of Karpenter's nodes that loses power", () => {
       /asks for 2 zones \(minValues\)/,
     ],
     [
-      "if pods are strictly spread by the zone's id",
-      { before: spreadBy([zoneIdKey]) },
-      /would free pods.*spread by topology.k8s.aws/,
+      "if pods are strictly spread by both labels",
+      { before: spreadBy([zoneKey, zoneIdKey]) },
+      /would free pods.*spread all by one label/,
     ],
     [
       "if pods are strictly spread, and the zone's id is unknown",

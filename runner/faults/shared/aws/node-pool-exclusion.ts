@@ -1,6 +1,6 @@
 // The requirement that keeps a node pool out of a zone. In an outage, Karpenter still counts the zone for topology
 // spread, and launches nothing for pods that have to go there. Excluding a value of the label that they spread by would
-// free them. Most spread by the zone's name, so its id is excluded.
+// free them. A zone has two labels, its name and its id, so the other one is excluded.
 import { listed } from "../../../core/index.ts";
 import {
   resources,
@@ -31,18 +31,19 @@ export async function chooseExclusion(
   client: KubernetesClient,
   signal: AbortSignal | undefined,
 ): Promise<NodeRequirement | { readonly objection: string }> {
-  const spreads = (await client.all(resources.pods, {}, strictSpreads, { signal })).flat();
+  // A list of pods leaves out their placement by default.
+  const spreads = (await client.all({ ...resources.pods, unread: [] }, {}, strictSpreads, { signal })).flat();
   const podsBy = (key: string): string[] => spreads.filter((one) => one.key === key).map(({ pod }) => pod);
   const id = claims.find((one) => one.zone === zone && zoneIdLabel in one.labels)?.labels[zoneIdLabel];
   const [byId, byName] = [podsBy(zoneIdLabel), podsBy(zoneLabel)];
-  const objection = (pods: readonly string[], how: string) => ({
-    objection: `keeping Karpenter out of ${zone} would free pods that an outage leaves pending: some (${listed(pods, 3)}) are strictly spread by ${how}; use fis-experiment`,
-  });
-  // Excluding the name is no way out for these: Karpenter then gives them a node elsewhere.
-  if (byId.length > 0) return objection(byId, zoneIdLabel);
-  if (id) return { key: zoneIdLabel, operator: "NotIn", values: [id, marker] };
-  if (byName.length > 0) return objection(byName, `${zoneLabel}, and no NodeClaim there has the label ${zoneIdLabel}`);
-  return { key: zoneLabel, operator: "NotIn", values: [zone, marker] };
+  if (id && byId.length === 0) return { key: zoneIdLabel, operator: "NotIn", values: [id, marker] };
+  if (byName.length === 0) return { key: zoneLabel, operator: "NotIn", values: [zone, marker] };
+  const other = id
+    ? `others by ${zoneIdLabel} (${listed(byId, 3)}); spread all by one label, or use`
+    : `no NodeClaim there has the label ${zoneIdLabel}; use`;
+  return {
+    objection: `keeping Karpenter out of ${zone} would free pods that an outage leaves pending: some are strictly spread by ${zoneLabel} (${listed(byName, 3)}), and ${other} fis-experiment`,
+  };
 }
 
 function strictSpreads({ metadata, spec, status }: V1Pod): { key: string; pod: string }[] | undefined {
