@@ -42,6 +42,7 @@ const FOLDERS: Record<string, { mayImport: string[]; why: string }> = {
 /** The rooms of runner/, from the bottom up: each may import those before it, through their doors. */
 export const ROOMS = [
   "core",
+  "kubernetes-model",
   "environment",
   "platform",
   "journal",
@@ -245,6 +246,7 @@ function judge(path: string, found: Import, dependencies: string[], tools: strin
   const loader = found.names?.find((name) => ["createRequire", "register", "registerHooks"].includes(name));
   if (found.specifier === "node:module" && loader && !LOADERS.includes(path))
     return `${loader} hides from this check what is loaded; use import`;
+  if (roomOf(path) === "kubernetes-model" && !found.specifier.startsWith(".")) return judgePurity(found);
   if (!found.specifier.startsWith(".")) return judgePackage(path, found.specifier, dependencies);
 
   const target = resolve(path, found.specifier);
@@ -314,6 +316,11 @@ function judgeRooms(path: string, target: string): string | undefined {
   if (from === undefined || ROOMS.indexOf(from) > ROOMS.indexOf(to!)) return undefined;
   const below = ROOMS.slice(0, ROOMS.indexOf(from));
   return `${from}/ may import ${below.length === 0 ? "no other room" : below.join(", ")}, not ${to}/, which is above it: move what both need down`;
+}
+
+function judgePurity({ specifier, typeOnly }: Import): string | undefined {
+  if (specifier === "zod" || (specifier === "@kubernetes/client-node" && typeOnly)) return undefined;
+  return `kubernetes-model/ may import zod and the types of Kubernetes' objects, not "${specifier}": it is pure, so that it answers the same for a cluster, a snapshot and a manifest`;
 }
 
 function judgePackage(path: string, specifier: string, dependencies: string[]): string | undefined {

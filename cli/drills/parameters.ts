@@ -9,10 +9,10 @@ import {
   type WatchedSlice,
 } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
+import { matchesSelector } from "../../runner/kubernetes-model/index.ts";
 import { clusterLister, patiently, requireVerifiedTls } from "../../runner/planning/index.ts";
 import {
   isForbidden,
-  matchesSelector,
   resources,
   unlessForbidden,
   type V1PodDisruptionBudget,

@@ -1,5 +1,5 @@
 import type { Labels } from "../core/index.ts";
-import { matchesSelector } from "../platform/index.ts";
+import { matchesSelector } from "../kubernetes-model/index.ts";
 import type { PlacementRule } from "./declared.ts";
 import { placesOf } from "./places.ts";
 import { candidatesFor, occupy, roomOf, selectsNode, toleratesNode, type Room } from "./room.ts";

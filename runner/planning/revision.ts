@@ -11,8 +11,8 @@ import {
   type Revision,
   type ServiceRef,
 } from "../core/index.ts";
+import { matchesSelector } from "../kubernetes-model/index.ts";
 import {
-  matchesSelector,
   resources,
   unlessForbidden,
   type Resource,

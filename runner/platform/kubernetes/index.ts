@@ -45,7 +45,6 @@ export { podMetrics } from "./pod-metrics.ts";
 export { listPodRequests, listPodUsage, totalAmount, type Amounts } from "./pod-usage.ts";
 export { callsBetween, outboundSeries } from "./proxy-calls.ts";
 export { hasTrafficMetrics, MetricsForbidden, ProxyMetrics, seriesIn, type Series } from "./proxy-metrics.ts";
-export { matchesSelector } from "./selector.ts";
 export { containerOn, isAuxiliaryName, probePortOf, servicePortsOf, type ServicePort } from "./service-ports.ts";
 export * from "./webhooks.ts";
 export * from "./routes.ts";

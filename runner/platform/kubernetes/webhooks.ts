@@ -1,8 +1,8 @@
 /** Which admission webhooks the API server calls for a request. */
 import type { V1ValidatingWebhook } from "@kubernetes/client-node";
 import type { Labels } from "../../core/index.ts";
+import { matchesSelector } from "../../kubernetes-model/index.ts";
 import { groupOf, type Resource } from "./api.ts";
-import { matchesSelector } from "./selector.ts";
 
 const base = "/apis/admissionregistration.k8s.io/v1";
 

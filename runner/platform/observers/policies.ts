@@ -1,6 +1,7 @@
 /** Which NetworkPolicy would keep an observer from a Service. Where that can't be told, none is named. */
 import type { Labels } from "../../core/index.ts";
-import { matchesSelector, type V1NetworkPolicy } from "../kubernetes/index.ts";
+import { matchesSelector } from "../../kubernetes-model/index.ts";
+import type { V1NetworkPolicy } from "../kubernetes/index.ts";
 import { observerLabels } from "../machines/index.ts";
 import { observerPort } from "./way.ts";
 

@@ -2,9 +2,9 @@
 import { nameInRef, type Node } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { labelSelectorOf } from "../../../kinds/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import {
   containerOn,
-  matchesSelector,
   ownerOf,
   resources,
   servicePortsOf,

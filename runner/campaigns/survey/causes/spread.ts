@@ -1,6 +1,7 @@
 /** What keeps a workload's pods in one zone, and the command that spreads them. */
 import { isDeepStrictEqual } from "node:util";
-import { matchesSelector, type V1NodeSelector } from "../../../platform/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import type { V1NodeSelector } from "../../../platform/index.ts";
 import { zoneLabel, type Configuration } from "./configuration.ts";
 import { command, mergePatch, type Step } from "./fix.ts";
 

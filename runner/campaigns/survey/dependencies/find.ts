@@ -1,7 +1,7 @@
 /** What a service may depend on, from all sources. Only reads. */
 import { messageOf } from "../../../core/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import {
-  matchesSelector,
   resources,
   whereToList,
   type KubernetesClient,

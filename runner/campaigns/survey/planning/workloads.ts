@@ -4,8 +4,9 @@ import { count, nameInRef, type Labels, type Pod, type Workload } from "../../..
 import { takenByRollout, whyNothingRestarts } from "../../../faults/index.ts";
 import { budgetOf } from "../../../forecast/index.ts";
 import { isOwnPod, podTarget, workloadTarget, type Backends } from "../../../kinds/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import { mostDown } from "../../../planning/index.ts";
-import { isProxyContainer, matchesSelector, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
+import { isProxyContainer, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
 import type { FailureId, ForecastOutage, SkipReason, WorkloadService } from "../result.ts";
 import { measurementOf, requestParameters, type Measurement } from "./endpoint.ts";
 import { entryUrlsOf } from "./entry-urls.ts";

@@ -6,10 +6,10 @@ import { isIP } from "node:net";
 import { z } from "zod";
 import { count, ExpectedError, messageOf, type FaultPlan, type Pod } from "../../../core/index.ts";
 import type { EffectCheck, Fault, InjectContext, ObserveContext, TaggedResource } from "../../../kinds/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import {
   applicationOf,
   isForbidden,
-  matchesSelector,
   outboundSockets,
   readSocketTables,
   resources,

@@ -2,13 +2,13 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { messageOf, shortName, type Inventory, type Labels, type Pod } from "../../../core/index.ts";
 import { isOwnPod, type ObserveContext, type EffectCheck } from "../../../kinds/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import {
   answersFunction,
   applicationOf,
   isProxyContainer,
   isForbidden,
   isGone,
-  matchesSelector,
   resources,
   type KubernetesClient,
   type MachineRef,

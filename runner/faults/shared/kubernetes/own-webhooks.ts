@@ -1,8 +1,8 @@
 /** The admission webhooks that go down with a Deployment. */
 import type { Labels } from "../../../core/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import {
   intercepts,
-  matchesSelector,
   resources,
   webhookResources,
   webhookSelects,

@@ -3,9 +3,9 @@ import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import type { FaultPlan, Pod, Remedy, Workload } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import {
   defaultPolicyAnnotation,
-  matchesSelector,
   meshFacts,
   resources,
   servicePortsOf,

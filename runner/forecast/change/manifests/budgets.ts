@@ -1,5 +1,6 @@
 import { hashOf } from "../../../core/index.ts";
-import { matchesSelector, type V1PodDisruptionBudget } from "../../../platform/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import type { V1PodDisruptionBudget } from "../../../platform/index.ts";
 import { podCount } from "../../declared.ts";
 import { budgetOf } from "../../reading/cluster.ts";
 import { labelsOf } from "../../scheduler.ts";

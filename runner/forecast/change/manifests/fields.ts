@@ -1,6 +1,7 @@
 /** Which fields of a workload are understood, and how a change to them is described. */
 import { hashOf } from "../../../core/index.ts";
-import { matchesSelector, type V1Deployment } from "../../../platform/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import type { V1Deployment } from "../../../platform/index.ts";
 import type { Change } from "./changes.ts";
 import type { Notes } from "./draft.ts";
 import type { Update } from "./placement.ts";

@@ -1,6 +1,6 @@
 /** Risks that only a change reveals: many workloads have no budget, but losing one is a step back. */
 import { count, isDaemon, nameInRef } from "../../../core/index.ts";
-import { matchesSelector } from "../../../platform/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import { rolloutLimits } from "../../declared.ts";
 import type { Finding } from "../../risk.ts";
 import { labelsOf, workloadIdOf } from "../../scheduler.ts";

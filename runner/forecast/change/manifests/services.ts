@@ -1,5 +1,6 @@
 import { hashOf } from "../../../core/index.ts";
-import { matchesSelector, type V1Service } from "../../../platform/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import type { V1Service } from "../../../platform/index.ts";
 import { listedServiceOf, servicesOf } from "../../reading/services.ts";
 import { labelsOf, workloadIdOf } from "../../scheduler.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";

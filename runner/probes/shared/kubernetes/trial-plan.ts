@@ -2,10 +2,10 @@
 import type { ProbeSpec } from "../../../../scenarios/schema.ts";
 import { exitCodes, ExpectedError, type Pod, type PodMesh } from "../../../core/index.ts";
 import { matchPods, podTarget, type ProbeContext } from "../../../kinds/index.ts";
+import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import { targetPolicyRefusals } from "../../../planning/index.ts";
 import {
   asksForMesh,
-  matchesSelector,
   resources,
   withResources,
   type KubernetesClient,
