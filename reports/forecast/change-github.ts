@@ -44,7 +44,7 @@ function sectionBlocks({ title, level, findings, sentence }: Section): string[] 
     [
       level === "error" && finding.open ? `**${text(sentence(finding))}**` : text(sentence(finding)),
       ...detailsOf(finding).map(text),
-      ...(level ? [`id: <code>${text(finding.id)}</code>`] : []),
+      ...(level ? [`id: <code>${text(finding.acceptAs!)}</code>`] : []),
     ].join("<br>"),
   );
   return [`### ${title}`, items];

@@ -54,7 +54,7 @@ function findingLines(finding: ChangeFinding, { label, level, sentence }: Sectio
   return [
     ...labelled(label, level === "error" ? style.broken : style.inconclusive, texts, style),
     // Not wrapped, so that it can be copied.
-    `${indent}${style.faint(visible(`id: ${finding.id}`))}`,
+    `${indent}${style.faint(visible(`id: ${finding.acceptAs}`))}`,
   ];
 }
 

@@ -83,7 +83,7 @@ function findingList({ findings, level, sentence }: Section): Content {
     (
       finding,
     ) => html`<article class="risk ${severity}${!finding.open && " is-closed"}"><h3>${name(sentence(finding))}</h3>
-${detailsOf(finding).map((text) => html`<p>${name(text)}</p>`)}${level !== undefined && html`<p class="faint">id: <code>${finding.id}</code></p>`}</article>`,
+${detailsOf(finding).map((text) => html`<p>${name(text)}</p>`)}${level !== undefined && html`<p class="faint">id: <code>${finding.acceptAs}</code></p>`}</article>`,
   );
   return [html`<div class="risks">${cards}</div>`, moreInJson(more)];
 }

@@ -2,6 +2,7 @@
  * What would break on a platform, based on what can be read from it: services, the failures that take them down, and
  * risks.
  */
+export { acceptedSchema, withAccepted, type Acceptance } from "./acceptance.ts";
 export { overlayChange, type Change, type ChangeFile } from "./change/change.ts";
 export { concernsOf, type Concern } from "./change/concerns.ts";
 export type { Cause, ChangeFinding } from "./change/finding.ts";
@@ -14,6 +15,6 @@ export { lossOf, type Cell } from "./effect.ts";
 export { budgetOf } from "./reading/cluster.ts";
 export type { Downfall, ServiceForecast } from "./forecast.ts";
 export { forecastRights, readPlatform } from "./reading/read.ts";
-export { acceptedSchema, forecast, withAccepted, withProofs, type Acceptance, type Forecast } from "./report.ts";
+export { forecast, withProofs, type Forecast } from "./report.ts";
 export type { Risk } from "./risk.ts";
 export { snapshotSchema, type Snapshot } from "./snapshot.ts";

@@ -1,5 +1,5 @@
 import type { Risk } from "../risk.ts";
-import type { Edit, Source } from "./overlay.ts";
+import type { Action, Edit, Source } from "./overlay.ts";
 
 export interface Cause {
   readonly source: Source;
@@ -7,13 +7,18 @@ export interface Cause {
   readonly description: string;
 }
 
-/** One consequence of a change. It is accepted by its id, as a risk is. */
+/** One consequence of a change. */
 export interface ChangeFinding
   extends
     Pick<Risk, "id" | "kind" | "severity" | "service" | "says" | "open" | "accepted">,
     Partial<Pick<Risk, "leads" | "fix">> {
   /** Empty if it can't be traced to particular resources. */
   readonly causes: readonly Cause[];
+  /** Those of its causes. Only a finding that counts against the change has these three. */
+  readonly actions?: readonly Action[];
+  readonly digest?: string;
+  /** The entry that accepts it for this change alone. */
+  readonly acceptAs?: string;
 }
 
 export function finding(

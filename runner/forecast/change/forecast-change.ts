@@ -1,13 +1,15 @@
 import { exitCodes, type ExitCode } from "../../core/index.ts";
+import { withAccepted, type Acceptance } from "../acceptance.ts";
 import { exitCodeOf } from "../compare.ts";
 import { outlookOf } from "../forecast.ts";
-import { forecast, withAccepted, type Acceptance, type Forecast } from "../report.ts";
+import { forecast, type Forecast } from "../report.ts";
 import { severities } from "../risk.ts";
 import type { Snapshot } from "../snapshot.ts";
 import { differencesOf, pairsOf } from "./afterwards.ts";
 import { impactsOf, type Impact } from "./during.ts";
 import { editsBySubject, type ChangeFinding } from "./finding.ts";
 import type { Edit, Overlay } from "./overlay.ts";
+import { withScope } from "./scope.ts";
 import { unknownsOf } from "./unknowns.ts";
 
 /** What a change does to a platform. Each list has the most severe findings first. */
@@ -45,9 +47,12 @@ export function forecastChange(
     environment: snapshot.environment,
     seenAt: snapshot.seenAt,
     edits,
-    worse: bySeverity(worse),
-    during: during("down"),
-    unknowns: bySeverity([...during("unknown"), ...unknownsOf(overlay, forecasts, pairs, outlook.places)]),
+    worse: withScope(bySeverity(worse), overlay, forecasts.editsOf),
+    during: withScope(during("down"), overlay),
+    unknowns: withScope(
+      bySeverity([...during("unknown"), ...unknownsOf(overlay, forecasts, pairs, outlook.places)]),
+      overlay,
+    ),
     better,
     notes: during("weaker"),
   };

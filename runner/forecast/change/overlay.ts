@@ -1,10 +1,16 @@
 import type { Finding } from "../risk.ts";
 import type { Snapshot } from "../snapshot.ts";
 
-/** Where a change is written. */
+export type Action = "create" | "update" | "replace" | "delete";
+
+/** A changed resource, and where it is written. */
 export interface Source {
   /** `module.etcd.aws_autoscaling_group.this[2]`, or `Deployment shop/web`. */
   readonly address: string;
+  /** What happens to it as a whole; absent if that is not known. */
+  readonly action?: Action;
+  /** Tells this change to it from any other. No sensitive value goes into it, as a short one could be guessed. */
+  readonly digest?: string;
   readonly file?: string;
   readonly line?: number;
   /** The template that Helm has rendered it from: `shop/templates/web.yaml`. The line is not of that file. */
@@ -14,7 +20,7 @@ export interface Source {
 /** One understood change to one resource. */
 export interface Edit {
   readonly source: Source;
-  readonly action: "create" | "update" | "replace" | "delete";
+  readonly action: Action;
   /** Follows the address in a sentence: `moves from eu-west-1c to eu-west-1a`. It never holds a sensitive value. */
   readonly description: string;
   /** The ids of the forecast's services that it bears on, before or after the change. */

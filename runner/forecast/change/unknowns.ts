@@ -15,6 +15,12 @@ const reasons: Readonly<Record<Unknown["reason"], string>> = {
   undetermined: "has an effect that can't be determined in advance",
 };
 
+function describe({ reason, source: { action } }: Unknown): string {
+  if (!action || (action === "update" && (reason === "not-understood" || reason === "sensitive")))
+    return reasons[reason];
+  return `is ${action}d, ${reason === "not-understood" ? "with effects that firedrill doesn't know" : `and ${reasons[reason]}`}`;
+}
+
 /** Everything that keeps a change from being called safe, although it isn't known to do harm. */
 export function unknownsOf(
   overlay: Overlay,
@@ -33,10 +39,10 @@ export function unknownsOf(
 
 function unknownResources(unknowns: readonly Unknown[]): ChangeFinding[] {
   return [...Map.groupBy(unknowns, ({ reason, source }) => `${reason} ${source.address}`)].map(([id, same]) => {
-    const { source, reason } = same[0]!;
+    const { source } = same[0]!;
     const attributes = [...new Set(same.flatMap((one) => one.attributes))];
     const details = [...new Set(same.flatMap(({ detail }) => detail ?? []))].map((detail) => `; ${detail}`);
-    const description = `${reasons[reason]}${attributes.length > 0 ? `: ${listed(attributes, 6)}` : ""}${details.join("")}`;
+    const description = `${describe(same[0]!)}${attributes.length > 0 ? `: ${listed(attributes, 6)}` : ""}${details.join("")}`;
     const services = [...new Set(same.flatMap((one) => one.services))];
     return finding(
       id,

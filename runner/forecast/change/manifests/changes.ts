@@ -5,6 +5,7 @@ import type { Digests } from "../../declared.ts";
 import { differing, ownAnnotations } from "../../reading/digests.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type { Source } from "../overlay.ts";
+import { digestOf } from "../scope.ts";
 import { isRecord, type Manifest, type ManifestObject } from "./parse.ts";
 import type { Category } from "./shapes.ts";
 
@@ -39,6 +40,8 @@ export function changesBetween(previous: readonly Manifest[], next: readonly Man
     // Helm doesn't delete what a hook has created.
     if (is ? was && paths.length === 0 : hooksOf(manifest) !== undefined) return [];
     const { kind, metadata } = manifest.object;
+    const action = was ? (is ? "update" : "delete") : previous.length > 0 && "create";
+    const digest = digestOf(kind === "Secret" ? [action, paths] : [was, is].map((one) => (one ? compared(one) : null)));
     return [
       {
         kind,
@@ -51,6 +54,8 @@ export function changesBetween(previous: readonly Manifest[], next: readonly Man
         paths,
         sourceOf: (path = "") => ({
           address: addressOf(manifest.object),
+          ...(action && { action }),
+          digest,
           file: manifest.file,
           line: manifest.lineOf(paths.find((one) => one.startsWith(path)) ?? path),
           ...(manifest.template !== undefined && { template: manifest.template }),

@@ -2,7 +2,8 @@
 import { placesOf, type Place } from "../../places.ts";
 import { servicesOf } from "../../services.ts";
 import type { Snapshot } from "../../snapshot.ts";
-import type { Disruption, Edit, Overlay, Unknown } from "../overlay.ts";
+import type { Disruption, Edit, Overlay, Source, Unknown } from "../overlay.ts";
+import { digestOf } from "../scope.ts";
 import { Draft } from "./draft.ts";
 import { at, fieldsOf, listOf, priorStateOf, resourcesOf, textOf, type Fields, type Resource } from "./plan.ts";
 import { referencesOf } from "./references.ts";
@@ -32,9 +33,10 @@ export function overlayPlan(snapshot: Snapshot, json: unknown): Overlay {
   const servicesOn = [servicesByMachine(snapshot), joinedServices(after, draft)];
   const edits: Edit[] = [];
   const disruptions: Disruption[] = [];
-  const unknowns = omissionsOf(plan, resources, priorState, context.secrets);
-  for (const step of steps) {
-    const source = { address: step.address };
+  const sources = steps.map(sourceOf);
+  const unknowns = omissionsOf(plan, resources, priorState, context.secrets, sources);
+  for (const [index, step] of steps.entries()) {
+    const source = sources[index]!;
     const { action } = step.resource;
     const found = new Set(step.services);
     for (const id of step.machines) for (const on of servicesOn) for (const service of on(id)) found.add(service);
@@ -47,6 +49,13 @@ export function overlayPlan(snapshot: Snapshot, json: unknown): Overlay {
       edits.push({ source, action, description: describe(step), services, resources: [...new Set(step.resources)] });
   }
   return { after, edits, disruptions, unknowns, risks: steps.flatMap(({ risks }) => risks) };
+}
+
+function sourceOf({ address, resource, changed, secrets }: Step): Source {
+  const { action, before, after } = resource;
+  const attributes = action === "create" ? Object.keys(after) : changed;
+  const values = attributes.toSorted().map((one) => [one, secrets.mask([before[one], after[one]])]);
+  return { address, ...(action && action !== "none" && { action }), digest: digestOf([action ?? null, values]) };
 }
 
 function describe({ phrases, changed, resource: { action } }: Step): string {
@@ -80,9 +89,11 @@ function omissionsOf(
   resources: readonly Resource[],
   priorState: readonly Fields[],
   secrets: Secrets,
+  sources: readonly Source[],
 ): Unknown[] {
+  const digest = digestOf(sources);
   const unknown = (address: unknown, reason: Unknown["reason"]): Unknown => ({
-    source: { address: secrets.redact(textOf(address)) },
+    source: { address: secrets.redact(textOf(address)), digest },
     reason,
     attributes: [],
     services: [],

@@ -7,6 +7,8 @@ const minLength = 4;
 
 export interface Secrets {
   occurIn(text: string): boolean;
+  /** A value as JSON, without the texts and numbers that hold one. */
+  mask(value: unknown): string;
   /** Hides the `for_each` keys that hold one. Different addresses stay different. */
   redact(address: string): string;
 }
@@ -27,6 +29,10 @@ export function secretsOf(plan: Fields, priorState: readonly Fields[]): Secrets 
   };
   return {
     occurIn,
+    mask: (value) =>
+      JSON.stringify(value, (_, one: unknown) =>
+        (typeof one === "string" || typeof one === "number") && occurIn(String(one)) ? "(sensitive)" : one,
+      ),
     redact: (address) =>
       address.replace(/\["((?:[^"\\]|\\.)*)"\]/g, (whole, key: string) => {
         if (!occurIn(key)) return whole;
