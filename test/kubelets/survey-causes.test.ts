@@ -43,6 +43,7 @@ const variants: readonly [what: string, failure: string, TestService][] = [
 const { front, search, reviews, catalog, cart } = servers;
 const shortGrace = { terminationGracePeriodSeconds: 5 };
 const idle = "import time; time.sleep(3600)";
+const slow = "import time; time.sleep(15)";
 
 /** Servers that others wrote. */
 const shutdowns: readonly [what: string, ServerName, Server, ExpectedService][] = [
@@ -99,6 +100,17 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
   });
 
   if (!all) return;
+
+  it("for gunicorn whose threads in one pod can't carry the load of two", async () => {
+    // Of over 25 requests a second, which take 150 ms, three threads can serve 20.
+    const command = [...catalog.container!.command!, "--workers=1", "--threads=3", "--keep-alive=75"];
+    const container = { lifecycle: catalog.container!.lifecycle!, command };
+    const pod = { initContainers: [{ name: "migrate", image: catalog.image.name, command: ["python3", "-c", slow] }] };
+    await addImages(catalog.image);
+    const objects = () => [...sharedObjects(), ...workloadObjects("catalog", { ...catalog, container, pod })];
+    const settings = ["--set=rate=20/s", "--set=path=/catalog"];
+    await expectSurvey({ objects, expected: { catalog: { cause: "overloaded" } } }, "--only=pod-killed", ...settings);
+  });
 
   for (const [what, name, server, expected] of shutdowns) {
     it(`${expected.onlyAdvice ? "or advises, " : ""}for ${what}`, async () => {
