@@ -4,7 +4,7 @@ import { wallsOf } from "../environment/index.ts";
 import { letterOf, type Entry, type Journal } from "../journal/index.ts";
 import { alreadyBroken } from "../judging/index.ts";
 import { undoMs, type Kinds } from "../kinds/index.ts";
-import { longestDrillMs, withLag } from "../planning/index.ts";
+import { longestDrillMs, maxRecoveryMs, withLag } from "../planning/index.ts";
 import type { World } from "../platform/index.ts";
 
 /** Judging holds up the probes, so it gets a small share of the time. */
@@ -109,12 +109,13 @@ function maxPartMs({ during }: Slo, soFarMs: number, input: EarlyUndoInput): num
   if (during === "fault" && others.length === 0 && first?.for && kinds.faults[first.kind]!.traits?.hasSetup)
     return Math.max(soFarMs, first.for);
   const drill = withLag(scenario, input);
-  const { timeout, undoTimeout } = drill.recovery;
-  const faultsMs = longestDrillMs(drill, plan.faults) - drill.baseline.within - timeout;
+  const { undoTimeout } = drill.recovery;
+  const recoveryMs = maxRecoveryMs(drill.recovery);
+  const faultsMs = longestDrillMs(drill, plan.faults) - drill.baseline.within - recoveryMs;
   const undosMs = plan.faults.map(({ kind, undo }) => (undo ? (undoTimeout ?? undoMs(kinds.faults[kind]!, undo)) : 0));
   // A kill lasts until its targets are back.
   const endsWithUndo = during === "fault" && plan.faults.every(({ undo }) => undo);
-  return Math.max(soFarMs, faultsMs) + Math.max(0, ...undosMs) + (endsWithUndo ? 0 : timeout);
+  return Math.max(soFarMs, faultsMs) + Math.max(0, ...undosMs) + (endsWithUndo ? 0 : recoveryMs);
 }
 
 function plannedEndMs(id: string, { faults }: Scenario): number {

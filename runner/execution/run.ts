@@ -278,8 +278,17 @@ async function recover(
     beyond && control.stoppedMs !== undefined
       ? Math.max(0, Math.round(control.stoppedMs - fromMs)) + beyond.patienceMs
       : scenario.recovery.timeout;
-  const isHealthy = await becomesHealthy(input, streams, hit, control.ending, timeoutMs);
-  recordReturn({ ...input, records, stableForMs: scenario.recovery.stableFor });
+  const { stableFor } = scenario.recovery;
+  // Probes that turned good just in time may have recovered, or be between two crashes. Only `stableFor` tells.
+  const extensionMs = (): number => {
+    const goodSince = streams
+      .filter(({ isWall, isLost }) => !isWall && !isLost)
+      .map((one) => one.goodSince ?? Infinity);
+    const goodForMs = fromMs + timeoutMs() - Math.max(...goodSince);
+    return goodForMs >= 0 && goodForMs < stableFor ? stableFor : 0;
+  };
+  const isHealthy = await becomesHealthy(input, streams, hit, control.ending, () => timeoutMs() + extensionMs());
+  recordReturn({ ...input, records, stableForMs: stableFor });
   return isHealthy
     ? { code: "recovered", lost: troublesOf(streams.filter(({ isLost }) => isLost)) }
     : { code: "recovery-timeout", timeoutMs: timeoutMs(), troubles: troublesOf(streams), absent: records.absent() };

@@ -137,14 +137,17 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
       ...specs.map((spec) => injectedMs(spec) + (spec.for ?? plannedAs.get(spec.id)?.hold?.maxMs ?? 0)),
     ) +
     [...extendedEnds.values()].reduce((sum, ms) => sum + ms, 0) +
-    recovery.timeout
+    maxRecoveryMs(recovery)
   );
 }
 
 /** The longest time from just before one fault is injected to the end of the recovery from it, in milliseconds. */
 export function longestFaultMs(spec: Pick<FaultSpec, "for">, fault: PlannedFault, recovery: Drill["recovery"]): number {
-  return injectionMs(fault, recovery) + (spec.for ?? fault.hold?.maxMs ?? 0) + recovery.timeout;
+  return injectionMs(fault, recovery) + (spec.for ?? fault.hold?.maxMs ?? 0) + maxRecoveryMs(recovery);
 }
+
+/** A recovery that begins just before the timeout is watched until it has lasted. */
+export const maxRecoveryMs = ({ timeout, stableFor }: Drill["recovery"]): number => timeout + stableFor;
 
 /** Between two targets of a rolling fault everything has to be healthy again. */
 function injectionMs(fault: PlannedFault | undefined, recovery: Drill["recovery"]): number {

@@ -33,7 +33,7 @@ describe("a fault without for", () => {
     const run = await ran(pause, writes, { longestOutage: "20s" });
     assert.match(run.verdict.headline, /^Held: .* paused for 20 s/);
     assert.match(warningsOf(run), /no "for", so it stays in force for the 20s that SLO "it works" allows/);
-    assert.equal(longestDrillMs(run.scenario, run.plan!.faults), run.scenario.baseline.within + 2 * 120_000);
+    assert.equal(longestDrillMs(run.scenario, run.plan!.faults), run.scenario.baseline.within + 2 * 120_000 + 2_000);
   });
 
   for (const slo of [{ longestOutage: "20s" }, { recoversWithin: "20s" }]) {

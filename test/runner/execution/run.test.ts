@@ -127,6 +127,30 @@ describe("a run", () => {
     );
   });
 
+  for (const [what, relapseMs, verdict] of [
+    ["lasts", 60_000, "held"],
+    ["is only the time between two crashes", 13_000, "broken"],
+  ] as const) {
+    it(`goes on past the timeout to see that a recovery which began in time ${what}`, async () => {
+      const { entries } = await runDrill(
+        service,
+        {
+          faults: [{ id: "f", kind: "kill" }],
+          slos: [{ name: "it is back", probe: "p", recoversWithin: 10_000 }],
+          recovery: { timeout: 10_000, stableFor: 5_000 },
+        },
+        {
+          during(clock) {
+            clock.schedule(clock.now() + 1_200, () => service.broken.add("crashed"));
+            clock.schedule(clock.now() + 10_000, () => service.broken.clear());
+            clock.schedule(clock.now() + relapseMs, () => service.broken.add("crashed"));
+          },
+        },
+      );
+      assert.equal(judge(entries).slos[0]!.verdict, verdict);
+    });
+  }
+
   it("breaks any limit on the longest outage when data is lost, though the run ends sooner", async () => {
     const lose = (): void => void (service.answer = () => ({ value: "bad", why: "5 s of writes lost", forGood: true }));
     const { entries } = await runDrill(

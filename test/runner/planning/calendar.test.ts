@@ -180,16 +180,16 @@ describe("the hours in which drills may run", () => {
 
 describe("the longest that a drill may take", () => {
   const targets = machinesOf(samplePlatform(), 1, 2, 3);
-  // The sample: 5 s for a baseline, 60 s for the recovery.
+  // The sample: 5 s for a baseline, 60 s for the recovery, and 1 s to see it last.
   const drills: [what: string, faults: object[], seconds: number][] = [
-    ["a baseline and the recovery", [{ id: "a" }], 65],
+    ["a baseline and the recovery", [{ id: "a" }], 66],
     [
       "the last fault to start",
       [
         { id: "a", at: 9_000 },
         { id: "b", at: 2_000 },
       ],
-      74,
+      75,
     ],
     [
       "the last fault to end",
@@ -197,7 +197,7 @@ describe("the longest that a drill may take", () => {
         { id: "a", at: 9_000 },
         { id: "b", at: 2_000, for: 30_000 },
       ],
-      97,
+      98,
     ],
     [
       "faults that come after others",
@@ -206,7 +206,7 @@ describe("the longest that a drill may take", () => {
         { id: "b", after: "a" },
         { id: "a", at: 3_000 },
       ],
-      69,
+      70,
     ],
     [
       "evictions that may be refused for a while",
@@ -214,9 +214,9 @@ describe("the longest that a drill may take", () => {
         { id: "a", waitsMs: 30_000 },
         { id: "b", after: "a" },
       ],
-      95,
+      96,
     ],
-    ["a recovery between two targets of a rolling fault", [{ id: "a", rolling: true }], 185],
+    ["a recovery between two targets of a rolling fault", [{ id: "a", rolling: true }], 186],
   ];
   for (const [what, faults, seconds] of drills) {
     it(`waits for ${what}`, () => {
@@ -227,7 +227,7 @@ describe("the longest that a drill may take", () => {
 
   it("from an injection on is that fault's duration plus the recovery", () => {
     const { recovery } = sampleScenario();
-    assert.equal(longestFaultMs({}, faultOn(targets), recovery), 60_000);
-    assert.equal(longestFaultMs({ for: 20_000 }, faultOn(targets, { waitsMs: 5_000 }), recovery), 85_000);
+    assert.equal(longestFaultMs({}, faultOn(targets), recovery), 61_000);
+    assert.equal(longestFaultMs({ for: 20_000 }, faultOn(targets, { waitsMs: 5_000 }), recovery), 86_000);
   });
 });
