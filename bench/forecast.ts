@@ -1,7 +1,8 @@
 /**
  * `forecast cost`: the cost of a forecast of 10,000 pods on 500 nodes, including the smallest failures. `forecast
  * calibration`: how often forecasts are right, on simulated platforms with random weaknesses. `forecast labs 10`: the
- * same ten times in a real lab. `forecast plan`: the cost of a plan that changes 5,000 resources.
+ * same ten times in a real lab. `forecast plan`: the cost of a plan that changes 5,000 resources. `forecast
+ * manifests`: that of 29 MB of manifests on each side.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,6 +10,7 @@ import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { fillCluster } from "./cluster.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import { calibrate } from "./forecast/calibration.ts";
+import { manifestsCost } from "./forecast/manifests.ts";
 import { planCost } from "./forecast/plan.ts";
 import { figuresOf, newTally, tallyText } from "./forecast/tally.ts";
 import { byTurns, fetchPods, main, memoryFigure, node, scratch } from "./measure.ts";
@@ -20,18 +22,19 @@ const [part, many = "1"] = process.argv.slice(2);
 const partsByName: Readonly<Record<string, () => Promise<Figure[]>>> = {
   cost,
   plan: planCost,
+  manifests: manifestsCost,
   calibration,
   labs: async () => (await import("./forecast/labs.ts")).calibrateLabs(Number(many)),
 };
 if (part !== undefined && (!Object.hasOwn(partsByName, part) || !/^[1-9]\d*$/.test(many))) {
   process.stderr.write(
-    `there is no part ${process.argv.slice(2).join(" ")}; choose cost, plan, calibration, or labs <count>\n`,
+    `there is no part ${process.argv.slice(2).join(" ")}; choose cost, plan, manifests, calibration, or labs <count>\n`,
   );
   process.exit(2);
 }
 printFigures(
   part === undefined
-    ? [...(await cost()), ...(await planCost()), ...(await calibration())]
+    ? [...(await cost()), ...(await planCost()), ...(await manifestsCost()), ...(await calibration())]
     : await partsByName[part]!(),
 );
 

@@ -3,6 +3,7 @@ import { stripVTControlCharacters } from "node:util";
 import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError } from "../../core/index.ts";
 import type { Change, ChangeFile } from "./change.ts";
+import { checkDocumentSizes } from "./manifests/documents.ts";
 
 const makePlan = "tofu plan -out plan.out && tofu show -json plan.out > plan.json (or the same with terraform)";
 
@@ -26,7 +27,7 @@ export function recognize(name: string, bytes: Buffer): Change["plans"][number] 
   const text = decode(name, bytes);
   const json = jsonIn(text);
   const value = json === undefined ? undefined : parsed(json);
-  if (value) return isPlan(name, value) ? { name, plan: value } : { name, text };
+  if (value) return isPlan(name, value) ? { name, plan: value } : manifests(name, text);
   if (!/^[^\S\n]*(?!---|\.\.\.)[^\s#]|^--- +[^\s#]/m.test(text)) return undefined;
   const plain = stripVTControlCharacters(text);
   const mistake = mistakes.find(([pattern]) => pattern.test(plain));
@@ -36,7 +37,12 @@ export function recognize(name: string, bytes: Buffer): Change["plans"][number] 
     throw new ExpectedError(
       `${name} is not one complete JSON document: it may be cut off, or mixed with other output. Write it again; for a plan: ${makePlan}`,
     );
-  return { name, text: text.replaceAll(/\r(?!\n)/g, "\n") };
+  return manifests(name, text.replaceAll(/\r(?!\n)/g, "\n"));
+}
+
+function manifests(name: string, text: string): ChangeFile {
+  checkDocumentSizes(name, text);
+  return { name, text };
 }
 
 function notAPlan(name: string, what: string): ExpectedError {

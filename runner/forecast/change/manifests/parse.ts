@@ -2,6 +2,7 @@
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments, visit, type Document, type Tags } from "yaml";
 import type { z } from "zod";
 import { ExpectedError, listed, type Labels } from "../../../core/index.ts";
+import { documentsIn, otherOutputIn, type DocumentText } from "./documents.ts";
 import { anyObject, placeholder, understood, type Category } from "./shapes.ts";
 
 export interface ManifestFile {
@@ -56,7 +57,11 @@ const dialect = {
 
 /** @throws ExpectedError for anything but rendered, complete manifests */
 export function parseManifests(files: readonly ManifestFile[]): Manifest[] {
-  const manifests = files.flatMap(parseFile);
+  const manifests = files.flatMap(({ name, text }) =>
+    documentsIn(text)
+      .flatMap((one) => parseText(name, one))
+      .toArray(),
+  );
   if (manifests.length > 0) return manifests;
   const where =
     files.length === 0
@@ -70,42 +75,47 @@ export function parseManifests(files: readonly ManifestFile[]): Manifest[] {
   );
 }
 
-function parseFile({ name: file, text }: ManifestFile): Manifest[] {
+function parseText(file: string, { text, linesBefore }: DocumentText): Manifest[] {
   const lineCounter = new LineCounter();
-  const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
+  const lineAt = (offset: number): number => linesBefore + lineCounter.linePos(offset).line;
   const documents = parseAllDocuments(text, { ...dialect, lineCounter });
   return documents.flatMap((document, index) => {
     const start = documents[index - 1]?.range[2] ?? 0;
     const own = text.slice(start, document.range[2]);
-    const refuse = (offset: number, problem: string): never => {
-      throw new ExpectedError(`${file}:${lineAt(offset)}: ${problem}`);
+    const refuse = (line: number, problem: string): never => {
+      throw new ExpectedError(`${file}:${line}: ${problem}`);
     };
     const [error] = document.errors;
     const action = own.includes("{{") ? templateActionIn(document, text) : undefined;
-    if (action !== undefined) refuse(action, unrendered);
+    if (action !== undefined) refuse(lineAt(action), otherOutputIn(text) ?? unrendered);
     if (error)
-      refuse(error.pos[0], `this is not valid YAML or JSON (${error.code.toLowerCase().replaceAll("_", " ")})`);
+      refuse(
+        lineAt(error.pos[0]),
+        otherOutputIn(text) ?? `this is not valid YAML or JSON (${error.code.toLowerCase().replaceAll("_", " ")})`,
+      );
     const repeated = repeatedKindIn(document);
-    if (repeated !== undefined) refuse(repeated, "two objects run into each other; put a line with --- between them");
+    if (repeated !== undefined)
+      refuse(lineAt(repeated), "two objects run into each other; put a line with --- between them");
     const template = /^# Source: (\S+)/m.exec(own)?.[1];
-    const objectsIn = (value: unknown, prefix: string): Manifest[] => {
-      const offsetOf = (path: string): number => offsetIn(document.contents, prefix + path);
-      if (Array.isArray(value)) return value.flatMap((item, at) => objectsIn(item, `${prefix}${at}.`));
+    const objectsIn = (value: unknown, lines: Lines): Manifest[] => {
+      if (Array.isArray(value)) return value.flatMap((item, at) => objectsIn(item, linesAt(lines, String(at))));
       const top = (isRecord(value) ? value : {}) as Partial<ManifestObject> & { items?: unknown };
       // Helm prints this before the manifests of a chart from an OCI registry.
       if (value === null || "Pulled" in top) return [];
       if (top.kind === "List" || (String(top.kind).endsWith("List") && top.items))
-        return objectsIn(top.items ?? [], `${prefix}items.`);
+        return objectsIn(top.items ?? [], linesAt(lines, "items"));
       const mistake = otherFileKind(top);
-      if (mistake !== undefined) refuse(offsetOf(""), mistake);
+      if (mistake !== undefined) refuse(lines[0], otherOutputIn(text) ?? mistake);
       const [category, shape] = understood.get(`${top.apiVersion} ${top.kind}`) ?? [];
       const [issue] = [anyObject, shape].flatMap((one) => one?.safeParse(value).error?.issues ?? []);
-      if (issue) refuse(offsetOf(issue.path.join(".")), problemOf(issue, value));
-      return [{ object: value as ManifestObject, category, file, template, lineOf: (path) => lineAt(offsetOf(path)) }];
+      if (issue) refuse(linesAt(lines, issue.path.join("."))[0], problemOf(issue, value));
+      return [{ object: value as ManifestObject, category, file, template, lineOf: lineFinder(JSON.stringify(lines)) }];
     };
     return objectsIn(
-      valueOf(document, () => refuse(document.range[0], "an alias or a merge key in this document can't be resolved")),
-      "",
+      valueOf(document, () =>
+        refuse(lineAt(document.range[0]), "an alias or a merge key in this document can't be resolved"),
+      ),
+      linesOf(document.contents, lineAt),
     );
   });
 }
@@ -123,13 +133,12 @@ function valueOf(document: Document, onError: () => never): unknown {
   }
 }
 
-/** Templates often leave a key without a value, which is the same as omitting it. */
+/**
+ * Templates often leave a key without a value, which is the same as omitting it. The copy through JSON is also compact:
+ * the library builds a quoted string by the character, which V8 keeps as a chain of as many objects.
+ */
 function withoutNulls(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutNulls);
-  if (!isRecord(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).flatMap(([key, own]) => (own === null ? [] : [[key, withoutNulls(own)]])),
-  );
+  return value === null ? null : JSON.parse(JSON.stringify(value, (_, own: unknown) => own ?? undefined));
 }
 
 /** The offset of a `{{` that is outside any string, or on a line that can't be parsed. */
@@ -172,14 +181,26 @@ function problemOf({ path, message }: z.core.$ZodIssue, object: unknown): string
     : `${field} has a variable that has not been expanded; run: envsubst < <file> ${pipe}`;
 }
 
+/** Where a field starts, and each field within it. */
+type Lines = readonly [line: number, fields?: Readonly<Record<string, Lines>>];
+
+function linesOf(node: unknown, lineAt: (offset: number) => number, start = node): Lines {
+  const line = lineAt(isNode(start) ? start.range![0] : 0);
+  if (!isMap(node) && !isSeq(node)) return [line];
+  const fields = isMap(node)
+    ? node.items.map(({ key, value }) => [String(isScalar(key) && key.value), linesOf(value, lineAt, key)] as const)
+    : node.items.map((value, index) => [String(index), linesOf(value, lineAt)] as const);
+  return [line, Object.fromEntries(fields)];
+}
+
 /** Keys may contain dots themselves, as those of labels do. */
-function offsetIn(node: unknown, path: string, offset = isNode(node) ? node.range![0] : 0): number {
-  const children = isMap(node)
-    ? node.items.map(({ key, value }) => ({ name: String(isScalar(key) && key.value), start: key, value }))
-    : (isSeq(node) ? node.items : []).map((value, index) => ({ name: String(index), start: value, value }));
-  const child =
-    children.findLast(({ name }) => name === path) ?? children.findLast(({ name }) => path.startsWith(`${name}.`));
-  return child && isNode(child.start)
-    ? offsetIn(child.value, path.slice(child.name.length + 1), child.start.range![0])
-    : offset;
+function linesAt([line, fields = {}]: Lines, path: string): Lines {
+  if (Object.hasOwn(fields, path)) return fields[path]!;
+  const name = Object.keys(fields).findLast((key) => path.startsWith(`${key}.`));
+  return name === undefined ? [line] : linesAt(fields[name]!, path.slice(name.length + 1));
+}
+
+/** Few lines are ever asked for, so they are kept as JSON. A closure in the parser would keep the syntax tree alive. */
+function lineFinder(json: string): Manifest["lineOf"] {
+  return (path) => linesAt(JSON.parse(json) as Lines, path)[0];
 }

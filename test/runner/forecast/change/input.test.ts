@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { symlinkSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { symlinkSync, truncateSync } from "node:fs";
 import { inspect } from "node:util";
 import { readChange } from "../../../../cli/platform/read-change.ts";
+import { parseManifests } from "../../../../runner/forecast/change/manifests/parse.ts";
 import { put, tempFolder } from "../../../scratch.ts";
 import { deployment, planOf } from "./sample.ts";
 
@@ -39,6 +41,67 @@ describe("the input of --change", () => {
   })) {
     it(`can be a plan that was saved ${how}`, async () => assert.deepEqual((await read(content)).plans[0]!.plan, plan));
   }
+
+  const web = deployment("web", 2);
+  for (const [what, content, advice] of [
+    ["a log prefix", `10:02:03.456 STDOUT tofu: ${json}\n`, /log prefix.*show -json/],
+    ["a prefix on each line", JSON.stringify(plan, null, 2).replaceAll(/^/gm, "[plan] "), /log prefix/],
+    ["a log prefix, and is large", `[plan] ${json}${" ".repeat(5e6)}`, /log prefix/],
+    ["make's echo", `helm template shop --set password=hunter2\n${web}`, /input:1: .*make -s/],
+    ["make's echo and no separator", `kustomize build .\n${web.slice(4)}`, /make -s/],
+    ["make's folder", `make[1]: Entering directory '/shop'\n${web}`, /make -s/],
+    [
+      "Helm's header",
+      `Release "a" has been upgraded.\nNAME: a\nLAST DEPLOYED: today\nMANIFEST:\n${web}`,
+      /helm install/,
+    ],
+    ["Helm's notes", `${web}\nNOTES:\n1. Log in\nwith hunter2\n`, /helm install/],
+  ] as const) {
+    it(`is refused with the way to get it alone if it has ${what}`, async () => {
+      await assert.rejects(
+        async () => parseManifests((await read(content)).manifests),
+        (error: Error) => advice.test(error.message) && !inspect(error).includes("hunter2"),
+      );
+    });
+  }
+
+  it("is refused past its size: as a file, a folder, old manifests or one document", async () => {
+    const sparse = (start: string, mebibytes: number, folder = tempFolder(), name = "a.json"): string => {
+      const file = put(folder, name, start);
+      truncateSync(file, mebibytes * 2 ** 20);
+      return file;
+    };
+    await assert.rejects(readChange([sparse(web, 400)]), /--change has more than 50 MiB of manifests/);
+    await assert.rejects(readChange([sparse(web, 1)], [sparse("{", 51)]), /--previous has more than 50 MiB/);
+    await assert.rejects(readChange([sparse(web + web, 5)]), /a.json:13: this document is larger than 4 MiB/);
+    const [plans, manifests] = [tempFolder(), tempFolder()];
+    for (let index = 0; index < 17; index += 1) {
+      sparse("{", 30, plans, `${index}.json`);
+      sparse(web, 3, manifests, `${index}.yaml`);
+    }
+    await assert.rejects(readChange([plans]), /more than 500 MiB in all/);
+    await assert.rejects(readChange([manifests]), /more than 50 MiB of manifests/);
+    assert.equal((await read(json.padEnd(51 * 2 ** 20))).plans.length, 1);
+  }).timeout(120_000);
+
+  it("is refused if standard input never ends", () => {
+    const { status, stderr } = spawnSync("sh", [
+      "-c",
+      'yes "a: b" | "$0" cli/main.js forecast --change -',
+      process.execPath,
+    ]);
+    assert.match(String(stderr), /more than 50 MiB of manifests/);
+    assert.equal(status, 2);
+  }).timeout(120_000);
+
+  it("keeps its line numbers across separators, directives and lists", () => {
+    const list = "--- # a list\nkind: List\nitems:\n- apiVersion: v1\n  kind: Secret\n  metadata: { name: a }\n";
+    const text = `%YAML 1.1\n${web}note: |\n  ---\n...\n%YAML 1.1\n${web.replaceAll("\n", "\r\n")}---\n${list}`;
+    assert.deepEqual(
+      parseManifests([{ name: "a", text }]).map((one) => one.lineOf("metadata.name")),
+      text.split("\n").flatMap((line, index) => (line.includes("metadata: { name") ? [index + 1] : [])),
+    );
+  });
 
   it("can be manifests as several JSON documents", async () => {
     assert.equal((await read('{"kind":"Service"}\n---\n{"kind":"Service"}\n')).manifests.length, 1);

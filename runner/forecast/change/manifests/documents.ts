@@ -1,0 +1,56 @@
+/** Splits manifests into documents without parsing them, as a syntax tree is about fifty times the size of its text. */
+import { ExpectedError } from "../../../core/index.ts";
+
+/** The API server accepts no request above 3 MiB, so only a List can be larger. */
+const maxDocumentMiB = 4;
+
+export interface DocumentText {
+  readonly text: string;
+  /** How many lines of its file come before it. */
+  readonly linesBefore: number;
+}
+
+/** @throws ExpectedError for a document that is too large to parse */
+export function checkDocumentSizes(file: string, whole: string): void {
+  for (const { text, linesBefore } of documentsIn(whole))
+    if (Buffer.byteLength(text) > maxDocumentMiB * 2 ** 20) {
+      const problem = `this document is larger than ${maxDocumentMiB} MiB; give each object as a document of its own, with --- between them`;
+      throw new ExpectedError(`${file}:${linesBefore + 1}: ${otherOutputIn(text) ?? problem}`);
+    }
+}
+
+/** YAML allows no `---` at the start of a line within a document, not even in a string. */
+export function* documentsIn(text: string): Generator<DocumentText> {
+  let [start, linesBefore, hasDirective] = [0, 0, false];
+  for (let at = 0, line = 0; at < text.length; at = text.indexOf("\n", at) + 1 || text.length, line += 1) {
+    hasDirective ||= text[at] === "%";
+    if (!text.startsWith("---", at) || !" \t\r\n".includes(text.charAt(at + 3))) continue;
+    // A directive such as %YAML has to stay with the document after it.
+    if (!hasDirective) {
+      yield { text: text.slice(start, at), linesBefore };
+      [start, linesBefore] = [at, line];
+    }
+    hasDirective = false;
+  }
+  yield { text: text.slice(start), linesBefore };
+}
+
+const otherOutputs: readonly [RegExp, string][] = [
+  [
+    /^(?:(?!apiVersion)[^]){0,10000}?"format_version\\?": ?\\?"/,
+    "this is a plan with a log prefix or other output around it; save the JSON alone: tofu show -json plan.out > plan.json (or the same with terraform)",
+  ],
+  [
+    /^(?:LAST DEPLOYED: |(?:HOOKS|MANIFEST|NOTES):$)/m,
+    "this is what helm install or upgrade prints around the manifests; render them alone: helm template <release> <chart> --namespace <namespace>",
+  ],
+  [
+    /(?:^|\n)g?make(?:\[\d+\])?: |^(?:[+$>] )?(?!apiVersion|kind|\.\.\.)[\w./][\w./=-]*(?: +[^\s:]|\r?\n)/,
+    "this has other output than manifests, such as a command that make echoes; run make -s, or send that output to standard error",
+  ],
+];
+
+/** For a document that is refused anyway: what a tool has printed into it, with the remedy. */
+export function otherOutputIn(text: string): string | undefined {
+  return otherOutputs.find(([pattern]) => pattern.test(text))?.[1];
+}
