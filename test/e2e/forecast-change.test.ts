@@ -68,10 +68,10 @@ describe("a change on its way through CI", function () {
     );
     put(folder, "infra/main.tf", 'module "net" {\n}');
     put(folder, "net/routes.tf", '\n\nresource "aws_route" "this" {\n}');
-    sh(4, `${forecast} --change infra/plan.json --sarif out.sarif`);
+    sh(1, `${forecast} --change infra/plan.json --sarif out.sarif`);
     assert.match(textAt(folder, "out.sarif"), /"uri": "net\/routes.tf"[^]*"startLine": 3/);
     put(folder, "infra/other.tf", 'module "other" {\n}');
-    assert.doesNotMatch(sh(4, `${forecast} --change infra/plan.json`), /\.tf/);
+    assert.doesNotMatch(sh(1, `${forecast} --change infra/plan.json`), /\.tf/);
   });
 
   it("gets a summary and an annotation from the GitHub Action", () => {

@@ -26,11 +26,17 @@ export function withScope(
     const digests = parts.map(({ source }) => `${source.address} ${source.digest}`);
     return { actions: [...new Set(actions)].sort(), digest: digestOf([...new Set(digests)].sort()) };
   };
-  const whole = scopeOf(byAddress.keys());
+  // What bears on nothing, such as a deleted dashboard, is the cause of nothing.
+  const effective = edits.filter(({ services, resources }) => services.length + resources.length > 0);
+  const whole = findings.some(({ causes }) => causes.length === 0) && {
+    actions: scopeOf([...effective, ...disruptions, ...unknowns].map(({ source }) => source.address)).actions,
+    digest: scopeOf(byAddress.keys()).digest,
+  };
   return findings.map((finding) => {
     const { id, kind, service, causes } = finding;
     const deletions = editsOf(service, id.slice(kind.length + 1)).filter(({ action }) => isDestructive(action));
-    const scope = causes.length === 0 ? whole : scopeOf([...causes, ...deletions].map(({ source }) => source.address));
+    const scope =
+      whole && causes.length === 0 ? whole : scopeOf([...causes, ...deletions].map(({ source }) => source.address));
     return { ...finding, ...scope, acceptAs: entryFor(id, scope) };
   });
 }

@@ -44,7 +44,7 @@ function storesOf(step: Step, type: StoreMembers["type"], nameAttribute: string)
     if (resource.action === "create" || resource.action === "update") continue;
     // A read replica has no data of its own.
     if (step.old("replicate_source_db")) interrupt(step, store, step.destruction);
-    else step.loseData(type, store.name);
+    else step.loseData(store);
     if (resource.action !== "delete") continue;
     draft.storeMembers.delete(storeKey(store));
     draft.dataStores.delete(storeKey(store));

@@ -2,7 +2,7 @@
 import type { SeenGroup } from "../../snapshot.ts";
 import { markReplaced, unknownRoom } from "./instances.ts";
 import { at, listOf, textOf, textsOf, Undecided } from "./plan.ts";
-import { checkSafeguards } from "./safeguards.ts";
+import { checkProfile, checkSafeguards } from "./safeguards.ts";
 import { concernGroup, destroyGroup, emptyGroup, settleGroup } from "./scaling.ts";
 import { existing, names, type Handler, type Step } from "./step.ts";
 import { plannedSubnets } from "./subnets.ts";
@@ -178,6 +178,7 @@ export const launchTemplate: Handler = {
     if (resource.action === "create") return;
     const id = step.old("id");
     draft.keepsInstanceType.set(id, !step.changes("instance_type"));
+    if (draft.templateUsers.has(id)) checkProfile(step);
     const isDestroyed = resource.action !== "update";
     for (const { name } of draft.templateUsers.get(id) ?? []) {
       const user = draft.groups.get(name)!;

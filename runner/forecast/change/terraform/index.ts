@@ -58,9 +58,12 @@ function sourceOf({ address, resource, changed, secrets }: Step): Source {
   return { address, ...(action && action !== "none" && { action }), digest: digestOf([action ?? null, values]) };
 }
 
-function describe({ phrases, changed, resource: { action } }: Step): string {
-  if (phrases.length > 0) return [...new Set(phrases)].join(", and ");
-  if (action !== "update") return action === "delete" ? "is destroyed" : `is ${action}d`;
+function describe({ phrases, changed, resource: { action, forcedBy } }: Step): string {
+  const verb = action === "delete" ? "is destroyed" : `is ${action}d`;
+  const parts = [...new Set(phrases)];
+  if (action !== "update" && !parts.some((one) => one.startsWith(verb)))
+    parts.unshift(forcedBy.length > 0 ? `${verb} to change its ${forcedBy.join(" and ")}` : verb);
+  if (parts.length > 0) return parts.join(", and ");
   const attributes = new Set(changed.map((one) => (one === "tags_all" || one === "tag" ? "tags" : one)));
   return attributes.size === 0 ? "keeps its values" : `changes its ${[...attributes].join(", ")}`;
 }
@@ -91,9 +94,9 @@ function omissionsOf(
   secrets: Secrets,
   sources: readonly Source[],
 ): Unknown[] {
-  const digest = digestOf(sources);
+  let digest: string | undefined;
   const unknown = (address: unknown, reason: Unknown["reason"]): Unknown => ({
-    source: { address: secrets.redact(textOf(address)), digest },
+    source: { address: secrets.redact(textOf(address)), digest: (digest ??= digestOf(sources)) },
     reason,
     attributes: [],
     services: [],

@@ -2,6 +2,7 @@
 import { rolesOf } from "../../../core/index.ts";
 import type { Machine } from "./draft.ts";
 import { fieldsOf, listOf, textOf, Undecided } from "./plan.ts";
+import { checkProfile } from "./safeguards.ts";
 import { existing, names, type Handler, type Step } from "./step.ts";
 import { describeZones, plannedZone } from "./subnets.ts";
 import { isMarked, tagsIn } from "./values.ts";
@@ -12,6 +13,7 @@ export const unknownRoom = "the plan doesn't show how much room the new nodes ha
 const needStop = names("instance_type user_data user_data_base64 capacity_reservation_specification");
 
 export const instance: Handler = {
+  isAdditive: true,
   modelled: [...needStop, ...names("ami subnet_id availability_zone root_block_device ebs_block_device key_name")],
   harmless:
     names(`monitoring disable_api_stop disable_api_termination user_data_replace_on_change volume_tags force_destroy
@@ -22,6 +24,7 @@ export const instance: Handler = {
     const machine = existing(draft.machines.get(step.old("id")));
     const { id } = machine;
     step.machines.push(id);
+    checkProfile(step);
     if (draft.nodes.has(id) && step.changes("instance_type")) step.undetermined(unknownRoom, "instance_type");
     if (resource.action === "update") {
       if (step.changes("ebs_block_device")) draft.machines.set(id, { ...machine, diesWithIt: disksThatDie(step) });
@@ -97,8 +100,7 @@ export const volume: Handler = {
     const ids = machines.filter(({ volumes }) => volumes?.includes(step.old("id"))).map(({ id }) => id);
     step.machines.push(...ids);
     step.disrupt("is destroyed with its data", ids);
-    if (ids.length > 0) step.loseData("volume", step.old("id"));
-    else step.undetermined("a stopped machine or a PersistentVolume may still need it");
+    step.loseData(ids.length > 0 ? { type: "volume", name: step.old("id") } : undefined);
   },
 };
 

@@ -2,7 +2,7 @@
 import type { SeenGroup } from "../../snapshot.ts";
 import { mayResizeNodes } from "./groups.ts";
 import { markReplaced, unknownRoom } from "./instances.ts";
-import { at, fieldsOf, textOf, Undecided } from "./plan.ts";
+import { at, fieldsOf, textOf } from "./plan.ts";
 import { concernGroup, destroyGroup, settleGroup } from "./scaling.ts";
 import { existing, names, type Handler, type Step } from "./step.ts";
 import { plannedSubnets } from "./subnets.ts";
@@ -20,7 +20,8 @@ export const nodeGroup: Handler = {
   harmless: names("update_config force_update_version node_repair_config status resources"),
   apply(step) {
     const { draft, resource } = step;
-    if (resource.action === "create") throw Undecided.because(unknownRoom, "instance_types");
+    // A plan doesn't show how much room its nodes have, so no pod is taken to move there.
+    if (resource.action === "create") return;
     const old = existing(draft.groups.get(textOf(at(resource.before, "resources.0.autoscaling_groups.0.name"))));
     concernGroup(step, old);
     if (resource.action === "delete") return destroyGroup(step, old);

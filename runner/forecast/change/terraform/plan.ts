@@ -30,6 +30,8 @@ export interface Resource {
   /** Undefined if the plan has actions that are not known here. */
   readonly action: Edit["action"] | "none" | undefined;
   readonly createsFirst: boolean;
+  /** The attributes that force its replacement. */
+  readonly forcedBy: readonly string[];
   /** It is left over from a replacement that failed, and shares its address with its successor. */
   readonly isDeposed: boolean;
   readonly before: Fields;
@@ -68,7 +70,7 @@ export function resourcesOf({ format_version, errored, resource_changes: changes
   for (const [index, entry] of changes.entries()) {
     const { address, module_address, mode, type, name, index: key, deposed, change } = fieldsOf(entry);
     if (mode === "data" || mode === "ephemeral") continue;
-    const { actions: steps, before, after, after_unknown, after_sensitive } = fieldsOf(change);
+    const { actions: steps, before, after, after_unknown, after_sensitive, replace_paths } = fieldsOf(change);
     if (typeof address !== "string" || typeof type !== "string" || !Array.isArray(steps))
       refuse(`the plan's resource_changes[${index}] lacks an address, a type or actions`);
     const action = actions.get(textsOf(steps).join());
@@ -82,6 +84,7 @@ export function resourcesOf({ format_version, errored, resource_changes: changes
       key,
       action,
       createsFirst: steps[0] === "create",
+      forcedBy: [...new Set(listOf(replace_paths).flatMap((path) => textOf(listOf(path)[0]) || []))],
       isDeposed: deposed !== undefined,
       before: fieldsOf(before),
       after: fieldsOf(after),

@@ -2,12 +2,13 @@
  * Finds out which resource an id that is unknown until apply will belong to. A plan lists what each expression refers
  * to, but neither the expression nor any locals, so only plain cases are resolved.
  */
+import { indexBy } from "../finding.ts";
 import { at, fieldsOf, listOf, textOf, textsOf, type Fields, type Resource } from "./plan.ts";
 
 const key = String.raw`\[(?:\d+|"(?:[^"\\]|\\.)*")\]`;
 const lastCall = new RegExp(String.raw`(?:^|\.)module\.([\w-]+)(?:${key})?$`);
 const moduleOutput = new RegExp(String.raw`^(module\.[\w-]+(?:${key})?)\.([\w-]+)(.*)`);
-const resourceReference = new RegExp(String.raw`^(aws_\w+\.[\w-]+)(${key})?`);
+const resourceReference = new RegExp(String.raw`^([a-z\d]+_\w+\.[\w-]+)(${key})?`);
 
 /** What an expression draws on. */
 interface Origins {
@@ -19,6 +20,9 @@ interface Origins {
 }
 
 export interface References {
+  readonly hasConfiguration: boolean;
+  /** The resources of a type that have this name or ARN, before or after the change. */
+  named(type: string, name: string): readonly Resource[];
   /** Whether the configuration sets this attribute; true if the plan doesn't show that. */
   isConfigured(resource: Resource, attribute: string): boolean;
   hasProvisioners(resource: Resource): boolean;
@@ -33,6 +37,12 @@ const inModule = (module: string, name: string): string => (module === "" ? name
 const blockOf = ({ module, type, name }: Resource): string => inModule(module, `${type}.${name}`);
 const withoutAlias = (address: string): string => address.replace(/^aws_alb/, "aws_lb");
 
+const nameKey = (type: string, name: unknown): string => `${type} ${textOf(name).replace(/\.$/, "")}`;
+const namesOf = ({ type, before, after }: Resource): string[] =>
+  [before, after].flatMap(({ name, bucket, fqdn, arn }) =>
+    [name, bucket, fqdn, arn].filter(Boolean).map((one) => nameKey(type, one)),
+  );
+
 function cached<K, V>(cache: Map<K, V>, id: K, compute: () => V): V {
   if (!cache.has(id)) cache.set(id, compute());
   return cache.get(id)!;
@@ -40,6 +50,7 @@ function cached<K, V>(cache: Map<K, V>, id: K, compute: () => V): V {
 
 export function referencesOf(plan: Fields, resources: readonly Resource[]): References {
   let instances: Map<string, Resource[]> | undefined;
+  let byName: Map<string, Resource[]> | undefined;
   const modules = new Map<string, Fields>();
   const blocks = new Map<Fields, Map<string, Fields>>();
   const configurations = new Map<Resource, Fields | undefined>();
@@ -124,6 +135,8 @@ export function referencesOf(plan: Fields, resources: readonly Resource[]): Refe
     });
 
   return {
+    hasConfiguration: plan.configuration !== undefined,
+    named: (type, name) => (byName ??= indexBy(resources, namesOf)).get(nameKey(type, name)) ?? [],
     isConfigured(resource, attribute) {
       const block = configurationOf(resource);
       if (!block) return true;

@@ -1,4 +1,5 @@
 /** Which resources are understood, and the checks that apply to all of them. */
+import { judgeByAction, noteLoss } from "./actions.ts";
 import { cacheCluster, cluster, clusterInstance, database, replicationGroup } from "./data-stores.ts";
 import type { Draft } from "./draft.ts";
 import { group, launchTemplate } from "./groups.ts";
@@ -8,7 +9,7 @@ import { textOf, Undecided } from "./plan.ts";
 import type { Handler, Step } from "./step.ts";
 import { checkSubnetsAreUnused, subnet } from "./subnets.ts";
 import { balancer, groupAttachment, targetAttachment, targetGroup } from "./target-groups.ts";
-import { changedTags, tagAttributes } from "./values.ts";
+import { changedTags, controllerTag, tagAttributes } from "./values.ts";
 
 /** Each type comes after those that it refers to. */
 export const handlers: ReadonlyMap<string, Handler> = new Map([
@@ -34,17 +35,6 @@ export const handlers: ReadonlyMap<string, Handler> = new Map([
 /** Harmless on any resource of AWS. Elsewhere they need not be: Google Cloud's firewall rules select by `tags`. */
 const cosmetic = new Set(["id", "arn", "description", "timeouts", "tags", "tags_all"]);
 
-/** Settings of other resources that only concern what is recorded. */
-const bookkeeping = new Set([
-  "aws_cloudwatch_log_group.retention_in_days",
-  "aws_cloudwatch_dashboard.dashboard_body",
-  "aws_cloudwatch_metric_alarm.alarm_description",
-]);
-
-/** Controllers find their subnets, groups and machines by these. */
-const controllerTag =
-  /^(?:[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|k8s\.aws|karpenter\.sh)\/|^(?:KubernetesCluster|AmazonECSManaged)$/;
-
 /** Changes the draft, and leaves in each step what it does and what is unknown about it. */
 export function applySteps(steps: readonly Step[], draft: Draft): void {
   const byType = Map.groupBy(steps.filter(screen), ({ resource }) => resource.type);
@@ -56,6 +46,8 @@ export function applySteps(steps: readonly Step[], draft: Draft): void {
     const own = [...first, ...last];
     for (const step of release ? own.filter((one) => attempt(one, release)) : own) attempt(step, apply);
   }
+  // A database loses its data whether or not the snapshot has it.
+  for (const step of steps) if (step.risks.length + step.disruptions.length === 0) noteLoss(step);
   checkSubnetsAreUnused(byType.get("aws_subnet") ?? [], draft);
 }
 
@@ -65,6 +57,7 @@ function attempt(step: Step, run: (step: Step) => void): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof Undecided)) throw error;
+    if (step.resource.action === "create" && handlers.get(step.resource.type)?.isAdditive) return false;
     step.unknowns.push({
       reason: error.reason,
       attributes: error.attributes,
@@ -77,17 +70,19 @@ function attempt(step: Step, run: (step: Step) => void): boolean {
 /** Notes what is not understood. @returns whether there is something for its handler to do */
 function screen(step: Step): boolean {
   const { type, action } = step.resource;
-  const handler = action && handlers.get(type);
-  if (!handler && !(action === "update" && type.startsWith("aws_"))) {
-    step.doubt("not-understood", ...(action === "update" ? step.changed : []));
+  if (!action) {
+    step.doubt("not-understood");
     return false;
   }
-  const relevant = step.changed.filter(
-    (one) => !cosmetic.has(one) && !bookkeeping.has(`${type}.${one}`) && !handler?.harmless.includes(one),
-  );
+  const handler = handlers.get(type);
+  const isAws = type.startsWith("aws_");
+  const relevant = step.changed.filter((one) => !(isAws && cosmetic.has(one)) && !handler?.harmless.includes(one));
   const strange = relevant.filter((one) => !handler?.modelled.includes(one));
-  if (strange.length > 0) step.doubt("not-understood", ...strange);
-  if (step.changes(...tagAttributes)) checkTags(step);
+  if (!handler) judgeByAction(step, relevant);
+  else if (strange.length > 0) step.doubt("not-understood", ...strange);
+  if (isAws && (handler || action === "update") && step.changes(...tagAttributes)) checkTags(step);
+  if (action !== "update" && step.references.hasProvisioners(step.resource))
+    step.doubt("not-understood", "provisioner");
   if (!handler) return false;
   if (isElsewhere(step)) {
     step.doubt("not-on-platform");
@@ -95,8 +90,6 @@ function screen(step: Step): boolean {
   }
   if (!step.draft.before.aws)
     step.undetermined("the snapshot names no AWS account; save a new one of an environment with an aws section");
-  if (action !== "update" && step.references.hasProvisioners(step.resource))
-    step.doubt("not-understood", "provisioner");
   // Any attribute can trigger a group's instance refresh, and any change to a template makes a new version.
   return action !== "update" || relevant.length > 0 || handler === group || handler === launchTemplate;
 }

@@ -3,7 +3,7 @@ import { count } from "../../../core/index.ts";
 import type { SeenGroup } from "../../snapshot.ts";
 import { at } from "./plan.ts";
 import type { Step } from "./step.ts";
-import { plannedCount } from "./values.ts";
+import { isEmpty, isMarked, plannedCount } from "./values.ts";
 
 const grace = "health_check_grace_period";
 const minHealthy = "instance_refresh.0.preferences.0.min_healthy_percentage";
@@ -49,6 +49,35 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
       leads: "All its machines are terminated before a new one is ready.",
       fix: "Raise min_healthy_percentage.",
     });
+}
+
+/** The load is not known, but few groups are more than half idle. The forecast itself objects to one machine or none. */
+export function checkCapacity(step: Step, { name, desired: was }: SeenGroup, desired: number): void {
+  if (desired > 1 && desired * 2 < was)
+    step.risks.push({
+      id: `capacity-cut group/${name}`,
+      severity: "medium",
+      says: `group ${name} has lost ${was - desired} of its ${was} machines`,
+      evidence: [],
+      leads: `Each of the others has to carry ${Number((was / desired).toFixed(1))} times its load.`,
+      fix: "If an autoscaler sets its size, put the desired size in ignore_changes. Otherwise, shrink it by at most half at a time.",
+    });
+}
+
+/** For a machine, or the template that a group launches from. */
+export function checkProfile({ resource, address, resources, risks }: Step): void {
+  const { action, before, after, unknown } = resource;
+  const profile = "iam_instance_profile";
+  if (action === "delete" || isEmpty(before[profile]) || !isEmpty(after[profile]) || isMarked(unknown, profile)) return;
+  resources.push(address);
+  risks.push({
+    id: `role-dropped ${address}`,
+    severity: "high",
+    says: "machines run without their IAM role",
+    evidence: [],
+    leads: "Their calls to AWS fail for want of credentials.",
+    fix: `Keep ${profile}.`,
+  });
 }
 
 export function checkBackups(step: Step, name: string): void {

@@ -2,6 +2,7 @@
 import type { SeenGroup } from "../../snapshot.ts";
 import { markReplaced, plannedRoles } from "./instances.ts";
 import { Undecided } from "./plan.ts";
+import { checkCapacity } from "./safeguards.ts";
 import type { Step } from "./step.ts";
 import { describeZones } from "./subnets.ts";
 
@@ -34,6 +35,7 @@ export function settleGroup(step: Step, old: SeenGroup, wanted: SeenGroup): stri
   const moves = describeZones(old.zones, zones);
   if (resource.action === "create") step.phrases.push(`is created with a size of ${desired} in ${zones.join(", ")}`);
   else step.phrases.push(...moves, ...describeSize(old, group));
+  checkCapacity(step, old, desired);
 
   const isFresh = resource.action !== "update";
   const runs = (process: string): boolean => isFresh || !suspended.includes(process);

@@ -18,6 +18,8 @@ export interface Handler {
   readonly modelled: readonly string[];
   /** Those that don't bear on availability, or that AWS only reports. */
   readonly harmless: readonly string[];
+  /** A new one only adds capacity, so what is unknown about it only counts for the resources that use it. */
+  readonly isAdditive?: true;
   /** Runs for all resources of the type before any `apply`, so that one can take over what another gives up. */
   release?(step: Step): void;
   /** @throws Undecided */
@@ -104,13 +106,13 @@ export class Step implements Context {
       this.disruptions.push({ description, machines: { ids, count: Math.min(count, ids.length) } });
   }
 
-  /** @param name as the snapshot has it */
-  loseData(kind: string, name: string): void {
-    this.resources.push(name);
+  /** @param store as the snapshot has it, if it does */
+  loseData(store?: { readonly type: string; readonly name: string }): void {
+    this.resources.push(store?.name ?? this.address);
     this.risks.push({
-      id: `data-destroyed ${kind}/${name}`,
+      id: `data-destroyed ${store ? `${store.type}/${store.name}` : this.address}`,
       severity: "high",
-      says: `${kind} ${name} is destroyed with its data`,
+      says: store ? `${store.type} ${store.name} is destroyed with its data` : "stored data is destroyed",
       evidence: [],
       leads: "Whatever needs that data fails until it is restored.",
       fix: "If it only gets another address, add a moved block. Otherwise, make sure that nothing needs it or that it has a backup.",

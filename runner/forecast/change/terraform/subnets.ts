@@ -8,6 +8,7 @@ import { isMarked, planned } from "./values.ts";
 const reservedAddresses = 5;
 
 export const subnet: Handler = {
+  isAdditive: true,
   modelled: names("availability_zone availability_zone_id cidr_block"),
   harmless: names("owner_id ipv6_cidr_block_association_id"),
   apply(step) {

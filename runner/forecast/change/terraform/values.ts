@@ -51,7 +51,7 @@ export function changedAttributes(resource: Resource, isConfigured: (attribute: 
   return changed;
 }
 
-function isEmpty(value: unknown): boolean {
+export function isEmpty(value: unknown): boolean {
   return isObject(value) ? Object.keys(value).length === 0 : value == null || value === "";
 }
 
@@ -73,6 +73,10 @@ function differs(before: unknown, after: unknown, unknown: unknown, isReplaced: 
   for (const key in before) if (!(key in after) && differs(before[key], undefined, marks[key], isReplaced)) return true;
   return !isReplaced && hasMark(marks);
 }
+
+/** Controllers find their subnets, groups and machines by these. */
+export const controllerTag =
+  /^(?:[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|k8s\.aws|karpenter\.sh)\/|^(?:KubernetesCluster|AmazonECSManaged)$/;
 
 export const tagAttributes = ["tags", "tags_all", "tag", "tag_specifications"];
 

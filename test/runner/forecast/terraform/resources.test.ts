@@ -64,6 +64,13 @@ describe("a plan that stops nothing yet", () => {
     },
     withGroup({ min: 2 }),
   );
+  table(
+    {
+      "half of the machines": [update(group, "desired_capacity", 8, 4)],
+      "fewer than half": [update(group, "desired_capacity", 8, 3), "capacity-cut group/grown"],
+    },
+    withGroup({ desired: 8 }),
+  );
   const zones = ["eu-west-1a", "eu-west-1b"];
   const only = platform().machines.find((one) => one.group === "grown" && one.zone === zones[0])!;
   table(
@@ -140,6 +147,11 @@ describe("a plan for Auto Scaling groups", () => {
     "its template's firewall": [
       () => changed(template, { vpc_security_group_ids: ["sg-1"] }),
       "not-understood vpc_security_group_ids",
+    ],
+    "its template without a role": [
+      () => changed(template, { iam_instance_profile: [] }, ["update"], { iam_instance_profile: [{ name: "web" }] }),
+      "role-dropped module.grown.aws_launch_template.this",
+      "not-understood iam_instance_profile",
     ],
     "another health check": [() => changed(group, { health_check_type: "ELB" }), "not-understood health_check_type"],
     "the tag of a role": [() => changed(group, tag("role")), "undetermined tags"],
