@@ -26,7 +26,10 @@ export const quickChanges: readonly Change[] = [
   { name: "server-moved", ...servers, after: { zones: { one: "a", two: "a" } }, harmful },
   { name: "server-removed", ...servers, after: { zones: { one: "a" } }, harmful },
   { name: "deregistered", ...servers, after: { detached: ["one"] }, harmful },
+  { name: "peer-removed", module: "network", after: { peers: ["127.1.0.0/24"] }, harmful },
 
+  { name: "peer-added", module: "network", after: { peers: ["127.1.0.0/24", "127.1.1.0/24", "127.1.2.0/24"] } },
+  { name: "unused-acl", module: "network", after: { acls: 1 } },
   { name: "grown", ...group, balanced: true, after: { size: 6 } },
   { name: "halved", ...group, before: { size: 6 }, after: { size: 3 } },
   { name: "spread", ...group, before: { zones: ["a"] }, after: { zones: ["a", "b", "c"] } },
