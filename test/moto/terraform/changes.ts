@@ -18,7 +18,7 @@ export const quickChanges: readonly Change[] = [
   { name: "one-zone", ...group, after: { zones: ["b"] }, harmful },
   { name: "two-zones", ...group, before: { size: 6 }, after: { zones: ["a", "c"] }, harmful },
   { name: "shrunk", ...group, before: { zones: ["c"] }, after: { size: 1 }, harmful },
-  { name: "cut", ...group, before: { size: 7 }, after: { size: 3 }, harmful },
+  { name: "cut", ...group, before: { size: 9 }, after: { size: 3 }, harmful },
   { name: "emptied", ...group, after: { size: 0 }, harmful },
   { name: "suspended", ...group, after: { suspended: ["ReplaceUnhealthy"] }, harmful },
   { name: "unattached", ...group, balanced: true, after: { attached: false }, harmful },
