@@ -9,7 +9,7 @@ import {
   type WatchedSlice,
 } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { matchesSelector } from "../../runner/kubernetes-model/index.ts";
+import { budgetSelects } from "../../runner/kubernetes-model/index.ts";
 import { clusterLister, patiently, requireVerifiedTls } from "../../runner/planning/index.ts";
 import {
   isForbidden,
@@ -247,7 +247,7 @@ async function minAvailableOf(
   if (!parameter || parameter.given !== undefined) return {};
   const budgets = await lookup.budgets(namespace);
   const guaranteed = (budgets ?? [])
-    .filter(({ spec }) => spec?.selector && pods.every(({ labels }) => matchesSelector(spec.selector, labels)))
+    .filter(({ spec }) => pods.every(({ labels }) => budgetSelects(spec, labels)))
     // A budget may cover other pods too.
     .map(({ status }) => (status?.desiredHealthy ?? 0) - Math.max(0, (status?.expectedPods ?? 0) - pods.length));
   if (guaranteed.length === 0 && pods.length > Number(parameter.default)) return {};

@@ -11,9 +11,10 @@ import {
 } from "../core/index.ts";
 import { breaksNothing } from "../judging/index.ts";
 import { isOwnPod } from "../kinds/index.ts";
+import { isActivePod } from "../kubernetes-model/index.ts";
 import { patiently } from "../planning/index.ts";
 import { unlessForbidden, watchCluster, type World } from "../platform/index.ts";
-import { isAlive, missingContainersSince } from "../probes/index.ts";
+import { missingContainersSince } from "../probes/index.ts";
 import { deletePodsByHand } from "../undoing/index.ts";
 import { noteFact, type Recording } from "./record.ts";
 
@@ -95,7 +96,7 @@ export class ProxyCheck {
     const pods = await this.#list("pods", this.#namespaces, stop);
     this.#workloads = (await Promise.all(workloadKinds.map((kind) => this.#list(kind, this.#namespaces, stop)))).flat();
     return pods
-      .filter((pod) => isAlive(pod) && !isOwnPod(pod))
+      .filter((pod) => isActivePod(pod) && !isOwnPod(pod))
       .map((pod) => ({ ...pod, containers: pod.mesh ? [pod.mesh.proxy ?? onNode] : [] }));
   }
 

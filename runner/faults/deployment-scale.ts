@@ -11,6 +11,7 @@ import {
   workloadTarget,
   type PlanContext,
 } from "../kinds/index.ts";
+import { replicaCountsOf } from "../kubernetes-model/index.ts";
 import { isForbidden, resources, scalerOf, webhookResources, type V1Deployment } from "../platform/index.ts";
 import {
   alreadyHit,
@@ -228,15 +229,13 @@ export default defineFault<{ to: number }>({
     return Promise.all(
       targets.map(async ({ id, name, namespace }) => {
         const live = await client.find<V1Deployment>({ resource: resources[`${kind}s`], namespace, name }, { signal });
-        const pods = live?.status?.replicas ?? 0;
-        // A Rollout has it as a string.
-        const isSeen = Number(live?.status?.observedGeneration ?? 0) >= (live?.metadata?.generation ?? 0);
+        const { all: pods, ready, observed: isSeen } = replicaCountsOf(kind, live);
         const restored = restoredByAutoscaler(live, record.parse(undo));
         if (restored)
           return {
             id,
             // It may act before the first check, or even before any pod has gone.
-            took: (live?.status?.readyReplicas ?? 0) <= to,
+            took: ready <= to,
             inForce: true,
             isHealed: restored === "all",
             says: wasScaled(`${kind}/${name}`, live!.spec!.replicas!, true),

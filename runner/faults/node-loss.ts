@@ -13,6 +13,7 @@ import {
   requireTargets,
   targetOf,
 } from "../kinds/index.ts";
+import { isTerminalPhase } from "../kubernetes-model/index.ts";
 import { termination } from "./shared/aws/termination.ts";
 
 /** The API is not notified: the node just stops renewing its lease. */
@@ -40,12 +41,7 @@ export default defineFault({
     const autoMode = unlisted.filter(({ labels }) => labels["eks.amazonaws.com/compute-type"] === "auto");
     const lost = new Set(picked.map(({ name }) => name));
     const pods = cluster.pods.filter(
-      (pod) =>
-        pod.node !== undefined &&
-        lost.has(pod.node) &&
-        pod.phase !== "Succeeded" &&
-        pod.phase !== "Failed" &&
-        !isOwnPod(pod),
+      (pod) => pod.node !== undefined && lost.has(pod.node) && !isTerminalPhase(pod.phase) && !isOwnPod(pod),
     );
     return {
       targets: [

@@ -10,7 +10,8 @@ import {
   workloadTarget,
   type ObserveContext,
 } from "../kinds/index.ts";
-import { resources, type Resource } from "../platform/index.ts";
+import { replicaCountsOf, strategyOf } from "../kubernetes-model/index.ts";
+import { resources } from "../platform/index.ts";
 import { patiently } from "../undoing/index.ts";
 import { withAdvice } from "./shared/mesh/advice.ts";
 import { withWholeMesh } from "./shared/mesh/blast-radius.ts";
@@ -22,7 +23,7 @@ import {
   restartProgress,
   rolloutRules,
 } from "./shared/kubernetes/rollouts.ts";
-import { partitionOf, takenAtOnce, whyNothingRestarts, type Live } from "./shared/kubernetes/update-strategy.ts";
+import { takenAtOnce, whyNothingRestarts, type Live } from "./shared/kubernetes/update-strategy.ts";
 import { requireAdmitted } from "./shared/undo-records.ts";
 
 const resourceOf = {
@@ -108,11 +109,11 @@ export default defineFault({
           const { fresh } = await restartProgress(target, client, signal);
           return { id, took: fresh > 0, says: `${workload} has ${count(fresh, "new pod")}` };
         }
-        const live = await client.find<Live>({ resource: resourceOfTarget(target), namespace, name }, { signal });
+        const live = await client.find<Live>({ resource: resourceOf[kindOf(target)], namespace, name }, { signal });
         const isOurs =
           live?.metadata?.uid === id && live.spec?.template.metadata?.annotations?.[restartedBy] === run.id;
-        const isSeen = (live?.status?.observedGeneration ?? 0) >= (live?.metadata?.generation ?? 0);
-        const pods = isOurs && isSeen ? newPodsOf(live) : 0;
+        const { observed, updated } = replicaCountsOf(kindOf(target), live);
+        const pods = isOurs && observed ? updated : 0;
         return {
           id,
           took: pods > 0,
@@ -129,12 +130,11 @@ export default defineFault({
     const client = await world.kubernetes();
     const unfinished = targets.map(async (target) => {
       const { id, name, namespace, workload = name } = target;
-      const live = await client.find<Live>({ resource: resourceOfTarget(target), namespace, name }, { signal });
+      const live = await client.find<Live>({ resource: resourceOf[kindOf(target)], namespace, name }, { signal });
+      const { all, updated } = replicaCountsOf(kindOf(target), live);
       const old = isRollout(workload)
         ? (await restartProgress(target, client, signal)).old
-        : live
-          ? allPodsOf(live) - newPodsOf(live) - (partitionOf(live) ?? 0)
-          : 0;
+        : all - updated - strategyOf(kindOf(target), live?.spec).partition;
       return old > 0
         ? [{ id, says: `the rollout of ${workload} in ${namespace} still has ${count(old, "old pod")}` }]
         : [];
@@ -147,23 +147,8 @@ function placeOf({ kind, namespace, name }: Workload) {
   return { resource: resourceOf[kind as Restartable], namespace, name };
 }
 
-function resourceOfTarget({ workload = "" }: Target): Resource {
-  return resourceOf[workload.split("/")[0] as Restartable];
-}
-
-function newPodsOf({ status }: Live): number {
-  if (!status) return 0;
-  return (
-    ("updatedNumberScheduled" in status
-      ? status.updatedNumberScheduled
-      : "updatedReplicas" in status
-        ? status.updatedReplicas
-        : 0) ?? 0
-  );
-}
-
-function allPodsOf({ status }: Live): number {
-  return (status && "currentNumberScheduled" in status ? status.currentNumberScheduled : status?.replicas) ?? 0;
+function kindOf({ workload = "" }: Target): Restartable {
+  return workload.split("/")[0] as Restartable;
 }
 
 /** No ownership marks: the pods would inherit them, and there is nothing to restore. */
@@ -181,6 +166,6 @@ async function restart(
   const spec = isRollout(workload)
     ? { restartAt: annotations[restartedAt] }
     : { template: { metadata: { annotations } } };
-  const ref = { resource: resourceOfTarget(target), namespace, name };
+  const ref = { resource: resourceOf[kindOf(target)], namespace, name };
   await (await world.kubernetes()).merge(ref, { metadata: { uid }, spec }, { signal, dryRun });
 }

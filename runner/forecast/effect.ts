@@ -1,8 +1,9 @@
+import { staysOnLostNodeMs } from "../kubernetes-model/index.ts";
 import { admissionOf, webhooksIn } from "./admission.ts";
 import { isLost, placeAsThing, zoneOf, type Place, type Thing } from "./places.ts";
 import { candidatesFor, movedBy, surelyFits, type Candidate, type Room } from "./room.ts";
 import { unreadOf, type Service } from "./services.ts";
-import type { PodNeeds, SeenGroup, SeenPod, Snapshot } from "./snapshot.ts";
+import type { SeenGroup, SeenPod, Snapshot } from "./snapshot.ts";
 
 export type Back =
   /** It moves to the remaining nodes. */
@@ -139,16 +140,6 @@ const doubtAfterReturn: Readonly<Partial<Record<Service["kind"], string>>> = {
 
 /** With default settings, a node counts as lost 40 s after its last heartbeat, or 50 s in newer versions. */
 const noticedAfterMs = 45_000;
-const unreachable = "node.kubernetes.io/unreachable";
-
-/** How long a pod stays on an unreachable node before it is replaced. */
-function staysOnLostNodeMs({ tolerations }: PodNeeds): number {
-  const own = tolerations.filter(
-    ({ key, operator, effect }) =>
-      (key === unreachable || (!key && operator === "Exists")) && (!effect || effect === "NoExecute"),
-  );
-  return own.length === 0 ? 0 : 1_000 * Math.min(...own.map(({ seconds = Infinity }) => seconds));
-}
 
 /** What could keep a pod off a node that has room for it. */
 function doubtAbout(pod: SeenPod, snapshot: Snapshot): string | undefined {

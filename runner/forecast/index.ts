@@ -12,7 +12,6 @@ export { recognize } from "./change/recognize.ts";
 export { mostImportant, type Claim, type ProvingRun } from "./claims.ts";
 export { compareForecasts, exitCodeOf, type Comparison } from "./compare.ts";
 export { lossOf, type Cell } from "./effect.ts";
-export { budgetOf } from "./reading/cluster.ts";
 export type { Downfall, ServiceForecast } from "./forecast.ts";
 export { forecastRights, readPlatform } from "./reading/read.ts";
 export { forecast, withProofs, type Forecast } from "./report.ts";

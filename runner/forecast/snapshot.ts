@@ -1,9 +1,11 @@
 import { z } from "zod";
 import { scalingObstacleSchema } from "../core/index.ts";
-import { autoscaler, digests, labels, labelSelector, requirement, workloadSpec } from "./declared.ts";
+import { schemas, type SeenBudget } from "../kubernetes-model/index.ts";
+import { autoscaler, digests, workloadSpec } from "./declared.ts";
 
-/** A node must match every requirement; a term without any matches no node. */
-const nodeTerm = z.object({ labels: z.array(requirement), fields: z.array(requirement) });
+export type { PodNeeds, SeenNode, SeenPod } from "../kubernetes-model/index.ts";
+
+const { labels, labelSelector, needs, node, nodeTerm, pod } = schemas;
 
 /** The parts that are read independently: each may fail on its own. */
 export const parts = [
@@ -73,59 +75,6 @@ const member = z.object({
   alarms: z.array(z.string()).default([]),
 });
 
-const node = z.object({
-  name: z.string(),
-  /** `''` without the label topology.kubernetes.io/zone. */
-  zone: z.string(),
-  ready: z.boolean(),
-  cordoned: z.boolean(),
-  /** In the cluster's own network. */
-  address: z.string().optional(),
-  machine: z.string().optional(),
-  labels,
-  taints: z.array(z.object({ key: z.string(), value: z.string().default(""), effect: z.string() })),
-  /** Its allocatable resources. */
-  cpuMilli: z.number(),
-  memoryBytes: z.number(),
-  pods: z.number(),
-});
-
-/** What a pod needs from a node. Pods with the same needs share one entry. */
-const needs = z.object({
-  cpuMilli: z.number(),
-  memoryBytes: z.number(),
-  priority: z.number(),
-  selector: labels,
-  /** One of them must match; if absent, any node does. */
-  nodeTerms: z.array(nodeTerm).optional(),
-  tolerations: z.array(
-    z.object({
-      key: z.string().optional(),
-      operator: z.string().optional(),
-      value: z.string().optional(),
-      effect: z.string().optional(),
-      seconds: z.number().optional(),
-    }),
-  ),
-  /** Another scheduling constraint that a forecast doesn't evaluate: `required pod affinity`. */
-  unclear: z.string().optional(),
-});
-
-const pod = z.object({
-  namespace: z.string(),
-  name: z.string(),
-  node: z.string().optional(),
-  /** `deployment/web`; absent if nothing recreates it. */
-  workload: z.string().optional(),
-  ready: z.boolean(),
-  /** An index into `needs`. */
-  needs: z.number(),
-  /** An index into `podLabels`. */
-  labels: z.number().optional(),
-  /** The names of its PersistentVolumeClaims. */
-  claims: z.array(z.string()).optional(),
-});
-
 const workload = z.object({
   /** `deployment/web` */
   ref: z.string(),
@@ -167,16 +116,10 @@ const service = z.object({
   spec: z.object({ selector: labels, digests }).optional(),
 });
 
-const budget = z.object({
-  namespace: z.string(),
-  name: z.string(),
-  /** `minAvailable: 2` */
-  says: z.string(),
-  /** How many pods it covers, how many of them are healthy, and how many may be evicted now. */
-  pods: z.number(),
-  healthy: z.number(),
-  allowed: z.number(),
-  selector: labelSelector.optional(),
+/** Files that older versions saved have a budget's limit only in its text. */
+const budget = schemas.budget.overwrite((stored): SeenBudget => {
+  const [, key, value] = /^(minAvailable|maxUnavailable): (\d+%?)$/.exec(stored.says) ?? [];
+  return key === undefined || key in stored ? stored : { ...stored, [key]: value };
 });
 
 const volume = z.object({
@@ -345,13 +288,9 @@ export const snapshotSchema = z.object({
 });
 
 export type Snapshot = z.output<typeof snapshotSchema>;
-export type SeenNode = Snapshot["nodes"][number];
-export type SeenPod = Snapshot["pods"][number];
 export type SeenWorkload = Snapshot["workloads"][number];
 export type WorkloadSpec = NonNullable<SeenWorkload["spec"]>;
 export type Admission = z.output<typeof admission>;
-export type PodNeeds = Snapshot["needs"][number];
-export type NodeTerm = z.output<typeof nodeTerm>;
 export type SeenTargetGroup = NonNullable<Snapshot["targetGroups"]>[number];
 export type SeenTopic = NonNullable<Snapshot["topics"]>[number];
 export type SeenWebhook = z.output<typeof webhook>;

@@ -15,6 +15,7 @@ import {
   type WatchedNode,
   type Workload,
 } from "../core/index.ts";
+import { isActivePod } from "../kubernetes-model/index.ts";
 import { observerLabels, routeHelperLabels, trialPodLabels, wayLabels } from "../platform/index.ts";
 import type { PlanContext } from "./fault.ts";
 import { pickFrom, requireTargets } from "./select.ts";
@@ -117,14 +118,7 @@ export function matchPods({ pods, namespaced }: Cluster, select: Select): Pod[] 
       "pods can't be selected by zone without the right to read nodes; select them by owner or labels",
     );
   return pods
-    .filter(
-      (pod) =>
-        !pod.terminating &&
-        pod.phase !== "Succeeded" &&
-        pod.phase !== "Failed" &&
-        !isOwnPod(pod) &&
-        matches(pod, select),
-    )
+    .filter((pod) => isActivePod(pod) && !isOwnPod(pod) && matches(pod, select))
     .sort((a, b) => byText(a.namespace, b.namespace) || byText(a.name, b.name));
 }
 

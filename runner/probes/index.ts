@@ -7,7 +7,6 @@ import http from "./http.ts";
 import tcp from "./tcp.ts";
 
 export { missingContainersSince } from "./shared/kubernetes/missing-containers.ts";
-export { isAlive } from "./shared/kubernetes/standing.ts";
 
 /** The kinds that an observer's program contains. */
 export const observerKinds = {

@@ -23,8 +23,9 @@ import {
   workloadKey,
   type ProbeContext,
 } from "../kinds/index.ts";
+import { isActivePod } from "../kubernetes-model/index.ts";
 import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "./shared/counts.ts";
-import { answerOf, isAlive, PodTally, type Count } from "./shared/kubernetes/standing.ts";
+import { answerOf, PodTally, type Count } from "./shared/kubernetes/standing.ts";
 import { podsPrediction } from "./shared/predictions.ts";
 import { requireKubernetes, wantedSince, watchedStream } from "./shared/watches.ts";
 import { withSpared } from "./shared/lost-zones.ts";
@@ -71,7 +72,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     });
     const isOwned = await ownerMatcher(kubernetes!, select);
     const zones = zonesOf(inventory.kubernetes!.nodes);
-    if (!pods.some((pod) => isAlive(pod) && isOwned(pod) && matches(pod, select, zones)))
+    if (!pods.some((pod) => isActivePod(pod) && isOwned(pod) && matches(pod, select, zones)))
       throw nothingMeant(select, name);
   },
 
@@ -86,7 +87,9 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const nodes = await cluster.open({ collection: "nodes" });
     const isOwned = await ownerMatcher(cluster, select);
     let zones = zonesOf(nodes.items.values());
-    const meant = [...pods.items.values()].filter((pod) => isAlive(pod) && isOwned(pod) && matches(pod, select, zones));
+    const meant = [...pods.items.values()].filter(
+      (pod) => isActivePod(pod) && isOwned(pod) && matches(pod, select, zones),
+    );
     const workloads = typeof spec.atLeast === "number" || isPlace(select) ? undefined : await follow(context, select);
     // Pods that are normally set apart count if there are no others.
     const onlyApart = meant.length > 0 && meant.every(({ apart }) => apart);

@@ -1,4 +1,5 @@
 import { clusterNameOf, nodePoolKey, poolOf, type Instance } from "../core/index.ts";
+import { isTerminalPhase } from "../kubernetes-model/index.ts";
 import { isForbidden, listNodeClaims, resources, type NodePool, type V1Pod, type World } from "../platform/index.ts";
 
 /** Credentials that were refused once aren't tried again, which would flood the audit log. */
@@ -41,7 +42,7 @@ export async function needsNoMoreMachines(
     const alive = nodes.filter((node) => node.labels[nodePoolKey] !== name || ids.has(node.instanceId ?? ""));
     const names = new Set(alive.map((node) => node.name));
     const lacksNode = ({ spec, status }: V1Pod) =>
-      (!["Succeeded", "Failed"].includes(status?.phase ?? "") && !names.has(spec?.nodeName ?? "")) || undefined;
+      (!isTerminalPhase(status?.phase) && !names.has(spec?.nodeName ?? "")) || undefined;
     // Unscheduled pods come first, as there are few of them.
     for (const scope of [{ fieldSelector: "spec.nodeName=" }, {}])
       if ((await client.all(resources.pods, scope, lacksNode, { signal })).length > 0) return false;

@@ -72,6 +72,18 @@ describe("the import-direction check", () => {
       /execution\/ may not import formatDuration/,
     ],
     [
+      "files to the model of Kubernetes",
+      "runner/kubernetes-model/a.ts",
+      `import { readFile } from 'node:fs';`,
+      /it is pure/,
+    ],
+    [
+      "a client to the model of Kubernetes",
+      "runner/kubernetes-model/a.ts",
+      `import { KubeConfig } from '@kubernetes/client-node';`,
+      /it is pure/,
+    ],
+    [
       "a count to the consistency checks",
       "runner/consistency/etcd/a.ts",
       `import { count } from '../../core/index.ts';`,
@@ -112,7 +124,7 @@ describe("the import-direction check", () => {
       "a room above",
       "runner/journal/a.ts",
       `import type { B } from '../judging/index.ts';`,
-      /journal\/ may import core, environment, platform, not judging\/, which is above it/,
+      /journal\/ may import core, kubernetes-model, environment, platform, not judging\/, which is above it/,
     ],
     ["a room's own door", "runner/journal/a.ts", `import { b } from './index.ts';`, /not its own room's door/],
     [
@@ -207,7 +219,7 @@ describe("the import-direction check", () => {
       assert.deepEqual(more, []);
       assert.match(
         violation ?? "nothing",
-        /runner\/ is its rooms and nothing else \(core, environment, .*\); move it into one/,
+        /runner\/ is its rooms and nothing else \(core, kubernetes-model, environment, .*\); move it into one/,
       );
     }
   });

@@ -322,15 +322,15 @@ export const mutants: readonly Mutant[] = [
     name: "a Deployment is restarted while it is paused",
     seed: 31,
     file: "runner/faults/shared/kubernetes/update-strategy.ts",
-    code: 'if (spec && "paused" in spec && spec.paused)',
+    code: 'if (type === "Paused")',
     instead: "if (false)",
   },
   {
     name: "the restart of a DaemonSet counts as one pod at a time, whatever it allows",
     seed: 281,
     file: "runner/faults/shared/kubernetes/update-strategy.ts",
-    code: "return Math.min(desired, Math.max(most, least));",
-    instead: "return isDeployment ? Math.min(desired, Math.max(most, least)) : 1;",
+    code: "return rolloutLimits(",
+    instead: 'return kind === "daemonset" ? 1 : rolloutLimits(',
   },
   {
     name: "marks that come back to a Deployment with a rollout undo keep the next drill out",

@@ -1,6 +1,13 @@
 import type { Labels } from "../../core/index.ts";
 import {
-  amountOf,
+  budgetOf,
+  isHealthyPod,
+  isTerminalPhase,
+  podNeedsOf,
+  seenNodeOf,
+  termsOf,
+} from "../../kubernetes-model/index.ts";
+import {
   autoscalerStateOf,
   isOfDeployment,
   listAll,
@@ -21,12 +28,12 @@ import {
   type V1Pod,
   type V1PodDisruptionBudget,
 } from "../../platform/index.ts";
-import { labelSelector, type SeenAutoscaler } from "../declared.ts";
+import type { SeenAutoscaler } from "../declared.ts";
 import type { Part, SeenNode, SeenPod, SeenWorkload, Snapshot } from "../snapshot.ts";
 import { readMeshes, type Sample } from "./meshes.ts";
 import { listedServiceOf, servicesOf } from "./services.ts";
 import { readAdmission, webhooksFor } from "./webhooks.ts";
-import { acrossReleases, needsOf, termsOf, workloadOf, type RawWorkload } from "./workload.ts";
+import { acrossReleases, workloadOf, type RawWorkload } from "./workload.ts";
 
 /** Reads one part, retrying if that may help. On failure, records why and returns the fallback. */
 export type Attempt = <T>(part: Part, read: () => Promise<T>, otherwise: T, tries?: number) => Promise<T>;
@@ -113,7 +120,7 @@ export async function readCluster({
 
   const seen = podReader(podAt);
   const [nodes, found, workloads, services, slices, budgets, volumes] = await Promise.all([
-    attempt("nodes", async () => [...(await ofCluster<V1Node, SeenNode>(resources.nodes, nodeOf))], []),
+    attempt("nodes", async () => [...(await ofCluster<V1Node, SeenNode>(resources.nodes, seenNodeOf))], []),
     attempt("pods", () => list<V1Pod, SeenPod>(pods, seen.read), []),
     attempt(
       "workloads",
@@ -183,25 +190,6 @@ export async function readCluster({
   };
 }
 
-function nodeOf({ metadata, spec, status }: V1Node): SeenNode {
-  const machine = /\/(i-[0-9a-z]+)$/.exec(spec?.providerID ?? "")?.[1];
-  const room = status?.allocatable ?? status?.capacity;
-  const address = status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
-  return {
-    name: metadata?.name ?? "",
-    zone: metadata?.labels?.["topology.kubernetes.io/zone"] ?? "",
-    ready: status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false,
-    cordoned: spec?.unschedulable ?? false,
-    ...(address === undefined ? {} : { address }),
-    ...(machine === undefined ? {} : { machine }),
-    labels: metadata?.labels ?? {},
-    taints: (spec?.taints ?? []).map(({ key, value = "", effect }) => ({ key, value, effect })),
-    cpuMilli: Math.round(amountOf(room?.["cpu"]) * 1_000),
-    memoryBytes: amountOf(room?.["memory"]),
-    pods: amountOf(room?.["pods"]),
-  };
-}
-
 /** Returns a value's index in the list, to which it is added unless an equal one was. */
 function interning<T>(list: T[]): (value: T) => number {
   const known = new Map<string, number>();
@@ -230,10 +218,9 @@ function podReader(podAt: Map<string, SeenPod> | undefined): {
     samples,
     read(raw) {
       const { metadata, spec, status } = raw;
-      const isOver = status?.phase === "Succeeded" || status?.phase === "Failed";
       // A mirror pod belongs to its node.
       const isMirror = metadata?.annotations?.["kubernetes.io/config.mirror"] !== undefined;
-      if (isOver) return undefined;
+      if (isTerminalPhase(status?.phase)) return undefined;
       const claims = (spec?.volumes ?? []).flatMap(
         ({ name, persistentVolumeClaim, ephemeral }) =>
           persistentVolumeClaim?.claimName ?? (ephemeral ? `${metadata?.name}-${name}` : []),
@@ -244,10 +231,8 @@ function podReader(podAt: Map<string, SeenPod> | undefined): {
         name: metadata?.name ?? "",
         ...(spec?.nodeName ? { node: spec.nodeName } : {}),
         ...(workload === undefined ? {} : { workload }),
-        ready:
-          metadata?.deletionTimestamp === undefined &&
-          (status?.conditions?.some(({ type, status: is }) => type === "Ready" && is === "True") ?? false),
-        needs: indexOfNeeds(needsOf(raw)),
+        ready: isHealthyPod(raw),
+        needs: indexOfNeeds(podNeedsOf(raw)),
         labels: indexOfLabels(metadata?.labels ?? {}),
         ...(claims.length === 0 ? {} : { claims }),
       };
@@ -258,22 +243,6 @@ function podReader(podAt: Map<string, SeenPod> | undefined): {
       if (podAt && !spec?.hostNetwork) for (const { ip } of status?.podIPs ?? []) podAt.set(ip, pod);
       return pod;
     },
-  };
-}
-
-export function budgetOf({ metadata, spec, status }: V1PodDisruptionBudget): Snapshot["budgets"][number] {
-  const says =
-    spec?.maxUnavailable === undefined
-      ? `minAvailable: ${spec?.minAvailable ?? 1}`
-      : `maxUnavailable: ${spec.maxUnavailable}`;
-  return {
-    namespace: metadata?.namespace ?? "",
-    name: metadata?.name ?? "",
-    says,
-    pods: status?.expectedPods ?? 0,
-    healthy: status?.currentHealthy ?? 0,
-    allowed: status?.disruptionsAllowed ?? 0,
-    ...(spec?.selector && { selector: labelSelector.parse(spec.selector) }),
   };
 }
 

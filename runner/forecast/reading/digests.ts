@@ -1,6 +1,6 @@
 /** Digests that are the same for a manifest and for the object that the API server makes of it. */
 import { hashOf } from "../../core/index.ts";
-import { amountOf } from "../../platform/index.ts";
+import { amountOf } from "../../kubernetes-model/index.ts";
 import type { Digests } from "../declared.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,4 +1,5 @@
 import type { Labels } from "../../core/index.ts";
+import { schemas } from "../../kubernetes-model/index.ts";
 import {
   intercepts,
   resources as known,
@@ -11,7 +12,6 @@ import {
   type V1Namespace,
   type V1ValidatingWebhookConfiguration,
 } from "../../platform/index.ts";
-import { labelSelector } from "../declared.ts";
 import type { Admission, SeenWebhook } from "../snapshot.ts";
 import { digestsOf } from "./digests.ts";
 import { validitiesIn } from "./validity.ts";
@@ -60,8 +60,8 @@ export function configurationOf(
         ...(service && { service: `${service.namespace}/${service.name}` }),
         ...(matchConditions.length > 0 && { conditional: true }),
         ...(authority && { authority }),
-        objectSelector: labelSelector.parse(objectSelector),
-        namespaceSelector: labelSelector.parse(namespaceSelector),
+        objectSelector: schemas.labelSelector.parse(objectSelector),
+        namespaceSelector: schemas.labelSelector.parse(namespaceSelector),
         digests: digestsOf("webhooks", others),
       };
     }),

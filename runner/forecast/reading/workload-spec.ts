@@ -1,6 +1,7 @@
 import { jsonOf } from "../../core/index.ts";
-import type { V1Deployment, V1PodSpec, V1Probe, V1StatefulSet } from "../../platform/index.ts";
-import { labelSelector, type Digests, type PlacementRule, type Strategy } from "../declared.ts";
+import { constraintsOf, strategyOf } from "../../kubernetes-model/index.ts";
+import type { V1Deployment, V1Probe, V1StatefulSet } from "../../platform/index.ts";
+import type { Digests } from "../declared.ts";
 import type { WorkloadSpec } from "../snapshot.ts";
 import { digestsOf, digestsOfItems, ownAnnotations } from "./digests.ts";
 
@@ -19,33 +20,14 @@ export function specOf(
     | undefined;
   return {
     labels: spec.template?.metadata?.labels ?? {},
-    rules: rulesOf(pod, metadata?.namespace ?? ""),
+    ...constraintsOf(pod, metadata?.namespace ?? ""),
     ...(pod?.priorityClassName && { priorityClass: pod.priorityClassName }),
     claims: (pod?.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []),
     ports: ports.map(({ name = "", containerPort }) => `${name}:${containerPort}`),
-    hostPorts: ports.flatMap(({ protocol = "TCP", hostPort, containerPort }) =>
-      hostPort || pod?.hostNetwork ? [`${protocol}:${hostPort || containerPort}`] : [],
-    ),
     claimTemplates: (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? ""),
     strategy: strategyOf(kind, spec),
     ...(applied && { appliedReplicas: typeof applied.spec?.replicas === "number" }),
     digests: digestsOfSpec(spec),
-  };
-}
-
-function strategyOf(kind: string, spec: RawSpec): Strategy {
-  const isDeployment = kind === "deployment";
-  const { type, rollingUpdate } = (isDeployment ? spec.strategy : spec.updateStrategy) ?? {};
-  const limits = {
-    ...(isDeployment ? { maxUnavailable: "25%", maxSurge: "25%" } : { maxUnavailable: 1, maxSurge: 0 }),
-    partition: 0,
-    ...rollingUpdate,
-  };
-  return {
-    type: spec.paused ? "Paused" : type || "RollingUpdate",
-    maxUnavailable: String(limits.maxUnavailable),
-    maxSurge: String(limits.maxSurge),
-    partition: limits.partition,
   };
 }
 
@@ -91,39 +73,4 @@ function digestsOfSpec(spec: RawSpec): Digests {
       }),
     ),
   };
-}
-
-/** A rule without a selector matches no pod. */
-const nothing = { matchExpressions: [{ key: "", operator: "Exists" }] };
-
-function rulesOf(pod: V1PodSpec | undefined, namespace: string): PlacementRule[] {
-  const spread = (pod?.topologySpreadConstraints ?? []).map((rule): PlacementRule => ({
-    kind: "spread",
-    required: rule.whenUnsatisfiable !== "ScheduleAnyway",
-    topologyKey: rule.topologyKey,
-    selector: labelSelector.parse(rule.labelSelector ?? nothing),
-    sameLabels: rule.matchLabelKeys ?? [],
-    namespaces: [namespace],
-    maxSkew: rule.maxSkew,
-    minDomains: rule.minDomains ?? 1,
-    honorsTaints: rule.nodeTaintsPolicy === "Honor",
-    ...(rule.nodeAffinityPolicy === "Ignore" && { unclear: "nodeAffinityPolicy" }),
-  }));
-  const terms = (["affinity", "anti-affinity"] as const).flatMap((kind) => {
-    const { requiredDuringSchedulingIgnoredDuringExecution: required = [], [preferred]: weighted = [] } =
-      (kind === "affinity" ? pod?.affinity?.podAffinity : pod?.affinity?.podAntiAffinity) ?? {};
-    return [...required, ...weighted.map(({ podAffinityTerm }) => podAffinityTerm)].map(
-      (term, index): PlacementRule => ({
-        kind,
-        required: index < required.length,
-        topologyKey: term.topologyKey,
-        selector: labelSelector.parse(term.labelSelector ?? nothing),
-        sameLabels: term.matchLabelKeys ?? [],
-        namespaces: term.namespaces?.length ? term.namespaces : [namespace],
-        ...(term.namespaceSelector && { unclear: "namespaceSelector" }),
-        ...(term.mismatchLabelKeys?.length && { unclear: "mismatchLabelKeys" }),
-      }),
-    );
-  });
-  return [...spread, ...terms];
 }

@@ -1,9 +1,11 @@
+import { blocksEvictions, stopsAllPods, strategyOf } from "../../kubernetes-model/index.ts";
 import type { Finding, Seen } from "../risk.ts";
 import { objectOf } from "./workloads.ts";
 import { isDaemon } from "../../core/index.ts";
 
 export function budgets({ snapshot }: Seen): Finding[] {
-  return snapshot.budgets.flatMap(({ namespace, name, says, pods, healthy, allowed }): Finding[] => {
+  return snapshot.budgets.flatMap((budget): Finding[] => {
+    const { namespace, name, says, pods, healthy } = budget;
     const object = `PodDisruptionBudget ${namespace}/${name}`;
     if (pods === 0) {
       return [
@@ -17,7 +19,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
         },
       ];
     }
-    if (allowed > 0 || healthy < pods) return [];
+    if (!blocksEvictions(budget)) return [];
     return [
       {
         id: `budget-blocks ${namespace}/${name}`,
@@ -25,7 +27,11 @@ export function budgets({ snapshot }: Seen): Finding[] {
         says: `the disruption budget ${namespace}/${name} blocks every drain`,
         evidence: [
           { object, field: "spec", value: says },
-          { object, field: "status.disruptionsAllowed", value: "0, though every pod is healthy" },
+          {
+            object,
+            field: "status.disruptionsAllowed",
+            value: `0, ${healthy < pods ? "even once" : "though"} every pod is healthy`,
+          },
         ],
         leads: "Nodes with its pods can neither be drained nor upgraded.",
         fix: "Allow one pod to be unavailable, and add a replica if you cannot spare one.",
@@ -69,10 +75,12 @@ export function servicesWithoutAddresses({ snapshot: { services } }: Seen): Find
 
 export function daemonsAllAtOnce({ snapshot: { workloads } }: Seen): Finding[] {
   return workloads
-    .filter(
-      ({ ref, wants, maxUnavailable = "1" }) =>
-        ref.startsWith("daemonset/") && wants > 1 && (maxUnavailable === "100%" || Number(maxUnavailable) >= wants),
-    )
+    .filter(isDaemon)
+    .filter(({ ref, wants, spec, maxUnavailable = "1" }) => {
+      // Files that older versions saved have no spec.
+      const strategy = spec?.strategy ?? { ...strategyOf("daemonset"), maxUnavailable };
+      return wants > 1 && stopsAllPods(ref, strategy, wants);
+    })
     .map(({ namespace, ref, wants, maxUnavailable = "" }) => {
       const name = `${namespace}/${ref.slice("daemonset/".length)}`;
       return {

@@ -6,7 +6,7 @@ import type {
   V2MetricStatus,
 } from "@kubernetes/client-node";
 import type { AutoscalerMetric, AutoscalerState, ScalingObstacle } from "../../core/index.ts";
-import { amountOf } from "./api.ts";
+import { amountOf } from "../../kubernetes-model/index.ts";
 
 const defaultTolerance = 0.1;
 

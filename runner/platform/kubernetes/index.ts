@@ -7,7 +7,6 @@ import type * as list from "./list.ts";
 import type { WatchesInput } from "./watches.ts";
 
 export {
-  amountOf,
   chaosKinds,
   chaosResource,
   chaosVersion,

@@ -1,5 +1,6 @@
 /** Jobs that run one pod for a probe or a fault. */
 import type { V1Job, V1Pod } from "@kubernetes/client-node";
+import { isReady, isTerminalPhase } from "../../kubernetes-model/index.ts";
 import { requestFor, resources } from "./api.ts";
 import type { KubernetesClient, KubernetesObject } from "./client.ts";
 import type { CallOptions } from "./connection.ts";
@@ -48,7 +49,7 @@ export async function jobProgress(
 
 function obstacleOf({ spec, status = {} }: V1Pod): StartObstacle | undefined {
   const condition = (type: string) => status.conditions?.find((one) => one.type === type);
-  if (condition("Ready")?.status === "True") return undefined;
+  if (isReady({ status })) return undefined;
   if (!spec?.nodeName)
     return { stage: "scheduled", message: condition("PodScheduled")?.message?.replace(/\.? preemption:.*/s, "") };
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
@@ -64,7 +65,7 @@ function obstacleOf({ spec, status = {} }: V1Pod): StartObstacle | undefined {
         message: `container ${name} exited with code ${ended.exitCode} (${ended.message ?? ended.reason})`,
       };
   }
-  if (status.phase === "Failed" || status.phase === "Succeeded")
+  if (isTerminalPhase(status.phase))
     return { stage: "started", message: status.message ?? "its containers have ended", hasFailed: true };
   return { stage: containers.some(({ state }) => state?.running) ? "ready" : "started", message: undefined };
 }

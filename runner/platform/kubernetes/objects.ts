@@ -21,6 +21,7 @@ import {
   type Workload,
   type WorkloadKind,
 } from "../../core/index.ts";
+import { isReady, replicaCountsOf } from "../../kubernetes-model/index.ts";
 import { defaultContainerOf, podMeshOf } from "./mesh.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
 
@@ -36,7 +37,7 @@ export function nodeOf({ metadata, spec, status }: V1Node): Node {
     ...(address === undefined ? {} : { address }),
     instanceId: /\/(i-[0-9a-z]+)$/.exec(spec?.providerID ?? "")?.[1],
     zone: metadata?.labels?.["topology.kubernetes.io/zone"] ?? "",
-    ready: isTrue(status?.conditions, "Ready"),
+    ready: isReady({ status }),
     unschedulable: spec?.unschedulable ?? false,
     labels: metadata?.labels ?? {},
     annotations: metadata?.annotations ?? {},
@@ -62,7 +63,7 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
     zone: node === undefined ? "" : zoneOfNode(node),
     ...podOwnershipOf(metadata),
     phase: status?.phase ?? "Unknown",
-    ready: isTrue(status?.conditions, "Ready"),
+    ready: isReady({ status }),
     terminating: metadata?.deletionTimestamp !== undefined,
     ...(metadata?.deletionGracePeriodSeconds === 0 && { isStopped: true }),
     mirror,
@@ -79,12 +80,12 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
   };
 }
 
-export function deploymentOf({ metadata, spec, status }: V1Deployment): Workload {
-  return workloadOf("deployment", metadata, spec?.replicas ?? 1, status?.readyReplicas ?? 0);
+export function deploymentOf(raw: V1Deployment): Workload {
+  return workloadOf("deployment", raw);
 }
 
-export function statefulSetOf({ metadata, spec, status }: V1StatefulSet): Workload {
-  return workloadOf("statefulset", metadata, spec?.replicas ?? 1, status?.readyReplicas ?? 0);
+export function statefulSetOf(raw: V1StatefulSet): Workload {
+  return workloadOf("statefulset", raw);
 }
 
 /** Undefined if it is part of a Deployment. */
@@ -92,17 +93,19 @@ export function replicaSetOf(raw: V1ReplicaSet): Workload | undefined {
   if (isOfDeployment(raw)) return undefined;
   const { rolloutUid: uid, ...identity } = replicaSetIdentity(raw);
   return {
-    ...workloadOf("replicaset", raw.metadata, raw.spec?.replicas ?? 1, raw.status?.readyReplicas ?? 0),
+    ...workloadOf("replicaset", raw),
     ...identity,
     ...(uid !== undefined && { kind: "rollout", name: nameInRef(identity.ref), uid, labels: {}, annotations: {} }),
   };
 }
 
-export function daemonSetOf({ metadata, status }: V1DaemonSet): Workload {
-  return workloadOf("daemonset", metadata, status?.desiredNumberScheduled ?? 0, status?.numberReady ?? 0);
+export function daemonSetOf(raw: V1DaemonSet): Workload {
+  return workloadOf("daemonset", raw);
 }
 
-function workloadOf(kind: WorkloadKind, metadata: V1ObjectMeta | undefined, desired: number, ready: number): Workload {
+function workloadOf(kind: WorkloadKind, raw: V1Deployment | V1StatefulSet | V1ReplicaSet | V1DaemonSet): Workload {
+  const { metadata } = raw;
+  const { desired, ready } = replicaCountsOf(kind, raw);
   const name = metadata?.name ?? "";
   return {
     kind,
@@ -131,10 +134,6 @@ export function namespaceOf({ metadata, status }: V1Namespace): Namespace {
     terminating: status?.phase === "Terminating",
     labels: metadata?.labels ?? {},
   };
-}
-
-function isTrue(conditions: readonly { type: string; status: string }[] | undefined, type: string): boolean {
-  return conditions?.some((condition) => condition.type === type && condition.status === "True") ?? false;
 }
 
 const minTimeoutMs = 1_000;

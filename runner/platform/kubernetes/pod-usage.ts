@@ -1,6 +1,7 @@
 /** What pods use and request, as a HorizontalPodAutoscaler reads it. */
 import type { V1Pod } from "@kubernetes/client-node";
-import { amountOf, resources, type Scope } from "./api.ts";
+import { amountOf } from "../../kubernetes-model/index.ts";
+import { resources, type Scope } from "./api.ts";
 import type { KubernetesClient, KubernetesObject } from "./client.ts";
 import { containersOf } from "./objects.ts";
 

@@ -24,6 +24,7 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
+import { replicaCountsOf } from "../../kubernetes-model/index.ts";
 import { autoscalerStateOf } from "./autoscalers.ts";
 import { containersOf, nodeOf, noticedMs, podOf } from "./objects.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
@@ -140,24 +141,15 @@ function watchedNode(raw: V1Node): WatchedNode {
   };
 }
 
-function watchedWorkload(
-  kind: string,
-  { metadata, spec, status }: V1Deployment | V1ReplicaSet | V1StatefulSet,
-): WatchedWorkload {
+function watchedWorkload(kind: string, raw: V1Deployment | V1ReplicaSet | V1StatefulSet): WatchedWorkload {
+  const { metadata, spec } = raw;
   const identity = identityOf(metadata);
   const scaledBy = scalerOf(metadata);
-  const updated = status && "updatedReplicas" in status ? status.updatedReplicas : undefined;
   return {
     ...identity,
     ref: `${kind}/${identity.name}`,
     ...ownershipOf(metadata, `${kind}/${identity.name}`),
-    desired: spec?.replicas ?? 1,
-    // A ReplicaSet has only one version, and the field is left out when it is 0.
-    updated: updated ?? (kind === "replicaset" ? (status?.replicas ?? 0) : 0),
-    all: status?.replicas ?? 0,
-    ready: status?.readyReplicas ?? 0,
-    available: status?.availableReplicas ?? 0,
-    observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    ...replicaCountsOf(kind, raw),
     template: templateOf(spec?.template),
     podLabels: spec?.template?.metadata?.labels ?? {},
     ...(scaledBy === undefined ? {} : { scaledBy }),
@@ -200,18 +192,15 @@ function watchedLease({ metadata, spec }: V1Lease): WatchedLease {
 }
 
 function watchedDaemonSet({ metadata, spec, status }: V1DaemonSet): WatchedWorkload {
+  const counts = replicaCountsOf("daemonset", { metadata, status });
   const identity = identityOf(metadata);
   return {
     ...identity,
     ref: `daemonset/${identity.name}`,
     ...ownershipOf(metadata, `daemonset/${identity.name}`),
-    desired: status?.desiredNumberScheduled ?? 0,
-    updated: status?.updatedNumberScheduled ?? 0,
+    ...counts,
     // A node has one pod, old or new.
-    all: status?.updatedNumberScheduled ?? 0,
-    ready: status?.numberReady ?? 0,
-    available: status?.numberAvailable ?? 0,
-    observed: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
+    all: counts.updated,
     template: templateOf(spec?.template),
     podLabels: spec?.template.metadata?.labels ?? {},
   };

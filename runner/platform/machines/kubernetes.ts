@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { ExpectedError, matchesPatterns, messageOf, type Clock, type Node } from "../../core/index.ts";
+import { isTerminalPhase } from "../../kubernetes-model/index.ts";
 import {
   isGone,
   meshOptOut,
@@ -166,7 +167,7 @@ async function untilItRuns(
     const phase = pod?.status?.phase;
     if (phase === "Running") return;
     const { reason, message } = pod?.status?.containerStatuses?.[0]?.state?.waiting ?? {};
-    if (!pod || phase === "Failed" || phase === "Succeeded" || clock.now() > deadlineMs) {
+    if (!pod || isTerminalPhase(phase) || clock.now() > deadlineMs) {
       const why = [reason ?? pod?.status?.reason, message ?? pod?.status?.message].filter(Boolean).join(": ");
       throw new ExpectedError(`the pod with image ${image} on ${node} is not running${why && ` (${why})`}`);
     }
@@ -185,7 +186,7 @@ async function end(client: KubernetesClient, pod: PodRef): Promise<void> {
 async function removeEnded(client: KubernetesClient, namespace: string, clock: Clock): Promise<void> {
   // Only a kubelet enforces the deadline, so a pod on a node that is down never ends.
   const isOver = ({ metadata, status }: V1Pod): boolean =>
-    ["Failed", "Succeeded"].includes(status?.phase ?? "") ||
+    isTerminalPhase(status?.phase) ||
     clock.wall() - new Date(metadata?.creationTimestamp ?? Number.NaN).getTime() > 2 * lastsSeconds * 1_000;
   const isOurs = ({ metadata }: V1Pod): boolean => matchesPatterns(metadata?.labels ?? {}, wayLabels);
   const ended = await client.all<V1Pod, PodRef>(resources.pods, { namespace }, (pod) =>

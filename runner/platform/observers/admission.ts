@@ -1,8 +1,8 @@
 /** What a namespace demands of an observer's pod, and whether it would admit one. */
 import { Refused, type PodMesh } from "../../core/index.ts";
 import type { ObserversSettings } from "../../environment/index.ts";
+import { amountOf } from "../../kubernetes-model/index.ts";
 import {
-  amountOf,
   groupOf,
   KubernetesFailure,
   mayWe,

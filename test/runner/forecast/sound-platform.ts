@@ -93,7 +93,17 @@ export function soundPlatform(): Snapshot {
       needs: 0,
     })),
     services: [{ namespace: "bank", name: "payments", ready: 3, workloads: ["deployment/payments"] }],
-    budgets: [{ namespace: "bank", name: "payments", says: "minAvailable: 2", pods: 3, healthy: 3, allowed: 1 }],
+    budgets: [
+      {
+        namespace: "bank",
+        name: "payments",
+        says: "minAvailable: 2",
+        minAvailable: "2",
+        pods: 3,
+        healthy: 3,
+        allowed: 1,
+      },
+    ],
   };
 }
 

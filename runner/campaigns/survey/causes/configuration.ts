@@ -2,7 +2,7 @@
 import { nameInRef, type Node } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { labelSelectorOf } from "../../../kinds/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { budgetSelects, isReady } from "../../../kubernetes-model/index.ts";
 import {
   containerOn,
   ownerOf,
@@ -129,10 +129,7 @@ export async function readConfiguration(world: World, cell: FailedCell): Promise
   const [server, nodes = [], budgets, [autoscaler], events, volumes, version] = await Promise.all([
     readServer(world, cell, template, pods),
     unlessForbidden(client.all(resources.nodes, {}, placeOf)),
-    list<V1PodDisruptionBudget>(
-      resources.poddisruptionbudgets,
-      ({ spec }) => !!spec?.selector && matchesSelector(spec.selector, labels),
-    ),
+    list<V1PodDisruptionBudget>(resources.poddisruptionbudgets, ({ spec }) => budgetSelects(spec, labels)),
     list<Autoscaler>(
       resources.horizontalpodautoscalers,
       ({ spec: { scaleTargetRef: to } }) => `${to.kind.toLowerCase()}/${to.name}` === ref,
@@ -225,10 +222,6 @@ async function readServer(
     request,
     health,
   };
-}
-
-export function isReady({ status }: V1Pod): boolean {
-  return status?.conditions?.some((one) => one.type === "Ready" && one.status === "True") ?? false;
 }
 
 /** A cell may accept a 404, or log in; a kubelet does neither, and such a probe would keep every new pod unready. */

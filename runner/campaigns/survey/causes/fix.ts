@@ -1,5 +1,6 @@
 /** Builds the kubectl commands of a fix, and the same changes as lines for a manifest. */
 import { Document, visit } from "yaml";
+import { heldBack, strategyOf } from "../../../kubernetes-model/index.ts";
 import { ownershipOf, type KubernetesObject, type V1Container, type V1Probe } from "../../../platform/index.ts";
 import { kubectl } from "../../../undoing/index.ts";
 import type { Fix } from "./cause.ts";
@@ -51,8 +52,7 @@ function yamlOf({ spec }: Patch): string {
 export function workloadFix(configuration: Configuration, ...steps: Step[]): Fix {
   const { object, ref } = configuration;
   if (!object?.spec) return noFix;
-  const { paused, updateStrategy } = object.spec;
-  const isManual = paused === true || updateStrategy?.type === "OnDelete" || !!updateStrategy?.rollingUpdate?.partition;
+  const isManual = heldBack(strategyOf(ref.split("/")[0]!, object.spec)) > 0;
   return isManual
     ? { ...fixOf(configuration, steps), needs: ["pod-restart"], ...managerOf(object) }
     : { ...fixOf(configuration, [...steps, command(configuration, "rollout", "status", ref)]), ...managerOf(object) };

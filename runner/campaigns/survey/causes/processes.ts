@@ -1,6 +1,7 @@
 /** Where SIGTERM goes in a container. Its manifest rarely tells, as the command is usually the image's. */
+import { isReady } from "../../../kubernetes-model/index.ts";
 import { KubernetesFailure, type V1Container, type World } from "../../../platform/index.ts";
-import { isReady, type Configuration, type Processes } from "./configuration.ts";
+import type { Configuration, Processes } from "./configuration.ts";
 
 /** Only the shell's built-ins, and no command lines, which may hold secrets. */
 export const listProcesses =

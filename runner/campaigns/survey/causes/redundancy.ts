@@ -1,8 +1,9 @@
 /** Settings that leave no pod to serve, or let none go. They show in the cluster's state, so they need no run. */
 import { isDaemon } from "../../../core/index.ts";
+import { blocksEvictions, budgetOf, isReady, stopsAllPods, strategyOf } from "../../../kubernetes-model/index.ts";
 import type { V1PodDisruptionBudget } from "../../../platform/index.ts";
 import type { Cause, Fix } from "./cause.ts";
-import { isReady, type Configuration } from "./configuration.ts";
+import type { Configuration } from "./configuration.ts";
 import { command, fixOf, managerOf, mergePatch, noFix, workloadFix } from "./fix.ts";
 import { pinOf, spreadStep } from "./spread.ts";
 import { stateSignOf } from "./state.ts";
@@ -65,11 +66,11 @@ function oneZone(configuration: Configuration): Cause[] {
 function blockingBudgets(configuration: Configuration): Cause[] {
   const { budgets, replicas } = configuration;
   return budgets.flatMap((budget): Cause[] => {
-    const { metadata: { name = "" } = {}, spec: { minAvailable, maxUnavailable } = {}, status } = budget;
-    const { expectedPods = 0, disruptionsAllowed = 0, currentHealthy = 0 } = status ?? {};
-    if (expectedPods === 0 || disruptionsAllowed > 0 || currentHealthy < expectedPods) return [];
-    const setting = minAvailable === undefined ? `maxUnavailable: ${maxUnavailable}` : `minAvailable: ${minAvailable}`;
-    return [{ code: "budget-blocks", budget: name, setting, replicas, fix: budgetFix(configuration, budget) }];
+    const seen = budgetOf(budget);
+    if (!blocksEvictions(seen)) return [];
+    return [
+      { code: "budget-blocks", budget: seen.name, setting: seen.says, replicas, fix: budgetFix(configuration, budget) },
+    ];
   });
 }
 
@@ -117,8 +118,13 @@ function stuckRollout(configuration: Configuration): Cause | undefined {
 
 function stopsAll(configuration: Configuration, timeline: Timeline | undefined): Cause[] {
   const { object, replicas, ref } = configuration;
-  const { type, rollingUpdate: { maxUnavailable = 0 } = {} } = object?.spec?.strategy ?? {};
-  if (type !== "Recreate" && maxUnavailable !== "100%" && !(Number(maxUnavailable) >= replicas)) return [];
+  const present = strategyOf("deployment", object?.spec);
+  if (!object || !stopsAllPods(ref, present, replicas)) return [];
+  const { type, maxUnavailable, maxSurge } = present;
+  // Without a surge, one pod stops even if maxUnavailable comes to 0.
+  const limit = stopsAllPods(ref, { ...present, maxSurge: "1" }, replicas)
+    ? `maxUnavailable: ${maxUnavailable}`
+    : `maxSurge: ${maxSurge}`;
   if (timeline && timeline.stops.filter(({ atMs }) => atMs < Math.min(...timeline.readyMs)).length < replicas)
     return [];
   const strategy = { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 0, maxSurge: "25%" } };
@@ -127,7 +133,7 @@ function stopsAll(configuration: Configuration, timeline: Timeline | undefined):
   return [
     {
       code: "rollout-stops-all",
-      setting: type === "Recreate" ? "type: Recreate" : `maxUnavailable: ${maxUnavailable}`,
+      setting: type === "Recreate" ? "type: Recreate" : limit,
       fix: state ? { ...noFix, state } : workloadFix(configuration, mergePatch(ref, { strategy })),
     },
   ];

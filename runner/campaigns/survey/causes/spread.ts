@@ -1,6 +1,6 @@
 /** What keeps a workload's pods in one zone, and the command that spreads them. */
 import { isDeepStrictEqual } from "node:util";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { matchesSelector, selectsNode, termsOf } from "../../../kubernetes-model/index.ts";
 import type { V1NodeSelector } from "../../../platform/index.ts";
 import { zoneLabel, type Configuration } from "./configuration.ts";
 import { command, mergePatch, type Step } from "./fix.ts";
@@ -11,20 +11,9 @@ const required = "requiredDuringSchedulingIgnoredDuringExecution";
 /** These only name a place. Any other label may stand for something that the pods need, such as a GPU. */
 const placeLabels = new Set([zoneLabel, "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/hostname"]);
 
-function allowsTwoZones(
-  { nodes }: Configuration,
-  matchLabels: Record<string, string> = {},
-  terms: Terms = [{}],
-): boolean {
-  const allowed = nodes.filter(
-    ({ name, zone, labels }) =>
-      zone !== "" &&
-      terms.some(
-        ({ matchExpressions = [], matchFields = [] }) =>
-          matchesSelector({ matchLabels, matchExpressions }, labels) &&
-          matchesSelector({ matchExpressions: matchFields }, { "metadata.name": name }),
-      ),
-  );
+function allowsTwoZones({ nodes }: Configuration, selector: Record<string, string> = {}, terms?: Terms): boolean {
+  const nodeTerms = termsOf(terms && { nodeSelectorTerms: terms });
+  const allowed = nodes.filter((node) => node.zone !== "" && selectsNode({ selector, nodeTerms }, node));
   return new Set(allowed.map(({ zone }) => zone)).size > 1;
 }
 

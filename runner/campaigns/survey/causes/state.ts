@@ -1,5 +1,6 @@
 /** Whether a workload may hold state. No manifest proves that it doesn't, so any doubt counts. */
 import { nameInRef } from "../../../core/index.ts";
+import { rolloutLimits, strategyOf } from "../../../kubernetes-model/index.ts";
 import { containersOf, type V1Container, type V1PodSpec } from "../../../platform/index.ts";
 import type { StateSign } from "./cause.ts";
 import type { Configuration } from "./configuration.ts";
@@ -80,8 +81,7 @@ export function stateSignOf(configuration: Configuration): StateSign | undefined
   if (replicas > 1) return undefined;
 
   // Nobody has seen two of its pods at once, and its strategy may be there to prevent that.
-  const { type, rollingUpdate: { maxSurge = 1 } = {} } = object.spec?.strategy ?? {};
-  const neverSurges = type === "Recreate" || Number.parseInt(String(maxSurge)) === 0;
+  const neverSurges = rolloutLimits(ref, strategyOf("deployment", { strategy: object.spec?.strategy }), 1).surge === 0;
   const holdsPort = template.hostNetwork || containers.some(({ ports }) => ports?.some(({ hostPort }) => hostPort));
   if (neverSurges || holdsPort || server?.isSticky || names.some((name) => singletons.test(name))) return "singleton";
   return !server || server.isPlainTcp ? "unknown" : undefined;

@@ -2,9 +2,8 @@
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import { count, nameInRef, type Labels, type Pod, type Workload } from "../../../core/index.ts";
 import { takenByRollout, whyNothingRestarts } from "../../../faults/index.ts";
-import { budgetOf } from "../../../forecast/index.ts";
 import { isOwnPod, podTarget, workloadTarget, type Backends } from "../../../kinds/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { blocksEvictions, budgetOf, budgetSelects, isActivePod } from "../../../kubernetes-model/index.ts";
 import { mostDown } from "../../../planning/index.ts";
 import { isProxyContainer, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
 import type { FailureId, ForecastOutage, SkipReason, WorkloadService } from "../result.ts";
@@ -43,7 +42,7 @@ interface Found {
 /** Whatever keeps pods running. Jobs, bare pods and firedrill's own are no services. */
 export function findWorkloads(platform: Platform): Candidate[] {
   const { pods: all = [], workloads = [] } = platform.inventory.kubernetes ?? {};
-  const live = all.filter(({ terminating, phase }) => !terminating && phase !== "Failed" && phase !== "Succeeded");
+  const live = all.filter(isActivePod);
   const podsOf = Map.groupBy(
     live.filter(({ workload, apart }) => workload !== undefined && !apart),
     ({ namespace, workload }) => `${namespace}/${workload}`,
@@ -217,14 +216,13 @@ function gracefulLimit({ availability }: Settings): DraftCell["set"] {
 
 function evicted(subject: Subject): Failure {
   const { namespace, pods, podSpec, object, settings, platform } = subject;
-  const blocking = platform.budgets
-    .filter(({ metadata, status }) => status?.disruptionsAllowed === 0 && metadata?.namespace === namespace)
-    .filter(({ spec }) => spec?.selector && pods.every(({ labels }) => matchesSelector(spec.selector, labels)))
-    // Otherwise it only blocks until its pods are healthy again.
-    .find(
-      ({ status: { expectedPods = 0, desiredHealthy = 0 } = {} }) => expectedPods > 0 && desiredHealthy >= expectedPods,
-    );
-  const budget = blocking && budgetOf(blocking);
+  const budget = platform.budgets
+    .filter(
+      ({ metadata, spec }) =>
+        metadata?.namespace === namespace && pods.every(({ labels }) => budgetSelects(spec, labels)),
+    )
+    .map(budgetOf)
+    .find(blocksEvictions);
   return {
     takes: 1,
     set: gracefulLimit(settings),

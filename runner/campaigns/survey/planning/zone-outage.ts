@@ -3,6 +3,7 @@ import { loadScenario } from "../../../../scenarios/load.ts";
 import { reasonsOf, count, isDaemon, type Clock, type Inventory } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
+import { podNeedsOf, toleratesCordon } from "../../../kubernetes-model/index.ts";
 import { discover, mostDown } from "../../../planning/index.ts";
 import { membersThere, type World } from "../../../platform/index.ts";
 import type { PlannedCell, SkipReason, SurveyOptions, SurveyPlan, SurveyService } from "../result.ts";
@@ -28,7 +29,6 @@ export interface ZoneRun {
 }
 
 const notApplicable = (detail: string): SkipReason => ({ code: "not-applicable", detail });
-const cordonTaint = "node.kubernetes.io/unschedulable";
 
 /** Adds a cell that is hit and measured like the row's `zone-lost`, and has the same obstacles. */
 export function withOutageCell<R extends Row>(row: R, { samples }: Platform): R {
@@ -38,12 +38,7 @@ export function withOutageCell<R extends Row>(row: R, { samples }: Platform): R 
   const ignoresCordons =
     service.kind === "workload" &&
     (isDaemon({ ref: service.workload }) ||
-      samples
-        .get(`${service.namespace}/${service.workload}`)
-        ?.spec?.tolerations?.some(
-          ({ key, operator, effect }) =>
-            (key ? key === cordonTaint : operator === "Exists") && (!effect || effect === "NoSchedule"),
-        ));
+      toleratesCordon(podNeedsOf(samples.get(`${service.namespace}/${service.workload}`) ?? {})));
   const excluded = ignoresCordons ? notApplicable("its pods also start on cordoned nodes") : draft.excluded;
   return { ...row, cells: [...cells, { ...draft, failure: "zone-outage", excluded }] };
 }

@@ -2,6 +2,7 @@
 // spread, and launches nothing for pods that have to go there. Excluding a value of the label that they spread by would
 // free them. A zone has two labels, its name and its id, so the other one is excluded.
 import { listed } from "../../../core/index.ts";
+import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import {
   resources,
   zoneLabel,
@@ -47,7 +48,7 @@ export async function chooseExclusion(
 }
 
 function strictSpreads({ metadata, spec, status }: V1Pod): { key: string; pod: string }[] | undefined {
-  if (status?.phase === "Succeeded" || status?.phase === "Failed") return undefined;
+  if (isTerminalPhase(status?.phase)) return undefined;
   return spec?.topologySpreadConstraints
     ?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === "DoNotSchedule")
     .map(({ topologyKey }) => ({ key: topologyKey, pod: `${metadata?.namespace}/${metadata?.name}` }));

@@ -1,6 +1,7 @@
 /** What is in a subnet besides the account's ordinary instances. Everything there has a network interface. */
 import { byName, rolesOf, unknownOwner, type Inventory, type Node, type Target } from "../../../core/index.ts";
 import { podTarget, targetOf, type PlanContext } from "../../../kinds/index.ts";
+import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import {
   includingManaged,
   isDenied,
@@ -99,7 +100,7 @@ export function podsIn(
     machines.some(({ id, node }) => id === instanceId || node === name);
   const elsewhere = new Set(kubernetes?.nodes.filter((node) => isAlive(node) && !isHit(node)).map(({ name }) => name));
   return (kubernetes?.pods ?? [])
-    .filter(({ node = "", phase }) => elsewhere.has(node) && phase !== "Succeeded" && phase !== "Failed")
+    .filter(({ node = "", phase }) => elsewhere.has(node) && !isTerminalPhase(phase))
     .filter(({ address, addresses = address === undefined ? [] : [address] }) => addresses.some(isInside))
     .map((pod) => ({ ...podTarget(pod), roles: [roleOfPods] }));
 }

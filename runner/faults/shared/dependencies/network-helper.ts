@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { ExpectedError } from "../../../core/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
+import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import { networkImage, type PodRef, type V1Container, type V1Pod } from "../../../platform/index.ts";
 import { patiently } from "../../../undoing/index.ts";
 import { helpersIn, launchHelper, runIn } from "../kubernetes/ephemeral-containers.ts";
@@ -107,7 +108,7 @@ export async function removeRules(
   context: FaultContext,
 ): Promise<string | undefined> {
   // Such a pod has lost its network namespace.
-  if (["Succeeded", "Failed"].includes(live.status?.phase ?? "")) return undefined;
+  if (isTerminalPhase(live.status?.phase)) return undefined;
   // 128 is the runtime's code for a program that it couldn't start.
   const last = helpersIn(live, key).findLast(
     ({ state }) => state?.running ?? (state?.terminated && ![unusable, 128].includes(state.terminated.exitCode)),

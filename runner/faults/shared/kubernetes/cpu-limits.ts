@@ -1,6 +1,6 @@
 import type { FaultContext, ObserveContext } from "../../../kinds/index.ts";
+import { amountOf, isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import {
-  amountOf,
   isConflict,
   isGone,
   resources,
@@ -194,7 +194,7 @@ export async function untilInForce(
   context.awaits?.(undefined);
 }
 
-const isOver = ({ status }: V1Pod): boolean => status?.phase === "Succeeded" || status?.phase === "Failed";
+const isOver = ({ status }: V1Pod): boolean => isTerminalPhase(status?.phase);
 
 /** This exact pod; undefined if it is gone or was replaced by one with the same name. */
 async function readExactPod(

@@ -21,6 +21,7 @@ import {
   type PlanContext,
   type EffectCheck,
 } from "../../../kinds/index.ts";
+import { isReady } from "../../../kubernetes-model/index.ts";
 import {
   containersOf,
   isConflict,
@@ -157,7 +158,7 @@ export async function seenToEnd(targets: readonly Target[], context: ObserveCont
       const pod = await readPod(target, context);
       const { id, name } = target;
       if (!pod) return { id, took: true, says: `${name} is gone` };
-      const ready = pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") ?? false;
+      const ready = isReady(pod);
       if (pod.metadata?.deletionTimestamp === undefined)
         return { id, took: false, says: `${name} still exists and is not terminating` };
       return {

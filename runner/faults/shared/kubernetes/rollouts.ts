@@ -73,12 +73,6 @@ export function refuseCustomOwner({ id, select }: FaultSpec, { inventory }: Plan
   throw new ExpectedError(`fault ${id}: ${owner} is a custom resource, ${why}; use pod-kill or pod-evict${parts}`);
 }
 
-/** A restart evicts pods without a surge: `maxUnavailable` at a time, and at least one. */
-export function maxUnavailableOf({ spec }: Rollout): number | string {
-  const { canary, blueGreen } = spec?.strategy ?? {};
-  return (canary ?? blueGreen)?.maxUnavailable ?? "25%";
-}
-
 /** How many pods of a Rollout were created before its `restartAt`, and how many since. */
 export async function restartProgress(
   { namespace, name, workload }: Target,

@@ -19,6 +19,7 @@ import {
   type ObserveContext,
   type PlanContext,
 } from "../../../kinds/index.ts";
+import { isHealthyPod, isTerminalPhase, readyConditionOf } from "../../../kubernetes-model/index.ts";
 import {
   ownerOf,
   resources,
@@ -204,16 +205,13 @@ export async function endOutage(
   return evicted.length === 0 ? [] : [`evicted ${listed(evicted, 7)}, which had no proxy`];
 }
 
-function readySinceMs({ metadata, status }: V1Pod): number {
-  const ready = status?.conditions?.find((one) => one.type === "Ready" && one.status === "True");
-  return ready && !metadata?.deletionTimestamp ? Date.parse(String(ready.lastTransitionTime)) : Infinity;
+function readySinceMs(pod: V1Pod): number {
+  return isHealthyPod(pod) ? Date.parse(String(readyConditionOf(pod)!.lastTransitionTime)) : Infinity;
 }
 
 async function podsOf({ namespace, name }: Named, { world, signal }: ObserveContext): Promise<readonly V1Pod[]> {
   const ifRunning = (pod: V1Pod) =>
-    ownerOf(pod.metadata) === `deployment/${name}` && !["Succeeded", "Failed"].includes(pod.status?.phase ?? "")
-      ? pod
-      : undefined;
+    ownerOf(pod.metadata) === `deployment/${name}` && !isTerminalPhase(pod.status?.phase) ? pod : undefined;
   return (await world.kubernetes()).all(resources.pods, { namespace }, ifRunning, { signal });
 }
 

@@ -2,6 +2,7 @@
 import { messageOf, type Cluster, type MeshKind, type Pod } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { isOwnPod, podTarget, workloadKey, type FaultContext } from "../../../kinds/index.ts";
+import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import { mostDown, targetPolicyRefusals, workloadSums } from "../../../planning/index.ts";
 import {
   expectsSidecar,
@@ -51,7 +52,7 @@ export async function findUnproxied(
   const namespaces = new Map(await client.all(resources.namespaces, {}, byName, { signal }));
   const keep = (pod: V1Pod): UnproxiedPod | undefined => {
     const { namespace = "", name = "", uid = "", labels, creationTimestamp, deletionTimestamp } = pod.metadata ?? {};
-    const hasEnded = deletionTimestamp !== undefined || ["Succeeded", "Failed"].includes(pod.status?.phase ?? "");
+    const hasEnded = deletionTimestamp !== undefined || isTerminalPhase(pod.status?.phase);
     if (hasEnded || podMeshOf(pod) || isOwnPod({ labels })) return undefined;
     const home = namespaces.get(namespace);
     return webhooks.some((one) => webhookSelects(one, labels, home?.labels)) &&

@@ -1,5 +1,6 @@
 /** Mistakes in a pod template that the manifests themselves show. */
-import { amountOf, type V1Deployment, type V1PodSpec, type V1StatefulSet } from "../../../platform/index.ts";
+import { amountOf } from "../../../kubernetes-model/index.ts";
+import type { V1Deployment, V1PodSpec, V1StatefulSet } from "../../../platform/index.ts";
 import type { Change } from "./changes.ts";
 import type { Notes } from "./draft.ts";
 

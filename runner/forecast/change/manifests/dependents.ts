@@ -1,6 +1,5 @@
-import { workloadIdOf } from "../../scheduler.ts";
+import { podsUnder, withStatus, workloadIdOf } from "../../../kubernetes-model/index.ts";
 import type { SeenPod, SeenTargetGroup, Snapshot } from "../../snapshot.ts";
-import { podsUnder, withStatus } from "./budgets.ts";
 import type { Draft } from "./draft.ts";
 import { podsBehind, withEndpoints } from "./services.ts";
 import { webhooksOn } from "./webhooks.ts";

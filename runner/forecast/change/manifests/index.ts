@@ -1,6 +1,6 @@
 /** Lays rendered Kubernetes manifests over a snapshot. */
+import { Scheduler } from "../../../kubernetes-model/index.ts";
 import type { V1Deployment } from "../../../platform/index.ts";
-import { Scheduler } from "../../scheduler.ts";
 import type { Part, Snapshot } from "../../snapshot.ts";
 import type { Overlay } from "../overlay.ts";
 import { applyBudget } from "./budgets.ts";

@@ -1,12 +1,20 @@
 /** Where a workload's pods are after a change, and where that can't be told. */
 import { hashOf, isDaemon } from "../../../core/index.ts";
-import { rolloutLimits, type PlacementRule } from "../../declared.ts";
-import { selectsNode, toleratesNode } from "../../room.ts";
-import type { Scheduler } from "../../scheduler.ts";
+import {
+  belongsOn,
+  isMetByNewNode,
+  rollDaemonSet,
+  rollDeployment,
+  rolloutLimits,
+  rollStatefulSet,
+  scalesNodes,
+  survivors,
+  type Rollout,
+  type Scheduler,
+} from "../../../kubernetes-model/index.ts";
 import type { SeenNode, SeenPod, Snapshot } from "../../snapshot.ts";
 import type { Draft, Notes } from "./draft.ts";
 import { admittedNeeds, idOf, isStateful, podMaker, priorityOf, type Workload } from "./pods.ts";
-import { rollDaemonSet, rollDeployment, rollStatefulSet, survivors, type Rollout } from "./rollout.ts";
 import { hostnameKey, spreadStrength, zoneKey } from "./safeguards.ts";
 
 export interface Update {
@@ -25,7 +33,7 @@ export function needsOtherPlaces({ live, next }: Pick<Update, "live" | "next">):
 
 export function nodesOfDaemon(next: Workload, live: Workload | undefined, snapshot: Snapshot): SeenNode[] {
   const needs = admittedNeeds(next, live, snapshot);
-  return snapshot.nodes.filter((node) => selectsNode(needs, node) && toleratesNode(needs, node));
+  return snapshot.nodes.filter((node) => belongsOn(needs, node));
 }
 
 /** Moves the workload's pods in the scheduler. @returns false if it can't tell where to, and has left them alone */
@@ -82,27 +90,12 @@ export function place(update: Update, scheduler: Scheduler, draft: Draft, notes:
 /** A node may have got a taint or lost a label since a pod was scheduled on it. */
 function mayStay({ live, next }: Update, pods: readonly SeenPod[], scheduler: Scheduler, snapshot: Snapshot): boolean {
   const needs = admittedNeeds(next, live, snapshot);
-  return pods
-    .flatMap((pod) => scheduler.nodeOf(pod) ?? [])
-    .every((node) => selectsNode(needs, node) && toleratesNode(needs, node));
+  return pods.flatMap((pod) => scheduler.nodeOf(pod) ?? []).every((node) => belongsOn(needs, node));
 }
 
 function mayMakeRoom(pod: SeenPod, scheduler: Scheduler, snapshot: Snapshot): string | undefined {
   if (scheduler.mayPreempt(pod)) return "they may evict pods of a lower priority";
   return scalesNodes(snapshot) ? "the cluster's autoscaler may add one" : undefined;
-}
-
-function scalesNodes({ nodes, workloads }: Snapshot): boolean {
-  return (
-    nodes.some(
-      ({ labels }) => "karpenter.sh/nodepool" in labels || labels["eks.amazonaws.com/compute-type"] === "fargate",
-    ) || workloads.some(({ ref, wants }) => wants > 0 && /cluster-autoscaler|karpenter/.test(ref))
-  );
-}
-
-/** A new node is in no new zone, and has no pods to be near to. */
-function isMetByNewNode({ kind, required, topologyKey, minDomains = 1 }: PlacementRule): boolean {
-  return !required || (kind === "spread" ? minDomains === 1 : kind === "anti-affinity" && topologyKey === hostnameKey);
 }
 
 /** What else may keep its pods from being scheduled. */

@@ -1,8 +1,7 @@
 /** The pods that a workload's controller makes from a template, once admission has added to them. */
 import { hashOf, isDaemon, nameInRef, type Labels } from "../../../core/index.ts";
+import { defaultTolerations, labelsOf, workloadIdOf, type PodMaker } from "../../../kubernetes-model/index.ts";
 import { podNameLabel } from "../../reading/services.ts";
-import { toleratesNode } from "../../room.ts";
-import { labelsOf, workloadIdOf } from "../../scheduler.ts";
 import type { PodNeeds, SeenPod, SeenWorkload, Snapshot, WorkloadSpec } from "../../snapshot.ts";
 import type { Draft } from "./draft.ts";
 
@@ -10,7 +9,6 @@ export type Workload = SeenWorkload & { readonly spec: WorkloadSpec };
 
 export const idOf = ({ namespace, ref }: Pick<SeenWorkload, "namespace" | "ref">): string => `${namespace}/${ref}`;
 export const isStateful = ({ ref }: SeenWorkload): boolean => ref.startsWith("statefulset/");
-export const ordinalOf = ({ name }: SeenPod): number => Number(name.split("-").at(-1));
 
 function sampleOf(workload: SeenWorkload | undefined, { pods }: Snapshot): SeenPod | undefined {
   const own = pods.filter((pod) => pod.workload === workload?.ref && pod.namespace === workload?.namespace);
@@ -53,28 +51,15 @@ export function admittedNeeds(next: Workload, live: Workload | undefined, snapsh
       ({ key }) => !key?.startsWith("node.kubernetes.io/") && !declared.tolerations.some((one) => one.key === key),
     ),
   ];
-  const conditions = [
-    "not-ready",
-    "unreachable",
-    // Not a kind: these are conditions of a node.
-    ...(isDaemon(next) ? ["unschedulable", "disk-pressure", "memory-pressure", "pid-pressure"] : []),
-  ];
-  const defaults = conditions
-    .map((condition) => `node.kubernetes.io/${condition}`)
-    .filter((key) => !toleratesNode(needs, { taints: [{ key, value: "", effect: "NoExecute" }] }))
-    .map((key) => ({ key, operator: "Exists", ...(!isDaemon(next) && { effect: "NoExecute", seconds: 300 }) }));
   return {
     ...needs,
     cpuMilli: needs.cpuMilli + Math.max(0, actual.cpuMilli - declared.cpuMilli),
     memoryBytes: needs.memoryBytes + Math.max(0, actual.memoryBytes - declared.memoryBytes),
     priority: priorityOf(next.spec, snapshot) ?? actual.priority,
     selector: { ...without(actual.selector, declared.selector), ...needs.selector },
-    tolerations: [...tolerations, ...defaults],
+    tolerations: [...tolerations, ...defaultTolerations(needs, isDaemon(next))],
   };
 }
-
-/** Makes a Pending pod: the one with an ordinal, or the successor of a live one, whose name it keeps. */
-export type PodMaker = (slot: number | SeenPod) => SeenPod;
 
 export function podMaker(
   next: Workload,

@@ -1,11 +1,15 @@
 /** Risks that only a change reveals: many workloads have no budget, but losing one is a step back. */
 import { count, isDaemon, nameInRef } from "../../../core/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
-import { rolloutLimits } from "../../declared.ts";
+import {
+  budgetSelects,
+  labelsOf,
+  matchesSelector,
+  minHealthy,
+  stopsAllPods,
+  workloadIdOf,
+} from "../../../kubernetes-model/index.ts";
 import type { Finding } from "../../risk.ts";
-import { labelsOf, workloadIdOf } from "../../scheduler.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
-import { minHealthy } from "./budgets.ts";
 import { idOf, type Workload } from "./pods.ts";
 
 export const zoneKey = "topology.kubernetes.io/zone";
@@ -49,7 +53,7 @@ const checks: Readonly<Record<string, Check>> = {
     );
   },
   "budget-dropped"(was, is) {
-    const protecting = (state?: State) => state?.budgets.find(({ says, pods }) => minHealthy(says, pods) > 0);
+    const protecting = (state?: State) => state?.budgets.find((budget) => minHealthy(budget) > 0);
     const lost = protecting(was);
     return (
       lost !== undefined &&
@@ -91,8 +95,7 @@ const checks: Readonly<Record<string, Check>> = {
     };
   },
   "rollout-at-once"(was, { workload }) {
-    const stopsAll = ({ ref, spec, wants }: Workload): boolean =>
-      rolloutLimits(ref, spec.strategy, wants).unavailable >= wants;
+    const stopsAll = ({ ref, spec, wants }: Workload): boolean => stopsAllPods(ref, spec.strategy, wants);
     const { type, maxUnavailable } = workload.spec.strategy;
     return (
       was !== undefined &&
@@ -133,9 +136,7 @@ function statesOf(snapshot: Snapshot): Map<string, State> {
         const id = idOf(workload);
         const pods = podsOf.get(id) ?? [];
         const selecting = (pod: SeenPod) =>
-          (budgetsIn.get(pod.namespace) ?? []).filter(
-            ({ selector }) => selector && matchesSelector(selector, labelsOf(pod, snapshot)),
-          );
+          (budgetsIn.get(pod.namespace) ?? []).filter((budget) => budgetSelects(budget, labelsOf(pod, snapshot)));
         // A primary and its replicas may each have their own.
         const [budgets = []] = [...Map.groupBy(pods, ({ labels }) => labels).values()]
           .map(([pod]) => selecting(pod!))

@@ -1,8 +1,7 @@
 import { hashOf } from "../../../core/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { labelsOf, matchesSelector, workloadIdOf } from "../../../kubernetes-model/index.ts";
 import type { V1Service } from "../../../platform/index.ts";
 import { listedServiceOf, servicesOf } from "../../reading/services.ts";
-import { labelsOf, workloadIdOf } from "../../scheduler.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
 import { addsPlainLabel, changedFields, type Change } from "./changes.ts";
 import { findIn, replacing, type Draft } from "./draft.ts";

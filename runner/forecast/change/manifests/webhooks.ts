@@ -1,7 +1,7 @@
 import { hashOf } from "../../../core/index.ts";
+import { labelsOf, workloadIdOf } from "../../../kubernetes-model/index.ts";
 import type { V1ValidatingWebhookConfiguration } from "../../../platform/index.ts";
 import { configurationOf, webhooksFor } from "../../reading/webhooks.ts";
-import { labelsOf, workloadIdOf } from "../../scheduler.ts";
 import type { Admission, SeenWebhook, Snapshot } from "../../snapshot.ts";
 import { changedFields, type Change } from "./changes.ts";
 import { replacing, type Draft, type Notes } from "./draft.ts";

@@ -1,10 +1,8 @@
 import { count, hashOf, isDaemon } from "../../../core/index.ts";
+import { heldBack, podsUnder, rolloutLimits, type Scheduler } from "../../../kubernetes-model/index.ts";
 import type { V1Deployment } from "../../../platform/index.ts";
-import { rolloutLimits, type Strategy } from "../../declared.ts";
 import { workloadOf } from "../../reading/workload.ts";
-import type { Scheduler } from "../../scheduler.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
-import { podsUnder } from "./budgets.ts";
 import { changedFields, type Change } from "./changes.ts";
 import { noteDefects } from "./defects.ts";
 import { findIn, replacing, type Draft, type Notes } from "./draft.ts";
@@ -126,11 +124,6 @@ function resourcesOf({ namespace, name }: Change<unknown>, ref: string, pods: Se
   const services = snapshot.services.filter((one) => one.namespace === namespace && one.workloads.includes(ref));
   const budgets = snapshot.budgets.filter((one) => podsUnder(one, snapshot, pods).length > 0);
   return [...new Set([{ name }, ...services, ...budgets].map((one) => `${namespace}/${one.name}`))];
-}
-
-/** How many pods keep the old template. */
-function heldBack({ type, partition }: Strategy): number {
-  return type === "OnDelete" || type === "Paused" ? Infinity : partition;
 }
 
 function noteScaling(live: Workload, next: Workload, isOmitted: boolean, notes: Notes): void {

@@ -1,5 +1,5 @@
 /** What follows for pods, members and targets once all machines are where the plan puts them. */
-import { schedulePending } from "../../scheduler.ts";
+import { schedulePending } from "../../../kubernetes-model/index.ts";
 import type { SeenPod, SeenTargetGroup, Snapshot } from "../../snapshot.ts";
 import type { Draft } from "./draft.ts";
 

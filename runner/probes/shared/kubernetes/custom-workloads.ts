@@ -2,8 +2,8 @@
 import type { Select } from "../../../../scenarios/select.ts";
 import { isOwnedBy, nameInRef, type ClusterWatch, type WatchedPod, type WatchedWorkload } from "../../../core/index.ts";
 import { isOwnPod, workloadKey } from "../../../kinds/index.ts";
+import { isActivePod } from "../../../kubernetes-model/index.ts";
 import { listWorkloads } from "../../../platform/index.ts";
-import { isAlive } from "./standing.ts";
 
 const builtIn = ["deployments", "statefulsets", "daemonsets"] as const;
 
@@ -33,7 +33,8 @@ export async function ownerMatcher(
 export function podsOfOthers(pods: Iterable<WatchedPod>, workloads: readonly WatchedWorkload[]): WatchedPod[] {
   const known = new Set(workloads.map(keyOfWorkload));
   return [...pods].filter(
-    (pod) => pod.workload !== undefined && !pod.apart && isAlive(pod) && !isOwnPod(pod) && !known.has(workloadKey(pod)),
+    (pod) =>
+      pod.workload !== undefined && !pod.apart && isActivePod(pod) && !isOwnPod(pod) && !known.has(workloadKey(pod)),
   );
 }
 

@@ -7,8 +7,8 @@ import {
   type ScalingReading,
   type WatchedPod,
 } from "../../../core/index.ts";
+import { isActivePod } from "../../../kubernetes-model/index.ts";
 import { totalAmount, type Amounts } from "../../../platform/index.ts";
-import { isAlive } from "./standing.ts";
 
 /** A ready pod's latest sample. */
 export interface UsageSample {
@@ -30,7 +30,7 @@ export interface ScalingInput {
 
 export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingInput): ScalingReading {
   const { desired, min, max, replicas, scalingTo, tolerance, obstacle } = autoscaler;
-  const alive = pods.filter(isAlive);
+  const alive = pods.filter(isActivePod);
   const ready = alive.filter((pod) => pod.ready).length;
   const pending = alive.filter(({ node, waits }) => node === undefined && waits?.reason === "Unschedulable");
   const terminating = pods.filter((pod) => pod.terminating).length;

@@ -9,6 +9,7 @@ import type {
   WatchedWorkload,
 } from "../../../core/index.ts";
 import { isNodeOf, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
+import { isActivePod } from "../../../kubernetes-model/index.ts";
 import { servesInLostZone, shortfallOf, withSpared, type Count } from "../lost-zones.ts";
 import { missingContainersSince } from "./missing-containers.ts";
 
@@ -293,10 +294,6 @@ function addStanding(count: { good: number; unknown: number; spared?: number }, 
   else if (standing === "spared") count.spared = (count.spared ?? 0) + by;
 }
 
-export function isAlive({ phase, terminating }: WatchedPod): boolean {
-  return !terminating && phase !== "Succeeded" && phase !== "Failed";
-}
-
 interface TallyInput {
   readonly context: StandingContext & Pick<ProbeContext, "name" | "inForce">;
   readonly pods: WatchedCollection<WatchedPod>;
@@ -332,11 +329,11 @@ export class PodTally {
       (uid) => pods.items.get(uid) && `${pods.items.get(uid)!.namespace} ${pods.items.get(uid)!.workload}`,
     );
     this.#missingFrom = missingContainersSince(
-      [...pods.items.values()].filter(isAlive),
+      [...pods.items.values()].filter(isActivePod),
       workloads,
       context.inForce("rollout-restart") === undefined,
     );
-    answers?.ask(name, pods, (pod) => isAlive(pod) && keyOf(pod) !== undefined);
+    answers?.ask(name, pods, (pod) => isActivePod(pod) && keyOf(pod) !== undefined);
     this.collections = [noticedLate(pods, context), ...[nodes, heartbeats, answers].filter((one) => one !== undefined)];
     this.#ends = [
       pods.onChange(({ before, after }) => this.#touched.add((after ?? before)!.uid)),
@@ -376,7 +373,7 @@ export class PodTally {
 
   #recount(uid: string): void {
     const pod = this.#input.pods.items.get(uid);
-    const key = pod && isAlive(pod) ? this.#input.keyOf(pod) : undefined;
+    const key = pod && isActivePod(pod) ? this.#input.keyOf(pod) : undefined;
     const before = this.#counted.get(uid);
     if (before) addStanding(this.#counts.get(before.key)!, before.standing, -1);
     this.#incomplete.delete(uid);

@@ -10,6 +10,7 @@ import {
   type WatchedPod,
 } from "../../../core/index.ts";
 import { describeSelect, type OpenProbe, type ProbeContext } from "../../../kinds/index.ts";
+import { isActivePod } from "../../../kubernetes-model/index.ts";
 import {
   inFewWords,
   isForbidden,
@@ -25,7 +26,6 @@ import { scalingRecorder } from "../scaling.ts";
 import { requireKubernetes, watchedStream } from "../watches.ts";
 import { collectionsOf, ownerMatcher } from "./custom-workloads.ts";
 import { scalingReadingOf, type UsageSample } from "./scaling-reading.ts";
-import { isAlive } from "./standing.ts";
 
 const pollEveryMs = 1_000;
 
@@ -163,7 +163,7 @@ function usageSampler(client: KubernetesClient, namespace: string, atFirst: read
   const timestamps = new Map<string, Set<string | undefined>>();
   let requests: ReadonlyMap<string, Amounts> = new Map();
   return async (pods: readonly WatchedPod[], signal: AbortSignal): Promise<UsageSample[]> => {
-    const ready = pods.filter((pod) => pod.ready && isAlive(pod));
+    const ready = pods.filter((pod) => pod.ready && isActivePod(pod));
     if (ready.length === 0) return [];
     const shared = Object.entries(ready[0]!.labels).filter(([key, value]) =>
       ready.every(({ labels }) => labels[key] === value),
@@ -196,7 +196,7 @@ function quotaFinder(client: KubernetesClient, namespace: string, workload: stri
     (kind === "ReplicaSet" && name.replace(/-\w+$/, "") === nameInRef(workload));
   return async (pods: readonly WatchedPod[], desired: number, signal: AbortSignal): Promise<string | undefined> => {
     const waitsForTurn = workload.startsWith("statefulset/") && pods.some(({ ready }) => !ready);
-    shortPolls = pods.filter(isAlive).length < desired && !waitsForTurn ? shortPolls + 1 : 0;
+    shortPolls = pods.filter(isActivePod).length < desired && !waitsForTurn ? shortPolls + 1 : 0;
     if (shortPolls < 3) return undefined;
     const scope = { namespace, fieldSelector: "reason=FailedCreate" };
     const events = await client.all(resources.events, scope, (one: FailedCreate) => (isOwn(one) ? one : undefined), {

@@ -1,5 +1,6 @@
 /** What Kubernetes knows of a machine: whether its kubelet reports, and its boot id. */
 import { z } from "zod";
+import { readyConditionOf } from "../../../../kubernetes-model/index.ts";
 import { resources, type V1Node } from "../../../../platform/index.ts";
 import type { ReadContext, Reading, Source, Survey } from "./source.ts";
 
@@ -17,7 +18,7 @@ function summarize({ metadata, spec, status }: V1Node) {
     name: metadata?.name ?? "",
     boot: status?.nodeInfo?.bootID ?? "",
     // `False` comes from a kubelet that still gets through; `Unknown` is set once its heartbeats have stopped.
-    ready: status?.conditions?.find(({ type }) => type === "Ready")?.status,
+    ready: readyConditionOf({ status })?.status,
   };
 }
 

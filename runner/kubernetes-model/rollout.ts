@@ -1,12 +1,15 @@
 /** What the controllers do to a workload's pods. Each function changes the pods in the scheduler. */
-import { rolloutLimits } from "../../declared.ts";
-import type { Scheduler } from "../../scheduler.ts";
-import type { SeenNode, SeenPod } from "../../snapshot.ts";
-import { idOf, ordinalOf, type PodMaker, type Workload } from "./pods.ts";
+import type { ClusterWorkload, Constraints } from "./cluster.ts";
+import type { Scheduler } from "./scheduler.ts";
+import type { SeenNode, SeenPod, Strategy } from "./schemas.ts";
+import { rolloutLimits } from "./strategy.ts";
+
+/** Makes a Pending pod: the one with an ordinal, or the successor of a live one, whose name it keeps. */
+export type PodMaker = (slot: number | SeenPod) => SeenPod;
 
 export interface Rollout {
   readonly scheduler: Scheduler;
-  readonly workload: Workload;
+  readonly workload: ClusterWorkload & { readonly spec: Constraints & { readonly strategy: Strategy } };
   readonly makePod: PodMaker;
   /** Its pods are replaced. */
   readonly rolls: boolean;
@@ -19,6 +22,9 @@ export interface Rollout {
   readonly staysPut: "always" | "if-allowed" | "no";
 }
 
+const ordinalOf = ({ name }: SeenPod): number => Number(name.split("-").at(-1));
+const podsOf = ({ scheduler, workload: { namespace, ref } }: Rollout): SeenPod[] =>
+  scheduler.podsOf(`${namespace}/${ref}`);
 const isPlaced = ({ node }: SeenPod): boolean => node !== undefined;
 
 /** Adds a pod on the best node, or as Pending. */
@@ -49,7 +55,7 @@ function replace(rollout: Rollout, old: readonly SeenPod[]): SeenPod[] {
 export function rollDeployment(rollout: Rollout, kept: readonly SeenPod[]): void {
   const { scheduler, workload, makePod, rolls } = rollout;
   const reset = (): void => {
-    for (const pod of scheduler.podsOf(idOf(workload))) scheduler.remove(pod);
+    for (const pod of podsOf(rollout)) scheduler.remove(pod);
     for (const pod of kept) scheduler.add(pod);
   };
   reset();
@@ -87,7 +93,7 @@ function tryRollingUpdate(rollout: Rollout, kept: readonly SeenPod[]): boolean {
 /** Pods are created from the lowest ordinal up and replaced from the highest down, until one stays Pending. */
 export function rollStatefulSet(rollout: Rollout): void {
   const { scheduler, workload, makePod, rolls } = rollout;
-  const old = new Map(scheduler.podsOf(idOf(workload)).map((pod) => [ordinalOf(pod), pod]));
+  const old = new Map(podsOf(rollout).map((pod) => [ordinalOf(pod), pod]));
   for (const [ordinal, pod] of old) if (ordinal >= workload.wants) scheduler.remove(pod);
   for (let ordinal = 0; ordinal < workload.wants; ordinal += 1)
     if (!old.has(ordinal) && !isPlaced(schedule(rollout, makePod(ordinal)))) return;
@@ -102,7 +108,7 @@ export function rollStatefulSet(rollout: Rollout): void {
 export function rollDaemonSet(rollout: Rollout, nodes: readonly SeenNode[]): void {
   const { scheduler, workload, makePod, rolls, staysPut } = rollout;
   const { surge, unavailable } = rolloutLimits(workload.ref, workload.spec.strategy, nodes.length);
-  const old = new Map(scheduler.podsOf(idOf(workload)).map((pod) => [pod.node, pod]));
+  const old = new Map(podsOf(rollout).map((pod) => [pod.node, pod]));
   for (const [node, pod] of old) if (!nodes.some(({ name }) => name === node)) scheduler.remove(pod);
   let pending = 0;
   for (const [index, { name, ready, cordoned }] of nodes.entries()) {

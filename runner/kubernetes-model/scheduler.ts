@@ -1,20 +1,17 @@
-import type { Labels } from "../core/index.ts";
-import { matchesSelector } from "../kubernetes-model/index.ts";
-import type { PlacementRule } from "./declared.ts";
-import { placesOf } from "./places.ts";
-import { candidatesFor, occupy, roomOf, selectsNode, toleratesNode, type Room } from "./room.ts";
-import type { SeenNode, SeenPod, Snapshot, WorkloadSpec } from "./snapshot.ts";
-
-type Constraints = Pick<WorkloadSpec, "rules" | "hostPorts">;
+import { capacityOf, isEnough, nodesWithRoom, occupy, type NodeCapacity } from "./capacity.ts";
+import { labelsOf, workloadIdOf, type Cluster, type ClusterVolume, type Constraints } from "./cluster.ts";
+import { selectsNode, toleratesNode } from "./nodes.ts";
+import type { PlacementRule, SeenNode, SeenPod } from "./schemas.ts";
+import { matchesSelector } from "./selectors.ts";
 
 /**
  * Places pods by the filters of kube-scheduler. Among the nodes that pass, it spreads a workload over zones and nodes,
  * which the real one prefers by default but doesn't guarantee. It preempts nothing.
  */
 export class Scheduler {
-  readonly #snapshot: Snapshot;
-  readonly #room: Room;
-  readonly #volumes: ReadonlyMap<string, Snapshot["volumes"][number]>;
+  readonly #cluster: Cluster;
+  readonly #nodes: ReadonlyMap<string, NodeCapacity>;
+  readonly #volumes: ReadonlyMap<string, ClusterVolume>;
   readonly #specs: ReadonlyMap<string, Constraints | undefined>;
   readonly #constraints = new WeakMap<SeenPod, Constraints>();
   /** By workload. */
@@ -22,13 +19,13 @@ export class Scheduler {
   /** Those that keep other pods away, with anti-affinity or a host port. */
   readonly #repelling = new Set<SeenPod>();
 
-  /** The snapshot is left as it is. Its `needs` and `podLabels` may grow while the scheduler is in use. */
-  constructor(snapshot: Snapshot) {
-    this.#snapshot = snapshot;
-    this.#room = roomOf({ ...snapshot, pods: [] }, placesOf(snapshot).byKey);
-    this.#volumes = new Map(snapshot.volumes.map((volume) => [`${volume.namespace}/${volume.claim}`, volume]));
-    this.#specs = new Map(snapshot.workloads.map(({ namespace, ref, spec }) => [`${namespace}/${ref}`, spec]));
-    for (const pod of snapshot.pods) this.add(pod);
+  /** The cluster is left as it is. Its `needs` and `podLabels` may grow while the scheduler is in use. */
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#nodes = new Map(cluster.nodes.map((node) => [node.name, capacityOf(node)]));
+    this.#volumes = new Map(cluster.volumes.map((volume) => [`${volume.namespace}/${volume.claim}`, volume]));
+    this.#specs = new Map(cluster.workloads.map(({ namespace, ref, spec }) => [`${namespace}/${ref}`, spec]));
+    for (const pod of cluster.pods) this.add(pod);
   }
 
   pods(): SeenPod[] {
@@ -41,10 +38,10 @@ export class Scheduler {
   }
 
   nodeOf({ node = "" }: SeenPod): SeenNode | undefined {
-    return this.#room.byName.get(node)?.node;
+    return this.#nodes.get(node)?.node;
   }
 
-  /** Adds a pod where it says that it is. @param constraints by default those of its workload in the snapshot */
+  /** Adds a pod where it says that it is. @param constraints by default those of its workload in the cluster */
   add(pod: SeenPod, constraints = this.#constraintsOf(pod)): SeenPod {
     this.#constraints.set(pod, constraints);
     this.#pods.set(workloadIdOf(pod), (this.#pods.get(workloadIdOf(pod)) ?? new Set<SeenPod>()).add(pod));
@@ -60,7 +57,7 @@ export class Scheduler {
 
   /** The nodes that can take a pod which hasn't been added, the preferred one first. */
   nodesFor(pod: SeenPod, { rules, hostPorts } = this.#constraintsOf(pod)): SeenNode[] {
-    if (this.#snapshot.unread.volumes === undefined && pod.claims?.some((claim) => this.#isMissing(pod, claim)))
+    if (this.#cluster.unread.volumes === undefined && pod.claims?.some((claim) => this.#isMissing(pod, claim)))
       return [];
     const filters = [
       ...rules.filter(({ required }) => required).map((rule) => this.#filterOf(rule, pod)),
@@ -69,9 +66,9 @@ export class Scheduler {
     const siblings = this.podsOf(workloadIdOf(pod));
     const inZone = Map.groupBy(siblings, (one) => this.nodeOf(one)?.zone);
     const onNode = Map.groupBy(siblings, ({ node }) => node);
-    return candidatesFor(pod, this.#room, this.#volumes)
-      .filter(({ left }) => left.cpuMilli >= 0 && left.memoryBytes >= 0 && left.pods >= 0)
-      .map(({ place, left }) => ({ node: this.#room.byName.get(place.name)!.node, left }))
+    return this.#withRoom(pod)
+      .filter(({ left }) => isEnough(left))
+      .map(({ on: { node }, left }) => ({ node, left }))
       .filter(({ node }) => filters.every((passes) => passes(node)))
       .map((one) => ({
         ...one,
@@ -84,7 +81,11 @@ export class Scheduler {
 
   /** Whether some node would have room for it after evicting pods of a lower priority. */
   mayPreempt(pod: SeenPod): boolean {
-    return candidatesFor(pod, this.#room, this.#volumes).some(({ left }) => Math.min(...Object.values(left)) < 0);
+    return this.#withRoom(pod).some(({ left }) => !isEnough(left));
+  }
+
+  #withRoom(pod: SeenPod) {
+    return nodesWithRoom(pod, this.#cluster.needs[pod.needs]!, [...this.#nodes.values()], this.#volumes);
   }
 
   /** Claims that are named after their pod are created with it. */
@@ -97,21 +98,21 @@ export class Scheduler {
   }
 
   #book(pod: SeenPod, pods: 1 | -1): void {
-    const room = this.#room.byName.get(pod.node ?? "");
-    if (room) occupy(room, pod, this.#snapshot.needs[pod.needs]!, pods);
+    const room = this.#nodes.get(pod.node ?? "");
+    if (room) occupy(room, this.#cluster.needs[pod.needs]!, pods);
   }
 
   #matches({ namespaces, selector, sameLabels }: PlacementRule, owner: SeenPod, other: SeenPod): boolean {
     if (!namespaces.includes(other.namespace)) return false;
-    const [own, labels] = [labelsOf(owner, this.#snapshot), labelsOf(other, this.#snapshot)];
+    const [own, labels] = [labelsOf(owner, this.#cluster), labelsOf(other, this.#cluster)];
     return matchesSelector(selector, labels) && sameLabels.every((key) => !(key in own) || own[key] === labels[key]);
   }
 
   #filterOf(rule: PlacementRule, pod: SeenPod): (node: SeenNode) => boolean {
     const { kind, topologyKey, namespaces, maxSkew = 1, minDomains = 1, honorsTaints } = rule;
-    const needs = this.#snapshot.needs[pod.needs]!;
+    const needs = this.#cluster.needs[pod.needs]!;
     const nodes = new Set(
-      this.#snapshot.nodes.filter(
+      this.#cluster.nodes.filter(
         (node) =>
           topologyKey in node.labels &&
           (kind !== "spread" || (selectsNode(needs, node) && (!honorsTaints || toleratesNode(needs, node)))),
@@ -150,24 +151,15 @@ export class Scheduler {
   }
 }
 
-const repels = ({ kind, required }: PlacementRule): boolean => required && kind === "anti-affinity";
+export const repels = ({ kind, required }: PlacementRule): boolean => required && kind === "anti-affinity";
 
-/** `shop/deployment/web` */
-export function workloadIdOf({ namespace, workload, name }: SeenPod): string {
-  return `${namespace}/${workload ?? `pod/${name}`}`;
-}
-
-export function labelsOf({ labels }: SeenPod, { podLabels }: Snapshot): Labels {
-  return podLabels?.[labels ?? -1] ?? {};
-}
-
-/** The snapshot once these of its pods are scheduled. Those that fit somewhere are ready. */
-export function schedulePending(snapshot: Snapshot, pending: readonly SeenPod[]): Snapshot {
-  const scheduler = new Scheduler(snapshot);
+/** The cluster once these of its pods are scheduled. Those that fit somewhere are ready. */
+export function schedulePending<T extends Cluster>(cluster: T, pending: readonly SeenPod[]): T {
+  const scheduler = new Scheduler(cluster);
   for (const pod of pending) {
     scheduler.remove(pod);
     const [node] = scheduler.nodesFor(pod);
     scheduler.add(node ? { ...pod, node: node.name, ready: true } : pod);
   }
-  return { ...snapshot, pods: scheduler.pods() };
+  return { ...cluster, pods: scheduler.pods() };
 }
