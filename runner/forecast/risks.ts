@@ -11,6 +11,7 @@ import {
   subnetsWithoutAddresses,
 } from "./risks/machines.ts";
 import { dataStoresInOneZone } from "./risks/managed.ts";
+import { rolloutsThatGetStuck } from "./risks/rollouts.ts";
 import {
   budgets,
   daemonsAllAtOnce,
@@ -42,6 +43,7 @@ const rules: readonly Rule[] = [
   subnetsWithoutAddresses,
   zonesWithoutRoom,
   zonesWithFewTargets,
+  rolloutsThatGetStuck,
   budgets,
   daemonsAllAtOnce,
   daemonsThatOthersNeed,

@@ -76,7 +76,7 @@ const workflows = inFolder(
 const servers = inFolder(
   "e2e",
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
-  specimen-programs large-account teardown`,
+  specimen-programs kubernetes-model large-account teardown`,
 );
 const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */

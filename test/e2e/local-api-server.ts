@@ -51,11 +51,10 @@ const readyWithinMs = 150_000;
 let assets: Promise<KubeAssets> | undefined;
 const kubeAssets = (): Promise<KubeAssets> => (assets ??= findKubeAssets({ say: (line) => console.error(line) }));
 
+export type Flags = Readonly<Record<string, string | number | boolean>>;
+
 /** Starts a program of the lab's Kubernetes release, which ends with this process at the latest. */
-export async function startKubeProgram(
-  program: KubeProgram,
-  flags: Readonly<Record<string, string | number | boolean>>,
-) {
+export async function startKubeProgram(program: KubeProgram, flags: Flags) {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const path = join((await kubeAssets()).folder, program);
   // Garbage collection is a third of the start-up work.
@@ -77,7 +76,7 @@ export async function startKubeProgram(
 }
 
 /** Waits until the cluster has its default objects. Tests use `sharedApiServer`. */
-export async function startLocalApiServer(etcdProgram = "etcd"): Promise<LocalApiServer> {
+export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags = {}): Promise<LocalApiServer> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-api-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.once("exit", remove);
@@ -131,6 +130,7 @@ export async function startLocalApiServer(etcdProgram = "etcd"): Promise<LocalAp
     }),
     // One kind bypasses the watch cache, so that a test can expire its history by compacting etcd.
     "watch-cache-sizes": "endpointslices.discovery.k8s.io#0",
+    ...moreFlags,
   };
   let program = await startKubeProgram("kube-apiserver", flags);
   const url = `https://127.0.0.1:${port}`;

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { createClient, nodes, pods, startInformer, type Client } from "../../lab/kubernetes/client/index.ts";
 import type { Pod } from "../../lab/kubernetes/objects.ts";
-import { sharedApiServer, startKubeProgram, type LocalApiServer } from "./local-api-server.ts";
+import { sharedApiServer, startKubeProgram, type Flags, type LocalApiServer } from "./local-api-server.ts";
 
 /** A real control plane with fake kubelets: pods are ready once scheduled, and gone once deleted. */
 export interface LocalCluster {
@@ -16,13 +16,23 @@ export interface LocalCluster {
 /** The pod controllers, none of which needs node heartbeats. */
 const controllers = "deployment,replicaset,daemonset,disruption,endpointslice";
 
+interface Options {
+  /** The caller closes it. By default, the shared one. */
+  readonly api?: LocalApiServer;
+  readonly controllerManager?: Flags;
+  readonly scheduler?: Flags;
+}
+
 /** @param zones by node name */
-export async function startLocalCluster(zones: Readonly<Record<string, string>>): Promise<LocalCluster> {
-  const api = await sharedApiServer();
+export async function startLocalCluster(
+  zones: Readonly<Record<string, string>>,
+  options: Options = {},
+): Promise<LocalCluster> {
+  const api = options.api ?? (await sharedApiServer());
   const flags = { kubeconfig: api.kubeconfig, "leader-elect": false, "secure-port": 0 };
   const programs = await Promise.all([
-    startKubeProgram("kube-controller-manager", { ...flags, controllers }),
-    startKubeProgram("kube-scheduler", flags),
+    startKubeProgram("kube-controller-manager", { ...flags, controllers, ...options.controllerManager }),
+    startKubeProgram("kube-scheduler", { ...flags, ...options.scheduler }),
   ]);
   // A long timeout, as the machine may be busy with other tests.
   const client = createClient({ server: api.url, token: api.adminToken, ca: api.ca, timeoutMs: 60_000 });
@@ -82,7 +92,8 @@ function playKubelets(client: Client): () => void {
     if (deletionTimestamp !== undefined)
       return void (await client.delete(pods, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } }));
     if (status?.phase !== "Pending") return;
-    const podIP = `10.21.0.${(addresses += 1)}`;
+    addresses += 1;
+    const podIP = `10.21.${addresses >> 8}.${addresses % 256}`;
     const conditions = ["PodScheduled", "Initialized", "Ready", "ContainersReady"].map(holds);
     const containerStatuses = spec.containers.map(({ name, image = "" }) => ({
       name,

@@ -83,14 +83,14 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     const skipped = isSelected(row, draft) ? whySkipped(draft, row, options) : ({ code: "not-selected" } as const);
     const obstacles = [draft.excluded, draft.obstacle].filter((one) => one !== undefined);
     const entry = skipped ? undefined : entryOf(id, { ...draft, set: { ...draft.set, ...common } }, entryIds);
-    return { id, row, draft, skipped, entry, obstacles, warnings: [] as readonly string[] };
+    return { id, row, draft, skipped, entry, obstacles, warnings: draft.warning === undefined ? [] : [draft.warning] };
   });
   const { check, signal } = options;
   const toCheck = check ? planned.filter(({ entry, obstacles }) => entry && obstacles.every(canBeLifted)) : [];
   const errors = await fewAtOnce(toCheck, maxConcurrentChecks, async (cell) => {
     signal?.throwIfAborted();
     const { obstacles, warnings } = await check!(cell.entry!, cell.obstacles);
-    Object.assign(cell, { obstacles: [...cell.obstacles, ...obstacles], warnings });
+    Object.assign(cell, { obstacles: [...cell.obstacles, ...obstacles], warnings: [...cell.warnings, ...warnings] });
   });
   if (errors.length > 0) throw errors[0];
   const cells = planned.map(

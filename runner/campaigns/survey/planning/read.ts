@@ -8,6 +8,7 @@ import {
   type Clock,
   type WatchedSlice,
 } from "../../../core/index.ts";
+import { seenNodeOf, type SeenNode } from "../../../kubernetes-model/index.ts";
 import { discover, patiently } from "../../../planning/index.ts";
 import {
   autoscalerStateOf,
@@ -46,6 +47,8 @@ export interface Platform extends View, Pick<SurveyPlan, "namespaces" | "unread"
   readonly services: ReadonlyMap<string, V1Service>;
   /** By the Service that they lead to. */
   readonly routes: ReadonlyMap<string, readonly IngressRoute[]>;
+  /** Empty if they may not be listed. */
+  readonly nodes: readonly SeenNode[];
   readonly slices: readonly WatchedSlice[];
   readonly budgets: readonly V1PodDisruptionBudget[];
   /** By `shop/deployment/web`; undefined if they may not be listed. */
@@ -71,12 +74,14 @@ export async function readSurveyed(
   const samples = new Map<string, V1Pod>();
   const exempting = new Map<string, Metadata>();
   const namespaceMarks = new Map<string, Metadata>();
+  const nodes = new Map<string, SeenNode>();
   const inspect = (resource: Resource, object: KubernetesObject): void => {
     const { metadata = {}, status } = object as V1Pod;
     const { uid = "", name = "", labels, annotations } = metadata;
     if (resource === resources.pods && [labels, annotations].some((marks) => exemptionsAmong(marks).length > 0))
       exempting.set(uid, metadata);
     if (resource === resources.namespaces) namespaceMarks.set(name, metadata);
+    else if (resource === resources.nodes) nodes.set(name, seenNodeOf(object));
     else if (withTemplates.includes(resource)) objects.set(uid, object);
     else if (resource === resources.pods && status?.phase === "Running" && !metadata.deletionTimestamp)
       samples.set(`${metadata.namespace}/${ownerOf(metadata)}`, object);
@@ -120,6 +125,7 @@ export async function readSurveyed(
     services: new Map(services.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one])),
     routes: Map.groupBy(routes, ({ service }) => service),
     ...(denied.length > 0 && { unreadRoutes: denied }),
+    nodes: [...nodes.values()],
     slices,
     budgets,
     ...(autoscalers && { autoscalers: new Map(autoscalers) }),

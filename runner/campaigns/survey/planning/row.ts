@@ -39,6 +39,7 @@ export interface DraftCell {
   readonly forecast?: ForecastOutage | undefined;
   /** A reason that only matters if it would run otherwise. */
   readonly obstacle?: SkipReason | undefined;
+  readonly warning?: string | undefined;
 }
 
 export interface View {

@@ -25,6 +25,7 @@ import {
   type Row,
 } from "./row.ts";
 import type { Settings } from "./settings.ts";
+import { stuckRolloutWarning } from "./stuck-rollout.ts";
 import { autoscalerOf, surgeCell } from "./surge.ts";
 import { freezeMs, runOverheadMs, startMs, stopMs } from "./timing.ts";
 
@@ -143,7 +144,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   const refusal: SkipReason | undefined = problem === undefined ? undefined : { code: "refused", detail: problem };
   const cellOf = (
     failure: FailureId,
-    { takes, set, estimatedMs, excluded, forecast, obstacle }: Failure,
+    { takes, set, estimatedMs, excluded, forecast, obstacle, warning }: Failure,
   ): DraftCell => {
     const isRollout = failure === "rollout";
     const watchFor = failure === "pod-frozen" ? undefined : stableFor;
@@ -158,6 +159,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
       estimatedMs: runOverheadMs + estimatedMs + (parseDuration(watchFor ?? "") ?? 0),
       excluded: policy ?? refusal ?? excluded,
       forecast,
+      warning,
       obstacle:
         obstacle ??
         notApplicable(isRollout || takes >= desired ? undefined : partial) ??
@@ -256,6 +258,7 @@ function rollout(subject: Subject): Failure {
     estimatedMs,
     excluded,
     forecast: !excluded && takes >= replicasServing(subject) ? { code } : undefined,
+    warning: stuckRolloutWarning(workload, subject.pods, subject.platform),
   };
 }
 

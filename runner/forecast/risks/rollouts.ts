@@ -1,0 +1,32 @@
+import { count, nameInRef } from "../../core/index.ts";
+import { whatBlocksSurge, workloadIdOf } from "../../kubernetes-model/index.ts";
+import type { Finding, Seen } from "../risk.ts";
+
+export function rolloutsThatGetStuck({ snapshot }: Seen): Finding[] {
+  const podsOf = Map.groupBy(snapshot.pods, workloadIdOf);
+  return snapshot.workloads.flatMap((workload): Finding[] => {
+    const { namespace, ref, wants, spec } = workload;
+    const pods = podsOf.get(`${namespace}/${ref}`) ?? [];
+    const field = whatBlocksSurge(workload, pods, snapshot);
+    if (field === undefined) return [];
+    const name = `${namespace}/${nameInRef(ref)}`;
+    const object = `Deployment ${name}`;
+    return [
+      {
+        id: `rollout-stuck ${namespace}/${ref}`,
+        severity: "medium",
+        says: `a rollout of ${name} finds no node for its extra pod`,
+        evidence: [
+          { object, field, value: `rules out every node, with ${count(wants, "replica")}` },
+          {
+            object,
+            field: "spec.strategy.rollingUpdate.maxUnavailable",
+            value: `${spec!.strategy.maxUnavailable}, so no old pod stops first`,
+          },
+        ],
+        leads: "The old pods go on serving, but no new version can be deployed.",
+        fix: `Add a node that it may use${wants > 1 ? ", or set maxUnavailable to 1" : ""}.`,
+      },
+    ];
+  });
+}
