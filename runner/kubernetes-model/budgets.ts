@@ -1,7 +1,7 @@
 /** What the disruption controller makes of a PodDisruptionBudget. */
 import type { V1LabelSelector, V1PodDisruptionBudget } from "@kubernetes/client-node";
 import type { Labels } from "../core/index.ts";
-import { labelsOf, workloadIdOf, type Cluster } from "./cluster.ts";
+import { labelsOf, type Cluster } from "./cluster.ts";
 import { podCount } from "./quantities.ts";
 import { labelSelector, type SeenBudget, type SeenPod } from "./schemas.ts";
 import { matchesSelector } from "./selectors.ts";
@@ -49,10 +49,27 @@ export function blocksEvictions(budget: SeenBudget): boolean {
 /** With the status that the disruption controller would give it. */
 export function withStatus(budget: SeenBudget, cluster: Cluster): SeenBudget {
   const own = podsUnder(budget, cluster);
-  const owners = new Set(own.map(workloadIdOf));
-  const scales = cluster.workloads.filter(({ namespace, ref }) => owners.has(`${namespace}/${ref}`));
-  const countsPods = budget.minAvailable?.endsWith("%") === false || scales.length < owners.size;
-  const pods = countsPods ? own.length : scales.reduce((sum, { wants }) => sum + wants, 0);
+  const pods = expectedPods(budget, own, cluster);
+  if (pods === undefined) return { ...budget, pods: 0, healthy: 0, allowed: 0 };
   const healthy = own.filter(({ ready }) => ready).length;
-  return { ...budget, pods, healthy, allowed: Math.max(0, healthy - minHealthy({ ...budget, pods })) };
+  const allowed = pods === 0 ? 0 : Math.max(0, healthy - minHealthy({ ...budget, pods }));
+  return { ...budget, pods, healthy, allowed };
+}
+
+/** Undefined if the controller fails, because it needs the scale of an owner that has none. */
+function expectedPods(
+  { namespace, minAvailable, maxUnavailable }: SeenBudget,
+  pods: readonly SeenPod[],
+  { workloads }: Cluster,
+): number | undefined {
+  if (minAvailable === undefined && maxUnavailable === undefined) return 0;
+  if (minAvailable?.endsWith("%") === false) return pods.length;
+  let sum = 0;
+  for (const [ref, own] of Map.groupBy(pods, ({ workload }) => workload)) {
+    if (ref === undefined) continue;
+    if (/^(daemonset|job)\//.test(ref)) return undefined;
+    // The scale of a custom resource isn't read.
+    sum += workloads.find((one) => one.ref === ref && one.namespace === namespace)?.wants ?? own.length;
+  }
+  return sum;
 }

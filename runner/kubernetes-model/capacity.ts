@@ -62,7 +62,9 @@ export function nodesWithRoom<T extends NodeCapacity>(
 }
 
 function remainder(free: Amounts, asked: Amounts): Amounts {
-  const of = (resource: keyof Amounts): number => free[resource] - asked[resource];
+  // A node that is short of a resource still takes pods that don't request it.
+  const of = (resource: keyof Amounts): number =>
+    asked[resource] === 0 ? Math.max(0, free[resource]) : free[resource] - asked[resource];
   return { cpuMilli: of("cpuMilli"), memoryBytes: of("memoryBytes"), pods: of("pods") };
 }
 

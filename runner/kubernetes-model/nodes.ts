@@ -32,7 +32,7 @@ export function seenNodeOf({ metadata, spec, status }: V1Node): SeenNode {
 
 /** Regardless of free capacity. */
 export function mayRunOn(needs: PodNeeds, node: SeenNode): boolean {
-  return node.ready && !node.cordoned && belongsOn(needs, node);
+  return node.ready && (!node.cordoned || toleratesCordon(needs)) && belongsOn(needs, node);
 }
 
 /** By its labels and taints alone, as a DaemonSet chooses its nodes. */

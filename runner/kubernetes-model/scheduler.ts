@@ -4,6 +4,8 @@ import { selectsNode, toleratesNode } from "./nodes.ts";
 import type { PlacementRule, SeenNode, SeenPod } from "./schemas.ts";
 import { matchesSelector } from "./selectors.ts";
 
+type Filter = (node: SeenNode) => boolean;
+
 /**
  * Places pods by the filters of kube-scheduler. Among the nodes that pass, it spreads a workload over zones and nodes,
  * which the real one prefers by default but doesn't guarantee. It preempts nothing.
@@ -59,8 +61,12 @@ export class Scheduler {
   nodesFor(pod: SeenPod, { rules, hostPorts } = this.#constraintsOf(pod)): SeenNode[] {
     if (this.#cluster.unread.volumes === undefined && pod.claims?.some((claim) => this.#isMissing(pod, claim)))
       return [];
+    const required = rules.filter((rule) => rule.required);
+    const { spread = [], affinity = [], "anti-affinity": apart = [] } = Object.groupBy(required, ({ kind }) => kind);
     const filters = [
-      ...rules.filter(({ required }) => required).map((rule) => this.#filterOf(rule, pod)),
+      ...spread.map((rule) => this.#withinSkew(rule, spread, pod)),
+      ...apart.map((rule) => this.#awayFrom(rule, pod)),
+      this.#nextTo(affinity, pod),
       this.#notRepelled(pod, hostPorts),
     ];
     const siblings = this.podsOf(workloadIdOf(pod));
@@ -108,32 +114,53 @@ export class Scheduler {
     return matchesSelector(selector, labels) && sameLabels.every((key) => !(key in own) || own[key] === labels[key]);
   }
 
-  #filterOf(rule: PlacementRule, pod: SeenPod): (node: SeenNode) => boolean {
-    const { kind, topologyKey, namespaces, maxSkew = 1, minDomains = 1, honorsTaints } = rule;
+  /** The node of each pod that matches all of these rules. */
+  #nodesOfMatches(rules: readonly PlacementRule[], owner: SeenPod): SeenNode[] {
+    return [...this.#pods]
+      .flatMap(([id, own]) =>
+        rules[0]!.namespaces.some((namespace) => id.startsWith(`${namespace}/`)) ? [...own] : [],
+      )
+      .filter((other) => rules.every((rule) => this.#matches(rule, owner, other)))
+      .flatMap((other) => this.nodeOf(other) ?? []);
+  }
+
+  #awayFrom(rule: PlacementRule, pod: SeenPod): Filter {
+    const countAt = counterBy(rule, this.#nodesOfMatches([rule], pod));
+    return (node) => countAt(node) === 0;
+  }
+
+  /** Only pods that match every term count for any of them. */
+  #nextTo(rules: readonly PlacementRule[], pod: SeenPod): Filter {
+    if (rules.length === 0) return () => true;
+    const homes = this.#nodesOfMatches(rules, pod);
+    const counters = rules.map((rule) => counterBy(rule, homes));
+    // The first of a group of pods that attract each other may go anywhere.
+    const isFirst = rules.every(
+      (rule) => this.#matches(rule, pod, pod) && !homes.some((home) => hasKeys(home, [rule])),
+    );
+    return (node) => hasKeys(node, rules) && (isFirst || counters.every((countAt) => countAt(node) > 0));
+  }
+
+  /** A node that lacks the key of one of `all` constraints counts for none of them. */
+  #withinSkew(rule: PlacementRule, all: readonly PlacementRule[], pod: SeenPod): Filter {
+    const { topologyKey, selector, sameLabels, maxSkew = 1, minDomains = 1, honorsTaints } = rule;
     const needs = this.#cluster.needs[pod.needs]!;
     const nodes = new Set(
       this.#cluster.nodes.filter(
-        (node) =>
-          topologyKey in node.labels &&
-          (kind !== "spread" || (selectsNode(needs, node) && (!honorsTaints || toleratesNode(needs, node)))),
+        (node) => hasKeys(node, all) && selectsNode(needs, node) && (!honorsTaints || toleratesNode(needs, node)),
       ),
     );
-    const matching = [...this.#pods]
-      .flatMap(([id, own]) => (namespaces.some((namespace) => id.startsWith(`${namespace}/`)) ? [...own] : []))
-      .filter((other) => this.#matches(rule, pod, other) && nodes.has(this.nodeOf(other)!));
-    const byDomain = Map.groupBy(matching, (other) => this.nodeOf(other)!.labels[topologyKey]);
-    const countAt = ({ labels }: SeenNode): number => byDomain.get(labels[topologyKey])?.length ?? 0;
-    const matchesItself = this.#matches(rule, pod, pod);
-    if (kind === "anti-affinity") return (node) => countAt(node) === 0;
-    // The first of a group of pods that attract each other may go anywhere.
-    if (kind === "affinity")
-      return (node) => nodes.has(node) && (countAt(node) > 0 || (matching.length === 0 && matchesItself));
+    // Unlike anywhere else, an empty selector counts no pod.
+    const isEmpty =
+      Object.keys(selector.matchLabels).length + selector.matchExpressions.length + sameLabels.length === 0;
+    const countAt = counterBy(rule, isEmpty ? [] : this.#nodesOfMatches([rule], pod).filter((node) => nodes.has(node)));
+    const itself = Number(this.#matches(rule, pod, pod));
     const domains = new Set([...nodes].map(({ labels }) => labels[topologyKey]));
     const min = domains.size < minDomains ? 0 : Math.min(...[...nodes].map(countAt));
-    return (node) => nodes.has(node) && countAt(node) + Number(matchesItself) - min <= maxSkew;
+    return (node) => nodes.has(node) && countAt(node) + itself - min <= maxSkew;
   }
 
-  #notRepelled(pod: SeenPod, ports: readonly string[]): (node: SeenNode) => boolean {
+  #notRepelled(pod: SeenPod, ports: readonly string[]): Filter {
     const taken = new Set<SeenNode>();
     const domains: (readonly [string, string])[] = [];
     for (const other of this.#repelling) {
@@ -149,6 +176,17 @@ export class Scheduler {
     }
     return (node) => !taken.has(node) && domains.every(([key, domain]) => node.labels[key] !== domain);
   }
+}
+
+function hasKeys({ labels }: SeenNode, rules: readonly PlacementRule[]): boolean {
+  return rules.every(({ topologyKey }) => topologyKey in labels);
+}
+
+/** Counts how many of `homes` are in a node's domain. */
+function counterBy({ topologyKey }: PlacementRule, homes: readonly SeenNode[]): (node: SeenNode) => number {
+  const byDomain = Map.groupBy(homes, ({ labels }) => labels[topologyKey]);
+  byDomain.delete(undefined);
+  return ({ labels }) => byDomain.get(labels[topologyKey])?.length ?? 0;
 }
 
 export const repels = ({ kind, required }: PlacementRule): boolean => required && kind === "anti-affinity";

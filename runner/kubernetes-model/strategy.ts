@@ -1,4 +1,5 @@
 /** How many pods a rollout replaces at a time. */
+import { isDaemon } from "../core/index.ts";
 import { podCount } from "./quantities.ts";
 import type { Strategy } from "./schemas.ts";
 
@@ -55,7 +56,8 @@ export function rolloutLimits(
 ): { unavailable: number; surge: number } {
   if (type !== "RollingUpdate") return { unavailable: type === "Recreate" ? replicas : 0, surge: 0 };
   const surge = podCount(maxSurge, replicas, Math.ceil);
-  const allowed = podCount(maxUnavailable, replicas, /^(deployment|rollout)\//.test(ref) ? Math.floor : Math.ceil);
+  // The API's reference says that a StatefulSet rounds up, but its controller rounds down.
+  const allowed = podCount(maxUnavailable, replicas, isDaemon({ ref }) ? Math.ceil : Math.floor);
   // If both come to 0, one pod is taken down anyway.
   return { unavailable: Math.min(Math.max(allowed, surge === 0 ? 1 : 0), Math.max(0, replicas - partition)), surge };
 }
