@@ -26,6 +26,7 @@ const grid = `
 .outcome { display: block; border: 1.5px solid transparent; border-radius: 6px; padding: 5px 8px; color: var(--ink); font-size: 12.5px; font-variant-numeric: tabular-nums; text-decoration: none; }
 a.outcome:hover { border-color: var(--ink); text-decoration: underline; }
 .outcome.held { background: color-mix(in srgb, var(--good) 60%, var(--card)); }
+.outcome.lossy { border-color: var(--inconclusive); }
 .outcome.shallow { border-color: var(--good-deep); }
 .outcome.broken { background: var(--broken); color: var(--broken-ink); font-weight: 600; }
 .outcome.predicted { border-color: var(--bad); color: var(--bad-text); font-weight: 600; }

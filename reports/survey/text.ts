@@ -77,7 +77,9 @@ export function surveyPlanText(plan: SurveyPlan, style: Style = plainStyle): str
 function shortGrid(grid: Grid, style: Style): string[] {
   const rows = grid.rows.filter(
     ({ isBroken, cells }) =>
-      isBroken || cells.length === 0 || cells.some((cell) => cell?.tone !== "held" && cell?.tone !== "shallow"),
+      isBroken ||
+      cells.length === 0 ||
+      cells.some((cell) => !cell || !["held", "lossy", "shallow"].includes(cell.tone)),
   );
   const hidden = grid.rows.length - rows.length;
   if (grid.rows.length <= max.rows || hidden === 0) return gridLines(grid, style);

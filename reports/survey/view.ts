@@ -14,7 +14,7 @@ import type { VerdictValue } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { clauses } from "../words/sentences.ts";
 import { causeWords } from "../words/survey-causes.ts";
-import { askedLines, measureNotes, shallowEvidence } from "../words/survey-requests.ts";
+import { askedLines, failedRequests, measureNotes, shallowEvidence } from "../words/survey-requests.ts";
 import {
   cellDescription,
   cellLabel,
@@ -144,15 +144,22 @@ export function resultGrids(result: SurveyResult, explained: readonly CellFindin
   });
 }
 
+function toneOf(cell: SurveyCell, service: SurveyService): GridCell["tone"] {
+  if (cell.state !== "held") return tones[cell.state];
+  if (shallowEvidence(service, cell)) return "shallow";
+  return failedRequests(cell) > 0 ? "lossy" : "held";
+}
+
 function gridCell(cell: SurveyCell, service: SurveyService): GridCell {
-  const tone = cell.state === "held" && shallowEvidence(service, cell) ? "shallow" : tones[cell.state];
+  const tone = toneOf(cell, service);
   return { tone, label: cellLabel(cell, service), description: cellDescription(cell), href: reportOf(cell) };
 }
 
 /** What goes below the grids where there is no legend. */
 export function gridNotes(result: SurveyResult, grids: readonly Grid[]): string[] {
-  const hasShallow = grids.some(({ rows }) => rows.some(({ cells }) => cells.some((cell) => cell?.tone === "shallow")));
-  return [...(hasShallow ? [surveyWords.shallow] : []), ...zoneNotes(result), ...measureNotes(result)];
+  const shown = new Set(grids.flatMap(({ rows }) => rows.flatMap(({ cells }) => cells.map((cell) => cell?.tone))));
+  const signs = (["lossy", "shallow"] as const).filter((tone) => shown.has(tone));
+  return [...signs.map((tone) => surveyWords[tone]), ...zoneNotes(result), ...measureNotes(result)];
 }
 
 export interface CellFinding extends Finding {

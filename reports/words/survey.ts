@@ -70,7 +70,7 @@ function occasionsOf(cells: readonly PlannedCell[], service: SurveyService): str
   return all.length > 2 ? `${all[0]} and in ${all.length - 1} other cases` : all.join(" and ");
 }
 
-/** `✓ 0 failed`, `✗ down 9 s`, `– exempt`. Only a cell that held under real requests has a tick. */
+/** `✓ 0 failed`, `✗ down 9 s`, `– exempt`. Only a cell that held under real requests, and lost none, has a tick. */
 export function cellLabel(cell: SurveyCell, service: SurveyService): string {
   // Where nothing failed, no zone was worse than another.
   const hasWorst = cell.zone !== undefined && (cell.state !== "held" || impactOf(cell) !== undefined);
@@ -82,7 +82,8 @@ function stateLabel(cell: SurveyCell, service: SurveyService): string {
     case "held": {
       const [shallow, failed] = [shallowEvidence(service, cell), failedRequests(cell)];
       const impact = cell.failure.startsWith("without-") && failed ? `recovered, ${failed} failed` : impactOf(cell);
-      return shallow === undefined ? `✓ ${impact ?? "0 failed"}` : `○ ${impact ?? shallow}`;
+      if (shallow !== undefined) return `○ ${impact ?? shallow}`;
+      return impact === undefined ? "✓ 0 failed" : `△ ${impact}`;
     }
     case "broken":
       return `✗ ${impactOf(cell) ?? (cell.killedPods ? `${cell.killedPods} killed` : "broken")}`;
@@ -385,12 +386,14 @@ export const verdictSigns = { held: "✓", broken: "✗", inconclusive: "?" };
 export const surveyWords = {
   legend: [
     ["held", "✓", "held"],
+    ["lossy", "△", "held, but lost requests"],
     ["shallow", "○", "held, but without real requests or scaling"],
     ["broken", "✗", "broken"],
     ["predicted", "!", "weakness found without a run"],
     ["inconclusive", "?", "no verdict"],
     ["not-run", "–", "not run"],
   ] as const,
+  lossy: "△ marks a cell that stayed within its limits, but lost requests.",
   shallow: "○ marks a cell that held, but without real requests or scaling.",
   asked: "asked → answered",
   figures: "A figure is how many requests failed, or for how long.",

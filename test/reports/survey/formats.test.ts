@@ -45,9 +45,9 @@ describe("a survey in the terminal", () => {
     const lines = surveyText(smallSurvey).trimEnd().split("\n");
     assert.deepEqual(lines.filter((line) => !line.startsWith("  GET")).slice(0, 4), [
       "workload  evicted     rollout      pod killed  pod frozen  zone's pods killed  depends on",
-      "checkout  ✗ 4 failed  ✗ 14 failed  ✓ 0 failed  ✓ 2.1 s     ✓ 0 failed          payments (hard), reviews (soft)",
+      "checkout  ✗ 4 failed  ✗ 14 failed  ✓ 0 failed  △ 2.1 s     ✓ 0 failed          payments (hard), reviews (soft)",
       "reviews   ! forecast  ✓ 0 failed   ! forecast  ! forecast  ! forecast          db (hard), cache (unknown)",
-      "payments  ✓ 0 failed  ✓ 0 failed   ✓ 0 failed  ✓ 2.1 s     – exempt            db (hard), bank.example:443 (not exercised)",
+      "payments  ✓ 0 failed  ✓ 0 failed   ✓ 0 failed  △ 2.1 s     – exempt            db (hard), bank.example:443 (not exercised)",
     ]);
     assert.equal(
       lines.at(-1),
