@@ -18,7 +18,7 @@ export async function byChange(
 ): Promise<{ readonly selected: readonly LoadedDrill["drill"][]; readonly notes: readonly string[] }> {
   const drills = loaded.map(({ drill }) => drill);
   const platform = await chooseEnvironment(namedPlatforms(options, Object.keys(suite.environments)).own);
-  if (!platform && drills.some(({ environment }) => environment === null))
+  if (!platform && !options.plan && drills.some(({ environment }) => environment === null))
     throw new ExpectedError("--change needs the platform that the change was applied to: give --env or --lab");
   // In another environment, a role may mean other machines.
   const roles = platform && drills.every(({ environment }) => environment === null) ? platform.environment.roles : {};

@@ -49,6 +49,7 @@ export const gate = command({
       repeats: true,
     },
     previous: { value: "<file>", help: "with --change: the manifests before the change", repeats: true },
+    plan: { help: "show which drills would run, and why; touches nothing", conflicts: ["junit"] },
     lockTimeout,
     seed,
     out,

@@ -11,7 +11,7 @@ import {
   type GateDrill,
   type GateResult,
 } from "../../runner/campaigns/index.ts";
-import { realClock, writeNamedFile } from "../../runner/core/index.ts";
+import { exitCodes, realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
@@ -23,7 +23,7 @@ import { warn } from "../terminal/output.ts";
 import { version } from "../version.js";
 import { readBaseline } from "./baseline-file.ts";
 import type { gate as declared } from "./command.ts";
-import { jsonOutput, tellGitHub, textOutput } from "./output.ts";
+import { jsonOutput, printSelection, tellGitHub, textOutput } from "./output.ts";
 import { kindsByEnvironment, namedPlatforms, platformsFor } from "./platforms.ts";
 import { writePage } from "./report.ts";
 import { clearJunit, confirmSuite, withSuite } from "./run-suite.ts";
@@ -49,6 +49,11 @@ export async function gateCommand(what: readonly string[], options: OptionsOf<ty
   if (before) requireEnoughRuns(before.baseline, selected);
   const isBaselineUnused = options.baseline === undefined && existsSync(baselinePath);
   const withinMs = timeBudgetMs(options) ?? suite.within;
+
+  if (options.plan) {
+    printSelection(process.stdout, { suite: suite.name, selected, notes }, json);
+    return exitCodes.held;
+  }
 
   const own = listed.filter(({ drill }) => selected.includes(drill) && drill.environment === null);
   if (own.length > 0 && named.own.env === undefined && named.own.lab === undefined) return inOneLab(own, kinds, json);
@@ -110,7 +115,7 @@ function inOneLab(drills: readonly LoadedDrill[], kinds: Kinds, quiet: boolean):
 }
 
 function describe(suite: string, drills: readonly GateDrill[], environment: string): string {
-  const runs = drills.map(({ id, title, repeat }) => `  ${id}: ${title}${repeat === 1 ? "" : `, ${repeat} times`}\n`);
+  const runs = drills.map((drill) => `${selectionWords.drill(drill)}\n`);
   // Not about a run: a question before one.
   return `gate ${suite} would run in ${environment}:\n${runs.join("")}`;
 }

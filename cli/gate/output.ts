@@ -1,10 +1,11 @@
 import type { Style } from "../../reports/format.ts";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
+import { selectionWords } from "../../reports/words/gate-selection.ts";
 import { waitingFor, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { visible } from "../../reports/words/untrusted.ts";
-import type { GateResult, PlannedRun, Reporter } from "../../runner/campaigns/index.ts";
+import type { GateDrill, GateResult, PlannedRun, Reporter } from "../../runner/campaigns/index.ts";
 import { tellCi } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 
@@ -50,6 +51,21 @@ export function jsonOutput(out: NodeJS.WriteStream): GateOutput {
       print("gate.ended", { ...rest, runs: runs.length, retried: retried.length, notRun: notRun.length, paths });
     },
   };
+}
+
+/** For `--plan`. */
+export function printSelection(
+  out: NodeJS.WriteStream,
+  { suite, selected, notes }: Pick<GateResult, "suite" | "notes"> & { readonly selected: readonly GateDrill[] },
+  json: boolean,
+): void {
+  const drills = selected.map(({ id, title, repeat }) => ({ id, title, repeat }));
+  const lines = json
+    ? [JSON.stringify({ type: "gate.planned", schemaVersion: 1, suite, drills, notes })]
+    : [...notes, selectionWords.wouldRun(suite, drills.length), ...drills.map(selectionWords.drill)].map((line) =>
+        visible(line),
+      );
+  out.write(`${lines.join("\n")}\n`);
 }
 
 /** On GitHub Actions: writes the step summary, and annotates the drills' lines with what broke. */

@@ -13,6 +13,8 @@ function reasonText(concern: Concern | undefined): string {
   switch (concern.reason) {
     case "targets":
       return `selected because ${concern.address} changes`;
+    case "linked":
+      return `selected because ${concern.address} changes, and is linked to ${concern.linked}`;
     case "may-reach":
       return `selected because ${concern.address} changes, and may be involved`;
     case "unbounded":

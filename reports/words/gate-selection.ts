@@ -1,12 +1,16 @@
 /** What a gate leaves out, and why. */
 import { advice } from "../../runner/core/advice.ts";
-import type { Uncompared } from "../../runner/campaigns/index.ts";
+import type { GateDrill, Uncompared } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 
 export const selectionWords = {
   kept: (option: string, kept: number, of: number) => `${option} selects ${kept} of ${count(of, "drill")}.`,
   changed: (files: number, range: string, hasSuite: boolean) =>
     `${count(files, "file")} changed in ${range}${hasSuite ? ", including the suite" : ""}.`,
+  wouldRun: (suite: string, drills: number) =>
+    `gate ${suite} would run ${drills === 0 ? "no drill." : `${count(drills, "drill")}:`}`,
+  drill: ({ id, title, repeat }: Pick<GateDrill, "id" | "title" | "repeat">) =>
+    `  ${id}: ${title}${repeat === 1 ? "" : `, ${repeat} times`}`,
   unnamed: (drills: readonly string[]) => `No pattern of gate.paths calls for ${listed(drills)}.`,
   unusedEnvironment: (file: string) =>
     `warning: without --env, a gate uses a temporary lab, not ${file}. To test your platform, add: --env ${file}`,

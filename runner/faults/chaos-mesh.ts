@@ -109,6 +109,7 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
       .optional()
       .describe("For `NetworkChaos`: only between the selected pods and these; `target` in Chaos Mesh"),
   }),
+  involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
   selects: podSelects,
   needs: ["kubernetes"],
   permissions: {

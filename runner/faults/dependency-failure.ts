@@ -81,6 +81,7 @@ const wayOf = (record: UndoRecord | null) => (hasPolicy(record) ? byPolicy : has
 
 export default defineFault<Failure>({
   ...about,
+  involves: ({ select = {} }) => [select, { isUnbounded: true }],
   selects: [...new Set([...podSelects, ...machineSelects])],
   permissions: { ...podPermissions, eitherPlatform: true },
   conditionalPermissions: [

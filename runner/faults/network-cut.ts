@@ -42,6 +42,7 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
   description:
     "Packets are dropped on the machines themselves, including those of open connections and containers. The SSH connection of firedrill is not affected.",
   undoneBy: "removing the nftables rules that drop packets",
+  involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
   example: { for: "20s", select: { leader: true }, peers: { role: "etcd" }, direction: "in" },
   schema: z.strictObject({
     peers: peersSchema

@@ -52,6 +52,7 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
   description:
     "Affects outgoing packets; loss and bandwidth also affect incoming ones. Container traffic is included. The SSH connection of firedrill is not affected.",
   undoneBy: "removing the queues and rules that it created",
+  involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
   example: { for: "1m", select: { role: "etcd", zone: "any" }, loss: "10%" },
   schema: z.strictObject({
     delay: positiveDuration

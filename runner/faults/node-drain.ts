@@ -79,6 +79,10 @@ export default defineFault<Spec>({
       .optional()
       .describe("Deletes the pods at once instead, without a grace period and whatever their disruption budgets say"),
   }),
+  involves: ({ select = {}, workloads = [] }) => [
+    select,
+    ...workloads.map((id) => ({ namespace: id.split("/")[0], owner: id.slice(id.indexOf("/") + 1) })),
+  ],
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
   permissions: { iam: [], rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },

@@ -14,6 +14,7 @@ import type {
 import type { Environment } from "../environment/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
 import type { EventRight } from "./event-rights.ts";
+import type { Involving } from "./involved.ts";
 
 /** One outside check of a fault's effect on one resource. */
 export interface EffectCheck {
@@ -253,7 +254,7 @@ interface FaultCore<P> {
 }
 
 /** For a fault that the guard or the checks of permissions have to treat specially. */
-interface Guarded<P> {
+interface Guarded<P> extends Involving<FaultSpec & P> {
   /**
    * It hits a process, disk, clock or resource, so it never takes out a zone, however small. By default, a zone is lost
    * with its last machine.

@@ -123,6 +123,7 @@ export {
 } from "./role-holders.ts";
 export { candidatePods, watchRole, type RoleWatchContext } from "./role-watch.ts";
 export type { EventRight } from "./event-rights.ts";
+export type { Involved } from "./involved.ts";
 export { lookupsHitBy, type NamedLookup } from "./lookups.ts";
 export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./mesh-selection.ts";
 export {

@@ -28,6 +28,7 @@ import type {
   World,
 } from "../platform/index.ts";
 import type { EventRight } from "./event-rights.ts";
+import type { Involving } from "./involved.ts";
 import type { FaultContext, Permissions } from "./fault.ts";
 import type { ServiceSupport } from "./service-requests.ts";
 import type { Backends } from "./services.ts";
@@ -340,7 +341,7 @@ interface Guarded<P> {
 }
 
 /** For a probe that has something to tell `plan`. */
-interface Plannable<P> {
+interface Plannable<P> extends Involving<ProbeSpec & P> {
   /** Set by `withService`. */
   readonly service?: ServiceSupport;
   /** Completes its settings from the cluster, before `preflight`. @throws ExpectedError when it can't */

@@ -129,6 +129,13 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
         host.startsWith(`${clusterIp}:`) ? host.replace(clusterIp, name) : host;
       return { ...traffic, hosts: traffic.hosts.map(byName) };
     },
+    involves(spec) {
+      const ref = named(spec);
+      if (ref) return [{ namespace: ref.namespace, owner: ref.workload, service: ref.name ?? "*" }];
+      const [, service, namespace] =
+        /^(?:\w+:\/\/)?([a-z\d-]+)\.([a-z\d-]+)\.svc(?:\.cluster\.local)?(?:[:/]|$)/.exec(String(spec[key])) ?? [];
+      return [service === undefined ? {} : { namespace, service }];
+    },
     requests: (spec) => kind.requests?.(provisional(spec)),
     sideEffect: (spec, environment) => kind.sideEffect?.(provisional(spec), environment),
   };

@@ -23,6 +23,7 @@ export default defineProbe<{ atLeast: number }>({
   schema: z.strictObject({
     atLeast: z.int().min(1).default(1).describe("How many ready addresses each Service must have"),
   }),
+  involves: ({ select = {} }) => (select.names ?? ["*"]).map((service) => ({ ...select, service })),
   selects: ["namespace", "names", "owner"],
   permissions: {
     iam: [],

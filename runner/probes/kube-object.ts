@@ -61,6 +61,7 @@ export default defineProbe<Settings>({
   ],
   example: { object: "cluster.postgresql.cnpg.io/main", namespace: "db", condition: "Ready" },
   schema,
+  involves: ({ namespace }) => [namespace === undefined ? { isUnbounded: true } : { namespace }],
   needs: ["kubernetes"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
   traits: {

@@ -31,6 +31,7 @@ export default defineProbe<Spec>({
   example: { select: { role: "web" }, to: { role: "vault" }, ports: [22, 5432] },
   schema: outOfReachSchema,
   polls: ({ select = {}, to }) => ({ instances: to ? [select, to] : [select] }),
+  involves: ({ select = {}, to, hosts }) => [select, ...(to ? [to] : []), ...(hosts ? [{}] : [])],
   selects: ["role", "zone", "notZone", "tags", "names", "namespace", "labels", "owner", "pick"],
   permissions: { iam: ["ec2:DescribeInstances"], eitherPlatform: true },
   traits: {

@@ -1,23 +1,25 @@
 import type { FaultSpec, ProbeSpec, Scenario } from "../../../scenarios/schema.ts";
-import type { Select } from "../../../scenarios/select.ts";
 import { matchesPattern, matchesPatterns } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import type { Kinds } from "../../kinds/index.ts";
+import type { Fault, Involved, Kinds, Probe } from "../../kinds/index.ts";
 import type { Change } from "./change.ts";
 import type { Touched } from "./touched.ts";
 
 /** Why a drill concerns a change. */
 export type Concern =
   | { readonly reason: "targets" | "may-reach" | "unbounded" | "undrilled"; readonly address: string }
+  | { readonly reason: "linked"; readonly address: string; readonly linked: string }
   | { readonly reason: "unknown-targets" | "no-difference" };
 
 type Roles = Environment["roles"];
 
 /** What a fault hits or a probe watches. With neither a namespace nor a role, that may be anywhere. */
-interface Target extends Pick<Select, "namespace" | "owner" | "role" | "names"> {
+interface Target extends Involved {
   readonly isUnknown: boolean;
   /** It reaches beyond what it selects: to a dependency, or to the mesh. */
   readonly isIndirect: boolean;
+  /** It names no namespace, and may yet lead to pods, as a URL or a role that is looked up may. */
+  readonly mayBeAnyPod: boolean;
 }
 
 interface Targets {
@@ -37,14 +39,20 @@ export async function concernsOf(
 ): Promise<(Concern | undefined)[]> {
   const touched = (await import("./touched.ts")).touchedBy(change);
   // A plan that was made after the apply looks like this too.
-  if (touched.length === 0) return drills.map(() => ({ reason: "no-difference" }));
+  if (!touched) return drills.map(() => ({ reason: "no-difference" }));
+  if (touched.length === 0) return drills.map(() => undefined);
   const targets = drills.map(({ faults, probes }): Targets => ({
-    faults: faults.map((spec) => targetOf(spec, kinds.faults[spec.kind]?.needs, roles)),
-    probes: Object.values(probes).map((spec) => targetOf(spec, kinds.probes[spec.kind]?.needs, roles)),
+    faults: faults.flatMap((spec) => hitBy(spec, kinds.faults[spec.kind], roles)),
+    probes: Object.values(probes).flatMap((spec) => watchedBy(spec, kinds.probes[spec.kind], roles)),
   }));
-  const wide = touched.find((one) => !targets.some((drill) => isTargeted(one, drill, roles)));
+  const drilled = new Set(
+    touched.filter((one) => targets.some((drill) => isTargeted(one, drill, roles))).map(({ address }) => address),
+  );
+  const wide = touched.find(({ type, address }) => type === "anything" || !drilled.has(address));
   return targets.map((drill): Concern | undefined => {
     const direct = touched.find((one) => isTargeted(one, drill, roles));
+    if (direct?.type === "pods" && direct.linked !== undefined)
+      return { reason: "linked", address: direct.address, linked: direct.linked };
     if (direct) return { reason: "targets", address: direct.address };
     if (wide) return { reason: wide.type === "anything" ? "unbounded" : "undrilled", address: wide.address };
     if (drill.faults.length === 0 || drill.faults.some(({ isUnknown }) => isUnknown))
@@ -54,18 +62,29 @@ export async function concernsOf(
   });
 }
 
-function targetOf(spec: FaultSpec | ProbeSpec, needs: readonly string[] | undefined, roles: Roles): Target {
-  const { select = {}, service } = spec as { select?: Select; service?: { namespace?: string; workload?: string } };
-  const isEtcd =
-    (needs?.includes("etcd") === true || (select.leader ?? select.follower) !== undefined) && select.zone === undefined;
+function hitBy(spec: FaultSpec, kind: Fault | undefined, roles: Roles): Target[] {
+  return (kind?.involves?.(spec) ?? [spec.select ?? {}]).map((one) => targetOf(one, kind, roles));
+}
+
+function watchedBy(spec: ProbeSpec, kind: Probe | undefined, roles: Roles): Target[] {
+  return (kind?.involves?.(spec) ?? [spec.select ?? {}]).map((one) => targetOf(one, kind, roles));
+}
+
+function targetOf(involved: Involved, kind: Fault | Probe | undefined, roles: Roles): Target {
+  const { namespace, leader, follower, zone, mesh, isUnbounded = false } = involved;
+  const needs: readonly string[] = kind?.needs ?? [];
+  const selects: readonly string[] = kind?.selects ?? [];
+  const isEtcd = (needs.includes("etcd") || (leader ?? follower) !== undefined) && zone === undefined;
+  // Who holds any other role is only looked up in a run.
+  const role = involved.role !== undefined && involved.role in roles ? involved.role : isEtcd ? "etcd" : undefined;
+  const isEmpty = Object.keys(involved).length === 0;
+  const mayLeadToPods = selects.includes("namespace") || (isEmpty && !needs.includes("kubernetes"));
   return {
-    namespace: select.namespace ?? service?.namespace,
-    owner: select.owner ?? service?.workload,
-    // Who holds any other role is only looked up in a run.
-    role: select.role !== undefined && select.role in roles ? select.role : isEtcd ? "etcd" : undefined,
-    names: select.names,
-    isUnknown: needs?.includes("commands") === true || (!isEtcd && Object.keys(select).length === 0),
-    isIndirect: "to" in spec || select.mesh !== undefined,
+    ...involved,
+    role,
+    isUnknown: needs.includes("commands") || (!isEtcd && isEmpty),
+    isIndirect: isUnbounded || mesh !== undefined,
+    mayBeAnyPod: namespace === undefined && role === undefined && mayLeadToPods,
   };
 }
 
@@ -90,7 +109,8 @@ function isTargeted(touched: Touched, { faults, probes }: Targets, roles: Roles)
   switch (touched.type) {
     case "pods":
       return inNamespace(touched, all).some(
-        ({ owner = "" }) => touched.workload === undefined || matchesPattern(touched.workload, owner),
+        ({ owner = "", service = "" }) =>
+          touched.ref === undefined || touched.ref === `service/${service}` || matchesPattern(touched.ref, owner),
       );
     case "machines":
       return all.some(isNamed) || rolesOf(touched, roles).some((own) => all.some(({ role }) => role === own));
@@ -103,20 +123,26 @@ function isTargeted(touched: Touched, { faults, probes }: Targets, roles: Roles)
 
 const isAnywhere = ({ namespace, role }: Target): boolean => namespace === undefined && role === undefined;
 
+/** Whether the manifests leave open that a target in their namespace is linked to what changes. */
+function mayBeLinked({ known, mayLink }: Of<"pods">, { owner, service }: Target): boolean {
+  const isServiceKnown = service !== undefined && known.has(`service/${service === "*" ? owner : service}`);
+  if (owner === undefined) return !isServiceKnown;
+  if (mayLink === "all") return !known.has(owner);
+  return mayLink === "services" && service !== undefined && !isServiceKnown;
+}
+
 function mayReach(touched: Touched, { faults, probes }: Targets, roles: Roles): boolean {
-  if (faults.some(({ isIndirect }) => isIndirect)) return true;
+  const all = [...faults, ...probes];
+  if (all.some(({ isIndirect }) => isIndirect)) return true;
   if (touched.type === "pods") {
-    const watching = inNamespace(touched, probes);
     return (
-      inNamespace(touched, faults).some(({ owner }) => owner === undefined) ||
-      (watching.length > 0 && watching.every(({ owner }) => owner === undefined)) ||
+      all.some(({ mayBeAnyPod }) => mayBeAnyPod) ||
+      inNamespace(touched, all).some((target) => mayBeLinked(touched, target)) ||
       // Any machine may run the pods, so it depends on what the drill watches.
       (faults.some(({ namespace }) => namespace === undefined) && probes.some(isAnywhere))
     );
   }
   if (touched.type === "machines" && rolesOf(touched, roles).length === 0) return true;
   const mayBeNodes = touched.type === "machines" && rolesOf(touched, roles).some((role) => role !== "etcd");
-  return (
-    faults.some(isAnywhere) || (mayBeNodes && [...faults, ...probes].some(({ namespace }) => namespace !== undefined))
-  );
+  return faults.some(isAnywhere) || (mayBeNodes && all.some(({ namespace }) => namespace !== undefined));
 }

@@ -1,6 +1,5 @@
-import { isDeepStrictEqual } from "node:util";
 import type { Change } from "./change.ts";
-import { parseManifests, type ManifestObject } from "./manifests/parse.ts";
+import { parseManifests } from "./manifests/parse.ts";
 import {
   at,
   fieldsOf,
@@ -12,11 +11,11 @@ import {
   type Resource,
 } from "./terraform/plan.ts";
 import { secretsOf } from "./terraform/secrets.ts";
+import { hasNewVersion, touchedObjects, type PodScope } from "./touched-objects.ts";
 
 /** How far a changed resource reaches. Names and tags may be sensitive: they are for matching, never for output. */
 type Scope =
-  /** Without a workload, all pods of the namespace. Without a namespace, it may be any. */
-  | { readonly type: "pods"; readonly namespace: string | undefined; readonly workload?: string }
+  | PodScope
   /** Their tags before and after the change. */
   | {
       readonly type: "machines";
@@ -28,41 +27,16 @@ type Scope =
 
 export type Touched = Scope & { readonly address: string };
 
-/** What a change touches, read from the change alone, so it is the same before and after it is applied. */
-export function touchedBy({ plans, manifests, previous }: Change): Touched[] {
-  const [now, old] = [objectsIn(manifests), objectsIn(previous ?? [])];
-  const objects = [...new Map([...old, ...now])]
-    .filter(([address]) => !isDeepStrictEqual(old.get(address), now.get(address)))
-    .map(([address, [object]]) => ({ address, ...scopeOfObject(object!) }));
-  return [...plans.flatMap(({ plan }) => touchedByPlan(fieldsOf(plan))), ...objects];
-}
-
-function objectsIn(files: Change["manifests"]): Map<string, ManifestObject[]> {
-  const objects = files.length === 0 ? [] : parseManifests(files).map(({ object }) => object);
-  return Map.groupBy(
-    objects,
-    ({ kind, metadata: { namespace, name, generateName } }) =>
-      `${kind} ${namespace ? `${namespace}/` : ""}${name ?? generateName}`,
-  );
-}
-
-/** The kinds that affect only pods of their own namespace. */
-const local = new Set([
-  "ConfigMap",
-  "Secret",
-  "Service",
-  "ServiceAccount",
-  "PersistentVolumeClaim",
-  "PodDisruptionBudget",
-  "HorizontalPodAutoscaler",
-]);
-
-function scopeOfObject({ apiVersion, kind, metadata: { namespace, name } }: ManifestObject): Scope {
-  // Only custom resources and a few built-in ones have a dot in their group. DNS and meshes serve every namespace.
-  if (apiVersion.includes(".") || /-system$|^linkerd/.test(namespace ?? "")) return { type: "anything" };
-  if (kind === "Deployment" || kind === "StatefulSet")
-    return { type: "pods", namespace, workload: `${kind.toLowerCase()}/${name}` };
-  return local.has(kind) ? { type: "pods", namespace } : { type: "anything" };
+/**
+ * What a change touches, read from the change alone, so it is the same before and after it is applied. A changed object
+ * has an entry for each thing that it reaches.
+ *
+ * @returns undefined if it shows no difference, not even in version labels
+ */
+export function touchedBy({ plans, manifests, previous }: Change): Touched[] | undefined {
+  const [next, old] = [manifests.length > 0 ? parseManifests(manifests) : [], previous ? parseManifests(previous) : []];
+  const touched = [...plans.flatMap(({ plan }) => touchedByPlan(fieldsOf(plan))), ...touchedObjects(old, next)];
+  return touched.length > 0 || (plans.length === 0 && hasNewVersion(old, next)) ? touched : undefined;
 }
 
 function touchedByPlan(plan: Fields): Touched[] {

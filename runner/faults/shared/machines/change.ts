@@ -39,7 +39,7 @@ export interface ScriptPlace {
 /** A fault that changes something on machines, which restore themselves when its time is up. */
 interface MachineFault<P extends object, S extends object> extends Pick<
   Fault<P>,
-  "summary" | "description" | "notes" | "undoneBy" | "example" | "traits" | "sparesZone"
+  "summary" | "description" | "notes" | "undoneBy" | "example" | "traits" | "sparesZone" | "involves"
 > {
   readonly schema: z.ZodObject;
   /** Whether it always hits processes, named by `process`, or hits whole machines when the drill names none. */
@@ -98,7 +98,7 @@ export function changeKey(run: string, fault: string): string {
 export function changesMachines<P extends object, S extends object = P>(
   kind: MachineFault<P, S>,
 ): Fault<P & { process?: ProcessRef }> {
-  const { summary, description, notes, undoneBy, example, schema, hits, traits, sparesZone } = kind;
+  const { summary, description, notes, undoneBy, example, schema, hits, traits, sparesZone, involves } = kind;
   const scriptsFor = (
     settings: unknown,
     key: string,
@@ -109,6 +109,7 @@ export function changesMachines<P extends object, S extends object = P>(
     `${changeKey(run.id, fault)}${number === undefined ? "" : `_${number}`}`;
   return {
     summary,
+    ...(involves && { involves }),
     ...(description === undefined ? {} : { description }),
     ...(notes && { notes }),
     ...(traits && { traits }),

@@ -93,7 +93,7 @@ function byIdentity(manifests: readonly Manifest[], defaultNamespace: string): M
 }
 
 /** Every release of a chart changes these on all of its objects. */
-const versionLabels = { "helm.sh/chart": undefined, chart: undefined, "app.kubernetes.io/version": undefined };
+export const versionLabels = { "helm.sh/chart": undefined, chart: undefined, "app.kubernetes.io/version": undefined };
 
 function compared({ metadata: { labels, annotations }, ...others }: ManifestObject): object {
   const metadata = { labels: { ...labels, ...versionLabels }, annotations: ownAnnotations(annotations) };

@@ -11,7 +11,7 @@ const workload = (name: string, namespace = "bank"): string[] => [
 ];
 const suite = {
   web: ["survey-evicted", ...workload("web")],
-  ledger: ["survey-rollout", ...workload("ledger")],
+  ledger: ["survey-rollout", ...workload("ledger"), "service=ledger"],
   shop: ["pod-kill", ...workload("web", "shop")],
   drain: ["node-drain", ...workload("ledger")],
   dependency: ["dependency-loss", ...workload("web")],
@@ -41,9 +41,18 @@ describe("the drills that concern a change", function () {
   });
 
   for (const [what, change, expected] of [
-    ["one workload of two", manifests(deployment("web", 3) + ledger, web + ledger), "web dependency group database"],
+    [
+      "one workload of two",
+      manifests(deployment("web", 3) + ledger, web + ledger),
+      "web drain dependency group database",
+    ],
+    [
+      "a new workload that any Service may select",
+      manifests(web + ledger, ledger),
+      "web ledger drain dependency group database",
+    ],
     ["a removed workload", manifests(web, web + ledger), "ledger drain dependency group database"],
-    ["a workload without a namespace", manifests(deployment("web", 2, "")), "web shop dependency group database"],
+    ["a workload without a namespace", manifests(deployment("web", 2, "")), "web shop drain dependency group database"],
     [
       "a ConfigMap",
       manifests("{ apiVersion: v1, kind: ConfigMap, metadata: { name: a, namespace: shop } }"),
