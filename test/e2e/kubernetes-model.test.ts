@@ -23,7 +23,7 @@ import { generator, plainPod, variedNodes } from "./generated-workloads.ts";
 import { startLocalApiServer } from "./local-api-server.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 
-const seed = Number(process.env["FIREDRILL_TEST_SEED"] ?? 1);
+const seed = Number(process.env["SEED"] ?? 1);
 const kinds = ["Deployment", "StatefulSet", "DaemonSet"];
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
 const isUnschedulable = ({ status }: V1Pod) => status?.conditions?.some(({ reason }) => reason === "Unschedulable");
