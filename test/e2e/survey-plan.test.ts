@@ -426,4 +426,14 @@ describe("the plan of a survey, on a real API server", function () {
     await assert.rejects(plan({ set: { "web.pth": "/" } }), /did you mean path/);
     await assert.rejects(plan({ set: { "web.path": "cart" } }), /give a path such as/);
   });
+
+  it("leaves a workload that tolerates cordons out of a zone's outage", async () => {
+    const template = { spec: { containers: [{ name: "app" }], tolerations: [{ operator: "Exists" }] } };
+    await put("namespaces/tools", "v1", "Namespace");
+    await deploy("tools", "tolerant", { spec: { template }, service: false });
+    await settlesAt(
+      { code: "not-applicable", detail: "its pods also start on cordoned nodes" },
+      async () => (await plan({ namespaces: ["tools"], only: ["zone-outage"] })).cells[0]?.skipped,
+    );
+  });
 });

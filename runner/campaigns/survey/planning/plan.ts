@@ -60,7 +60,7 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
     }),
   );
   const found = options.dependencies ? await withDependencies(standard, world, platform, options) : undefined;
-  const rows = (found?.rows ?? standard).map((row) => withOutageCell(row, platform));
+  const rows = (found?.rows ?? standard).map((row) => withOutageCell(row));
   const isSelected = selectionOf(options.only ?? [], rows);
   const shown = rows.filter((row) => row.cells.some((cell) => isSelected(row, cell)));
   const failures = [...mildestFirst, "surge" as const].filter((failure) =>

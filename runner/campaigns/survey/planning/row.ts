@@ -24,6 +24,8 @@ export interface Row {
   readonly service: SurveyService;
   readonly ready: number;
   readonly cells: readonly DraftCell[];
+  /** Its pods also start on cordoned nodes. */
+  readonly ignoresCordons?: boolean;
   /** What is wrong with its settings. Such a service is left alone. */
   readonly problem?: string | undefined;
 }

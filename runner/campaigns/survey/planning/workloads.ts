@@ -1,9 +1,16 @@
 /** The rows for Kubernetes workloads. */
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
-import { count, nameInRef, type Labels, type Pod, type Workload } from "../../../core/index.ts";
+import { count, isDaemon, nameInRef, type Labels, type Pod, type Workload } from "../../../core/index.ts";
 import { takenByRollout, whyNothingRestarts } from "../../../faults/index.ts";
 import { isOwnPod, podTarget, workloadTarget, type Backends } from "../../../kinds/index.ts";
-import { blocksEvictions, budgetOf, budgetSelects, isActivePod } from "../../../kubernetes-model/index.ts";
+import {
+  blocksEvictions,
+  budgetOf,
+  budgetSelects,
+  isActivePod,
+  podNeedsOf,
+  toleratesCordon,
+} from "../../../kubernetes-model/index.ts";
 import { mostDown } from "../../../planning/index.ts";
 import { isProxyContainer, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
 import type { FailureId, ForecastOutage, SkipReason, WorkloadService } from "../result.ts";
@@ -182,6 +189,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   return {
     service,
     ready: pods.filter(({ ready }) => ready).length,
+    ignoresCordons: isDaemon(found) || toleratesCordon(podNeedsOf({ spec: found.podSpec })),
     cells: [
       cellOf("evicted", evicted(subject)),
       cellOf("rollout", rollout(subject)),

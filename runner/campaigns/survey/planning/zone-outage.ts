@@ -1,9 +1,8 @@
 /** Which zones can be taken away, and from which services. Only reads. */
 import { loadScenario } from "../../../../scenarios/load.ts";
-import { reasonsOf, count, isDaemon, type Clock, type Inventory } from "../../../core/index.ts";
+import { reasonsOf, count, type Clock, type Inventory } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
-import { podNeedsOf, toleratesCordon } from "../../../kubernetes-model/index.ts";
 import { discover, mostDown } from "../../../planning/index.ts";
 import { membersThere, type World } from "../../../platform/index.ts";
 import type { PlannedCell, SkipReason, SurveyOptions, SurveyPlan, SurveyService } from "../result.ts";
@@ -31,14 +30,10 @@ export interface ZoneRun {
 const notApplicable = (detail: string): SkipReason => ({ code: "not-applicable", detail });
 
 /** Adds a cell that is hit and measured like the row's `zone-lost`, and has the same obstacles. */
-export function withOutageCell<R extends Row>(row: R, { samples }: Platform): R {
-  const { service, cells } = row;
+export function withOutageCell<R extends Row>(row: R): R {
+  const { cells, ignoresCordons } = row;
   const draft = cells.find(({ failure }) => failure === "zone-lost");
   if (!draft) return row;
-  const ignoresCordons =
-    service.kind === "workload" &&
-    (isDaemon({ ref: service.workload }) ||
-      toleratesCordon(podNeedsOf(samples.get(`${service.namespace}/${service.workload}`) ?? {})));
   const excluded = ignoresCordons ? notApplicable("its pods also start on cordoned nodes") : draft.excluded;
   return { ...row, cells: [...cells, { ...draft, failure: "zone-outage", excluded }] };
 }
