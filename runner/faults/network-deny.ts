@@ -10,6 +10,7 @@ import {
   type PlanContext,
   type EffectCheck,
 } from "../kinds/index.ts";
+import type { PolicyType } from "../kubernetes-model/index.ts";
 import { resources, type V1NetworkPolicy, type V1Pod } from "../platform/index.ts";
 import { alreadyAnnotated } from "../undoing/index.ts";
 import {
@@ -19,7 +20,6 @@ import {
   seenCut,
   whyNothingIsCut,
   type ConnectionCheck,
-  type PolicyType,
 } from "./shared/kubernetes/network-policies.ts";
 import { claimsPods } from "./shared/undo-records.ts";
 import { podNames, readPod } from "./shared/kubernetes/pods.ts";

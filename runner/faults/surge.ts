@@ -2,8 +2,9 @@ import { z } from "zod";
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { ServiceRef } from "../../scenarios/service.ts";
 import { duration, formatRate, identifier, positiveDuration, rate } from "../../scenarios/values.ts";
-import { ExpectedError, isOwnedBy, matchesPatterns, rounded, type Target } from "../core/index.ts";
+import { ExpectedError, isOwnedBy, rounded, type Target } from "../core/index.ts";
 import { defineFault, inventoryRules, podTarget, serviceAskedBy, type PlanContext } from "../kinds/index.ts";
+import { serviceSelects } from "../kubernetes-model/index.ts";
 import { resources, type V1Service } from "../platform/index.ts";
 
 const toHelp = "give a multiple of the probe's rate, such as 3x, or a rate, such as 150/s";
@@ -78,5 +79,5 @@ async function podsOf(
   const client = await world.kubernetes();
   const service = await client.find<V1Service>({ resource: resources.services, namespace, name }, { signal });
   // One without a selector may lead to any of them.
-  return pods.filter(({ labels }) => matchesPatterns(labels, service?.spec?.selector ?? {})).map(podTarget);
+  return pods.filter(({ labels }) => !service?.spec?.selector || serviceSelects(service.spec, labels)).map(podTarget);
 }

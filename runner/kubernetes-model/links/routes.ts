@@ -24,10 +24,10 @@ export function serviceBackends<T extends Loose<{ kind: string; weight: number }
   return refs.filter(({ kind = "Service", weight }) => kind === "Service" && weight !== 0);
 }
 
-/** A route names a Service's port by its number or its name. One that names none takes any. */
+/** A route names a Service's port by its number or its name. */
 export function routeReachesPort(
   asked: number | string | undefined,
   { port, name }: { readonly port: number; readonly name?: string | undefined },
 ): boolean {
-  return asked === undefined || asked === port || asked === name;
+  return asked !== undefined && (asked === port || asked === name);
 }

@@ -20,6 +20,7 @@ export function serviceSelects(
 
 /** Undefined for a name that none of these ports has. */
 export function portNumberOf(port: Port, declared: readonly ContainerPort[]): number | undefined {
+  if (typeof port === "string" && /^\d+$/.test(port)) return Number(port);
   return typeof port === "string" ? declared.find(({ name }) => name === port)?.containerPort : port;
 }
 

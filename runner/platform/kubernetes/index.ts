@@ -44,7 +44,7 @@ export { podMetrics } from "./pod-metrics.ts";
 export { listPodRequests, listPodUsage, totalAmount, type Amounts } from "./pod-usage.ts";
 export { callsBetween, outboundSeries } from "./proxy-calls.ts";
 export { hasTrafficMetrics, MetricsForbidden, ProxyMetrics, seriesIn, type Series } from "./proxy-metrics.ts";
-export { containerOn, isAuxiliaryName, probePortOf, servicePortsOf, type ServicePort } from "./service-ports.ts";
+export { containerOn, isAuxiliaryName, servicePortsOf, type ServicePort } from "./service-ports.ts";
 export * from "./webhooks.ts";
 export * from "./routes.ts";
 export { readIngressRoutes, type IngressRoute } from "./ingress.ts";

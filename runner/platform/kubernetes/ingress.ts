@@ -1,6 +1,7 @@
 /** The Ingresses and HTTPRoutes that lead users to Services, as the requests that arrive there. */
 import type { V1Ingress } from "@kubernetes/client-node";
 import { isSecretName } from "../../../scenarios/passwords.ts";
+import { ingressBackends, serviceBackends } from "../../kubernetes-model/index.ts";
 import type { Resource } from "./api.ts";
 import type { KubernetesClient, KubernetesObject } from "./client.ts";
 import { isForbidden, unlessForbidden, unlessGone } from "./failure.ts";
@@ -116,16 +117,13 @@ export function routesOfIngress({ metadata: { namespace, name, annotations = {} 
     const vhost = nginx("upstream-vhost");
     return arrival(vhost && !vhost.includes("$") ? vhost : host, path, pathType === "Exact");
   };
-  const rules = [
-    ...(spec?.rules ?? []).flatMap(({ host, http }) => (http?.paths ?? []).map((path) => ({ host, ...path }))),
-    { host: undefined, path: "/", pathType: "Prefix", backend: spec?.defaultBackend },
-  ];
-  return rules.flatMap(({ host, path = "/", pathType, backend }): IngressRoute[] => {
-    if (!backend?.service) return [];
-    const { name: service, port } = backend.service;
-    const to = { service: `${namespace}/${service}`, port: port?.number ?? port?.name };
-    return [{ kind: "Ingress", name: `${namespace}/${name}`, ...to, ...arrivalOf(host, path, pathType) }];
-  });
+  return ingressBackends(spec).map(({ host, path, pathType, name: service, port }): IngressRoute => ({
+    kind: "Ingress",
+    name: `${namespace}/${name}`,
+    service: `${namespace}/${service}`,
+    port,
+    ...arrivalOf(host, path, pathType),
+  }));
 }
 
 export function routesOfHttpRoute({ metadata: { namespace, name } = {}, spec = {}, status }: HttpRoute) {
@@ -138,8 +136,7 @@ export function routesOfHttpRoute({ metadata: { namespace, name } = {}, spec = {
   if (parentRefs.every(({ kind }) => kind === "Service") || fails("Accepted")) return [];
   const host = hostnames.find((one) => !one.startsWith("*")) ?? hostnames[0];
   return rules.flatMap(({ matches = [], filters = [], backendRefs = [] }) =>
-    backendRefs
-      .filter(({ kind = "Service", weight }) => kind === "Service" && weight !== 0)
+    serviceBackends(backendRefs)
       // Another namespace has to grant the reference.
       .filter((backend) => (backend.namespace ?? namespace) === namespace || !fails("ResolvedRefs"))
       .flatMap((backend) =>

@@ -1,5 +1,6 @@
 /** What the ports of a Service speak, judging by their names and by the readiness probes behind them. */
 import type { V1Container, V1Pod, V1PodSpec, V1Probe, V1Service, V1ServicePort } from "@kubernetes/client-node";
+import { portNumberOf, probePortOf, targetPortOf } from "../../kubernetes-model/index.ts";
 import { isProxyContainer, originalReadinessProbe } from "./mesh.ts";
 import { containersOf } from "./objects.ts";
 
@@ -46,8 +47,6 @@ export function isAuxiliaryName(name: string): boolean {
 export function servicePortsOf({ spec }: V1Service, pod: V1Pod | undefined): ServicePort[] {
   const containers = [...(pod?.spec?.containers ?? []), ...(pod?.spec?.initContainers ?? [])];
   const declared = containers.flatMap(({ ports = [] }) => ports);
-  const numberOf = (port: number | string | undefined): number =>
-    declared.find(({ name }) => name !== undefined && name === port)?.containerPort ?? Number(port);
   const applications = containers.filter(({ name }) => !isProxyContainer(name));
   const probes = applications.flatMap((container) => originalReadinessProbe(container, containers) ?? []);
   // A headless Service needs no ports, since clients connect to the pods' own.
@@ -57,9 +56,9 @@ export function servicePortsOf({ spec }: V1Service, pod: V1Pod | undefined): Ser
   return listed
     .filter(({ protocol = "TCP" }) => protocol === "TCP")
     .map((one): ServicePort => {
-      const targetPort = numberOf(one.targetPort) || one.port;
+      const targetPort = targetPortOf(one, declared) ?? one.port;
       const targetName = declared.find(({ containerPort }) => containerPort === targetPort)?.name;
-      const probe = probes.find(({ httpGet, grpc }) => numberOf((httpGet ?? grpc)?.port) === targetPort);
+      const probe = probes.find(({ httpGet, grpc }) => portNumberOf((httpGet ?? grpc)?.port, declared) === targetPort);
       return {
         port: one.port,
         name: one.name,
@@ -82,11 +81,6 @@ export function containerOn(port: number, template: V1PodSpec): V1Container | un
     all.find((one) => [one.readinessProbe, one.livenessProbe].some((probe) => probePortOf(probe, one) === port)) ??
     (applications.length === 1 ? applications[0] : undefined)
   );
-}
-
-export function probePortOf(probe: V1Probe | undefined, { ports = [] }: V1Container): number | undefined {
-  const port = (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
-  return typeof port === "string" ? ports.find(({ name }) => name === port)?.containerPort : port;
 }
 
 function portsOfContainer({ ports = [] }: V1Container): V1ServicePort[] {

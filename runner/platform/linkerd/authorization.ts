@@ -1,7 +1,7 @@
 /** Whom Linkerd admits to a port of a pod, as its policy controller and its proxy decide. Pure. */
 import { BlockList, isIPv6 } from "node:net";
-import { matchesSelector } from "../../kubernetes-model/index.ts";
-import { containersOf, meshFacts, probePortOf, type V1Pod } from "../kubernetes/index.ts";
+import { matchesSelector, probePortOf } from "../../kubernetes-model/index.ts";
+import { containersOf, meshFacts, type V1Pod } from "../kubernetes/index.ts";
 import { isKind, referenceTo, type Network, type PolicyObject, type Reference } from "./policies.ts";
 import { bestRoute, type InboundRequest } from "./route-matching.ts";
 

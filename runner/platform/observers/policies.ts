@@ -1,6 +1,12 @@
 /** Which NetworkPolicy would keep an observer from a Service. Where that can't be told, none is named. */
 import type { Labels } from "../../core/index.ts";
-import { matchesSelector } from "../../kubernetes-model/index.ts";
+import {
+  allowancesOf,
+  allowsPort,
+  mayAllowPeer,
+  policyIsolates,
+  type PolicyType,
+} from "../../kubernetes-model/index.ts";
 import type { V1NetworkPolicy } from "../kubernetes/index.ts";
 import { observerLabels } from "../machines/index.ts";
 import { observerPort } from "./way.ts";
@@ -18,9 +24,6 @@ interface Side {
   readonly namespace: string;
   readonly labels: Labels;
 }
-
-type Rule = NonNullable<NonNullable<V1NetworkPolicy["spec"]>["egress"]>[number];
-type Direction = "Ingress" | "Egress";
 
 const labelled = `pods labelled app.kubernetes.io/component=${observerLabels["app.kubernetes.io/component"]}`;
 const namesOf = (policies: readonly V1NetworkPolicy[]): string =>
@@ -58,35 +61,16 @@ export function unreachableRemedy(namespace: string): string {
 /** The policies that isolate `own`, unless one of them may admit `other`. */
 function denying(
   policies: readonly V1NetworkPolicy[],
-  direction: Direction,
+  direction: PolicyType,
   own: Side,
   other: Side,
   asked: readonly (number | string | undefined)[],
 ): V1NetworkPolicy[] {
   const isolating = policies.filter(
-    ({ metadata, spec }) =>
-      metadata?.namespace === own.namespace &&
-      spec?.policyTypes?.includes(direction) &&
-      matchesSelector(spec.podSelector, own.labels),
+    ({ metadata, spec }) => metadata?.namespace === own.namespace && policyIsolates(spec, direction, own.labels),
   );
-  const hasPort = ({ protocol = "TCP", port, endPort = 0 }: NonNullable<Rule["ports"]>[number]): boolean =>
-    protocol === "TCP" &&
-    (port === undefined || asked.some((one) => one === port || (Number(one) > Number(port) && Number(one) <= endPort)));
-  const hasPeer = ({ ipBlock, namespaceSelector, podSelector }: NonNullable<Rule["to"]>[number]): boolean => {
-    // Of a namespace's labels, only its name is known.
-    const namespace = namespaceSelector
-      ? namespaceSelector.matchLabels?.["kubernetes.io/metadata.name"]
-      : own.namespace;
-    return (
-      !!ipBlock || ((namespace ?? other.namespace) === other.namespace && matchesSelector(podSelector, other.labels))
-    );
-  };
-  const rules = isolating.flatMap(({ spec }): (Rule & { from?: Rule["to"] })[] =>
-    direction === "Ingress" ? (spec?.ingress ?? []) : (spec?.egress ?? []),
-  );
-  const isAllowed = rules.some(
-    ({ ports = [], from = [], to: peers = from }) =>
-      (ports.length === 0 || ports.some(hasPort)) && (peers.length === 0 || peers.some(hasPeer)),
-  );
+  const isAllowed = isolating
+    .flatMap(({ spec }) => allowancesOf(spec, direction))
+    .some((one) => allowsPort(one, asked) && mayAllowPeer(one, own.namespace, other));
   return isAllowed ? [] : isolating;
 }

@@ -2,7 +2,8 @@
  * Requests that fail while old pods hand over to new ones. A rollout stops an old pod at the very moment that a new one
  * is ready, so either side is blamed alone only with a clear majority of the evidence.
  */
-import { probePortOf, containersOf, type V1Probe } from "../../../platform/index.ts";
+import { probePortOf } from "../../../kubernetes-model/index.ts";
+import { containersOf, type V1Probe } from "../../../platform/index.ts";
 import type { Cause } from "./cause.ts";
 import type { Configuration, Server } from "./configuration.ts";
 import { containerFix, noFix, type ContainerChange } from "./fix.ts";

@@ -2,7 +2,8 @@
  * Readiness probes that miss a pod that hangs, and liveness probes that restart a healthy one. A fix may add a probe,
  * make one quicker, or turn a TCP probe into a request on the same port. It never takes away anything that is checked.
  */
-import { containerOn, probePortOf, containersOf, type V1Container, type V1Probe } from "../../../platform/index.ts";
+import { probePortOf } from "../../../kubernetes-model/index.ts";
+import { containerOn, containersOf, type V1Container, type V1Probe } from "../../../platform/index.ts";
 import type { Cause } from "./cause.ts";
 import type { Configuration, PodEvent, Server } from "./configuration.ts";
 import { containerFix, noFix, replaceHandler, type ContainerChange } from "./fix.ts";

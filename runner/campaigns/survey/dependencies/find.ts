@@ -1,6 +1,6 @@
 /** What a service may depend on, from all sources. Only reads. */
 import { messageOf } from "../../../core/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import {
   resources,
   whereToList,
@@ -76,9 +76,9 @@ export function leadsTo(
   { services }: Directory,
 ): boolean {
   if (host !== undefined) return host === status?.podIP;
-  const matchLabels = services.get(service)?.spec?.selector;
-  if (!matchLabels || !service.startsWith(`${metadata?.namespace}/`)) return false;
-  return matchesSelector({ matchLabels }, metadata?.labels ?? {});
+  return (
+    service.startsWith(`${metadata?.namespace}/`) && serviceSelects(services.get(service)?.spec, metadata?.labels ?? {})
+  );
 }
 
 /** Adds what the user has listed, drops what they ignore, and joins the sightings of one dependency. */

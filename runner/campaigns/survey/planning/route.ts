@@ -1,6 +1,7 @@
 /** Which of the Ingresses and HTTPRoutes that lead to a Service its requests follow. */
 import { credentialsAt, hasLogin, type Environment } from "../../../environment/index.ts";
 import type { FoundService } from "../../../kinds/index.ts";
+import { routeReachesPort } from "../../../kubernetes-model/index.ts";
 import { isAuxiliaryName, type IngressRoute, type V1Service } from "../../../platform/index.ts";
 import type { EndpointRoute } from "../result.ts";
 import type { Platform } from "./read.ts";
@@ -15,7 +16,7 @@ export function routesTo({ metadata, spec }: V1Service, { routes }: Pick<Platfor
   const ports = spec?.clusterIP === "None" ? [] : (spec?.ports ?? []);
   return (routes.get(`${metadata?.namespace}/${metadata?.name}`) ?? [])
     .flatMap((route) => {
-      const found = ports.find(({ port, name }) => route.port === port || route.port === name);
+      const found = ports.find((one) => routeReachesPort(route.port, one));
       return found && !isAuxiliaryName(found.name ?? "") ? { ...route, port: found.port } : [];
     })
     .sort((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name));

@@ -6,7 +6,7 @@ import { isIP } from "node:net";
 import { z } from "zod";
 import { count, ExpectedError, messageOf, type FaultPlan, type Pod } from "../../../core/index.ts";
 import type { EffectCheck, Fault, InjectContext, ObserveContext, TaggedResource } from "../../../kinds/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { policyIsolates } from "../../../kubernetes-model/index.ts";
 import {
   applicationOf,
   isForbidden,
@@ -18,7 +18,7 @@ import {
   type World,
 } from "../../../platform/index.ts";
 import { allFinished } from "../kubernetes/ephemeral-containers.ts";
-import { connects, typesOf } from "../kubernetes/network-policies.ts";
+import { connects } from "../kubernetes/network-policies.ts";
 import { readPod } from "../kubernetes/pods.ts";
 import { createPolicy, preflightPolicy, undoesPolicy } from "../kubernetes/temporary-policy.ts";
 import { destinationSchema, isName, type Destination } from "./destination.ts";
@@ -117,9 +117,7 @@ export async function planPolicy(
 async function whyPolicyFails({ namespace, name, labels, mesh }: Pod, world: World): Promise<string | undefined> {
   if (mesh) return `${name} is in a mesh, whose proxy makes its connections`;
   const selecting = (policy: V1NetworkPolicy): string | undefined =>
-    typesOf(policy).includes("Egress") && matchesSelector(policy.spec?.podSelector, labels)
-      ? policy.metadata?.name
-      : undefined;
+    policyIsolates(policy.spec, "Egress", labels) ? policy.metadata?.name : undefined;
   const names = await (await world.kubernetes()).all(resources.networkpolicies, { namespace }, selecting);
   if (names.length === 0) return undefined;
   return `the egress of ${name} is governed by network policy ${names.join(", ")}, and policies are additive: another one would block nothing, and allow more`;

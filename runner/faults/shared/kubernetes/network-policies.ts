@@ -2,7 +2,7 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { messageOf, shortName, type Inventory, type Labels, type Pod } from "../../../core/index.ts";
 import { isOwnPod, type ObserveContext, type EffectCheck } from "../../../kinds/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { allowancesOf, policyIsolates, type PolicyType } from "../../../kubernetes-model/index.ts";
 import {
   answersFunction,
   applicationOf,
@@ -20,8 +20,6 @@ import {
 import { machineRef, refOfMachine } from "../undo-records.ts";
 import { machineOfNode } from "./pods.ts";
 
-export type PolicyType = "Ingress" | "Egress";
-
 interface Selected {
   readonly namespace: string;
   readonly name: string;
@@ -38,14 +36,15 @@ export function whyNothingIsCut(
   policies: readonly V1NetworkPolicy[],
 ): string | undefined {
   const selecting = policies.filter(
-    ({ metadata, spec }) => metadata?.namespace === namespace && matchesSelector(spec?.podSelector, labels),
+    ({ metadata, spec }) =>
+      metadata?.namespace === namespace && types.some((type) => policyIsolates(spec, type, labels)),
   );
   const governing = types.map((type) => ({
     type,
-    those: selecting.filter((policy) => typesOf(policy).includes(type)),
+    those: selecting.filter(({ spec }) => policyIsolates(spec, type, labels)),
   }));
   for (const { type, those } of governing) {
-    const open = those.filter(({ spec }) => ((type === "Ingress" ? spec?.ingress : spec?.egress) ?? []).length > 0);
+    const open = those.filter(({ spec }) => allowancesOf(spec, type).length > 0);
     if (open.length === 0) continue;
     const names = open.map(({ metadata }) => metadata?.name).join(", ");
     const other = types.find(
@@ -59,11 +58,6 @@ export function whyNothingIsCut(
   }
   if (governing.some(({ those }) => those.length === 0)) return undefined;
   return `${name} is already cut off by network policy ${[...new Set(selecting.map(({ metadata }) => metadata?.name))].join(", ")} in ${namespace}: nothing would change`;
-}
-
-/** The default is Ingress, plus Egress if there are egress rules. */
-export function typesOf({ spec }: V1NetworkPolicy): readonly string[] {
-  return spec?.policyTypes ?? (spec?.egress ? ["Ingress", "Egress"] : ["Ingress"]);
 }
 
 /** A connection that works before the cut: from a container to an address, or to the API server if none is given. */

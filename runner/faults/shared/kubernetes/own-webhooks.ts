@@ -1,6 +1,6 @@
 /** The admission webhooks that go down with a Deployment. */
 import type { Labels } from "../../../core/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import {
   intercepts,
   resources,
@@ -29,8 +29,7 @@ export async function webhooksServedBy(
   const near = lists.flat(2).filter(({ clientConfig }) => clientConfig.service?.namespace === namespace);
   if (near.length === 0) return [];
   const labels = spec?.template.metadata?.labels ?? {};
-  const nameIfOwn = ({ metadata, spec: { selector } = {} }: V1Service) =>
-    selector && matchesSelector({ matchLabels: selector }, labels) ? metadata?.name : undefined;
+  const nameIfOwn = ({ metadata, spec }: V1Service) => (serviceSelects(spec, labels) ? metadata?.name : undefined);
   const services = await client.all(resources.services, { namespace }, nameIfOwn, { signal });
   return near.filter(({ clientConfig }) => services.includes(clientConfig.service!.name));
 }

@@ -3,7 +3,7 @@ import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import type { FaultPlan, Pod, Remedy, Workload } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import {
   defaultPolicyAnnotation,
   meshFacts,
@@ -77,10 +77,8 @@ async function read(sample: Pod, part: Part, { world, inventory, signal }: PlanC
   );
   if (!workload) return [];
   const client = await world.kubernetes();
-  const ifOwn = (service: V1Service) => {
-    const { selector, clusterIP } = service.spec ?? {};
-    return selector && clusterIP !== "None" && matchesSelector({ matchLabels: selector }, labels) ? service : undefined;
-  };
+  const ifOwn = (service: V1Service) =>
+    service.spec?.clusterIP !== "None" && serviceSelects(service.spec, labels) ? service : undefined;
   const own = { resource: resources[`${workload.kind}s`], namespace, name: workload.name };
   const [pod, live, services = []] = await Promise.all([
     unlessForbidden(client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal })),

@@ -2,7 +2,7 @@
 import type { ProbeSpec } from "../../../../scenarios/schema.ts";
 import { exitCodes, ExpectedError, type Pod, type PodMesh } from "../../../core/index.ts";
 import { matchPods, podTarget, type ProbeContext } from "../../../kinds/index.ts";
-import { matchesSelector } from "../../../kubernetes-model/index.ts";
+import { matchesSelector, policyIsolates, serviceSelects } from "../../../kubernetes-model/index.ts";
 import { targetPolicyRefusals } from "../../../planning/index.ts";
 import {
   asksForMesh,
@@ -81,20 +81,12 @@ export async function planTrials(
   const first = async <T extends KubernetesObject>(kind: keyof typeof resources, has: (one: T) => unknown) =>
     (await client.all(resources[kind], { namespace }, (one: T) => (has(one) ? one.metadata?.name : undefined)))[0];
   const [service, budget, policy] = await Promise.all([
-    first(
-      "services",
-      ({ spec: { selector: matchLabels = {} } = {} }: V1Service) =>
-        Object.keys(matchLabels).length > 0 && matchesSelector({ matchLabels }, labels),
-    ),
+    first("services", ({ spec }: V1Service) => serviceSelects(spec, labels)),
     first(
       "poddisruptionbudgets",
       ({ spec }: V1PodDisruptionBudget) => spec?.selector && matchesSelector(spec.selector, labels),
     ),
-    first(
-      "networkpolicies",
-      ({ spec }: V1NetworkPolicy) =>
-        spec?.policyTypes?.includes("Ingress") && matchesSelector(spec.podSelector, labels),
-    ),
+    first("networkpolicies", ({ spec }: V1NetworkPolicy) => policyIsolates(spec, "Ingress", labels)),
   ]);
   if (service) throw refused(`${who}, and Service ${service} would send them traffic; narrow its selector`);
   if (budget) throw refused(`${who}, and disruption budget ${budget} would count them; narrow its selector`);
