@@ -87,6 +87,7 @@ async function forecastOfChange(paths: readonly string[], options: ForecastOptio
   const made = forecastChange(
     snapshot,
     await withLocations(await overlayChange(snapshot, given, namespace?.[0]), given, process.env),
+    failOn,
   );
   const after = { ...made.after, risks: withAccepted(made.after.risks, acceptances, today()) };
   const change = {

@@ -44,7 +44,12 @@ export function sectionsOf({ worse, during, unknowns, better, notes }: ChangeFor
       sentence: sentenceWith(""),
     },
     { label: "better", title: "Better afterwards", findings: better, sentence: after },
-    { label: "note", title: "Weaker while it is applied", findings: notes, sentence: meanwhile },
+    {
+      label: "note",
+      title: "Notes",
+      findings: notes,
+      sentence: (one) => (/during|rollout/.test(one.kind) ? meanwhile : after)(one),
+    },
   ];
 }
 

@@ -7,6 +7,19 @@ const { labels, placementRule, strategy } = schemas;
 /** A short hash of each field, by its path. They show that a field differs without holding its value. */
 export const digests = z.record(z.string(), z.string());
 
+export const containerSchema = z.object({
+  name: z.string(),
+  memoryRequestBytes: z.number(),
+  memoryLimitBytes: z.number().optional(),
+  cpuLimitMilli: z.number().optional(),
+  /** For each probe, digests of what it asks: with the number of its port, and with its name. */
+  probes: z.record(z.string(), z.array(z.string())),
+  /** How long it may take to start, and to answer later, before it is restarted. */
+  startSeconds: z.number().optional(),
+  hangSeconds: z.number().optional(),
+});
+export type SeenContainer = z.output<typeof containerSchema>;
+
 export const workloadSpec = z.object({
   /** Of its pod template, as are the keys below. */
   labels,

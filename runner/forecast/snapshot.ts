@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { scalingObstacleSchema } from "../core/index.ts";
-import { schemas, type SeenBudget } from "../kubernetes-model/index.ts";
-import { autoscaler, digests, workloadSpec } from "./declared.ts";
+import { linkedObjectSchema, schemas, type SeenBudget } from "../kubernetes-model/index.ts";
+import { autoscaler, containerSchema, digests, workloadSpec } from "./declared.ts";
 
 export type { PodNeeds, SeenNode, SeenPod } from "../kubernetes-model/index.ts";
 
@@ -101,7 +101,7 @@ const workload = z.object({
   /** For a DaemonSet: how many of its pods a rollout may remove at once, as written: `1`, `100%`. */
   maxUnavailable: z.string().optional(),
   /** Its `needs` lack what is added when a pod is created, such as a sidecar. */
-  spec: workloadSpec.extend({ needs }).optional(),
+  spec: workloadSpec.extend({ needs, containers: z.array(containerSchema).optional() }).optional(),
 });
 
 const service = z.object({
@@ -270,6 +270,8 @@ export const snapshotSchema = z.object({
   certificates: z.array(certificate).optional(),
   webhooks: z.array(webhook).optional(),
   admission: admission.optional(),
+  /** What ties Kubernetes objects to each other, and the kinds of them that could not be listed. */
+  links: z.object({ objects: z.array(linkedObjectSchema), unread: z.array(z.string()) }).optional(),
   podLabels: z.array(labels).optional(),
   autoscalers: z.array(autoscaler).optional(),
   /** Those that would add no pod if the load rose. `ref` is what its user edits. */

@@ -180,7 +180,7 @@ describe("the forecast of manifests, against applying them on real kubelets", fu
       assert.deepEqual(overlay.unknowns, []);
       assert.deepEqual(outcomeOf(name, overlay.after), outcomeOf(name, snapshots.new));
 
-      const { worse, during } = forecastChange(snapshots.old, overlay).change;
+      const { worse, during } = forecastChange(snapshots.old, overlay, "down").change;
       assert.deepEqual(worse.map(({ kind }) => kind).sort(), row.worse ?? []);
       assert.equal(gaps.has(name), row.gap === true, "what kubectl saw");
       assert.equal(

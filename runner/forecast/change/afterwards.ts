@@ -4,7 +4,7 @@ import type { Forecast } from "../report.ts";
 import { severities, type Finding, type Risk } from "../risk.ts";
 import { afterwards, fallsOf } from "../risks/workloads.ts";
 import { finding, type ChangeFinding, type EditsOf } from "./finding.ts";
-import type { Edit } from "./overlay.ts";
+import type { Edit, Revealed } from "./overlay.ts";
 
 export interface Forecasts {
   readonly before: Forecast;
@@ -12,7 +12,7 @@ export interface Forecasts {
   readonly edits: readonly Edit[];
   readonly editsOf: EditsOf;
   /** The risks that only the change reveals. */
-  readonly revealed: readonly Finding[];
+  readonly revealed: readonly Revealed[];
 }
 
 interface Differences {
@@ -43,12 +43,24 @@ export function pairsOf({ before, after, editsOf }: Forecasts): Pair[] {
   return [...pairs, ...[...unpaired.values()].map((now) => ({ old: undefined, now }))];
 }
 
-/** What is worse or better once the change has settled. */
-export function differencesOf(forecasts: Forecasts, pairs: readonly Pair[]): Differences {
+/** What is worse or better once the change has settled, and the weaknesses that are no regression. */
+export function differencesOf(
+  forecasts: Forecasts,
+  pairs: readonly Pair[],
+): Differences & { readonly weaknesses: ChangeFinding[] } {
+  const { edits, revealed } = forecasts;
   const services = serviceDifferences(forecasts, pairs);
-  const risks = riskDifferences(forecasts, new Set(services.worse.map(({ service }) => service)));
+  const risks = riskDifferences(forecasts, pairs, new Set(services.worse.map(({ service }) => service)));
+  const excused = new Set([
+    ...revealed.filter(({ isOld }) => isOld).map(({ id }) => id),
+    ...edits
+      .flatMap((edit) => (edit.isStandalone ? edit.services : []))
+      .flatMap((id) => ["one-machine", "one-zone", "no-readiness"].map((kind) => `${kind} ${id}`)),
+  ]);
+  const found = [...services.worse, ...risks.worse];
   return {
-    worse: [...services.worse, ...risks.worse],
+    worse: found.filter(({ id }) => !excused.has(id)),
+    weaknesses: found.filter(({ id }) => excused.has(id)),
     better: [...services.better, ...risks.better],
   };
 }
@@ -193,11 +205,16 @@ function fails(cell: { readonly state: string; readonly cutOff?: true } | undefi
 /** @param worsened the services that got worse: their lesser risks are not gone, only overtaken */
 function riskDifferences(
   { before, after, edits, editsOf, revealed }: Forecasts,
+  pairs: readonly Pair[],
   worsened: ReadonlySet<string | undefined>,
 ): Differences {
-  const ranks = new Map(before.risks.map(({ id, severity }) => [id, severities.indexOf(severity)]));
   const subjectOf = ({ id }: Finding): string => id.slice(id.indexOf(" ") + 1);
-  const causesOf = (risk: Finding): readonly Edit[] => {
+  // A service that is renamed takes its risks along.
+  const successors = new Map(pairs.map(({ old, now }) => [old?.id, now?.id]));
+  const idAfter = (risk: Risk): string => risk.id.replace(subjectOf(risk), (own) => successors.get(own) ?? own);
+  const ranks = new Map(before.risks.map((risk) => [idAfter(risk), severities.indexOf(risk.severity)]));
+  const causesOf = (risk: Revealed): readonly Edit[] => {
+    if (risk.causes) return risk.causes;
     const subject = subjectOf(risk);
     const own = editsOf(
       subject,
@@ -218,7 +235,10 @@ function riskDifferences(
     worse: [...risen, ...revealed].map((risk) =>
       finding(risk.id, risk.says, causesOf(risk), { severity: risk.severity, leads: risk.leads, fix: risk.fix }),
     ),
-    better: missingIn(after, before.risks)
+    better: missingIn(
+      after,
+      before.risks.map((risk) => ({ ...risk, id: idAfter(risk) })),
+    )
       .filter((risk) => !isFall(risk) && !overtaken.has(subjectOf(risk)))
       .filter((risk) => !causesOf(risk).some(({ action }) => action === "delete"))
       .map((risk) => finding(risk.id, `it is no longer true that ${risk.says}`, causesOf(risk))),

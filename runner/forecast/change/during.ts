@@ -10,6 +10,8 @@ import type { Disruption } from "./overlay.ts";
 /** What a change's disruptions do to one service, at worst. */
 export interface Impact {
   readonly state: "down" | "unknown" | "weaker";
+  /** The same as an old weakness, if every rollout takes the service down. */
+  readonly routine?: ChangeFinding;
   readonly finding: ChangeFinding;
 }
 
@@ -106,11 +108,18 @@ function impactOn(
       severity: state === "down" ? "high" : "low",
     }),
   });
-  if (left < needs && service.unknown === undefined)
-    return impact(
+  if (left < needs && service.unknown === undefined) {
+    const down = impact(
       "down",
       needs === 1 ? "It is down until one is back." : `It needs ${needs}, and is down until they are back.`,
     );
+    if (!causes.every(({ routine }) => routine)) return down;
+    const routine = finding(`every-rollout ${id}`, `${name} may be down, as in every rollout`, causes, {
+      service: id,
+      ...causes[0]!.routine,
+    });
+    return { ...down, routine };
+  }
   const doubt = effect.why ?? (lost.size > 0 ? vague : undefined);
   return doubt === undefined
     ? impact("weaker", `It stays up with ${left}.`)

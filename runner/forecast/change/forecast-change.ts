@@ -22,27 +22,35 @@ export interface ChangeForecast extends Pick<Forecast, "environment" | "seenAt">
   readonly during: readonly ChangeFinding[];
   readonly unknowns: readonly ChangeFinding[];
   readonly better: readonly ChangeFinding[];
-  /** What loses replicas while it is applied, but stays up. */
+  /** What loses replicas while it is applied, but stays up, and weaknesses that are no regression. */
   readonly notes: readonly ChangeFinding[];
 }
 
-/** Forecasts a change that was laid over this snapshot. Pure. */
+/**
+ * Forecasts a change that was laid over this snapshot. Pure.
+ *
+ * @param failOn with `down` and `risk`, old weaknesses count too
+ */
 export function forecastChange(
   snapshot: Snapshot,
   overlay: Overlay,
+  failOn: Parameters<typeof exitCodeOf>[1] = "worse",
 ): { readonly before: Forecast; readonly after: Forecast; readonly change: ChangeForecast } {
   const { edits } = overlay;
   const outlook = outlookOf(snapshot);
   const [before, after] = [forecast(snapshot, outlook), forecast(overlay.after)];
   const forecasts = { before, after, edits, editsOf: editsBySubject(edits), revealed: overlay.risks ?? [] };
   const pairs = pairsOf(forecasts);
-  const { worse, better } = differencesOf(forecasts, pairs);
+  const { worse, better, weaknesses } = differencesOf(forecasts, pairs);
   const removed = new Set(pairs.flatMap(({ old, now }) => (now ? [] : [old?.id])));
   const impacts = impactsOf(overlay.disruptions, snapshot, outlook).filter(
     ({ finding }) => !removed.has(finding.service),
   );
+  const routine = new Set(failOn === "worse" ? impacts.filter((one) => one.routine) : []);
+  // A workload and the Service of its primary go down in the same rollout.
+  const rollouts = [...Map.groupBy(routine, ({ finding }) => finding.causes[0]!.source.address).values()];
   const during = (wanted: Impact["state"]): ChangeFinding[] =>
-    impacts.flatMap(({ state, finding }) => (state === wanted ? [finding] : []));
+    impacts.flatMap((one) => (one.state === wanted && !routine.has(one) ? [one.finding] : []));
   const change = {
     environment: snapshot.environment,
     seenAt: snapshot.seenAt,
@@ -54,7 +62,7 @@ export function forecastChange(
       overlay,
     ),
     better,
-    notes: during("weaker"),
+    notes: [...rollouts.map(([first]) => first!.routine!), ...weaknesses, ...during("weaker")],
   };
   return { before, after, change };
 }

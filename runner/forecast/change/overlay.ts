@@ -29,6 +29,8 @@ export interface Edit {
   readonly resources: readonly string[];
   /** The kinds of risk for which it is a closer cause than other edits to the same service. */
   readonly explains?: readonly string[];
+  /** It creates a service that nothing depends on yet, whose weaknesses are therefore no regression. */
+  readonly isStandalone?: boolean;
 }
 
 /** What may be unavailable at one moment while a change is applied. All of a change's disruptions may coincide. */
@@ -42,6 +44,8 @@ export interface Disruption {
   readonly pods?: { readonly workload: string; readonly count: number };
   /** Something that is unavailable as a whole, such as a database or a target group. */
   readonly resource?: string;
+  /** Set if every rollout did the same before this change. */
+  readonly routine?: { readonly fix: string };
 }
 
 /** A part of a change whose effect is not known. It is listed, and never counted as safe. */
@@ -62,6 +66,13 @@ export interface Unknown {
   readonly services: readonly string[];
 }
 
+export interface Revealed extends Finding {
+  /** By default, the edits that bear on its subject. */
+  readonly causes?: readonly Edit[];
+  /** The change shows it, but hasn't caused it. */
+  readonly isOld?: boolean;
+}
+
 /** A change, laid over a snapshot. */
 export interface Overlay {
   /** The platform once the change is applied and has settled. */
@@ -70,5 +81,5 @@ export interface Overlay {
   readonly disruptions: readonly Disruption[];
   readonly unknowns: readonly Unknown[];
   /** Risks that only a change reveals, such as a deleted budget. Each id's subject is a service or resource of an edit. */
-  readonly risks?: readonly Finding[];
+  readonly risks?: readonly Revealed[];
 }

@@ -30,6 +30,7 @@ import {
 } from "../../platform/index.ts";
 import type { SeenAutoscaler } from "../declared.ts";
 import type { Part, SeenNode, SeenPod, SeenWorkload, Snapshot } from "../snapshot.ts";
+import { linkReader } from "./links.ts";
 import { readMeshes, type Sample } from "./meshes.ts";
 import { listedServiceOf, servicesOf } from "./services.ts";
 import { readAdmission, webhooksFor } from "./webhooks.ts";
@@ -51,6 +52,7 @@ export type ClusterParts = Pick<
   | "meshes"
   | "namespaces"
   | "admission"
+  | "links"
   | "podLabels"
   | "autoscalers"
   | "stuckAutoscalers"
@@ -102,7 +104,7 @@ export async function readCluster({
     ? await attempt("pods", () => whereToList(resources.pods, allowed, connection, { signal }), allowed)
     : undefined;
   const scopes = namespaces?.map((namespace) => ({ namespace })) ?? [{}];
-  const list = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<T[]> =>
+  const inScopes = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<T[]> =>
     (
       await Promise.all(
         scopes.map((scope) =>
@@ -110,6 +112,7 @@ export async function readCluster({
         ),
       )
     ).flatMap(({ items }) => items);
+  const { list, finish: finishLinks } = linkReader(inScopes);
   const ofCluster = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<readonly T[]> =>
     (await listAll<Raw, T>(connection, resource, {}, keep, { signal, deadlineMs: pageDeadlineMs })).items;
 
@@ -178,6 +181,7 @@ export async function readCluster({
     services: servicesOf(services, slices, found),
     budgets,
     volumes,
+    ...(workloads.length > 0 && { links: await finishLinks() }),
     podLabels: seen.labels,
     webhooks: admission ? webhooksFor(admission, samples) : [],
     ...(admission && { admission }),

@@ -3,6 +3,7 @@ import { constraintsOf, strategyOf } from "../../kubernetes-model/index.ts";
 import type { V1Deployment, V1Probe, V1StatefulSet } from "../../platform/index.ts";
 import type { Digests } from "../declared.ts";
 import type { WorkloadSpec } from "../snapshot.ts";
+import { containerOf } from "./containers.ts";
 import { digestsOf, digestsOfItems, ownAnnotations } from "./digests.ts";
 
 type RawSpec = Partial<NonNullable<V1Deployment["spec"] & V1StatefulSet["spec"]>>;
@@ -27,6 +28,7 @@ export function specOf(
     claimTemplates: (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? ""),
     strategy: strategyOf(kind, spec),
     ...(applied && { appliedReplicas: typeof applied.spec?.replicas === "number" }),
+    containers: (pod?.containers ?? []).map(containerOf),
     digests: digestsOfSpec(spec),
   };
 }

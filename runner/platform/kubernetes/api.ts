@@ -40,6 +40,7 @@ export const resources = {
   poddisruptionbudgets: { base: "/apis/policy/v1", name: "poddisruptionbudgets" },
   persistentvolumeclaims: { base: "/api/v1", name: "persistentvolumeclaims" },
   persistentvolumes: { base: "/api/v1", name: "persistentvolumes" },
+  ingresses: { base: "/apis/networking.k8s.io/v1", name: "ingresses" },
   networkpolicies: { base: "/apis/networking.k8s.io/v1", name: "networkpolicies" },
 } as const satisfies Record<string, Resource>;
 

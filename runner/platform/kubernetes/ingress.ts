@@ -2,7 +2,7 @@
 import type { V1Ingress } from "@kubernetes/client-node";
 import { isSecretName } from "../../../scenarios/passwords.ts";
 import { ingressBackends, serviceBackends } from "../../kubernetes-model/index.ts";
-import type { Resource } from "./api.ts";
+import { resources, type Resource } from "./api.ts";
 import type { KubernetesClient, KubernetesObject } from "./client.ts";
 import { isForbidden, unlessForbidden, unlessGone } from "./failure.ts";
 import { isServed, routeKinds, routeResource } from "./routes.ts";
@@ -65,7 +65,6 @@ export interface HttpRoute extends KubernetesObject {
   readonly status?: { parents?: { conditions?: { type: string; status: string }[] }[] };
 }
 
-const ingresses: Resource = { base: "/apis/networking.k8s.io/v1", name: "ingresses" };
 const httpRouteType = "httproutes.gateway.networking.k8s.io";
 
 /**
@@ -98,7 +97,7 @@ export async function readIngressRoutes(
     }
     return [];
   };
-  const routes = await Promise.all([listInScopes(ingresses, routesOfIngress), ofGateways()]);
+  const routes = await Promise.all([listInScopes(resources.ingresses, routesOfIngress), ofGateways()]);
   return { routes: routes.flat(), denied: [...denied].sort() };
 }
 

@@ -13,9 +13,13 @@ export function applyBudget(change: Change<V1PodDisruptionBudget>, draft: Draft)
   const notes = draft.notesOn(change, workloadsOf(covered), [`${change.namespace}/${change.name}`]);
   if (!live && change.previous) return notes.unknown("not-on-platform", []);
   const { minAvailable, maxUnavailable } = change.next?.spec ?? {};
-  if (next && (minAvailable === undefined) === (maxUnavailable === undefined))
+  if (minAvailable !== undefined && maxUnavailable !== undefined)
+    return notes.refused("spec", "it has both minAvailable and maxUnavailable");
+  if (next && (minAvailable ?? maxUnavailable) === undefined)
     return notes.unknown("not-understood", ["spec"], "it needs either minAvailable or maxUnavailable");
-  notes.notUnderstood(otherSpecFields(change, ["selector", "minAvailable", "maxUnavailable"]));
+  notes.notUnderstood(
+    otherSpecFields(change, ["selector", "minAvailable", "maxUnavailable", "unhealthyPodEvictionPolicy"]),
+  );
   if (!next) notes.edit("", "is deleted", "delete");
   else if (!live) notes.edit("", `is created with ${next.says}`, "create");
   else if (live.minAvailable !== next.minAvailable || live.maxUnavailable !== next.maxUnavailable)

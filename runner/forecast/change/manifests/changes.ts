@@ -1,6 +1,5 @@
 /** Pairs the new manifests with the old ones, and leaves out what is the same in both. */
 import { ExpectedError, listed } from "../../../core/index.ts";
-import type { V1Service } from "../../../platform/index.ts";
 import type { Digests } from "../../declared.ts";
 import { differing, ownAnnotations } from "../../reading/digests.ts";
 import type { Snapshot } from "../../snapshot.ts";
@@ -63,6 +62,11 @@ export function changesBetween(previous: readonly Manifest[], next: readonly Man
       },
     ];
   });
+}
+
+/** The objects that applying these manifests creates, each with its namespace. */
+export function appliedObjects(manifests: readonly Manifest[], namespace: string): ManifestObject[] {
+  return [...byIdentity(manifests, namespace).values()].map(({ object }) => object);
 }
 
 function addressOf({ kind, metadata: { namespace, name } }: ManifestObject): string {
@@ -136,12 +140,6 @@ export function inferNamespace(manifests: readonly Manifest[], snapshot: Snapsho
 export function otherSpecFields({ paths }: Change<unknown>, known: readonly string[]): string[] {
   const keys = paths.flatMap((path) => /^spec\.([^.]+)/.exec(path)?.[1] ?? []);
   return [...new Set(keys)].filter((key) => !known.includes(key)).map((key) => `spec.${key}`);
-}
-
-/** Whether this difference adds a label that only describes the object. Those with another prefix address a controller. */
-export function addsPlainLabel({ previous }: Change<Pick<V1Service, "metadata">>, path: string): boolean {
-  const key = /^metadata\.labels\.((app\.kubernetes\.io\/)?[^/.]+)$/.exec(path)?.[1];
-  return key !== undefined && previous?.metadata?.labels?.[key] === undefined;
 }
 
 /** Fields that a live object often has although no manifest has set them. */

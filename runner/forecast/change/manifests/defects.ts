@@ -1,51 +1,77 @@
 /** Mistakes in a pod template that the manifests themselves show. */
-import { amountOf } from "../../../kubernetes-model/index.ts";
-import type { V1Deployment, V1PodSpec, V1StatefulSet } from "../../../platform/index.ts";
+import { amountOf, probePortOf } from "../../../kubernetes-model/index.ts";
+import type { V1PodSpec } from "../../../platform/index.ts";
 import type { Change } from "./changes.ts";
 import type { Notes } from "./draft.ts";
+import { itemsAt, textAt, valueAt } from "./values.ts";
 
 type Container = V1PodSpec["containers"][number];
-type Defect = readonly [path: string, detail: string];
+type Defect = readonly [effect: "refused" | "cannot-start" | "unknown", path: string, detail: string];
 
-const pod = "spec.template.spec";
+const podPaths: Readonly<Record<string, string>> = { Pod: "spec", CronJob: "spec.jobTemplate.spec.template.spec" };
 
 /** What a template makes of an unset value: `web:`, `:1.2`, `/web` or `web:<no value>`. */
-const malformedImage = /^$|^[:/@]|[:/@]$|:@|[^\w.:/@[\]-]/;
+export const malformedImage = /^$|^[:/@]|[:/@]$|:@|[^\w.:/@[\]-]/;
 
-export function noteDefects({ previous, next }: Change<V1Deployment>, notes: Notes): void {
-  const known = new Set(previous && defectsOf(previous).map(([, detail]) => detail));
-  for (const [path, detail] of defectsOf(next!)) if (!known.has(detail)) notes.unknown("undetermined", [path], detail);
+export function noteDefects({ kind, previous, next }: Change<unknown>, notes: Notes): void {
+  const pod = podPaths[kind] ?? "spec.template.spec";
+  const known = new Set([...defectsOf(previous, pod)].map(([, , detail]) => detail));
+  for (const [effect, path, detail] of defectsOf(next, pod)) {
+    if (known.has(detail)) continue;
+    if (effect === "refused") notes.refused(path, detail);
+    else if (effect === "unknown") notes.unknown("undetermined", [path], detail);
+    else
+      notes.worse(effect, path, `gets pods that can't start, because ${detail}`, {
+        leads: "They never become ready.",
+        fix: "Correct that field.",
+      });
+  }
 }
 
-function defectsOf({ spec }: Pick<V1StatefulSet, "spec">): Defect[] {
-  const own = spec!.template.spec!;
-  const claims = (spec!.volumeClaimTemplates ?? []).map(({ metadata }) => metadata);
-  const volumes = new Set([...(own.volumes ?? []), ...claims].map((one) => one?.name));
-  const defects = (["containers", "initContainers"] as const).flatMap((list) =>
-    (own[list] ?? []).flatMap((container, index) =>
-      [...containerDefects(container, volumes)].map(([key, detail]): Defect => [
-        `${pod}.${list}.${index}.${key}`,
-        detail,
-      ]),
-    ),
-  );
-  if (own.terminationGracePeriodSeconds === 0)
-    defects.push([`${pod}.terminationGracePeriodSeconds`, "its pods get no time to finish their requests"]);
-  return defects;
+function* defectsOf(object: unknown, pod: string): Generator<Defect> {
+  const volumes = new Set([
+    ...itemsAt(object, `${pod}.volumes`).map((one) => textAt(one, "name")),
+    ...itemsAt(object, "spec.volumeClaimTemplates").map((one) => textAt(one, "metadata.name")),
+  ]);
+  const names = new Set<string>();
+  for (const list of [`${pod}.containers`, `${pod}.initContainers`])
+    for (const [index, container] of (itemsAt(object, list) as Container[]).entries()) {
+      if (names.has(container.name))
+        yield ["refused", `${list}.${index}`, `two containers are named ${container.name}`];
+      names.add(container.name);
+      for (const [effect, key, detail] of containerDefects(container, volumes))
+        yield [effect, `${list}.${index}.${key}`, detail];
+      const security = (key: string) =>
+        valueAt(container, `securityContext.${key}`) ?? valueAt(object, `${pod}.securityContext.${key}`);
+      if (security("runAsNonRoot") && security("runAsUser") === 0)
+        yield [
+          "cannot-start",
+          `${list}.${index}.securityContext`,
+          `container ${container.name} has runAsNonRoot and user 0`,
+        ];
+    }
+  const grace = `${pod}.terminationGracePeriodSeconds`;
+  if (valueAt(object, grace) === 0) yield ["unknown", grace, "its pods get no time to finish their requests"];
 }
 
 function* containerDefects(container: Container, volumes: ReadonlySet<unknown>): Generator<Defect> {
-  const { name, image = "", resources: { requests = {}, limits = {} } = {}, volumeMounts = [] } = container;
+  const { name, image = "", resources: { requests = {}, limits = {} } = {}, volumeMounts = [], ports = [] } = container;
   if (malformedImage.test(image))
-    yield ["image", `container ${name} can't start, as its image or tag is empty or malformed`];
+    yield ["cannot-start", "image", `the image or tag of container ${name} is empty or malformed`];
   for (const [key, limit] of Object.entries(limits)) {
     const [path, amount] = [`resources.limits.${key}`, amountOf(limit)];
     if (key === "memory" && amount > 0 && amount < 2 ** 20)
-      yield [path, `container ${name} can't start with a memory limit of ${limit}, which is less than 1Mi`];
+      yield ["cannot-start", path, `container ${name} has a memory limit of ${limit}, which is less than 1Mi`];
     else if (amountOf(requests[key] ?? "0") > amount)
-      yield [path, `Kubernetes refuses container ${name}, whose ${key} limit is below its request`];
+      yield ["refused", path, `the ${key} limit of container ${name} is below its request`];
   }
   for (const mount of volumeMounts)
     if (!volumes.has(mount.name))
-      yield ["volumeMounts", `Kubernetes refuses the mount of ${mount.name}, as the pod has no such volume`];
+      yield ["refused", "volumeMounts", `it mounts ${mount.name}, and the pod has no such volume`];
+  for (const port of ports)
+    if (port.name && port.name.length > 15)
+      yield ["refused", "ports", `the port name ${port.name} has over 15 characters`];
+  for (const key of ["readinessProbe", "startupProbe"] as const)
+    if ((container[key]?.httpGet ?? container[key]?.tcpSocket) && probePortOf(container[key], container) === undefined)
+      yield ["cannot-start", key, `the ${key} of container ${name} names a port that it doesn't have`];
 }

@@ -1,6 +1,11 @@
+import { objectAddress } from "../../../kubernetes-model/index.ts";
 import type { Part, Snapshot } from "../../snapshot.ts";
-import type { Disruption, Edit, Unknown } from "../overlay.ts";
+import type { Disruption, Edit, Revealed, Unknown } from "../overlay.ts";
 import type { Change } from "./changes.ts";
+import type { Graphs } from "./links/graph.ts";
+
+/** Its severity is high by default. */
+export type Harm = Pick<Revealed, "leads" | "fix" | "isOld"> & Partial<Pick<Revealed, "severity">>;
 
 /** An overlay while it is built. The lists of `after` are replaced, never modified, but for `needs` and `podLabels`. */
 export class Draft {
@@ -9,16 +14,28 @@ export class Draft {
   readonly edits: Edit[] = [];
   readonly disruptions: Disruption[] = [];
   readonly unknowns: Unknown[] = [];
+  readonly risks: Revealed[] = [];
+  readonly links: Graphs;
 
-  constructor(before: Snapshot) {
+  constructor(before: Snapshot, links: Graphs) {
+    this.links = links;
     this.before = before;
     this.after = { ...before, needs: [...before.needs], podLabels: [...(before.podLabels ?? [])] };
+  }
+
+  /** Records a risk and the edits that cause it, unless it is known already. */
+  addRisk(id: string, says: string, harm: Harm, causes: readonly Edit[]): void {
+    if (this.risks.some((one) => one.id === id)) return;
+    this.risks.push({ id, says, severity: "high", evidence: [], ...harm, causes });
+    const isListed = ({ source, action }: Edit): boolean =>
+      this.edits.some((one) => one.source.address === source.address && one.action === action);
+    this.edits.push(...causes.filter((cause) => !isListed(cause)));
   }
 
   /** Records what is found out about one object, which bears on these services and resources. */
   notesOn(change: Change<unknown>, services: readonly string[] = [], resources: readonly string[] = []): Notes {
     return {
-      edit: (path, description, action = "update") =>
+      edit: (path, description, action = "update", more = {}) =>
         void this.edits.push({
           source: change.sourceOf(path),
           action,
@@ -26,9 +43,21 @@ export class Draft {
           services,
           resources,
           explains: explainedBy(change, path),
+          ...more,
         }),
-      disrupt: (path, description, pods) =>
-        void this.disruptions.push({ source: change.sourceOf(path), description, pods }),
+      worse: (kind, path, description, harm) => {
+        const [source, address] = [change.sourceOf(path), objectAddress(change)];
+        const cause = { source, action: source.action ?? "update", description, services, resources };
+        this.addRisk(`${kind} ${address}`, `${address} ${description}`, harm, [cause]);
+      },
+      refused(path, reason) {
+        this.worse("refused", path, `is refused by Kubernetes, because ${reason}`, {
+          leads: "The apply fails halfway. Forcing it deletes the object first.",
+          fix: "Correct that field. To change an immutable one, create an object with another name.",
+        });
+      },
+      disrupt: (path, description, pods, routine) =>
+        void this.disruptions.push({ source: change.sourceOf(path), description, pods, ...(routine && { routine }) }),
       notUnderstood(fields) {
         if (fields.length > 0) this.unknown("not-understood", fields);
       },
@@ -44,7 +73,7 @@ export class Draft {
   }
 
   /** Why the snapshot can't tell what this object is like now; undefined if it can. */
-  blindSpot({ namespace }: Change<unknown>, parts: readonly Part[]): string | undefined {
+  blindSpot({ namespace }: Pick<Change, "namespace">, parts: readonly Part[]): string | undefined {
     const { podLabels, unread, namespaces, nodes, pods } = this.before;
     const part = parts.find((one) => unread[one] !== undefined);
     if (part !== undefined) return `${part} could not be read`;
@@ -74,8 +103,16 @@ function explainedBy({ kind }: Change<unknown>, path: string): string[] {
 }
 
 export interface Notes {
-  edit(path: string, description: string, action?: Edit["action"]): void;
-  disrupt(path: string, description: string, pods: NonNullable<Disruption["pods"]>): void;
+  edit(path: string, description: string, action?: Edit["action"], more?: Partial<Edit>): void;
+  /** A risk of this kind, with the object as its subject. */
+  worse(kind: string, path: string, description: string, harm: Harm): void;
+  refused(path: string, reason: string): void;
+  disrupt(
+    path: string,
+    description: string,
+    pods: NonNullable<Disruption["pods"]>,
+    routine?: Disruption["routine"],
+  ): void;
   /** Records nothing if there are none. */
   notUnderstood(fields: readonly string[]): void;
   unknown(reason: Unknown["reason"], attributes: readonly string[], detail?: string): void;
@@ -90,7 +127,7 @@ export function replacing<T>(list: readonly T[], old: T | undefined, next: T | u
 /** The live object of a change. */
 export function findIn<T extends { namespace: string; name: string }>(
   list: readonly T[],
-  change: Change<unknown>,
+  change: Pick<Change, "namespace" | "name">,
 ): T | undefined {
   return list.find(({ namespace, name }) => namespace === change.namespace && name === change.name);
 }

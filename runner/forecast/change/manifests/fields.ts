@@ -3,6 +3,7 @@ import { hashOf } from "../../../core/index.ts";
 import { matchesSelector } from "../../../kubernetes-model/index.ts";
 import type { V1Deployment } from "../../../platform/index.ts";
 import type { Change } from "./changes.ts";
+import { noteContainers } from "./containers.ts";
 import type { Notes } from "./draft.ts";
 import type { Update } from "./placement.ts";
 import type { Workload } from "./pods.ts";
@@ -14,7 +15,7 @@ const placement = ["topologySpreadConstraints", "affinity", "nodeSelector", "tol
 /** These concern the program in the pod, which is taken to start and to become ready. */
 const program = [
   ...["containers", "initContainers", "resources", "volumes", "imagePullSecrets", "securityContext"],
-  ...["terminationGracePeriodSeconds", "enableServiceLinks", "shareProcessNamespace"],
+  ...["terminationGracePeriodSeconds", "enableServiceLinks", "shareProcessNamespace", "os", "hostUsers"],
 ];
 
 const understood = new Set([
@@ -30,56 +31,41 @@ const immutable = new Set([
   "spec.volumeClaimTemplates",
   "spec.podManagementPolicy",
 ]);
+
+/** The links judge these, by what the old and new manifests grant. */
+const identity = new Set([`${pod}.serviceAccountName`, `${pod}.automountServiceAccountToken`]);
 const isWithin = (key: string, path: string): boolean => path.startsWith(`${pod}.${key}.`);
 
-export function noteUnknownFields(
+export function noteFields(
   change: Change<V1Deployment>,
   { live, next }: Update,
+  previous: Workload | undefined,
   fields: readonly string[],
   notes: Notes,
 ): void {
   const { selector, template } = change.next!.spec!;
-  const refused = fields.filter((path) => immutable.has(path));
-  if (refused.length > 0)
-    notes.unknown("undetermined", refused, "Kubernetes refuses this change, and forcing it deletes all its pods");
+  for (const path of fields) if (immutable.has(path)) notes.refused(path, `${path} is immutable`);
   if (!matchesSelector(selector, template.metadata!.labels!))
-    notes.unknown(
-      "undetermined",
-      ["spec.selector"],
-      "Kubernetes refuses a selector that doesn't match the labels of the template",
-    );
+    notes.refused("spec.selector", "its selector doesn't match the labels of its template");
+  const { type, rollingUpdate } = change.next!.spec!.strategy ?? {};
+  if (type === "Recreate" && rollingUpdate) notes.refused("spec.strategy", "Recreate takes no rollingUpdate");
+  if ([rollingUpdate?.maxSurge, rollingUpdate?.maxUnavailable].every((one) => Number.parseInt(String(one)) === 0))
+    notes.refused("spec.strategy", "maxSurge and maxUnavailable are both 0");
   notes.notUnderstood(
-    fields.filter(
-      (path) =>
-        !understood.has(path) && !immutable.has(path) && !isWithin("containers", path) && !isWithin("affinity", path),
-    ),
+    fields
+      .filter((path) => !understood.has(path) && !immutable.has(path) && !(previous && identity.has(path)))
+      .filter((path) => !isWithin("containers", path) && !isWithin("affinity", path)),
   );
   const present = fields.filter((path) => path in next.spec.digests);
-  const probes = present.filter((path) => path.endsWith("Probe") && live?.spec.digests[path] !== undefined);
-  if (probes.length > 0)
-    notes.unknown("undetermined", probes, "it is not known whether its pods pass the changed probe");
-  // A wrong readiness probe only stalls the rollout. A wrong liveness probe lets it finish, and then kills every pod.
-  const untried = present.filter(
-    (path) =>
-      path.endsWith(".livenessProbe") &&
-      !probes.includes(path) &&
-      next.spec.digests[path] !== live?.spec.digests[path.replace("liveness", "readiness")],
-  );
-  if (untried.length > 0)
-    notes.unknown("undetermined", untried, "if its pods fail the new liveness probe, they all keep restarting");
+  const containers = (previous ?? live)?.spec.containers;
+  // A snapshot of an older version has only digests.
+  if (!containers) notes.notUnderstood(present.filter((path) => path.endsWith("Probe")));
+  else if (fields.includes(`${pod}.containers`)) noteContainers(containers, next.spec.containers!, notes);
   const preferences = present.filter((path) => isWithin("affinity", path));
   if (preferences.length > 0 && next.wants > 1 && spreadStrength(next, zoneKey) < 2)
     notes.unknown("undetermined", preferences, "a preferred affinity may draw all its pods to one place");
-  if (
-    live?.spec.ports.some(
-      (port) => !next.spec.ports.some((own) => own === port || (port.startsWith(":") && own.endsWith(port))),
-    )
-  )
-    notes.unknown(
-      "undetermined",
-      [`${pod}.containers`],
-      "a port is removed, renamed or renumbered, and callers may still use it",
-    );
+  if (live?.spec.hostPorts.some((port) => !next.spec.hostPorts.includes(port)))
+    notes.unknown("undetermined", [`${pod}.containers`], "a host port is removed, and callers may still use it");
   if (live?.preStop && !next.preStop)
     notes.unknown(
       "undetermined",

@@ -4,12 +4,15 @@ import type { V1Deployment } from "../../../platform/index.ts";
 import type { Part, Snapshot } from "../../snapshot.ts";
 import type { Overlay } from "../overlay.ts";
 import { applyBudget } from "./budgets.ts";
-import { changesBetween, inferNamespace, type Change } from "./changes.ts";
+import { appliedObjects, changesBetween, inferNamespace, type Change } from "./changes.ts";
+import { applyClaim } from "./claims.ts";
 import { updateDependents } from "./dependents.ts";
 import { Draft } from "./draft.ts";
-import { applyClaim, applyOther } from "./others.ts";
+import { graphsOf } from "./links/graph.ts";
+import { checkLinks } from "./links/index.ts";
+import { isCosmetic } from "./metadata.ts";
+import { applyOther } from "./others.ts";
 import { parseManifests, type ManifestFile } from "./parse.ts";
-import { noteMissingReferences } from "./references.ts";
 import { applyAutoscaler } from "./replicas.ts";
 import { lostSafeguards } from "./safeguards.ts";
 import { applyService } from "./services.ts";
@@ -46,9 +49,20 @@ export function overlayManifests(
 ): Overlay {
   const [next, previous] = [parseManifests(files), options.previous ? parseManifests(options.previous) : []];
   const namespace = options.namespace ?? inferNamespace([...next, ...previous], snapshot);
-  const draft = new Draft(snapshot);
-  const changes = changesBetween(previous, next, namespace).filter((change) => {
-    const reason = change.category && (draft.blindSpot(change, ["pods", partOf[change.category]]) ?? mayBeKept(change));
+  const all = changesBetween(previous, next, namespace);
+  const objects = { previous: appliedObjects(previous, namespace), next: appliedObjects(next, namespace) };
+  const draft = new Draft(snapshot, graphsOf(snapshot, objects, all));
+  const changes = all.filter((change) => {
+    // Applying a workload again may reset its replicas.
+    if (
+      change.category !== "workload" &&
+      change.paths.length > 0 &&
+      change.paths.every((path) => isCosmetic(change, path))
+    ) {
+      draft.notesOn(change).edit("metadata", "changes its labels or annotations");
+      return false;
+    }
+    const reason = (change.category && draft.blindSpot(change, ["pods", partOf[change.category]])) ?? mayBeKept(change);
     if (reason !== undefined) draft.notesOn(change).unknown("undetermined", [], reason);
     return reason === undefined;
   });
@@ -58,15 +72,21 @@ export function overlayManifests(
   const scheduler = new Scheduler(draft.after);
   for (const change of of("workload").sort((a, b) => turnOf(a) - turnOf(b))) applyWorkload(change, draft, scheduler);
   for (const change of of("autoscaler")) enforceRange(change, draft, scheduler);
-  noteMissingReferences(of("workload"), { previous, next, namespace }, draft);
   draft.after.pods = scheduler.pods();
   for (const change of of("service")) applyService(change, draft);
   for (const change of of("budget")) applyBudget(change, draft);
   for (const change of of("webhooks")) applyWebhooks(change, draft);
   for (const change of of(undefined)) applyOther(change, draft);
   updateDependents(draft);
+  checkLinks(draft);
   const { after, edits, disruptions, unknowns } = draft;
-  return { after, edits, disruptions, unknowns, risks: lostSafeguards(snapshot, after) };
+  return {
+    after,
+    edits,
+    disruptions,
+    unknowns,
+    risks: [...draft.risks, ...lostSafeguards(snapshot, after, draft.links)],
+  };
 }
 
 function mayBeKept({ previous, next }: Change): string | undefined {

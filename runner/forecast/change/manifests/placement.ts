@@ -80,9 +80,19 @@ export function place(update: Update, scheduler: Scheduler, draft: Draft, notes:
     doubt(`its new pods fit on none of the present nodes, but ${remedy}`);
     return false;
   }
-  const reason = (needsRoom ? unevaluated(update, draft) : undefined) ?? volumeConflict(update, draft.after);
+  const conflict = volumeConflict(update, draft.after);
+  const isOld = live?.wants === next.wants && conflict === volumeConflict({ live, next: live, rolls }, before);
+  if (isOld && conflict !== undefined)
+    notes.worse("rollout-may-stall", "spec.template", `may stall, as in every rollout: ${conflict}`, {
+      leads: "Its old pod goes on running.",
+      fix: "Use the strategy Recreate, or a StatefulSet.",
+      severity: "low",
+      isOld,
+    });
+  const reason = (needsRoom ? unevaluated(update, draft) : undefined) ?? (isOld ? undefined : conflict);
+  const isStandalone = !live && draft.edits.some((edit) => edit.isStandalone && edit.services.includes(idOf(next)));
   if (reason !== undefined) doubt(reason);
-  else if (!pending && !isDaemon(next) && reliesOnLuck(next, old, pods, scheduler))
+  else if (!pending && !isStandalone && !isDaemon(next) && reliesOnLuck(next, old, pods, scheduler))
     doubt("nothing keeps its pods apart, so they may end up in one zone or on one node; add topologySpreadConstraints");
   return true;
 }
@@ -99,7 +109,7 @@ function mayMakeRoom(pod: SeenPod, scheduler: Scheduler, snapshot: Snapshot): st
 }
 
 /** What else may keep its pods from being scheduled. */
-function unevaluated({ next: { namespace, spec } }: Update, { before }: Draft): string | undefined {
+function unevaluated({ next: { namespace, spec } }: Update, { before, links }: Draft): string | undefined {
   const field = spec.rules.find(({ required, unclear }) => required && unclear !== undefined)?.unclear;
   if (field !== undefined) return `the ${field} of its placement rules is not evaluated`;
   // The other constraints that a plain forecast finds unclear are among the rules.
@@ -109,7 +119,7 @@ function unevaluated({ next: { namespace, spec } }: Update, { before }: Draft): 
     (key) => `spec.template.spec.${key}` in spec.digests,
   );
   if (other !== undefined) return `its ${other} is not evaluated`;
-  if (priorityOf(spec, before) === undefined)
+  if (priorityOf(spec, before) === undefined && !links.after.objects.has(`PriorityClass ${spec.priorityClass}`))
     return `no running pod has the priority class ${spec.priorityClass}, which may not exist`;
   if (spec.claims.length + spec.claimTemplates.length > 0 && before.unread.volumes !== undefined)
     return "volumes could not be read";

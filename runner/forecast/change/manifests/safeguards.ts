@@ -10,6 +10,8 @@ import {
 } from "../../../kubernetes-model/index.ts";
 import type { Finding } from "../../risk.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
+import { serviceIdOf, type Graphs } from "./links/graph.ts";
+import { carriesTraffic } from "./links/traffic.ts";
 import { idOf, type Workload } from "./pods.ts";
 
 export const zoneKey = "topology.kubernetes.io/zone";
@@ -147,8 +149,12 @@ function statesOf(snapshot: Snapshot): Map<string, State> {
 }
 
 /** What has got worse between two snapshots, beyond what their forecasts show. */
-export function lostSafeguards(before: Snapshot, after: Snapshot): Finding[] {
+export function lostSafeguards(before: Snapshot, after: Snapshot, links?: Graphs): Finding[] {
   const old = statesOf(before);
+  for (const [is, was] of links?.renamed ?? []) {
+    const state = old.get(serviceIdOf(links!.before.objects.get(was)!));
+    if (state) old.set(serviceIdOf(links!.after.objects.get(is)!), state);
+  }
   const ofWorkloads = [...statesOf(after)].flatMap(([id, state]) =>
     Object.entries(checks).flatMap(([kind, check]): Finding[] => {
       const loss = check(old.get(id), state);
@@ -167,10 +173,10 @@ export function lostSafeguards(before: Snapshot, after: Snapshot): Finding[] {
       ];
     }),
   );
-  return [...deletedInUse(before, after), ...ofWorkloads];
+  return [...deletedInUse(before, after, links), ...ofWorkloads];
 }
 
-function deletedInUse(before: Snapshot, after: Snapshot): Finding[] {
+function deletedInUse(before: Snapshot, after: Snapshot, links: Graphs | undefined): Finding[] {
   const services = new Set(after.services.map(({ namespace, name }) => `${namespace}/${name}`));
   const claims = new Set(after.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`));
   const used = new Set(
@@ -179,6 +185,7 @@ function deletedInUse(before: Snapshot, after: Snapshot): Finding[] {
   return [
     ...before.services
       .filter(({ namespace, name, ready }) => ready > 0 && !services.has(`${namespace}/${name}`))
+      .filter(({ namespace, name }) => !links || carriesTraffic(links.before, `Service ${namespace}/${name}`))
       .map(({ namespace, name, ready }): Finding => ({
         id: `service-deleted ${namespace}/${name}`,
         severity: "high",
@@ -189,12 +196,14 @@ function deletedInUse(before: Snapshot, after: Snapshot): Finding[] {
       })),
     ...before.volumes
       .map(({ namespace, claim }) => `${namespace}/${claim}`)
-      .filter((name) => used.has(name) && !claims.has(name))
+      .filter((name) => !claims.has(name))
       .map((name): Finding => ({
         id: `claim-deleted ${name}`,
         severity: "high",
-        says: `the claim ${name}, which is in use, is deleted`,
-        evidence: [{ object: `PersistentVolumeClaim ${name}`, field: "used by", value: "a pod" }],
+        says: `the claim ${name}${used.has(name) ? ", which is in use," : ""} is deleted`,
+        evidence: [
+          { object: `PersistentVolumeClaim ${name}`, field: "used by", value: used.has(name) ? "a pod" : "no pod" },
+        ],
         leads: "No new pod can mount it, and its data may be deleted with it.",
         fix: "Keep it, or accept this risk if its data is no longer needed.",
       })),

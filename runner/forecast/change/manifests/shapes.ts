@@ -124,6 +124,8 @@ export const anyObject = z.object({
   }).refine((metadata) => "name" in metadata || "generateName" in metadata, "expected a name"),
 });
 
+export const isCustomGroup = (group: string): boolean => group.includes(".") && !group.endsWith(".k8s.io");
+
 export type Category = "workload" | "service" | "budget" | "autoscaler" | "claim" | "webhooks";
 
 /** By `apiVersion` and `kind`. */

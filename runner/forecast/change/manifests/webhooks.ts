@@ -1,10 +1,14 @@
 import { hashOf } from "../../../core/index.ts";
 import { labelsOf, workloadIdOf } from "../../../kubernetes-model/index.ts";
 import type { V1ValidatingWebhookConfiguration } from "../../../platform/index.ts";
+import { differing, digestsOf } from "../../reading/digests.ts";
 import { configurationOf, webhooksFor } from "../../reading/webhooks.ts";
 import type { Admission, SeenWebhook, Snapshot } from "../../snapshot.ts";
 import { changedFields, type Change } from "./changes.ts";
-import { replacing, type Draft, type Notes } from "./draft.ts";
+import { findIn, replacing, type Draft, type Notes } from "./draft.ts";
+import { podsBehind } from "./services.ts";
+import { isCustomGroup } from "./shapes.ts";
+import { textAt, valueAt } from "./values.ts";
 
 type Webhook = Admission["configurations"][number]["webhooks"][number];
 
@@ -22,13 +26,18 @@ export function applyWebhooks(change: Change<V1ValidatingWebhookConfiguration>, 
     [...new Set(webhooks.flatMap(({ name, service }) => [name, service ?? name]))],
   );
   if (!live && previous) return notes.unknown("not-on-platform", []);
-  if (changedFields(live ?? { digests: {} }, previous, next ?? { digests: {} }).length > 0)
+  if (
+    changedFields(live ?? { digests: {} }, previous, next ?? { digests: {} }).length > 0 &&
+    !isContained(change, draft)
+  )
     notes.unknown("not-understood", ["webhooks"], "a webhook for something else than new pods changes");
-  notes.notUnderstood(change.paths.filter((path) => path.endsWith(".caBundle")));
+  notes.notUnderstood(
+    change.paths.filter((path) => path.endsWith(".caBundle") && !comesWithSecret(textAt(change.next, path), draft)),
+  );
   const applied = [...new Set(webhooks.map(({ name }) => name))].flatMap((name) => {
     const [was, old, is] = [live, previous, next].map((one) => one?.webhooks.find((webhook) => webhook.name === name));
     const path = `webhooks.${change.next?.webhooks?.findIndex((webhook) => webhook.name === name)}`;
-    const fields = was && is ? changedFields(was, old, is) : [];
+    const fields = was && is ? changedFields(was, old, is).filter((field) => !incidental.test(field)) : [];
     notes.notUnderstood(fields.map((field) => field.replace("webhooks", path)));
     const edit = editOf(name, was, is);
     if (edit) {
@@ -44,6 +53,42 @@ export function applyWebhooks(change: Change<V1ValidatingWebhookConfiguration>, 
     ...admission,
     configurations: replacing(admission.configurations, live, next && { ...next, webhooks: applied }),
   };
+}
+
+const incidental = /\.(timeoutSeconds|sideEffects|admissionReviewVersions|matchPolicy)$/;
+
+/** A chart may generate a new authority each time it is rendered, along with the server's certificate. */
+function comesWithSecret(bundle: string, { links }: Draft): boolean {
+  return [...links.changes.values()].some(
+    ({ kind, next }) => kind === "Secret" && Object.values(valueAt(next, "data") ?? {}).includes(bundle),
+  );
+}
+
+/** Whether each webhook that changes can block nothing new but custom resources, and has a Service that is up. */
+function isContained(
+  { kind, previous, next, isAdded }: Change<V1ValidatingWebhookConfiguration>,
+  { after }: Draft,
+): boolean {
+  if (!previous && !isAdded) return false;
+  const [old = [], now = []] = [previous?.webhooks, next?.webhooks];
+  const isValidating = kind.startsWith("Validating");
+  const isCustom = ({ rules = [] }: (typeof now)[0]): boolean =>
+    rules.every(({ apiGroups = [] }) => apiGroups.every(isCustomGroup));
+  const areRemovalsSafe =
+    isValidating || old.every((was) => isCustom(was) || now.some(({ name }) => name === was.name));
+  return (
+    areRemovalsSafe &&
+    now.every((is) => {
+      const was = old.find(({ name }) => name === is.name);
+      const fields = differing(digestsOf("webhooks", was), digestsOf("webhooks", is));
+      if (fields.every((field) => incidental.test(field)) || (isValidating && is.failurePolicy === "Ignore"))
+        return true;
+      if (was && fields.some((field) => /clientConfig|failurePolicy/.test(field))) return false;
+      const { service } = is.clientConfig;
+      const server = service && findIn(after.services, service);
+      return isCustom(is) && server !== undefined && podsBehind(server, after).some(({ ready }) => ready);
+    })
+  );
 }
 
 function editOf(

@@ -1,12 +1,14 @@
 import { count, hashOf, isDaemon } from "../../../core/index.ts";
-import { heldBack, podsUnder, rolloutLimits, type Scheduler } from "../../../kubernetes-model/index.ts";
+import { heldBack, objectAddress, podsUnder, rolloutLimits, type Scheduler } from "../../../kubernetes-model/index.ts";
 import type { V1Deployment } from "../../../platform/index.ts";
 import { workloadOf } from "../../reading/workload.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
 import { changedFields, type Change } from "./changes.ts";
 import { noteDefects } from "./defects.ts";
 import { findIn, replacing, type Draft, type Notes } from "./draft.ts";
-import { describeTemplate, noteUnknownFields } from "./fields.ts";
+import { describeTemplate, noteFields } from "./fields.ts";
+import { serviceIdOf } from "./links/graph.ts";
+import { trafficTo } from "./links/traffic.ts";
 import { needsOtherPlaces, nodesOfDaemon, place, type Update } from "./placement.ts";
 import { idOf, isStateful, type Workload } from "./pods.ts";
 import { replicasAfter, withinRange } from "./replicas.ts";
@@ -31,7 +33,7 @@ export function applyWorkload(change: Change<V1Deployment>, draft: Draft, schedu
       namesakes[0] && `there is one in ${namesakes[0].namespace}; render the manifests for that namespace`,
     );
   if (!written) {
-    notes.edit("", "is deleted", "delete");
+    noteDeletion(change, pods.length, draft, notes);
     if (isDaemon({ ref }))
       notes.unknown("undetermined", [], "it is not known what still needs its pods when they are stopped");
     for (const pod of pods) scheduler.remove(pod);
@@ -51,7 +53,7 @@ export function applyWorkload(change: Change<V1Deployment>, draft: Draft, schedu
   // A change that was held back may be waiting.
   const resumes = live !== undefined && heldBack(strategy) < heldBack(live.spec.strategy);
   const update = { live, next, rolls: (hasNewTemplate || resumes) && heldBack(strategy) < wants };
-  noteUnknownFields(change, update, fields, notes);
+  noteFields(change, update, previous, fields, notes);
   if (!live || hasNewTemplate) noteDefects(change, notes);
   if (live) {
     const hasNewStrategy = hashOf(strategy) !== hashOf(live.spec.strategy);
@@ -74,8 +76,29 @@ export function applyWorkload(change: Change<V1Deployment>, draft: Draft, schedu
         { workload: id, count: dropped },
       );
     if (update.rolls) noteRollout({ ...next, wants: applied }, live, remaining.length, notes);
-  } else notes.edit("", `is created with ${count(wants, isDaemon(next) ? "pod" : "replica")}`, "create");
+  } else
+    notes.edit(
+      "",
+      `is created with ${count(wants, isDaemon(next) ? "pod" : "replica")}`,
+      "create",
+      isStandalone(change, draft) ? { isStandalone: true } : {},
+    );
   settle(update, draft, scheduler, notes);
+}
+
+function noteDeletion(change: Change<unknown>, pods: number, { links }: Draft, notes: Notes): void {
+  const address = objectAddress(change);
+  const [heir] = [...links.renamed].flatMap(([is, was]) => (was === address ? [links.after.objects.get(is)!] : []));
+  if (!heir) return notes.edit("", "is deleted", "delete");
+  notes.edit("", `is renamed to ${heir.name}`, "replace", { services: [change, heir].map(serviceIdOf) });
+  if (trafficTo(links.before, address).length > 0)
+    notes.disrupt("", `may be deleted before ${heir.name} is ready`, { workload: serviceIdOf(change), count: pods });
+}
+
+/** A new workload that gets no requests, and takes the place of no other. */
+function isStandalone(change: Change<unknown>, { links }: Draft): boolean {
+  const address = objectAddress(change);
+  return !links.renamed.has(address) && trafficTo(links.after, address).length === 0;
 }
 
 function daemonPods(
@@ -163,7 +186,15 @@ function noteRollout(next: Workload, live: Workload, ready: number, notes: Notes
     stopped < ready
       ? `replaces up to ${stopped} of its ${ready} pods at a time`
       : `stops ${ready === 1 ? "its only pod" : "all its pods"} before a new one is ready (${strategyText(next)})`;
-  notes.disrupt(strategyPath(next), description, { workload: idOf(next), count: stopped });
+  const wasLeft = live.wants - rolloutLimits(ref, live.spec.strategy, live.wants).unavailable;
+  const routine = ready - stopped >= wasLeft ? { fix: rolloutFix(next) } : undefined;
+  notes.disrupt(strategyPath(next), description, { workload: idOf(next), count: stopped }, routine);
+}
+
+function rolloutFix(workload: Workload): string {
+  if (isStateful(workload) || workload.spec.claims.length > 0)
+    return "Run replicas that can take over, each with its own data, or release it when a pause is acceptable.";
+  return "Use RollingUpdate with maxUnavailable: 0 and maxSurge: 1.";
 }
 
 const strategyPath = ({ ref }: Workload): string =>

@@ -129,20 +129,17 @@ describe("manifests as the input of a forecast", () => {
   it("lists a changed Secret, and shows neither its values nor those of variables", () => {
     const release = { container: { env: [{ name: "PASSWORD", value: secret }] } };
     const overlay = overlayOf(textOf(release, ...restOfChart("1", secret)), textOf({}, ...restOfChart("1")));
-    assert.equal(objectionsTo(overlay, snapshot), "not-understood: stringData");
+    assert.equal(
+      objectionsTo(overlay, snapshot),
+      "not-understood: whatever checks this credential may still expect the old one",
+    );
     assert.ok(!JSON.stringify(overlay).includes(secret));
   });
 
-  it("lists a new hook, a deleted Ingress and a Service's new node port", () => {
+  it("passes a new hook, and lists a Service's new node port", () => {
     const hook = object("Job", {}, { annotations: { "helm.sh/hook": "pre-upgrade" } });
-    const overlay = overlayOf(
-      textOf({}, hook).replace("- port: 80\n", "$&      nodePort: 30080\n"),
-      textOf({}, object("Ingress")),
-    );
-    assert.equal(
-      objectionsTo(overlay, snapshot),
-      "not-understood: spec.ports.0.nodePort, not-understood: it is deleted, not-understood: it is new",
-    );
+    const overlay = overlayOf(textOf({}, hook).replace("- port: 80\n", "$&      nodePort: 30080\n"), textOf());
+    assert.equal(objectionsTo(overlay, snapshot), "not-understood: spec.ports.0.nodePort");
   });
 
   it("doesn't take a chart that was rendered for the default namespace for a new one", () => {

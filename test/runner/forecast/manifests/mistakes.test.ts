@@ -28,13 +28,13 @@ async function objections(text: string, from: Release = {}): Promise<string> {
 
 describe("mistakes in a pod template", () => {
   const rows: Record<string, [to: Release, expected: RegExp, from?: Release]> = {
-    "an empty tag": [{ container: { image: "web:" } }, /empty or malformed/],
-    "an unset tag": [{ container: { image: "web:<no value>" } }, /empty or malformed/],
+    "an empty tag": [{ container: { image: "web:" } }, /^cannot-start$/],
+    "an unset tag": [{ container: { image: "web:<no value>" } }, /^cannot-start$/],
     "an image with a port and a digest": [{ container: { image: "example.com:5000/a_b/web:1.2-RC@sha256:ab" } }, none],
-    "memory in thousandths of a byte": [memory("16m", "64m"), /less than 1Mi/],
-    "a limit below the request": [memory("1Gi", "1G"), /below its request/],
+    "memory in thousandths of a byte": [memory("16m", "64m"), /^cannot-start/],
+    "a limit below the request": [memory("1Gi", "1G"), /^refused$/],
     "a limit equal to the request": [memory("1Gi", "1024Mi"), none],
-    "a mount without a volume": [mount, /no such volume/],
+    "a mount without a volume": [mount, /^refused$/],
     "a mount with its volume": [{ ...mount, pod: { volumes: [{ name: "tmp", emptyDir: {} }] } }, none],
     "no grace period": [noGrace, /no time/],
     "no grace period, as before": [{ ...noGrace, container: { image: "web:3" } }, none, noGrace],
@@ -45,7 +45,7 @@ describe("mistakes in a pod template", () => {
       { container: { readinessProbe: probe } },
     ],
     "a misspelt Secret": [reading("dbb", "pw"), /Secret shop\/dbb, which is not/],
-    "a misspelt key": [reading("db", "pass"), /the key pass of/],
+    "a misspelt key": [reading("db", "pass"), /^reference-broken$/],
     "a missing ConfigMap": [{ pod: { volumes: [{ name: "a", configMap: { name: "a" } }] } }, /ConfigMap shop\/a/],
     "a key that exists": [reading("db", "pw"), none],
     "an optional key": [reading("db", "pass", true), none],
@@ -87,7 +87,7 @@ describe("additions to manifests", () => {
     const to = (...ports: object[]) =>
       objectionsTo(overlayManifests(snapshot, files(ports), { previous: files([http]) }), snapshot);
     assert.equal(to(metrics, http), "");
-    assert.match(to(http, { port: 9090 }), /spec.ports/);
-    assert.match(to({ ...http, port: 81 }, metrics), /spec.ports/);
+    assert.match(to(http, { port: 9090 }), /^refused$/);
+    assert.match(to({ ...http, port: 81 }, metrics), /^port-closed$/);
   });
 });

@@ -57,7 +57,11 @@ const rows: Record<string, readonly [from: Release, to: Release, expected: strin
   "a Service that selects nothing": [{}, { selector: { app: "wbe" } }, "during, no-addresses"],
   "Recreate, before any rollout": [{}, recreate, "rollout-at-once"],
   "more replicas under Recreate": [recreate, { replicas: 3 }, ""],
-  "maxUnavailable of 100%": [{ spec: { strategy: { rollingUpdate: { maxUnavailable: "100%" } } } }, newImage, "during"],
+  "maxUnavailable of 100%, as before": [
+    { spec: { strategy: { rollingUpdate: { maxUnavailable: "100%" } } } },
+    newImage,
+    "",
+  ],
   "a rollout on full nodes": [{ ...requesting("3"), replicas: 6, ...surgeOnly }, slower, "unschedulable", six],
   "the same where nodes are autoscaled": [
     { ...requesting("3"), replicas: 6, ...surgeOnly },
@@ -73,11 +77,7 @@ const rows: Record<string, readonly [from: Release, to: Release, expected: strin
     /^undetermined: .* autoscaler may add one$/,
     beside("karpenter"),
   ],
-  "a request that fits nowhere under Recreate": [
-    recreate,
-    requesting("5"),
-    "down, during, no-addresses, unschedulable",
-  ],
+  "a request that fits nowhere under Recreate": [recreate, requesting("5"), "down, no-addresses, unschedulable"],
   "a request for a GPU": [
     {},
     { container: { resources: { limits: { "nvidia.com/gpu": 1 } } } },
@@ -120,9 +120,9 @@ const rows: Record<string, readonly [from: Release, to: Release, expected: strin
     beside("cache"),
   ],
   "a claim that doesn't exist": [{}, withClaim, /^unschedulable/],
-  "a surge pod with a ReadWriteOnce claim": [
-    { ...withClaim, replicas: 1 },
-    newImage,
+  "a surge pod with a ReadWriteOnce claim, which Recreate had avoided": [
+    { ...withClaim, ...recreate, replicas: 1 },
+    { ...newImage, spec: {} },
     /only one node can use the claim data/,
     {
       on: [1],
@@ -142,12 +142,8 @@ const rows: Record<string, readonly [from: Release, to: Release, expected: strin
     /on the nodes that it leaves/,
     six,
   ],
-  "an immutable field": [{ kind: "StatefulSet" }, { spec: { serviceName: "other" } }, /Kubernetes refuses this change/],
-  "a renamed port": [
-    {},
-    { container: { ports: [{ name: "web", containerPort: 8080 }] } },
-    /a port is removed, renamed/,
-  ],
+  "an immutable field": [{ kind: "StatefulSet" }, { spec: { serviceName: "other" } }, "refused"],
+  "a renamed port": [{}, { container: { ports: [{ name: "web", containerPort: 8080 }] } }, "wrong-port"],
   "a probe of another port": [
     {},
     { container: { readinessProbe: { tcpSocket: { port: 81 } } } },
@@ -221,7 +217,7 @@ describe("the forecast of a change to a workload", () => {
       "    metadata:\n",
       "$&      annotations: {kubectl.kubernetes.io/restartedAt: now}\n",
     );
-    assert.equal(judged(await snapshotOf(recreate), text), "during");
+    assert.equal(judged(await snapshotOf(), text), "during, rollout-at-once");
   });
 
   it("takes a target group down with the pods that are its targets", async () => {
