@@ -96,10 +96,11 @@ function impactOn(
     a.source.address < b.source.address ? -1 : 1,
   );
   const subject = id === "etcd" ? "etcd machines" : `${replicasOf(service)} of ${name}`;
+  const fate = causes.every(({ machines }) => machines?.isFinal) ? "terminated" : "replaced";
   const says =
     wants === 1
-      ? `the only ${subject.replace(/s\b/, "")} may be replaced`
-      : `${replicas.length - left} of ${wants} ${subject} may be replaced at once`;
+      ? `the only ${subject.replace(/s\b/, "")} may be ${fate}`
+      : `${replicas.length - left} of ${wants} ${subject} may be ${fate} at once`;
   const impact = (state: Impact["state"], leads: string): Impact => ({
     state,
     finding: finding(`${state === "down" ? "during" : `${state}-during`} ${id}`, says, causes, {

@@ -38,8 +38,8 @@ export interface Disruption {
   readonly source: Source;
   /** Follows the address in a sentence: `is destroyed before its replacement is created`. */
   readonly description: string;
-  /** Any `count` of these machines, by their ids in the snapshot before the change. */
-  readonly machines?: { readonly ids: readonly string[]; readonly count: number };
+  /** Any `count` of these machines, by their ids in the snapshot before the change. `isFinal` if none is replaced. */
+  readonly machines?: { readonly ids: readonly string[]; readonly count: number; readonly isFinal?: true };
   /** Any `count` of a workload's pods: `shop/deployment/web`. */
   readonly pods?: { readonly workload: string; readonly count: number };
   /** Something that is unavailable as a whole, such as a database or a target group. */

@@ -116,8 +116,29 @@ function refresh(step: Step, { machines }: SeenGroup): void {
   const share = (isOccupied ? max : 100) - min;
   const count = Math.max(Math.ceil((machines.length * share) / 100), max > 100 ? 0 : 1);
   step.phrases.push("starts an instance refresh");
-  step.disrupt(`starts an instance refresh that replaces ${count} at a time`, machines, count);
+  const description = `starts an instance refresh that replaces ${count} at a time`;
+  if (count === machines.length && !isOccupied && isRoutine(step, machines))
+    step.disruptions.push({
+      description,
+      machines: { ids: machines, count },
+      routine: {
+        fix: "Set min_healthy_percentage to 100 and max_healthy_percentage to 200, so that it launches first.",
+      },
+    });
+  else step.disrupt(description, machines, count);
   markReplaced(step, machines);
+}
+
+/** Whether earlier refreshes did the same. Groups that share a target group could be refreshed one after the other. */
+function isRoutine(step: Step, machines: readonly string[]): boolean {
+  const { registrations, before } = step.draft;
+  const served = new Set(machines.flatMap((id) => registrations.get(id) ?? []));
+  return (
+    !step.changes("instance_refresh", "instance_maintenance_policy") &&
+    !before.targetGroups?.some(
+      ({ name, targets = [] }) => served.has(name) && targets.some(({ on = "" }) => !machines.includes(on)),
+    )
+  );
 }
 
 function checkLaunchSettings(step: Step, { machines }: SeenGroup): void {

@@ -46,9 +46,24 @@ export function overlayPlan(snapshot: Snapshot, json: unknown): Overlay {
     const isUnderstood =
       step.unknowns.length === 0 || step.phrases.length + step.disruptions.length + step.risks.length > 0;
     if (action && action !== "none" && isUnderstood)
-      edits.push({ source, action, description: describe(step), services, resources: [...new Set(step.resources)] });
+      edits.push({
+        source,
+        action,
+        description: describe(step),
+        services,
+        resources: [...new Set(step.resources)],
+        ...(isUnusedGroup(step, services) && { isStandalone: true }),
+      });
   }
   return { after, edits, disruptions, unknowns, risks: steps.flatMap(({ risks }) => risks) };
+}
+
+function isUnusedGroup({ resource, resources: [name], draft }: Step, services: readonly string[]): boolean {
+  return (
+    resource.action === "create" &&
+    services.join() === `group/${name}` &&
+    !draft.before.groups.some((one) => one.name === name)
+  );
 }
 
 function sourceOf({ address, resource, changed, secrets }: Step): Source {

@@ -109,7 +109,10 @@ function scaleIn(step: Step, { machines, zones, desired }: SeenGroup, spread: Sp
       step.changes("scaling_config") ? "scaling_config" : "desired_capacity",
     );
   const removed = Array.from({ length: count }).flatMap(() => spread.machinesIn(spread.fullest()).pop() ?? []);
-  step.disrupt(`terminates ${count} of its machines`, isCertain ? removed : machines, count);
+  step.disruptions.push({
+    description: `terminates ${count} of its machines`,
+    machines: { ids: isCertain ? removed : machines, count, isFinal: true },
+  });
   for (const id of removed) draft.removeMachine(id);
   return new Set(removed);
 }

@@ -91,7 +91,20 @@ describe("a plan for Auto Scaling groups", () => {
     assert.match(change.during[0]!.says, /3 of 3 etcd machines may be replaced at once/);
   });
 
+  it("only mentions that every refresh takes a group down, with the fix", () => {
+    const { findings, change } = judge([changed(group, newVersion, ["update"], refresh(0))]);
+    assert.deepEqual([findings, change.notes.map(({ kind }) => kind)], [[], ["every-rollout"]]);
+    assert.match(change.notes[0]!.fix!, /min_healthy_percentage/);
+  });
+
+  it("doesn't say that machines are replaced when a group shrinks", () => {
+    assert.match(judge([changed(group, { max_size: 2 })]).change.notes[0]!.says, /^1 of 3 .* terminated/);
+  });
+
   table({
+    "a new group of one that nothing uses": [
+      () => changed(group, { name: "bastion", max_size: 1 }, ["create"], { target_group_arns: [] }),
+    ],
     growth: [() => entries("grown")],
     "a subnet that the plan creates": [() => entries("same-zone-subnet"), "one-zone group/same-zone-subnet"],
     "subnets that an expression picks": [
