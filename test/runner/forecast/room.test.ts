@@ -14,7 +14,7 @@ function comesBack(
   lost: (node: string) => boolean,
   shuffled: <T>(all: readonly T[]) => T[],
 ): boolean {
-  const nodes = snapshot.nodes.filter(({ name, cordoned }) => !lost(name) && !cordoned);
+  const nodes = snapshot.nodes.filter(({ name }) => !lost(name));
   const free = new Map(nodes.map(({ name, cpuMilli, memoryBytes, pods }) => [name, { cpuMilli, memoryBytes, pods }]));
   const take = (node: string, { cpuMilli, memoryBytes }: Snapshot["needs"][number]): void => {
     const room = free.get(node);
@@ -30,11 +30,12 @@ function comesBack(
   let isBack = false;
   for (const pod of shuffled(snapshot.pods.filter(({ node }) => node === undefined || lost(node)))) {
     const needs = snapshot.needs[pod.needs]!;
-    const fits = shuffled(nodes).find(({ name, labels, taints }) => {
+    const fits = shuffled(nodes).find(({ name, labels, taints, cordoned }) => {
       const room = free.get(name)!;
       const isWelcome =
         Object.entries(needs.selector).every(([key, value]) => labels[key] === value) &&
-        (taints.length === 0 || needs.tolerations.length > 0);
+        // The only toleration here is for every NoSchedule taint, which includes a cordon.
+        ((taints.length === 0 && !cordoned) || needs.tolerations.length > 0);
       return isWelcome && room.cpuMilli >= needs.cpuMilli && room.memoryBytes >= needs.memoryBytes && room.pods > 0;
     });
     if (!fits) continue;
