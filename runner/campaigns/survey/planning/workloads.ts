@@ -189,7 +189,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   return {
     service,
     ready: pods.filter(({ ready }) => ready).length,
-    ignoresCordons: isDaemon(found) || toleratesCordon(podNeedsOf({ spec: found.podSpec })),
+    ignoresCordons: isDaemon({ ref }) || toleratesCordon(podNeedsOf({ spec: found.podSpec })),
     cells: [
       cellOf("evicted", evicted(subject)),
       cellOf("rollout", rollout(subject)),
