@@ -7,6 +7,12 @@ import { put, tempFolder, textAt } from "../scratch.ts";
 import { githubAction, gitlabJob, type Template } from "./ci-templates.ts";
 import { main } from "./firedrill.ts";
 
+/** A single pod that gets requests. */
+const reports = `${deployment("reports", 1, "")}
+---
+{ apiVersion: v1, kind: Service, metadata: { name: reports }, spec: { selector: { app: reports } } }
+`;
+
 describe("a change on its way through CI", function () {
   this.timeout(120_000);
   let folder: string;
@@ -14,7 +20,7 @@ describe("a change on its way through CI", function () {
     folder = tempFolder();
     put(folder, "bin/firedrill", `#!/bin/sh\nexec ${process.execPath} ${main} "$@"\n`, 0o755);
     put(folder, "snapshot.json", JSON.stringify({ ...soundPlatform(), podLabels: [] }));
-    put(folder, "new.yaml", deployment("reports", 1, ""));
+    put(folder, "new.yaml", reports);
   });
 
   /** Without credentials, and with nothing in the home folder. */
@@ -36,7 +42,7 @@ describe("a change on its way through CI", function () {
   it("fails for a piped chart at its template, and passes once the printed id is accepted", () => {
     put(folder, "chart/Chart.yaml", "name: bank");
     put(folder, "chart/templates/reports.yaml", "");
-    put(folder, "new.yaml", deployment("reports", 1, "").replace("\n", "\n# Source: bank/templates/reports.yaml\n"));
+    put(folder, "new.yaml", reports.replace("\n", "\n# Source: bank/templates/reports.yaml\n"));
     const text = sh(1, `cat new.yaml | ${forecast} --change -`);
     assert.match(text, /the snapshot is .* old/);
     assert.match(
@@ -107,6 +113,7 @@ describe("a change on its way through CI", function () {
       set: { namespace: "bank", workload: `deployment/${id}` },
     }));
     put(folder, "gate.yaml", JSON.stringify({ name: "bank", drills }));
+    put(folder, "new.yaml", deployment("reports", 1, ""));
     // It has no cluster, so the selected drill ends before it reaches anything.
     put(folder, "env.yaml", `name: staging\nlock: { file: ${tempFolder()}/lock }`);
     const log = run(2, gitlabJob("gitlab.yml", ".firedrill-gate"), {

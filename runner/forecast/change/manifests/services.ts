@@ -33,7 +33,7 @@ export function applyService(change: Change<V1Service>, draft: Draft): void {
   if (!live && previous) return notes.unknown("not-on-platform", []);
   if (change.next) noteInvalidPorts(change.next, notes);
   if (!next) notes.edit("", "is deleted", "delete");
-  else if (!live?.spec) notes.edit("", "is created", "create");
+  else if (!live?.spec) notes.edit("", "is created", "create", { services: [`${namespace}/service/${name}`] });
   else {
     noteFields(change, changedFields(live.spec, previous?.spec, next.spec), draft, notes);
     if (hashOf(live.spec.selector) === hashOf(next.spec.selector)) return;
