@@ -2,9 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   apiGroupOf,
+  budgetSelects,
   linkedObjectOf,
   linksAmong,
-  matchesSelector,
   objectAddress,
   type LinkedObject,
 } from "../../kubernetes-model/index.ts";
@@ -120,9 +120,7 @@ function graphOf(manifests: readonly Manifest[]) {
 
 function budgetEdges({ spec }: V1PodDisruptionBudget, budget: Node, nodes: readonly Node[]): Edge[] {
   return nodes
-    .filter(
-      ({ namespace, pods }) => namespace === budget.namespace && pods && matchesSelector(spec?.selector, pods.labels),
-    )
+    .filter(({ namespace, pods }) => namespace === budget.namespace && pods && budgetSelects(spec, pods.labels))
     .map((workload) => ({ from: objectAddress(budget), to: objectAddress(workload) }));
 }
 
