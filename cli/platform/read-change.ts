@@ -41,7 +41,7 @@ async function readAll(option: string, paths: readonly string[], remedy: string)
   const files = new Map([...listed.values()].flat().map((file) => [nameOf(file), file]));
   checkSize(
     option,
-    files.values().reduce((sum, file) => sum + sizeOf(file), 0),
+    [...files.values()].reduce((sum, file) => sum + sizeOf(file), 0),
     0,
   );
   const inputs = new Map<string, NonNullable<ReturnType<typeof recognize>>>();

@@ -58,9 +58,7 @@ const dialect = {
 /** @throws ExpectedError for anything but rendered, complete manifests */
 export function parseManifests(files: readonly ManifestFile[]): Manifest[] {
   const manifests = files.flatMap(({ name, text }) =>
-    documentsIn(text)
-      .flatMap((one) => parseText(name, one))
-      .toArray(),
+    Array.from(documentsIn(text), (one) => parseText(name, one)).flat(),
   );
   if (manifests.length > 0) return manifests;
   const where =
