@@ -13,8 +13,7 @@ import {
 } from "../core/index.ts";
 import type { EntryBodies, Journal, RunNote } from "../journal/index.ts";
 import { podsAtRisk, workloadKey } from "../kinds/index.ts";
-import type { PodsClient } from "../platform/index.ts";
-import { failureThreshold, HealthChecker, type CheckedPod, type CheckResult } from "./health-checks.ts";
+import { failureThreshold, type CheckedPod, type CheckResult, type HealthChecker } from "../targets/index.ts";
 
 /** Minimum intervals between requests: to one pod, and to all pods together. */
 const everyMs = 1_000;
@@ -22,7 +21,7 @@ const spacingMs = 20;
 const mostTold = 50;
 
 export interface AskingInput {
-  readonly client: PodsClient;
+  readonly healthChecker: HealthChecker;
   readonly clock: Clock;
   readonly nodes: readonly WatchedNode[];
   readonly ownNode?: string | undefined;
@@ -70,7 +69,7 @@ export class PodAsker implements PodAnswers {
 
   constructor(input: AskingInput) {
     this.#input = input;
-    this.#checker = new HealthChecker(input.client);
+    this.#checker = input.healthChecker;
   }
 
   ask: PodAnswers["ask"] = (probe, pods, isMeant) => {

@@ -26,6 +26,7 @@ import {
   type PlatformWatch,
   type World,
 } from "../platform/index.ts";
+import type { HealthChecker } from "../targets/index.ts";
 import { noteSilence, PodAsker } from "./ask-pods.ts";
 import { asker, lagOf, recordBlindness, type OpenedProbe } from "./ask-probe.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
@@ -53,6 +54,7 @@ export interface WatchingInput {
   readonly words: JournalWords;
   readonly clock: Clock;
   readonly teardown: Teardown;
+  readonly healthChecker: HealthChecker;
   readonly run: { readonly id: string; readonly drill: string };
   hit(): readonly Target[];
   /** If firedrill breaks nothing itself: what others may take down. */
@@ -193,6 +195,7 @@ async function askServices({
   world,
   clock,
   teardown,
+  healthChecker,
   others,
   kubernetes,
   note,
@@ -214,7 +217,7 @@ async function askServices({
   if (heartbeats) teardown.defer("the watch of heartbeats", () => heartbeats.close());
   const planned = others ? [] : plan.faults.flatMap(({ targets }) => targets);
   const answers = new PodAsker({
-    client: await world.pods(),
+    healthChecker,
     clock,
     nodes: (await cluster?.list({ collection: "nodes" })) ?? [],
     ownNode: world.ownPlace?.node,

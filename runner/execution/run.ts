@@ -8,7 +8,7 @@ import {
   type RunNote,
 } from "../journal/index.ts";
 import type { ObserverPool } from "../platform/index.ts";
-import { TargetRecords, withOperatorPods } from "../targets/index.ts";
+import { HealthChecker, TargetRecords, withOperatorPods } from "../targets/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 import { CallerWatch } from "./callers/watch.ts";
 import { checkAfterRecovery } from "./check-once.ts";
@@ -108,7 +108,8 @@ export async function run(input: RunInput): Promise<Outcome> {
   const inventory = breaksNothing(scenario)
     ? await withOperatorPods(input.inventory, reader, stopping)
     : input.inventory;
-  const records = new TargetRecords({ ...input, ...reader, inventory });
+  const healthChecker = new HealthChecker(input.world);
+  const records = new TargetRecords({ ...input, ...reader, inventory, healthChecker });
   const callers = new CallerWatch({ ...input, inventory });
   const surges = new Surges(input);
   let watching: Watching | undefined;
@@ -136,6 +137,7 @@ export async function run(input: RunInput): Promise<Outcome> {
     await callers.start(stopping);
     watching = await startWatching({
       ...input,
+      healthChecker,
       others,
       run: names,
       hit: () => injector.hit(),

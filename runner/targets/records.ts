@@ -22,7 +22,8 @@ import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
-import { HealthChecks } from "./health-checks.ts";
+import type { HealthChecker } from "./health-checker.ts";
+import { HostChecks } from "./host-checks.ts";
 import { LookupChecks } from "./lookup-checks.ts";
 import { lookupRequirements, type LookupInput } from "./lookups.ts";
 import { MachineServices } from "./machine-services.ts";
@@ -35,6 +36,7 @@ export interface RecordsInput {
   readonly world: World;
   readonly clock: Clock;
   readonly kinds: Kinds;
+  readonly healthChecker: HealthChecker;
   readonly journal: Pick<Journal, "append" | "runTime">;
   /** As it was when the drill was planned. */
   readonly inventory: Inventory;
@@ -92,7 +94,7 @@ interface Hit {
 /** The records of a run. Each starts as not proven, and only {@link check} closes it. Times are clock times. */
 export class TargetRecords {
   readonly #input: RecordsInput;
-  readonly #healthChecks: HealthChecks;
+  readonly #hosts: HostChecks;
   readonly #lookupChecks: LookupChecks;
   readonly #brokers: BrokerChecks;
   readonly #services: MachineServices;
@@ -107,7 +109,7 @@ export class TargetRecords {
 
   constructor(input: RecordsInput) {
     this.#input = input;
-    this.#healthChecks = new HealthChecks(input.world, input.clock);
+    this.#hosts = new HostChecks(input.world, input.clock);
     this.#lookupChecks = new LookupChecks(input.world, input.clock, input.scenario?.recovery.timeout);
     this.#brokers = new BrokerChecks(input);
     this.#services = new MachineServices(input);
@@ -132,21 +134,23 @@ export class TargetRecords {
     const records = faults.map((plan) => this.#open(plan, {}, inventory));
     const all = records.flat().flatMap(({ requires }) => requires);
     const owners = new Set(all.flatMap(podOwnerOf).map(ownerKey));
+    const pods = [...owners].flatMap((key) => indexPods(inventory.kubernetes).byOwner.get(key) ?? []);
     const hosts = all.filter((one) => one.code === "host");
     // Stateless services connect to each other as they please.
     const isAboutData = this.#input.scenario?.slos.some(({ lossless, rpo }) => (lossless ?? rpo) !== undefined);
     const lookups = faults.flatMap((plan) => this.#lookups(plan, {}, inventory)());
     const errors = await Promise.all([
       this.#lookupChecks.preflight(lookups, inventory, signal),
-      this.#healthChecks.preflight({ owners, hosts }, inventory.kubernetes, signal),
+      this.#input.healthChecker.preflight(pods, signal),
+      this.#hosts.preflight(hosts, signal),
       ...faults.map(async (plan, at) =>
-        isAboutData ? this.#healthChecks.preflightPeers(plan, records[at]!, inventory, signal) : [],
+        isAboutData ? this.#hosts.preflightPeers(plan, records[at]!, inventory, signal) : [],
       ),
     ]);
     for (const error of errors.flat())
       if (!signal.aborted) this.#noteOnce({ code: "unreadable", what: "health checks", why: messageOf(error) });
     await this.#services.preflight(faults, inventory, signal);
-    return [...owners].flatMap((key) => indexPods(inventory.kubernetes).byOwner.get(key) ?? []);
+    return pods;
   }
 
   /**
@@ -158,10 +162,10 @@ export class TargetRecords {
     const live = this.#withCluster(now);
     this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
     this.#lookupChecks.restart();
-    const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#healthChecks.reachesHost(one.id);
+    const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#hosts.reachesHost(one.id);
     const records = this.#open(plan, spec, live).map((one) => ({
       ...one,
-      requires: [...one.requires.filter(canBeMet), ...(one.notReplaced ? [] : this.#healthChecks.peersOf(one.id))],
+      requires: [...one.requires.filter(canBeMet), ...(one.notReplaced ? [] : this.#hosts.peersOf(one.id))],
     }));
     const cluster = live.kubernetes ?? this.#baseline.kubernetes;
     const tracked = records.map((record, index) => ({
@@ -235,7 +239,7 @@ export class TargetRecords {
    * @throws if the platform can't be read
    */
   async check(signal: AbortSignal, only?: (target: Target) => boolean): Promise<void> {
-    const { world, clock, inventory } = this.#input;
+    const { world, clock, inventory, healthChecker } = this.#input;
     const askedMs = clock.now();
     const due = this.#due().filter(({ target }) => only?.(target) ?? true);
     if (only && due.length === 0) return;
@@ -246,7 +250,8 @@ export class TargetRecords {
         world,
         clock,
         signal,
-        healthChecks: this.#healthChecks,
+        healthChecker,
+        hosts: this.#hosts,
         lookups: this.#lookupChecks,
         brokers: this.#brokers,
         services: this.#services,

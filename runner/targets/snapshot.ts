@@ -15,7 +15,8 @@ import {
 } from "../platform/index.ts";
 import type { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, type RequirementOf, type Snapshot } from "./check-record.ts";
-import type { HealthChecks } from "./health-checks.ts";
+import type { HealthChecker } from "./health-checker.ts";
+import type { HostChecks } from "./host-checks.ts";
 import type { MachineServices } from "./machine-services.ts";
 import { oldPods } from "./old-pods.ts";
 import { peerAbsences } from "./peer-connections.ts";
@@ -28,7 +29,8 @@ import { managedAbsences } from "./managed.ts";
 export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly world: World;
   readonly clock: Clock;
-  readonly healthChecks: HealthChecks;
+  readonly healthChecker: HealthChecker;
+  readonly hosts: HostChecks;
   readonly lookups: LookupChecks;
   readonly brokers: BrokerChecks;
   readonly services: MachineServices;
@@ -51,7 +53,7 @@ export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
  * @throws if the platform can't be read
  */
 export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
-  const { world, healthChecks, baseline, signal, killed, isMeasured } = input;
+  const { world, healthChecker, baseline, signal, killed, isMeasured } = input;
   const requirements = [...new Map(input.requirements.map((one) => [keyOf(one), one])).values()];
   const [inventory, found] = await Promise.all([
     takeInventory(world, { ...needsOf(requirements, world), focus: focusOn(input), skipsGuard: true }, signal),
@@ -65,7 +67,7 @@ export async function takeSnapshot(input: SnapshotInput): Promise<Snapshot> {
     ({ uid, apart, phase }) => apart && phase === "Succeeded" && before.get(uid)?.phase !== "Succeeded",
   );
   const [answers, failingGroups, shrunkPools, aftermath, registered] = await Promise.all([
-    healthChecks.askPods(inDoubt(pods, inventory, input), signal),
+    healthChecker.askPods(inDoubt(pods, inventory, input), signal),
     failingAmong(requirements, inventory, input),
     shrunkAmong(requirements, inventory, input),
     aftermathOf(requirements, inventory, input),
@@ -175,7 +177,7 @@ async function lookUp(requirement: Requirement, input: SnapshotInput): Promise<A
   if (requirement.code === "group") return failedRefresh(requirement, input);
   if (requirement.code === "managed" || requirement.code === "ecs-service") return managedAbsences(requirement, input);
   if (requirement.code !== "host") return [];
-  const why = await input.healthChecks.whyHostIsSilent(requirement, input.signal);
+  const why = await input.hosts.whyHostIsSilent(requirement, input.signal);
   return why === undefined ? [] : [{ code: "host", name: shortName(requirement.name), why }];
 }
 

@@ -2,7 +2,7 @@ import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
 import { createMask, type UndoRecord } from "../../runner/core/index.ts";
-import { TargetRecords } from "../../runner/targets/index.ts";
+import { HealthChecker, TargetRecords } from "../../runner/targets/index.ts";
 import { Injector } from "../../runner/execution/inject.ts";
 import { traitsToRecord } from "../../runner/execution/record.ts";
 import {
@@ -146,7 +146,15 @@ export async function liveThrough({
   recordChanges(world, journal);
   const stopping = new AbortController();
   const injector = new Injector({
-    records: new TargetRecords({ world, clock, kinds, journal, inventory, note: () => {} }),
+    records: new TargetRecords({
+      world,
+      clock,
+      kinds,
+      journal,
+      inventory,
+      healthChecker: new HealthChecker(world),
+      note: () => {},
+    }),
     scenario,
     plan,
     inventory,

@@ -50,12 +50,12 @@ describe("a large AWS account", function () {
       const { account, world } = await setUp(size);
       const { focus, inventory } = await plan(world);
       const requirements = [{ code: "group", name: "app-0", serving: 25, desired: 25 }];
-      const healthChecks = { askPods: async () => new Map() };
+      const healthChecker = { askPods: async () => new Map() };
       const records = {
         world,
         signal,
         requirements,
-        healthChecks,
+        healthChecker,
         services: { check: async () => [] },
         targets: [],
         killed: new Set(),

@@ -9,6 +9,7 @@ import {
 import { watchCluster } from "../../../runner/platform/kubernetes/watches.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
+import { HealthChecker } from "../../../runner/targets/index.ts";
 import { followHeartbeats } from "../../../runner/execution/heartbeats.ts";
 import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
@@ -151,7 +152,7 @@ export async function openOnCluster<P extends object>(
   const answers =
     listening &&
     new PodAsker({
-      client,
+      healthChecker: new HealthChecker({ pods: async () => client }),
       clock,
       nodes: await clock.until(kubernetes.list({ collection: "nodes" })),
       planned: [],

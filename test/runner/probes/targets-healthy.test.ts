@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { journalWords } from "../../../reports/words/endings.ts";
 import { PodAsker } from "../../../runner/execution/ask-pods.ts";
+import { HealthChecker } from "../../../runner/targets/index.ts";
 import type { HitTarget } from "../../../runner/kinds/index.ts";
 import { callPace } from "../../../runner/platform/aws/call-pace.ts";
 import type { RegisteredTarget } from "../../../runner/platform/aws/load-balancing.ts";
@@ -66,7 +67,7 @@ async function setUp({ first = "i-1", silent, ...spec }: SetUp = {}) {
   const answers =
     silent &&
     new PodAsker({
-      client: { ask, hasProxy: async () => true },
+      healthChecker: new HealthChecker({ pods: async () => ({ ask, hasProxy: async () => true }) }),
       clock,
       nodes: [],
       planned: [],
