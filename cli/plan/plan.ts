@@ -8,7 +8,7 @@ import { exitCodes, randomSeed, realClock, type PlannedFault } from "../../runne
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import type { ProbeTrial } from "../../runner/execution/index.ts";
 import { requireSigning } from "../../runner/journal/index.ts";
-import { loadKinds, needsOf, type Kinds } from "../../runner/kinds/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
   askedServices,
   describeSum,
@@ -22,7 +22,7 @@ import {
   type InstancesFor,
   type Prepared,
 } from "../../runner/planning/index.ts";
-import type { PodLists, World } from "../../runner/platform/index.ts";
+import { listingPodsOnce, type World } from "../../runner/platform/index.ts";
 import { leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
@@ -56,10 +56,8 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const { allowProtected, set } = options;
   const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
   const rights = [name, ...optionWords("--set", ...set), "--env", inCheckout(file)];
-  const mayWatch = !options.skipProbes && needsOf({ probes: scenario.probes }, kinds).kubernetes;
-  const podLists: PodLists | undefined = mayWatch ? new Map() : undefined;
   const { prepared, bounds, lock, approval } = await lookOnly(
-    { scenario, kinds, environment, seed, allowProtected, podLists },
+    { scenario, kinds, environment, seed, allowProtected },
     async (seen, world) => {
       // The refusal may be about a permission that reading the lock needs.
       const standing: Awaited<ReturnType<typeof lockStanding>> =
@@ -99,7 +97,6 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
           : import("../../runner/execution/index.ts").then(({ tryProbes }) =>
               tryProbes({
                 ...seen,
-                podLists,
                 refusals: reasons,
                 isApproved: state.by !== undefined,
                 world,
@@ -217,7 +214,6 @@ interface LookInput {
   readonly seed: number;
   readonly allowProtected: string | undefined;
   readonly extraMs?: number;
-  readonly podLists?: PodLists | undefined;
 }
 
 /**
@@ -225,10 +221,11 @@ interface LookInput {
  * @param then runs while the platform is still connected
  */
 export async function lookOnly<T>(
-  { scenario, kinds, environment, seed, allowProtected, extraMs, podLists }: LookInput,
+  { scenario, kinds, environment, seed, allowProtected, extraMs }: LookInput,
   then: (prepared: Prepared, world: World) => Promise<T>,
 ): Promise<T> {
-  return withWorld(environment, async (world) => {
+  return withWorld(environment, async (connected) => {
+    const world = listingPodsOnce(connected);
     const unverified = await requireVerifiedTls(world, process.env);
     await requireSigning(environment);
     const lacking = (instancesFor: InstancesFor, resolved: Scenario, plan: Prepared["plan"]) =>
@@ -241,7 +238,6 @@ export async function lookOnly<T>(
       clock: realClock,
       shortcomings: lacking,
       extraMs,
-      podLists,
       allowProtected,
       unverified,
       approval: "later",

@@ -15,7 +15,7 @@ import {
 import { wallsOf } from "../environment/index.ts";
 import type { Kinds, OpenProbe, Probe, ProbeContext, ProbeStream } from "../kinds/index.ts";
 import { focusOf, needsApproval, withZones } from "../planning/index.ts";
-import { watchCluster, type PlatformWatch, type PodLists, type Sender, type World } from "../platform/index.ts";
+import { watchCluster, type PlatformWatch, type Sender, type World } from "../platform/index.ts";
 import { watchPlatform } from "./platform-watch.ts";
 
 /** For each step: connecting, checking, and closing. */
@@ -50,7 +50,6 @@ interface TrialInput {
   readonly plan: Plan;
   /** What the plan was made from. Without it, the whole region is read. */
   readonly inventory?: Inventory;
-  readonly podLists?: PodLists | undefined;
   /** If the guard has any, nothing is sent. */
   readonly refusals: readonly string[];
   /** A second person has approved the drill. Where that is required, no login is used without it. */
@@ -71,7 +70,6 @@ export async function tryProbes(input: TrialInput): Promise<ProbeTrial[]> {
     watchCluster({
       api: async () => (await world.kubernetes()).connection,
       namespaces: environment.kubernetes.namespaces,
-      podLists: input.podLists,
       clock,
       note: ignore,
     });

@@ -130,7 +130,6 @@ export async function prepare(input: {
   approval?: GivenApproval | "later" | undefined;
   /** How much longer than the drill itself the run may take. */
   extraMs?: number | undefined;
-  podLists?: Needs["podLists"];
   /** For a platform that is only described: it is not discovered, and neither probes nor etcd are tried. */
   described?: Pick<Prepared, "identity" | "inventory">;
 }): Promise<Prepared> {
@@ -140,7 +139,6 @@ export async function prepare(input: {
     kubernetes: needsOf(written, kinds).kubernetes || mayStandIn(world.ownPlace, world.environment),
     namespaces: namespacesHit(written, kinds, world.environment),
     wholeRegion: needsWholeRegion(written.faults, kinds),
-    podLists: input.podLists,
   };
   const { identity, inventory } =
     input.described ?? (await askOnce(world, ["inventory", needs], () => discoverPatiently(world, clock, needs)));

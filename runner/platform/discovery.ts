@@ -22,7 +22,7 @@ import {
 } from "./aws-discovery.ts";
 import type { Activity } from "./aws/index.ts";
 import { discoverEtcd, isAmong, machineHostsOf } from "./etcd/index.ts";
-import { resources, whereToList, type ListingOptions, type PodLists } from "./kubernetes/index.ts";
+import { resources, whereToList, type ListingOptions } from "./kubernetes/index.ts";
 import type { World } from "./world.ts";
 
 /**
@@ -139,8 +139,6 @@ export interface Needs extends Pick<ListingOptions, "inspect"> {
    * that the environment allows where these credentials may list no others.
    */
   readonly namespaces?: readonly string[] | "readable" | undefined;
-  /** Gets the lists of pods. */
-  readonly podLists?: PodLists | undefined;
   /** What to read of AWS; by default all of `aws.scope`. */
   readonly focus?: Focus | undefined;
   /** For a fault that hits more than it selects: read the region, whatever the scope and the focus. */
@@ -156,7 +154,7 @@ export async function visibleNamespaces(world: World): Promise<readonly string[]
 
 async function discoverKubernetes(
   world: World,
-  { namespaces, inspect, podLists }: Needs,
+  { namespaces, inspect }: Needs,
   signal: AbortSignal | undefined,
 ): Promise<Cluster> {
   const client = await world.kubernetes();
@@ -165,7 +163,7 @@ async function discoverKubernetes(
       ? ((await client.connection.limitedTo?.({ signal })) ??
         (await whereToList(resources.pods, world.environment.kubernetes?.namespaces, client.connection, { signal })))
       : namespaces;
-  return client.cluster({ signal, namespaces: listed, ...(inspect && { inspect }), ...(podLists && { podLists }) });
+  return client.cluster({ signal, namespaces: listed, ...(inspect && { inspect }) });
 }
 
 async function discoverAws(

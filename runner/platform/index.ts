@@ -15,7 +15,7 @@ export * from "./linkerd/index.ts";
 export * from "./machines/index.ts";
 export type * from "./monitoring/index.ts";
 export * from "./observers/index.ts";
-export { askOnce, snapshotWorld } from "./snapshot.ts";
+export { askOnce, listingPodsOnce, snapshotWorld } from "./snapshot.ts";
 export * from "./store.ts";
 export { swapFile, unless } from "./swap-file.ts";
 export {

@@ -1,5 +1,12 @@
 /** For planning many drills at one moment: a world that asks each question once. Nothing may wait for a change in it. */
-import { clientOn, isPassing, type KubernetesConnection, type KubernetesRequest } from "./kubernetes/index.ts";
+import {
+  clientOn,
+  isPassing,
+  PodLists,
+  type KubernetesClient,
+  type KubernetesConnection,
+  type KubernetesRequest,
+} from "./kubernetes/index.ts";
 import type { World } from "./world.ts";
 
 type Once = NonNullable<World["once"]>;
@@ -25,6 +32,18 @@ export function snapshotWorld(world: World): World {
     return { ...client, preflight: async (placement, to) => client.preflight(placement, to, await kubernetes()) };
   };
   return { ...world, once, kubernetes, observers };
+}
+
+/** For a plan that is only shown: a run has to read pods afresh. It shares the connections of `world`. */
+export function listingPodsOnce(world: World): World {
+  let client: KubernetesClient | undefined;
+  return {
+    ...world,
+    async kubernetes() {
+      const { connection } = await world.kubernetes();
+      return (client ??= clientOn({ ...connection, podLists: new PodLists(connection) }));
+    },
+  };
 }
 
 /** In a snapshot, the first answer to this question; in any other world, a new one. */

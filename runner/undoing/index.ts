@@ -36,14 +36,13 @@ export {
   waitUntil,
   type TagContext,
 } from "./ownership-tags.ts";
+export { listReadable, type Found } from "./list-readable.ts";
 export { dropLeftTables, tableCleanup, type LeftTable } from "./postgres-tables.ts";
 export {
   discoveryPermissions,
   findTaggedResources,
-  listReadable,
   nameOf,
   untagByHand,
-  type Found,
   type Look,
   type SearchOptions,
   type SeenThing,

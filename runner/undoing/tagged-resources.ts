@@ -1,5 +1,5 @@
 import { quoted } from "../../scenarios/shell.ts";
-import { exitCodes, ExpectedError, fewAtOnce, messageOf } from "../core/index.ts";
+import { exitCodes, ExpectedError, messageOf } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { TaggedResource, Permissions } from "../kinds/index.ts";
 import {
@@ -7,7 +7,6 @@ import {
   chaosResource,
   groupOf,
   isDenied,
-  isForbidden,
   isNotServed,
   isPassing,
   KubernetesFailure,
@@ -18,13 +17,12 @@ import {
   writtenRouteTypes,
   seesCluster,
   type Ec2Client,
-  type KubernetesClient,
-  type KubernetesObject,
   type Resource,
   type World,
 } from "../platform/index.ts";
 import { awsCommand, etcdctl, kubectl } from "./by-hand.ts";
 import { activeExperiments, experimentType } from "./experiments.ts";
+import { listReadable, type Search } from "./list-readable.ts";
 import { lookThroughAddOn, lookThroughRoutes } from "./optional-kinds.ts";
 import { denial, denialOfMachine } from "./denied.ts";
 import {
@@ -39,7 +37,7 @@ import {
   webAclRule,
   zonalShift,
 } from "./untaggable.ts";
-import { annotationOf, cameBack, tagsOf } from "./ownership-annotations.ts";
+import { annotationOf, cameBack, noAnnotations, tagsOf } from "./ownership-annotations.ts";
 import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, type Mark } from "./ownership-tags.ts";
 
 export interface SeenThing extends Omit<TaggedResource, "left"> {
@@ -278,6 +276,9 @@ async function seenInKubernetes(world: World, sameCluster: () => Promise<void>):
   if (which.unseen.length > 0) return which;
   const search: Search = { metadataOnly: true };
   const look = async (resource: Resource): Promise<Omit<Look, "unseen">> => {
+    // Marks in an earlier list are read again: their run may have ended since.
+    const { podLists } = (await world.kubernetes()).connection;
+    const unmarked = resource === resources.pods ? podLists?.without(Object.keys(noAnnotations)) : undefined;
     const { found, ...where } = await listReadable(
       world,
       resource,
@@ -296,6 +297,7 @@ async function seenInKubernetes(world: World, sameCluster: () => Promise<void>):
         );
       },
       search,
+      unmarked,
     );
     return { seen: found, ...where };
   };
@@ -342,86 +344,4 @@ export function untagByHand({ type, id, name, namespace, keys }: SeenThing, envi
     return awsCommand(environment, "autoscaling", "delete-tags", "--tags", ...tags);
   }
   return awsCommand(environment, "ec2", "delete-tags", "--resources", id, "--tags", ...keys.map((key) => `Key=${key}`));
-}
-
-export interface Found<T> {
-  readonly found: readonly T[];
-  /** The namespaces that were searched; omitted if the whole cluster was. */
-  readonly only?: readonly string[];
-}
-
-/** What the lists of one search share. */
-interface Search {
-  readonly metadataOnly?: boolean;
-  /** Set by the first list that needs them. */
-  namespaces?: ReturnType<KubernetesClient["namespaces"]>;
-}
-
-const atOnce = 8;
-
-/** Where each kind could be listed, so that later searches don't try every namespace again. */
-const readable = new WeakMap<KubernetesClient, Map<string, readonly string[]>>();
-
-/**
- * Searches all objects of a kind, in all namespaces. If the credentials can't list cluster-wide, it searches each
- * namespace that they can list: they can't have changed anything in the others.
- *
- * @throws KubernetesFailure: 403 when they can't list this kind anywhere
- */
-export async function listReadable<T extends KubernetesObject, Kept>(
-  { environment, kubernetes }: Pick<World, "environment" | "kubernetes">,
-  resource: Resource,
-  keep: (object: T) => Kept | undefined,
-  search: Search = {},
-): Promise<Found<Kept>> {
-  const { metadataOnly = false } = search;
-  const client = await kubernetes();
-  const known = readable.get(client) ?? new Map<string, readonly string[]>();
-  readable.set(client, known);
-  const key = `${resource.base}/${resource.name}`;
-  let refusal: unknown;
-  if (!known.has(key)) {
-    try {
-      return { found: await client.all(resource, {}, keep, { metadataOnly }) };
-    } catch (error) {
-      // Node pools are in no namespace.
-      if (!isForbidden(error) || resource === resources.nodepools) throw error;
-      refusal = error;
-    }
-  }
-  const places =
-    known.get(key) ??
-    (await allNamespaces((search.namespaces ??= client.namespaces()), environment.kubernetes?.namespaces, refusal));
-  const lists = new Map<string, readonly Kept[]>();
-  const failures = await fewAtOnce(
-    places.map((namespace) => ({ namespace })),
-    atOnce,
-    async ({ namespace }) => {
-      try {
-        lists.set(namespace, await client.all(resource, { namespace }, keep, { metadataOnly }));
-      } catch (error) {
-        if (!isForbidden(error)) throw error;
-        refusal = error;
-      }
-    },
-  );
-  if (failures.length > 0) throw failures[0];
-  if (lists.size === 0) throw refusal;
-  const only = [...lists.keys()].sort();
-  known.set(key, only);
-  return { found: only.flatMap((namespace) => lists.get(namespace)!), only };
-}
-
-async function allNamespaces(
-  listing: ReturnType<KubernetesClient["namespaces"]>,
-  allowed: readonly string[] | undefined,
-  refusal: unknown,
-): Promise<readonly string[]> {
-  try {
-    return (await listing).map(({ name }) => name);
-  } catch (error) {
-    if (!isForbidden(error)) throw error;
-    if (!allowed || allowed.length === 0) throw refusal;
-    return allowed;
-  }
 }

@@ -1,16 +1,15 @@
 import type { V1EphemeralContainer, V1Namespace, V1ObjectMeta, V1Pod } from "@kubernetes/client-node";
-import type { Cluster, Namespace, Node, WatchedPod, Workload } from "../../core/index.ts";
+import type { Cluster, Namespace, Node, Pod, Workload } from "../../core/index.ts";
 import type { ExecResult, ExecTarget } from "./exec.ts";
 import { isForbidden, unlessGone } from "./failure.ts";
 import type { KubernetesEnvironment } from "./config.ts";
 import { openKubernetes, type CallOptions, type KubernetesConnection, type KubernetesOptions } from "./connection.ts";
-import { listAll, type Listed, type ListOptions } from "./list.ts";
+import { listAll, type ListOptions } from "./list.ts";
 import { beyondNamespaces, namespaceLimit } from "./namespaced.ts";
 import { daemonSetOf, deploymentOf, namespaceOf, nodeOf, podOf, replicaSetOf, statefulSetOf } from "./objects.ts";
 import { requestFor, resources, type ObjectRef, type Resource, type Scope } from "./api.ts";
 import { mergeReplicaSets } from "./owners.ts";
 import { ownerReader } from "./custom-resources.ts";
-import { shrinkers } from "./watched.ts";
 
 export interface KubernetesObject {
   readonly metadata?: Omit<V1ObjectMeta, "creationTimestamp" | "deletionTimestamp" | "managedFields">;
@@ -39,14 +38,9 @@ export interface ListingOptions extends CallOptions {
   readonly inspect?: ((resource: Resource, object: KubernetesObject) => void) | undefined;
 }
 
-/** Lists that a watch can continue from, by namespace; undefined is the whole cluster. */
-export type PodLists = Map<string | undefined, Listed<WatchedPod>>;
-
 interface ClusterOptions extends ListingOptions {
   /** Whose pods and workloads are listed; all when left out. */
   readonly namespaces?: readonly string[] | undefined;
-  /** Gets the lists of pods. */
-  readonly podLists?: PodLists | undefined;
 }
 
 export interface KubernetesClient {
@@ -190,15 +184,10 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
     for (const one of there) inspect?.(resources.namespaces, one);
     return there.map(namespaceOf);
   };
-  const podsIn = async (scope: Scope, { inspect, ...options }: ListingOptions, podLists: PodLists | undefined) => {
-    const keep = (raw: V1Pod) => {
-      inspect?.(resources.pods, raw);
-      return { pod: podOf(raw, () => ""), watched: podLists && shrinkers.pods(raw as never) };
-    };
-    const { items, ...rest } = await listAll(connection, resources.pods, scope, keep, options);
-    podLists?.set(scope.namespace, { ...rest, items: items.map(({ watched }) => watched!) });
-    return items.map(({ pod }) => pod);
-  };
+  const podsIn = (scope: Scope, options: ListingOptions): Promise<readonly Pod[]> =>
+    connection.podLists && !options.inspect
+      ? connection.podLists.pods(scope.namespace, options)
+      : all(resources.pods, scope, (raw: V1Pod) => podOf(raw, () => ""), options);
   const withOwners = ownerReader(connection);
   const client: KubernetesClient = {
     connection,
@@ -206,7 +195,7 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
       const name = identifyingNamespace(await connection.limitedTo?.(options));
       return (await unlessGone(uidOf({ resource: resources.namespaces, name }, options))) ?? "";
     },
-    async cluster({ namespaces: places, podLists, ...options } = {}) {
+    async cluster({ namespaces: places, ...options } = {}) {
       const own = await connection.limitedTo?.(options);
       const visible = own && (await namespacesByName(own, places, options));
       const scopes: readonly Scope[] = places?.map((namespace) => ({ namespace })) ?? [{}];
@@ -215,7 +204,7 @@ export function clientOn(connection: KubernetesConnection): KubernetesClient {
         visible ?? client.namespaces(options),
         own ? [] : client.nodes(options),
         Promise.all(scopes.map((scope) => client.workloads(scope, options))),
-        Promise.all(scopes.map((scope) => podsIn(scope, options, podLists))),
+        Promise.all(scopes.map((scope) => podsIn(scope, options))),
       ]);
       const zones = new Map(nodes.map(({ name, zone }) => [name, zone]));
       const pods = found.flat().map((pod) => ({ ...pod, zone: zones.get(pod.node ?? "") ?? "" }));

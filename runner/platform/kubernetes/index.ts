@@ -21,7 +21,8 @@ export {
   type ObjectRef,
   type Resource,
 } from "./api.ts";
-export type { CpuAmounts, KubernetesClient, KubernetesObject, ListingOptions, PodLists, PodRef } from "./client.ts";
+export type { CpuAmounts, KubernetesClient, KubernetesObject, ListingOptions, PodRef } from "./client.ts";
+export { PodLists } from "./pod-lists.ts";
 export type { LoadedKubeconfig } from "./config.ts";
 export type { KubernetesConnection, KubernetesOptions, KubernetesRequest } from "./connection.ts";
 export {

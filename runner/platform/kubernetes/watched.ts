@@ -31,7 +31,7 @@ import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from 
 
 /** Reduces each collection's objects to the fields we need: there may be ten thousand, of several kilobytes each. */
 export const shrinkers: { readonly [C in CollectionName]: (raw: never) => WatchedObjects[C] } = {
-  pods: watchedPod,
+  pods: (raw) => watchedPod(raw),
   nodes: watchedNode,
   deployments: (raw: V1Deployment) => watchedWorkload("deployment", raw),
   replicasets: watchedReplicaSet,
@@ -55,8 +55,8 @@ function identityOf(metadata: V1ObjectMeta | undefined): WatchedObject {
   };
 }
 
-function watchedPod(raw: V1Pod): WatchedPod {
-  const { node, phase, ready, terminating, apart, address, healthChecks, mesh } = podOf(raw, () => "");
+export function watchedPod(raw: V1Pod, pod = podOf(raw, () => "")): WatchedPod {
+  const { node, phase, ready, terminating, apart, address, healthChecks, mesh } = pod;
   const names = containersOf(raw.spec).map(({ name }) => name);
   const sidecars = (raw.status?.initContainerStatuses ?? []).filter(({ name }) => names.includes(name));
   const containers = [...(raw.status?.containerStatuses ?? []), ...sidecars];

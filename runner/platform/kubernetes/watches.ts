@@ -7,29 +7,26 @@ import type {
   WatchedObjects,
   WatchScope,
 } from "../../core/index.ts";
-import type { PodLists } from "./client.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { skewInWords } from "./failure.ts";
-import { listAll } from "./list.ts";
+import { listAll, type Listed } from "./list.ts";
 import { resources, whereToList } from "./api.ts";
 import { watchCollection, type OpenCollection } from "./watch.ts";
 import { shrinkers } from "./watched.ts";
 
 export interface WatchesInput {
-  api(): Promise<Pick<KubernetesConnection, "request" | "stream" | "clockAheadMs" | "limitedTo">>;
+  api(): Promise<Pick<KubernetesConnection, "request" | "stream" | "clockAheadMs" | "limitedTo" | "podLists">>;
   readonly clock: Clock;
   /**
    * The namespaces that the environment allows: watched for a scope without a namespace, if these credentials can't
    * watch cluster-wide.
    */
   readonly namespaces?: readonly string[] | undefined;
-  /** Watches of those pods continue from these. Not for a run, which measures when they change. */
-  readonly podLists?: PodLists | undefined;
   note(text: string): void;
 }
 
 /** The watches of a run: one for each scope, however many ask for it. */
-export function watchCluster({ api, clock, namespaces, podLists, note }: WatchesInput): ClusterWatch {
+export function watchCluster({ api, clock, namespaces, note }: WatchesInput): ClusterWatch {
   const opened = new Map<string, Promise<OpenCollection<WatchedObject>>>();
   let toldSkew = false;
   /** The scopes that a scope expands to with these credentials. */
@@ -42,17 +39,19 @@ export function watchCluster({ api, clock, namespaces, podLists, note }: Watches
     const places = own ?? (await whereToList(resources[scope.collection], namespaces, connected));
     return places?.map((namespace) => ({ ...scope, namespace })) ?? [scope];
   };
-  const known = ({ collection, namespace, labelSelector }: WatchScope) =>
-    collection === "pods" && !labelSelector ? podLists?.get(namespace) : undefined;
+  const known = async <C extends CollectionName>(scope: WatchScope<C>) =>
+    (scope.collection === "pods" ? await (await api()).podLists?.watched(scope) : undefined) as
+      | Listed<WatchedObjects[C]>
+      | undefined;
   const begin = async (scope: WatchScope): Promise<OpenCollection<WatchedObject>> => {
     const [connected, scopes] = await Promise.all([api(), scopesOf(scope)]);
     const parts = await Promise.all(
-      scopes.map((one) =>
+      scopes.map(async (one) =>
         watchCollection<WatchedObject>({
           api: connected,
           clock,
           scope: one,
-          from: known(one),
+          from: await known(one),
           shrink: shrinkers[one.collection],
           note,
         }),
@@ -76,8 +75,9 @@ export function watchCluster({ api, clock, namespaces, podLists, note }: Watches
     async list<C extends CollectionName>(scope: WatchScope<C>) {
       const connected = await api();
       const lists = await Promise.all(
-        (await scopesOf(scope)).map((one) =>
-          listAll(connected, resources[one.collection], one, shrinkers[one.collection]),
+        (await scopesOf(scope)).map(
+          async (one) =>
+            (await known(one)) ?? listAll(connected, resources[one.collection], one, shrinkers[one.collection]),
         ),
       );
       return lists.flatMap(({ items }) => items);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Change, WatchedPod } from "../../../../runner/core/cluster-watch.ts";
-import { listAll, resources, shrinkers } from "../../../../runner/platform/index.ts";
+import { PodLists } from "../../../../runner/platform/index.ts";
 import { watchCluster } from "../../../../runner/platform/kubernetes/watches.ts";
 import { FakeKubernetesApi, rawPod, refused } from "../../fake-kubernetes-api.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
@@ -77,11 +77,12 @@ describe("a watch of a Kubernetes collection", () => {
   it("continues from a plan's list of pods, and catches up with what has changed since", async () => {
     const { clock, api, watches: first } = await setUp(1_234);
     await clock.until(first.close());
-    const listed = await clock.until(listAll(api, resources.pods, { namespace: "shop" }, shrinkers.pods));
+    const podLists = new PodLists(api);
+    await clock.until(podLists.pods("shop"));
     api.remove("uid-web-1");
     const pages = (): number => api.lists().filter(({ query }) => query?.["limit"] === 500).length;
     const before = pages();
-    const watches = watchCluster({ api: async () => api, clock, podLists: new Map([["shop", listed]]), note() {} });
+    const watches = watchCluster({ api: async () => Object.assign(api, { podLists }), clock, note() {} });
     close = () => clock.until(watches.close());
     const pods = await clock.until(watches.open({ collection: "pods", namespace: "shop" }));
     await clock.until(pods.settled(new AbortController().signal));
