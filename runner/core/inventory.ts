@@ -340,10 +340,12 @@ type Tags = Readonly<Record<string, string>>;
 
 /** Whether the tags match all patterns. */
 export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
-  return Object.entries(patterns).every(([key, pattern]) => {
+  // A plan asks this of every pod many times, so it makes no arrays.
+  for (const key in patterns) {
     const value = tags[key];
-    return value !== undefined && matchesPattern(value, pattern);
-  });
+    if (value === undefined || !matchesPattern(value, patterns[key]!)) return false;
+  }
+  return true;
 }
 
 /**
@@ -351,9 +353,9 @@ export function matchesPatterns(tags: Tags, patterns: TagPatterns): boolean {
  * one: as a regular expression, a pattern with many stars could take years.
  */
 export function matchesPattern(value: string, pattern: string): boolean {
+  if (!pattern.includes("*")) return value === pattern;
   const [first = "", ...parts] = pattern.split("*");
-  const last = parts.pop();
-  if (last === undefined) return value === pattern;
+  const last = parts.pop()!;
   if (!value.startsWith(first)) return false;
   let from = first.length;
   for (const part of parts) {
