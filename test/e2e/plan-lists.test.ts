@@ -18,11 +18,10 @@ describe("plan's lists of pods", function () {
     lists = 0;
     proxy = createServer(await api.issue("CN=proxy", ["127.0.0.1"]), (asked, response) => {
       const url = new URL(asked.url!, api.url);
-      const { watch, limit, fieldSelector } = Object.fromEntries(url.searchParams);
+      const { fieldSelector } = Object.fromEntries(url.searchParams);
       const covers =
         /v1(\/namespaces\/shop)?\/pods$/.test(url.pathname) && fieldSelector !== "metadata.namespace!=shop";
-      // A watch asks for one pod to learn the latest version.
-      if (covers && !watch && limit !== "1") lists += 1;
+      if (covers) lists += 1;
       const forwarded = request(url, { method: asked.method, headers: asked.headers, ca: api.ca }, (answer) => {
         response.writeHead(answer.statusCode!, answer.headers).flushHeaders();
         answer.pipe(response);
@@ -32,13 +31,17 @@ describe("plan's lists of pods", function () {
     });
     await once(proxy.listen(0, "127.0.0.1"), "listening");
     await api.call("POST", "/api/v1/namespaces", { metadata: { name: "shop" } });
+    await api.call("POST", "/api/v1/nodes", {
+      metadata: { name: "n" },
+      status: { conditions: [{ type: "Ready", status: "True" }] },
+    });
     for (const name of ["web", "cart"]) await addPod("shop", name);
   });
   afterEach(() => proxy.close().closeAllConnections());
 
   async function addPod(namespace: string, name: string, annotations = {}): Promise<void> {
     const path = `/api/v1/namespaces/${namespace}/pods`;
-    const ownerReferences = [{ apiVersion: "apps/v1", kind: "StatefulSet", name, uid: name, controller: true }];
+    const ownerReferences = [{ apiVersion: "example.test/v1", kind: "Server", name, uid: name, controller: true }];
     const metadata = { name, annotations, labels: { app: name }, ownerReferences };
     await api.call("POST", path, { metadata, spec: { nodeName: "n", containers: [{ name, image: name }] } });
     const conditions = [{ type: "Ready", status: name === "web" ? "True" : "False" }];

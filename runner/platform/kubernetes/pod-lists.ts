@@ -2,11 +2,11 @@ import type { V1Pod } from "@kubernetes/client-node";
 import type { Pod, WatchedPod } from "../../core/index.ts";
 import { resources, type Scope } from "./api.ts";
 import type { CallOptions, KubernetesConnection } from "./connection.ts";
-import { listAll, type Listed } from "./list.ts";
+import { listAll } from "./list.ts";
 import { podOf } from "./objects.ts";
 import { watchedPod } from "./watched.ts";
 
-type PodList = Listed<{ readonly pod: Pod; readonly watched: WatchedPod }>;
+type PodList = readonly { readonly pod: Pod; readonly watched: WatchedPod }[];
 
 /** `key` or `key=value`. Other selectors are left to the server. */
 const simpleTerm = /^[\w./-]+(=[\w.-]*)?$/;
@@ -15,7 +15,10 @@ const simpleTerm = /^[\w./-]+(=[\w.-]*)?$/;
 export class PodLists {
   readonly #connection: Pick<KubernetesConnection, "request">;
   /** By namespace; undefined is the whole cluster. */
-  readonly #lists = new Map<string | undefined, PodList & { readonly annotationKeys: ReadonlySet<string> }>();
+  readonly #lists = new Map<
+    string | undefined,
+    { readonly items: PodList; readonly annotationKeys: ReadonlySet<string> }
+  >();
 
   constructor(connection: Pick<KubernetesConnection, "request">) {
     this.#connection = connection;
@@ -23,18 +26,18 @@ export class PodLists {
 
   /** Without their zones. */
   async pods(namespace: string | undefined, options?: CallOptions): Promise<Pod[]> {
-    return (this.#known(namespace) ?? (await this.#list(namespace, options))).items.map(({ pod }) => pod);
+    return (this.#known(namespace) ?? (await this.#list(namespace, options))).map(({ pod }) => pod);
   }
 
-  /** A list that a watch can continue from; undefined if the server has to select. */
-  async watched({ namespace, labelSelector }: Omit<Scope, "fieldSelector">): Promise<Listed<WatchedPod> | undefined> {
+  /** As probes see them; undefined if the server has to select. */
+  async watched({ namespace, labelSelector }: Omit<Scope, "fieldSelector">): Promise<WatchedPod[] | undefined> {
     const terms = labelSelector?.split(",") ?? [];
     const list = this.#known(namespace) ?? (terms.length === 0 ? await this.#list(namespace) : undefined);
     if (!list || !terms.every((term) => simpleTerm.test(term))) return undefined;
     const wanted = terms.map((term) => term.split("="));
     const matches = ({ labels }: WatchedPod): boolean =>
       wanted.every(([key = "", value]) => (value === undefined ? Object.hasOwn(labels, key) : labels[key] === value));
-    return { ...list, items: list.items.map(({ watched }) => watched).filter(matches) };
+    return list.map(({ watched }) => watched).filter(matches);
   }
 
   /** The listed namespaces in which no pod had any of these annotations; undefined is the whole cluster. */
@@ -45,11 +48,8 @@ export class PodLists {
   }
 
   #known(namespace: string | undefined): PodList | undefined {
-    const all = this.#lists.get(undefined);
-    return (
-      this.#lists.get(namespace) ??
-      (all && { ...all, items: all.items.filter(({ pod }) => pod.namespace === namespace) })
-    );
+    const all = this.#lists.get(undefined)?.items;
+    return this.#lists.get(namespace)?.items ?? all?.filter(({ pod }) => pod.namespace === namespace);
   }
 
   async #list(namespace: string | undefined, options?: CallOptions): Promise<PodList> {
@@ -59,8 +59,8 @@ export class PodLists {
       const pod = podOf(raw, () => "");
       return { pod, watched: watchedPod(raw, pod) };
     };
-    const list = await listAll(this.#connection, resources.pods, { namespace }, keep, options);
-    this.#lists.set(namespace, { ...list, annotationKeys });
-    return list;
+    const { items } = await listAll(this.#connection, resources.pods, { namespace }, keep, options);
+    this.#lists.set(namespace, { items, annotationKeys });
+    return items;
   }
 }

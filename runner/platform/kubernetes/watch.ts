@@ -10,7 +10,7 @@ import { isAsNewAs, isNewer, snapshotOf, type Snapshot } from "./check.ts";
 import type { KubernetesConnection, KubernetesRequest } from "./connection.ts";
 import { inFewWords, KubernetesFailure, pauseAfter } from "./failure.ts";
 import { linesOf } from "../network.ts";
-import { listAll, pageSize, type Listed } from "./list.ts";
+import { listAll, pageSize } from "./list.ts";
 import { queryOf, requestFor, resources } from "./api.ts";
 
 export type KubernetesApi = Pick<KubernetesConnection, "request" | "stream">;
@@ -19,8 +19,6 @@ interface WatchInput<T> {
   readonly api: KubernetesApi;
   readonly clock: Clock;
   readonly scope: WatchScope;
-  /** An earlier list to continue from. The first changes may then be older than their times say. */
-  readonly from?: Listed<T> | undefined;
   shrink(raw: never): T;
   note(text: string): void;
 }
@@ -124,7 +122,7 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   }
 
   async start(): Promise<void> {
-    await this.#list(this.#input.from);
+    await this.#list();
     this.#tick();
     this.#running = this.#run();
   }
@@ -216,11 +214,11 @@ class CollectionWatch<T extends WatchedObject> implements OpenCollection<T> {
   }
 
   /** Lists all pages, and reports any differences as changes. */
-  async #list(known?: Listed<T>): Promise<void> {
+  async #list(): Promise<void> {
     const { api, clock, scope, shrink } = this.#input;
     const askedMs = clock.now();
     const { collection } = scope;
-    const listed = known ?? (await listAll(api, resources[collection], scope, shrink, { signal: this.#closed.signal }));
+    const listed = await listAll(api, resources[collection], scope, shrink, { signal: this.#closed.signal });
     const found = new Map(listed.items.map((item) => [item.uid, item]));
     const first = this.#confirmedMs === undefined;
     const notYetMs = first ? askedMs : this.#completeMs;

@@ -9,7 +9,7 @@ import type {
 } from "../../core/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { skewInWords } from "./failure.ts";
-import { listAll, type Listed } from "./list.ts";
+import { listAll } from "./list.ts";
 import { resources, whereToList } from "./api.ts";
 import { watchCollection, type OpenCollection } from "./watch.ts";
 import { shrinkers } from "./watched.ts";
@@ -41,21 +41,22 @@ export function watchCluster({ api, clock, namespaces, note }: WatchesInput): Cl
   };
   const known = async <C extends CollectionName>(scope: WatchScope<C>) =>
     (scope.collection === "pods" ? await (await api()).podLists?.watched(scope) : undefined) as
-      | Listed<WatchedObjects[C]>
+      | WatchedObjects[C][]
       | undefined;
   const begin = async (scope: WatchScope): Promise<OpenCollection<WatchedObject>> => {
     const [connected, scopes] = await Promise.all([api(), scopesOf(scope)]);
     const parts = await Promise.all(
-      scopes.map(async (one) =>
-        watchCollection<WatchedObject>({
+      scopes.map(async (one) => {
+        const listed = await known(one);
+        if (listed) return unwatched(listed);
+        return watchCollection<WatchedObject>({
           api: connected,
           clock,
           scope: one,
-          from: await known(one),
           shrink: shrinkers[one.collection],
           note,
-        }),
-      ),
+        });
+      }),
     );
     const collection = parts.length === 1 ? parts[0]! : joined(parts);
     const skew = skewInWords(connected.clockAheadMs());
@@ -77,16 +78,28 @@ export function watchCluster({ api, clock, namespaces, note }: WatchesInput): Cl
       const lists = await Promise.all(
         (await scopesOf(scope)).map(
           async (one) =>
-            (await known(one)) ?? listAll(connected, resources[one.collection], one, shrinkers[one.collection]),
+            (await known(one)) ??
+            (await listAll(connected, resources[one.collection], one, shrinkers[one.collection])).items,
         ),
       );
-      return lists.flatMap(({ items }) => items);
+      return lists.flatMap((items) => items);
     },
     async close() {
       // One that failed to open has already reported that to its caller.
       const collections = await Promise.allSettled(opened.values());
       await Promise.all(collections.flatMap((one) => (one.status === "fulfilled" ? [one.value.close()] : [])));
     },
+  };
+}
+
+/** A plan asks each probe once, so its list will do. A watch would confirm itself with further lists. */
+function unwatched(listed: readonly WatchedObject[]): OpenCollection<WatchedObject> {
+  return {
+    items: new Map(listed.map((one) => [one.uid, one])),
+    doubt: () => undefined,
+    settled: async () => {},
+    onChange: () => () => {},
+    close: async () => {},
   };
 }
 

@@ -74,20 +74,16 @@ describe("a watch of a Kubernetes collection", () => {
     assert.equal(await watches.open({ collection: "pods", namespace: "shop" }), collection);
   });
 
-  it("continues from a plan's list of pods, and catches up with what has changed since", async () => {
+  it("takes a plan's pods from its list of the whole cluster", async () => {
     const { clock, api, watches: first } = await setUp(1_234);
     await clock.until(first.close());
     const podLists = new PodLists(api);
-    await clock.until(podLists.pods("shop"));
-    api.remove("uid-web-1");
-    const pages = (): number => api.lists().filter(({ query }) => query?.["limit"] === 500).length;
-    const before = pages();
+    await clock.until(podLists.pods(undefined));
+    const before = api.lists().length;
     const watches = watchCluster({ api: async () => Object.assign(api, { podLists }), clock, note() {} });
-    close = () => clock.until(watches.close());
-    const pods = await clock.until(watches.open({ collection: "pods", namespace: "shop" }));
-    await clock.until(pods.settled(new AbortController().signal));
-    assert.equal(pods.items.size, 1_233);
-    assert.equal(pages(), before);
+    assert.equal((await watches.open({ collection: "pods", namespace: "shop" })).items.size, 1_234);
+    assert.deepEqual(await watches.list({ collection: "pods", namespace: "other" }), []);
+    assert.equal(api.lists().length, before);
   });
 
   it("lists in pages", async () => {
