@@ -160,7 +160,7 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
       const entries = Object.entries(value).map(([key, child]) => [key, replace(child, [...path, key])]);
       return Object.fromEntries(entries.filter(([, child]) => child !== undefined));
     }
-    if (typeof value !== "string") return value;
+    if (typeof value !== "string" || !value.includes("$")) return value;
     if (value.startsWith("$$")) return value.slice(1);
     for (const [, inside] of value.matchAll(/\$\{?([A-Za-z_][\w-]*)/g)) embedded.add(inside!);
     const name = reference.exec(value)?.[1];

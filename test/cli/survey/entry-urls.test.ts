@@ -69,7 +69,7 @@ describe("an entry URL", () => {
       cellOf("db", { "served-again-within": "9s" }),
     ];
     const run = { zone: "a", cells, workloads: ["shop/deployment/web"], instances: [], includeOutages: false };
-    const { text } = await zoneDrill(run, environmentWith());
+    const { text } = (await zoneDrill(run, environmentWith()))!;
     const { probes, slos } = loadScenario(text, { file: "zone", vocabulary: await loadKinds() });
     assert.partialDeepStrictEqual(probes, {
       "web--requests": { headers: { host: "shop.test" } },

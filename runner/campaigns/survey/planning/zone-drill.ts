@@ -5,7 +5,7 @@ import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts
 import { findDrill } from "../../../../scenarios/find.ts";
 import { substitute } from "../../../../scenarios/parameters.ts";
 import { rate as rateSchema } from "../../../../scenarios/values.ts";
-import { readYaml } from "../../../../scenarios/yaml-tree.ts";
+import { readYaml, sizeLimitBytes } from "../../../../scenarios/yaml-tree.ts";
 import { eachValue, entryProbesOf, type Environment } from "../../../environment/index.ts";
 import { loadKinds } from "../../../kinds/index.ts";
 import type { PlannedCell, SuiteEntry } from "../result.ts";
@@ -42,10 +42,11 @@ const longest = (durations: readonly string[]): number => Math.max(...durations.
 const escaped = (drill: unknown): unknown =>
   eachValue(drill, (value) => (typeof value === "string" && value.startsWith("$") ? `$${value}` : value));
 
+/** Undefined if it would be larger than a drill may be. */
 export async function zoneDrill(
   { zone, cells, workloads, instances, includeOutages }: ZoneDrill,
   environment: Environment,
-): Promise<{ text: string; awayMs: number }> {
+): Promise<{ text: string; awayMs: number } | undefined> {
   const names = [...new Set(cells.map(({ entry }) => entry!.drill))];
   const trees = new Map(
     await Promise.all(names.map(async (one) => [one, readYaml((await findDrill(one)).text)] as const)),
@@ -56,7 +57,7 @@ export async function zoneDrill(
 
   const kinds = await loadKinds();
 
-  const parts = cells.map((cell) => {
+  const partOf = (cell: PlannedCell) => {
     const [entry, prefix] = [cell.entry!, probePrefix(cell)];
     const tree = trees.get(entry.drill)!;
     const set = {
@@ -88,7 +89,17 @@ export async function zoneDrill(
       abort: own(abort),
       recovery,
     };
-  });
+  };
+  const parts: ReturnType<typeof partOf>[] = [];
+  let minSizeBytes = 0;
+  for (const cell of cells) {
+    const part = partOf(cell);
+    parts.push(part);
+    // Writing out hundreds of services would take most of a plan's time. As YAML, these are longer still.
+    const ownProbes = part.probes.filter(([name]) => name.startsWith(probePrefix(cell)));
+    minSizeBytes += JSON.stringify([ownProbes, part.slos, part.abort]).replaceAll("\\", "").length;
+    if (minSizeBytes > sizeLimitBytes) return undefined;
+  }
 
   const timeoutMs = longest(parts.map(({ recovery }) => recovery.timeout));
   const probes = [...new Map(parts.flatMap((part) => part.probes))];
@@ -123,7 +134,8 @@ export async function zoneDrill(
       stableFor: formatDuration(longest(parts.map(({ recovery }) => recovery.stableFor))),
     },
   };
-  return { text: stringify(drill, { aliasDuplicateObjects: false }), awayMs };
+  const text = stringify(drill, { aliasDuplicateObjects: false });
+  return text.length > sizeLimitBytes ? undefined : { text, awayMs };
 }
 
 type Probes = readonly (readonly [name: string, spec: Written["probes"][string]])[];

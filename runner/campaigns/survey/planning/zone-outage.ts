@@ -1,6 +1,6 @@
 /** Which zones can be taken away, and from which services. Only reads. */
 import { loadScenario } from "../../../../scenarios/load.ts";
-import { reasonsOf, count, type Clock, type Inventory } from "../../../core/index.ts";
+import { reasonsOf, count, type Clock, type Inventory, type Pod } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
 import { discover, mostDown } from "../../../planning/index.ts";
@@ -130,9 +130,10 @@ async function planIn(
   const { includeOutages = false } = options;
   const leftOut = new Map<string, SkipReason | undefined>();
   const services = new Map(plan.services.map((one) => [one.id, one]));
+  const byWorkload = Map.groupBy(inventory.kubernetes?.pods ?? [], ({ workload }) => workload);
   const candidates = plan.cells.filter(isZoneRun).flatMap((cell) => {
     const service = services.get(cell.service)!;
-    const replicas = replicasOf(service, inventory);
+    const replicas = replicasOf(service, inventory, byWorkload);
     const there = replicas.ready.filter((one) => one.zone === zone).map(({ id }) => id);
     const reason = whySpared(service, replicas, there.length, view, includeOutages);
     // A workload without a pod there is kept out and measured all the same.
@@ -159,9 +160,10 @@ async function planIn(
     const drill = overLimit
       ? undefined
       : await zoneDrill({ zone, cells, workloads, instances, includeOutages }, environment);
-    const refusal = drill
-      ? await refusalOf(drill.text, world, options)
-      : `${zone} has ${count(nodes, "node")} to cordon, but limits.nodes is ${environment.limits.nodes} in environment ${environment.name}`;
+    const whyNoDrill = overLimit
+      ? `${zone} has ${count(nodes, "node")} to cordon, but limits.nodes is ${environment.limits.nodes} in environment ${environment.name}`
+      : `${count(cells.length, "service")} are too many for one drill; survey fewer at a time, with --namespace or --only`;
+    const refusal = drill ? await refusalOf(drill.text, world, options) : whyNoDrill;
     for (const { id } of cells)
       if (refusal === undefined) leftOut.delete(id);
       else leftOut.set(id, notApplicable(refusal));
@@ -175,7 +177,11 @@ interface Replicas {
   readonly ready: readonly { readonly id: string; readonly zone: string }[];
 }
 
-function replicasOf(service: SurveyService, inventory: Inventory): Replicas {
+function replicasOf(
+  service: SurveyService,
+  inventory: Inventory,
+  byWorkload: ReadonlyMap<Pod["workload"], Pod[]>,
+): Replicas {
   if (service.kind !== "workload") {
     const group = inventory.groups.find(({ name }) => name === service.name);
     const members = group ? membersThere(group, inventory) : [];
@@ -185,11 +191,12 @@ function replicasOf(service: SurveyService, inventory: Inventory): Replicas {
     return { desired: isWeighted ? ready.length : (group?.desired ?? service.replicas), ready };
   }
   const { namespace, workload, replicas } = service;
-  const { pods, workloads } = inventory.kubernetes!;
+  const { workloads } = inventory.kubernetes!;
+  const pods = byWorkload.get(workload) ?? [];
   return {
     desired: workloads.find((one) => one.namespace === namespace && one.ref === workload)?.desired ?? replicas,
     ready: pods
-      .filter((pod) => pod.namespace === namespace && pod.workload === workload && pod.ready && !pod.terminating)
+      .filter((pod) => pod.namespace === namespace && pod.ready && !pod.terminating)
       .map(({ uid, zone }) => ({ id: uid, zone })),
   };
 }

@@ -46,7 +46,7 @@ describe("the drill of a zone's outage", function () {
     });
     const workloads = ["a", "b", "c"].map((name) => `shop/deployment/${name}`);
     const input = { zone: "x", cells: plan.cells, workloads, instances: [], includeOutages: false };
-    const { text } = await zoneDrill(input, environment);
+    const { text } = (await zoneDrill(input, environment))!;
     const drill = loadScenario(text, { file: "zone.yaml", vocabulary: await loadKinds() });
     return { ...drill, rate: Object.values(drill.probes).reduce((sum, { rate = 0 }) => sum + Number(rate), 0) };
   }
@@ -57,6 +57,20 @@ describe("the drill of a zone's outage", function () {
     assert.deepEqual(["a--requests", "b--requests", "c--requests"].map(within), [5_000, 30_000, undefined]);
     assert.deepEqual([faults.map((one) => one.for), within("c--workload")], [[45_000], 345_000]);
     assert.equal(limits.podsOfWorkload, undefined);
+  });
+
+  it("is written for as many services as fit into a drill", async () => {
+    const environment = environmentSchema.parse({ name: "staging", kubernetes: { kubeconfig: "c", context: "c" } });
+    const fits = async (length: number) => {
+      const cells = Array.from({ length }, (_, at) => ({
+        ...plan.cells[0]!,
+        id: `s${at}/zone-outage`,
+        service: `s${at}`,
+      }));
+      const run = { zone: "x", cells, workloads: [], instances: [], includeOutages: false };
+      return (await zoneDrill(run, environment)) !== undefined;
+    };
+    assert.deepEqual(await Promise.all([40, 500].map(fits)), [true, false]);
   });
 
   it("shares what traffic allows among the services", async () => {
