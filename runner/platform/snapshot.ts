@@ -36,7 +36,7 @@ export function snapshotWorld(world: World): World {
 
 /** For a plan that is only shown: a run has to read pods afresh. It shares the connections of `world`. */
 export function listingPodsOnce(world: World): World {
-  let client: KubernetesClient | undefined;
+  let client: Promise<KubernetesClient> | undefined;
   return {
     ...world,
     async kubernetes() {
