@@ -111,7 +111,7 @@ export function generator(rng: Rng) {
         containers: [{ name: "app", image: "app", resources, ports: maybe(0.15, ports) }],
         affinity: maybe(0.1, () => ({ podAntiAffinity: podTerms() })),
       };
-      return workload("Deployment", name, pod as V1PodSpec, {}, labels());
+      return workload("Deployment", name, pod, {}, labels());
     },
 
     /** With any of the scheduler's filters. */
@@ -168,7 +168,7 @@ export function generator(rng: Rng) {
             }
           : { ...plainPod, affinity: { ...onFirst(3), podAntiAffinity: { [required]: [apart] } } };
       const rollingUpdate = { maxUnavailable: pick<number | string>(0, "25%", "25%", "34%") };
-      return workload("Deployment", name, pod as V1PodSpec, { replicas: pick(2, 3, 3), strategy: { rollingUpdate } });
+      return workload("Deployment", name, pod, { replicas: pick(2, 3, 3), strategy: { rollingUpdate } });
     },
   };
 }

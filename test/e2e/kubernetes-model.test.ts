@@ -56,11 +56,13 @@ describe(`the model of Kubernetes, beside a real control plane (seed ${seed})`, 
   /** The scheduler shows an extender the nodes that have passed its filters. This one then keeps trial pods Pending. */
   const feasible = new Map<string, string[]>();
   const extender = createServer((request, response) => {
-    void json(request).then((body) => {
-      const { Pod: pod, NodeNames: nodes } = body as { Pod: V1Pod; NodeNames: string[] };
-      feasible.set(pod.metadata!.uid!, nodes.toSorted());
-      response.end(JSON.stringify({ NodeNames: pod.metadata!.name!.startsWith("trial-") ? [] : nodes }));
-    });
+    json(request)
+      .then((body) => {
+        const { Pod: pod, NodeNames: nodes } = body as { Pod: V1Pod; NodeNames: string[] };
+        feasible.set(pod.metadata!.uid!, nodes.toSorted());
+        response.end(JSON.stringify({ NodeNames: pod.metadata!.name!.startsWith("trial-") ? [] : nodes }));
+      })
+      .catch(() => response.destroy());
   });
 
   const pathOf = (namespace: string, kind: string): string =>
