@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build, type BuildOptions, type Plugin } from "esbuild";
+import { kindFiles } from "../runner/kinds/kind-files.ts";
 import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
 import { bundleObserver } from "./build/observer.ts";
@@ -22,7 +23,7 @@ const dist = resolve(process.argv[2] ?? join(root, "dist"));
 
 const byPath = [
   "cli/{main.js,library.ts,*/command.ts}",
-  "runner/{faults,probes}/*.ts",
+  ...[...kindFiles("faults"), ...kindFiles("probes")].map(({ path }) => path),
   "runner/kinds/{plugin,plugins/main}.ts",
   "reports/!(format).ts",
   "lab/world/main.ts",

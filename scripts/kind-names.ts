@@ -1,4 +1,5 @@
 // Generic code asks a kind what it is, and never recognises it by name: a list of names leaves out every new kind.
+import { kindAt } from "../runner/kinds/kind-files.ts";
 import type { Violation } from "./import-rules.ts";
 
 /** Where in the product kinds may be named; nowhere else. */
@@ -22,9 +23,7 @@ const WRITES_DRILLS = [
 
 /** Finds the names of kinds in generic code. The kinds are the files among `files` that the loader would find. */
 export function checkKindNames(files: readonly { path: string; source: string }[]): Violation[] {
-  const kinds = files.flatMap(
-    ({ path }) => /^runner\/(?:faults|probes)\/(?!index\.)([\w-]+)\.ts$/.exec(path)?.[1] ?? [],
-  );
+  const kinds = files.flatMap(({ path }) => kindAt(path) ?? []);
   return files
     .filter(
       ({ path }) => /^(?:scenarios|runner|reports|cli)\//.test(path) && !NAMES_KINDS.some((place) => place.test(path)),

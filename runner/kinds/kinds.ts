@@ -1,12 +1,11 @@
-import { readdir } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { basename, extname } from "node:path";
 import { observersNeed } from "../../scenarios/observers.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import type { Environment } from "../environment/index.ts";
 import type { Needs } from "../platform/index.ts";
 import { requirementsOf, type Fault } from "./fault.ts";
+import { kindFiles } from "./kind-files.ts";
 import type { ProbePlugin } from "./plugin.ts";
 import { builtInKind } from "./plugins/as-kind.ts";
 import type { Probe } from "./probe.ts";
@@ -20,17 +19,15 @@ export interface Kinds {
 }
 
 /**
- * Each file is a kind: `faults/instance-terminate.ts` is `kind: instance-terminate`. Each loads on first use, and none
- * loads an SDK, as clients come from the world.
+ * Finds the kinds by the names of their files. Each loads on first use, and none loads an SDK, as clients come
+ * from the world.
  *
  * @param environment adds the probes of its `plugins`. That runs their code, so the user must have named or trusted it
  * @throws ExpectedError when a plugin can't be loaded
  */
 export async function loadKinds({ plugins }: Pick<Environment, "plugins"> = {}): Promise<Kinds> {
-  const [faults, probes] = await Promise.all([
-    loadFolder("faults", (fault: Fault) => fault),
-    loadFolder("probes", (probe: Probe | ProbePlugin) => ("check" in probe ? builtInKind(probe) : probe)),
-  ]);
+  const faults = loadFolder("faults", (fault: Fault) => fault);
+  const probes = loadFolder("probes", (probe: Probe | ProbePlugin) => ("check" in probe ? builtInKind(probe) : probe));
   if (plugins) Object.assign(probes, (await import("./plugins/load.ts")).loadPlugins(plugins, Object.keys(probes)));
   return { faults, probes };
 }
@@ -81,15 +78,12 @@ export function needsOf(
 
 const require = createRequire(import.meta.url);
 
-async function loadFolder<Exported, T>(folder: string, asKind: (exported: Exported) => T): Promise<Record<string, T>> {
-  const files = (await readdir(new URL(`runner/${folder}/`, import.meta.resolve("#own/package.json"))))
-    .filter((file) => /(?<!\.d)\.[jt]s$/.test(file) && !file.startsWith("index."))
-    .sort((a, b) => (a.slice(0, -3) < b.slice(0, -3) ? -1 : 1));
+function loadFolder<Exported, T>(room: keyof Kinds, asKind: (exported: Exported) => T): Record<string, T> {
   const kinds: Record<string, T> = {};
-  for (const file of files) {
+  for (const { name, path } of kindFiles(room)) {
     let kind: T | undefined;
-    const get = (): T => (kind ??= asKind((require(`#own/runner/${folder}/${file}`) as { default: Exported }).default));
-    Object.defineProperty(kinds, basename(file, extname(file)), { enumerable: true, get });
+    const get = (): T => (kind ??= asKind((require(`#own/${path}`) as { default: Exported }).default));
+    Object.defineProperty(kinds, name, { enumerable: true, get });
   }
   return kinds;
 }

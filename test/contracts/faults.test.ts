@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { readdir } from "node:fs/promises";
 import { drillWithFault, loadKinds, type Fault } from "../../runner/kinds/index.ts";
+import { kindFiles } from "../../runner/kinds/kind-files.ts";
 import { targetPolicyRefusals } from "../../runner/planning/target-policy.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";
@@ -14,11 +14,11 @@ import { neededKeys, someTargets } from "./some-targets.ts";
 const { faults, probes } = await loadKinds();
 
 describe("every kind of fault", () => {
-  it("is a file in runner/faults/ named after its kind", async () => {
-    const files = (await readdir(new URL("../../runner/faults/", import.meta.url)))
-      .filter((file) => file.endsWith(".ts") && file !== "index.ts")
-      .map((file) => file.replace(/\.ts$/, ""));
-    assert.deepEqual(Object.keys(faults), files.sort());
+  it("has a name that a drill can use, in only one family", () => {
+    assert.deepEqual(
+      Object.keys(faults),
+      kindFiles("faults").map(({ name }) => name),
+    );
     for (const kind of Object.keys(faults)) assert.match(kind, /^[a-z][a-z0-9]*(-[a-z0-9]+)*$/);
   });
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { readdir } from "node:fs/promises";
 import type { z } from "zod";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import { drillWithProbe, loadKinds, type Probe } from "../../runner/kinds/index.ts";
+import { kindFiles } from "../../runner/kinds/kind-files.ts";
 import { fileJsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";
 import { loadScenario } from "../../scenarios/load.ts";
@@ -31,11 +31,11 @@ describe("every kind of probe", () => {
       assert.ok(!kind.selects?.includes("role") || "polls" in kind, name);
   });
 
-  it("is a file in runner/probes/ named after its kind", async () => {
-    const files = (await readdir(new URL("../../runner/probes/", import.meta.url)))
-      .filter((file) => file.endsWith(".ts") && file !== "index.ts")
-      .map((file) => file.replace(/\.ts$/, ""));
-    assert.deepEqual(Object.keys(probes), files.sort());
+  it("has a name that a drill can use, in only one family", () => {
+    assert.deepEqual(
+      Object.keys(probes),
+      kindFiles("probes").map(({ name }) => name),
+    );
     for (const kind of Object.keys(probes)) assert.match(kind, /^[a-z][a-z0-9]*(-[a-z0-9]+)*$/);
   });
 

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
-import { existsSync, globSync } from "node:fs";
-import { basename, join } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { kindFiles } from "../../runner/kinds/kind-files.ts";
 import { faultCoverage } from "../fault-coverage.ts";
 import { root } from "../scratch.ts";
 
 describe("test/fault-coverage.ts", () => {
   it("has a row for every kind of fault, and for nothing else", () => {
-    const names = globSync("runner/faults/*.ts", { cwd: root }).map((file) => basename(file, ".ts"));
-    assert.deepEqual(Object.keys(faultCoverage).sort(), names.filter((name) => name !== "index").sort());
+    const names = kindFiles("faults").map(({ name }) => name);
+    assert.deepEqual(Object.keys(faultCoverage).sort(), names);
   });
 
   it("names only files that exist", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { copyFileSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { put, textAt, root, tempFolder } from "../scratch.ts";
 
@@ -28,7 +28,7 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
     insert(join(checkout, path!), lines!.trimEnd().split("\n"));
   const fault = "runner/faults/brand-new.ts";
-  copyFileSync(join(root, "runner/faults/instance-reboot.ts"), join(checkout, fault));
+  put(checkout, fault, textAt(root, "runner/faults/instance-reboot.ts"));
   return { checkout, added: [...files.map(({ path }) => path), fault] };
 }
 

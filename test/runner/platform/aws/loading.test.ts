@@ -11,7 +11,7 @@ describe("loading AWS's clients", () => {
       const { cache } = createRequire(import.meta.url);
       const print = () =>
         console.log(...new Set(Object.keys(cache).flatMap((path) => /aws-sdk.client-([^/]+)/.exec(path)?.[1] ?? [])));
-      for (const file of globSync("runner/{*/index,faults/*,probes/*,platform/aws/*}.ts")) await import("./" + file);
+      for (const file of globSync("runner/{*/index,faults/**/*,probes/**/*,platform/aws/*}.ts")) await import("./" + file);
       const credentials = { accessKeyId: "id", secretAccessKey: "not-a-real-key" };
       const world = worldFor({ aws: { region: "eu-west-1", accountId: "123456789012", credentials } });
       print();

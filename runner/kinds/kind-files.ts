@@ -1,0 +1,22 @@
+import { existsSync, readdirSync } from "node:fs";
+import { sep } from "node:path";
+
+/** The kind that a file is, by its path from the root: `runner/faults/aws/instance-stop/instance-stop.ts`. */
+export function kindAt(path: string): string | undefined {
+  const [, room, name] = /^runner\/(faults|probes)\/(?!index\.)([\w-]+)\.[jt]s$/.exec(path) ?? [];
+  // A room that has no families yet has its kinds at the top.
+  if (room && !existsSync(new URL(import.meta.resolve(`#own/runner/${room}/aws`)))) return name;
+  return /^runner\/(?:faults|probes)\/[\w-]+\/([\w-]+)\/\1\.[jt]s$/.exec(path)?.[1];
+}
+
+/** The built-in kinds, sorted by name, with their paths from the root. Loads none of them. */
+export function kindFiles(room: "faults" | "probes"): { name: string; path: string }[] {
+  const folder = new URL(`runner/${room}/`, import.meta.resolve("#own/package.json"));
+  return readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .flatMap((file) => {
+      const path = `runner/${room}/${file.replaceAll(sep, "/")}`;
+      const name = kindAt(path);
+      return name === undefined ? [] : [{ name, path }];
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
