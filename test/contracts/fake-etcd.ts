@@ -1,6 +1,6 @@
 import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet, EtcdMemberClient } from "../../runner/platform/etcd/client.ts";
-import type { FakeAccount } from "../runner/faults/fake-account.ts";
+import type { FakeAccount } from "../runner/faults/aws/fake-account.ts";
 
 /** Nine etcd members on the fake machines. Each answers while its machine runs. */
 export function fakeEtcd(aws: FakeAccount): EtcdFleet {

@@ -53,7 +53,7 @@ function honours(kind: string, fault: Fault): void {
     );
   });
 
-  // It changes nothing on the platform: see test/runner/faults/surge.test.ts.
+  // It changes nothing on the platform: see test/runner/faults/services/surge.test.ts.
   if (fault.raisesLoad) return;
   const aZone = someTargets(fault);
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Refused } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { failure } from "../runner/faults/fake-kubernetes.ts";
+import { failure } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import { injected, planned, underTest } from "../runner/faults/fault-under-test.ts";
 import { someTargets } from "./some-targets.ts";
 

@@ -1,5 +1,5 @@
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { undoesEverything } from "../runner/faults/fault-under-test.ts";
 import { someTargets } from "./some-targets.ts";
 
@@ -7,9 +7,9 @@ const { faults } = await loadKinds();
 
 describe("the undo of", () => {
   for (const [kind, fault] of Object.entries(faults)) {
-    // Chores fail in ways of their own: see test/runner/faults/etcd-chores.test.ts.
+    // Chores fail in ways of their own: see test/runner/faults/etcd/etcd-chores.test.ts.
     if (fault.traits?.isChore) continue;
-    // It changes nothing on the platform: see test/runner/faults/surge.test.ts.
+    // It changes nothing on the platform: see test/runner/faults/services/surge.test.ts.
     if (fault.raisesLoad) continue;
     if (fault.undo) describe(kind, () => undoesEverything(fault, someTargets(fault, 2)));
   }

@@ -20,7 +20,7 @@ import { makePlan } from "../../runner/planning/plan.ts";
 import type { World } from "../../runner/platform/world.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { judge } from "../judged.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { sampleScenario } from "../runner/sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
 import { fakeEtcd } from "./fake-etcd.ts";

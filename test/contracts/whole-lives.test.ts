@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
-import { delayKeys } from "../../runner/faults/mesh-latency.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { someTargets } from "./some-targets.ts";
 import { liveThrough, type Life } from "./whole-life.ts";
 import { awsError } from "../runner/faults/fake-errors.ts";
@@ -153,9 +153,9 @@ function assertNotHeld({ run: { verdict } }: Life): void {
 
 describe("a drill whose service is never affected", () => {
   for (const [kind, fault] of Object.entries(faults)) {
-    // Chores fail in ways of their own: see test/runner/faults/etcd-chores.test.ts.
+    // Chores fail in ways of their own: see test/runner/faults/etcd/etcd-chores.test.ts.
     if (fault.traits?.isChore) continue;
-    // It changes nothing on the platform: see test/runner/faults/surge.test.ts.
+    // It changes nothing on the platform: see test/runner/faults/services/surge.test.ts.
     if (fault.raisesLoad) continue;
     describe(`with ${kind}`, () => {
       const spec = someTargets(fault);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import clockSkew from "../../runner/faults/clock-skew.ts";
+import clockSkew from "../../runner/faults/machines/clock-skew/clock-skew.ts";
 import { clientOf } from "../../runner/platform/machines/client.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";

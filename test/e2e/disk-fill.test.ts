@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import diskFill from "../../runner/faults/disk-fill.ts";
+import diskFill from "../../runner/faults/machines/disk-fill/disk-fill.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 

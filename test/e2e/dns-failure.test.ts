@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createRequire } from "node:module";
-import dnsFailure from "../../runner/faults/dns-failure.ts";
+import dnsFailure from "../../runner/faults/machines/dns-failure/dns-failure.ts";
 import { addresses, twoMachines, type TwoMachines } from "./two-machines.ts";
 import { noteUntested } from "../notes.ts";
 

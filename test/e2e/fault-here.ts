@@ -2,7 +2,7 @@ import { realClock } from "../../runner/core/clock.ts";
 import { reachLocal } from "../../runner/platform/machines/local.ts";
 import { clientOf } from "../../runner/platform/machines/client.ts";
 import type { Fault } from "../../runner/kinds/fault.ts";
-import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
 import { samplePlatform } from "../runner/sample-platform.ts";
 import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";

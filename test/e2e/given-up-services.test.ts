@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import diskFail from "../../runner/faults/disk-fail.ts";
-import diskFill from "../../runner/faults/disk-fill.ts";
-import processKill from "../../runner/faults/process-kill.ts";
+import diskFail from "../../runner/faults/machines/disk-fail/disk-fail.ts";
+import diskFill from "../../runner/faults/machines/disk-fill/disk-fill.ts";
+import processKill from "../../runner/faults/machines/process-kill/process-kill.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import zonalShift from "../../runner/faults/zonal-shift.ts";
+import zonalShift from "../../runner/faults/aws/zonal-shift/zonal-shift.ts";
 import { removeRuleByHand } from "../../runner/undoing/untaggable.ts";
 import { region, startAws, zones, type AwsUnderTest } from "../lab/aws/aws-under-test.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import networkCut from "../../runner/faults/network-cut.ts";
+import networkCut from "../../runner/faults/machines/network-cut/network-cut.ts";
 import { addresses, twoMachines, type Machine, type TwoMachines } from "./two-machines.ts";
 
 const port = 7000;

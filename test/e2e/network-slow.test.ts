@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import networkSlow from "../../runner/faults/network-slow.ts";
+import networkSlow from "../../runner/faults/machines/network-slow/network-slow.ts";
 import { addresses, twoMachines, type TwoMachines } from "./two-machines.ts";
 
 const port = 7000;

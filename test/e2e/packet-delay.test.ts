@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import dnsFailure from "../../runner/faults/dns-failure.ts";
-import networkSlow from "../../runner/faults/network-slow.ts";
+import dnsFailure from "../../runner/faults/machines/dns-failure/dns-failure.ts";
+import networkSlow from "../../runner/faults/machines/network-slow/network-slow.ts";
 import { clientOf, type MachinesClient } from "../../runner/platform/machines/client.ts";
 import { realTime } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";

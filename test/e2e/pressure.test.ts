@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import cpuPressure from "../../runner/faults/cpu-pressure.ts";
-import memoryPressure from "../../runner/faults/memory-pressure.ts";
+import cpuPressure from "../../runner/faults/machines/cpu-pressure/cpu-pressure.ts";
+import memoryPressure from "../../runner/faults/machines/memory-pressure/memory-pressure.ts";
 import type { FaultPlan } from "../../runner/core/index.ts";
 import type { UnderTest } from "../runner/faults/fault-under-test.ts";
 import { faultHere } from "./fault-here.ts";

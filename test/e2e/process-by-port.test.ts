@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import processPause from "../../runner/faults/process-pause.ts";
-import { processLibrary } from "../../runner/faults/shared/machines/processes.ts";
+import processPause from "../../runner/faults/machines/process-pause/process-pause.ts";
+import { processLibrary } from "../../runner/faults/machines/selection/processes.ts";
 import { samplePlatform } from "../runner/sample-platform.ts";
 import { faultHere } from "./fault-here.ts";
 import { freePorts } from "./local-etcd.ts";

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import processKill from "../../runner/faults/process-kill.ts";
+import processKill from "../../runner/faults/machines/process-kill/process-kill.ts";
 import { tempFolder } from "../scratch.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import serviceStop from "../../runner/faults/service-stop.ts";
+import serviceStop from "../../runner/faults/machines/service-stop/service-stop.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
 

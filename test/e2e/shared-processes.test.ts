@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { goOn, lookInto, sending } from "../../runner/faults/shared/kubernetes/container-processes.ts";
+import { goOn, lookInto, sending } from "../../runner/faults/kubernetes/containers/container-processes.ts";
 import type { KubernetesClient } from "../../runner/platform/index.ts";
 import { withTools } from "../toolsets.ts";
 

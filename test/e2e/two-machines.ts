@@ -4,7 +4,7 @@ import type { Instance } from "../../runner/core/index.ts";
 import type { Fault } from "../../runner/kinds/index.ts";
 import { runThrough } from "../../runner/platform/machines/shell.ts";
 import { clientOf, type MachinesClient } from "../../runner/platform/machines/client.ts";
-import { FakeAws } from "../runner/faults/fake-aws.ts";
+import { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { underTest, type UnderTest } from "../runner/faults/fault-under-test.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import { withTools, type Toolset } from "../toolsets.ts";

@@ -6,8 +6,8 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { eventually, settlesAt } from "../eventually.ts";
-import { powerInterruption, templateOf } from "../runner/faults/fis-templates.ts";
-import type { RawTemplate } from "../runner/faults/fake-fis.ts";
+import { powerInterruption, templateOf } from "../runner/faults/aws/fis-templates.ts";
+import type { RawTemplate } from "../runner/faults/aws/fake-fis.ts";
 import { afterTest } from "../scratch.ts";
 import { createAccount, tagsFor, useMoto, zones } from "./moto.ts";
 

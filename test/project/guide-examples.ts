@@ -27,8 +27,8 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   for (const { path, code } of files) put(checkout, path, code);
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
     insert(join(checkout, path!), lines!.trimEnd().split("\n"));
-  const fault = "runner/faults/brand-new.ts";
-  put(checkout, fault, textAt(root, "runner/faults/instance-reboot.ts"));
+  const fault = "runner/faults/aws/brand-new/brand-new.ts";
+  put(checkout, fault, textAt(root, "runner/faults/aws/instance-reboot/instance-reboot.ts"));
   return { checkout, added: [...files.map(({ path }) => path), fault] };
 }
 

@@ -1,5 +1,5 @@
 import type { Raw } from "../raw.ts";
-import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import { isReady, say, type Reconciling } from "./workloads.ts";
 
 /** A workload with any owner and any sidecars. */

@@ -3,7 +3,7 @@ import type { Clock } from "../../runner/core/clock.ts";
 import { codeOf } from "../../runner/platform/aws/api.ts";
 import { explain } from "../../runner/platform/aws/sdk.ts";
 import { asChange } from "../../runner/platform/changes.ts";
-import { failure } from "../runner/faults/fake-kubernetes.ts";
+import { failure } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Moment, Weather } from "./life.ts";
 import type { SimulatedProcess } from "./process.ts";
 

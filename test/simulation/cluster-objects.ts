@@ -1,4 +1,4 @@
-import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import { zones } from "../runner/sample-platform.ts";
 import { brokerSet } from "./events/event-log.ts";
 import type { DrawnCluster } from "./life.ts";

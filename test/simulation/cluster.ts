@@ -1,8 +1,8 @@
 import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
-import { delayKeys } from "../../runner/faults/mesh-latency.ts";
+import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
 import { chaosKinds, chaosResource } from "../../runner/platform/kubernetes/api.ts";
-import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Raw } from "../raw.ts";
 import { addApplication, appContainer, applicationName, appPort, reconcileApplication } from "./application.ts";
 import { addNode, fill } from "./cluster-objects.ts";

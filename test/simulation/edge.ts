@@ -1,4 +1,4 @@
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import type { SimulatedTraffic } from "./traffic.ts";
 
 const arnOf = (path: string): string => `arn:aws:elasticloadbalancing:eu-west-1:123456789012:${path}/1`;

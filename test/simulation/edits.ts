@@ -1,4 +1,4 @@
-import type { FakeInstance } from "../runner/faults/fake-account.ts";
+import type { FakeInstance } from "../runner/faults/aws/fake-account.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import { somebodys } from "./policy.ts";
 import type { Settings } from "./settings.ts";

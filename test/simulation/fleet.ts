@@ -1,9 +1,9 @@
 import type { Instance } from "../../runner/core/inventory.ts";
-import type { FakeGroup } from "../runner/faults/fake-account.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
-import { sampleTemplate, arnOf } from "../runner/faults/fake-fis.ts";
+import type { FakeGroup } from "../runner/faults/aws/fake-account.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
+import { sampleTemplate, arnOf } from "../runner/faults/aws/fake-fis.ts";
 import { spanZones, type ZoneSettings } from "./zones.ts";
-import { aimAt, type aimedAt } from "../runner/faults/fis-templates.ts";
+import { aimAt, type aimedAt } from "../runner/faults/aws/fis-templates.ts";
 
 /** How the machines of one role are kept. */
 export interface Fleet {

@@ -1,6 +1,6 @@
 import type { Raw } from "../raw.ts";
-import type { FakeInstance } from "../runner/faults/fake-account.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeInstance } from "../runner/faults/aws/fake-account.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 import type { Happenings } from "./happenings.ts";
 import { workerRole } from "./workers.ts";

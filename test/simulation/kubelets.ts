@@ -1,5 +1,5 @@
-import { delayKeys } from "../../runner/faults/mesh-latency.ts";
-import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
+import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Raw } from "../raw.ts";
 import { addSidecars, applicationName, appPort, portsOf } from "./application.ts";
 import type { Happenings } from "./happenings.ts";

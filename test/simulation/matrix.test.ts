@@ -52,7 +52,7 @@ function assertRight(results: readonly Result[]): void {
 describe("a drill whose only probe is unrelated to its fault", function () {
   this.timeout(15 * 60_000);
   const ran = new Map<string, Promise<Result[]>>();
-  // The simulated etcd has fixed members. test/runner/faults/etcd-chores.test.ts has the failures of chores.
+  // The simulated etcd has fixed members. test/runner/faults/etcd/etcd-chores.test.ts has the failures of chores.
   // A surge has no targets.
   const names = Object.keys(kinds.faults).filter(
     (kind) => !kinds.faults[kind]!.traits?.isChore && !kinds.faults[kind]!.raisesLoad,

@@ -1,10 +1,10 @@
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import { unitsOf } from "../../runner/platform/index.ts";
-import type { FakeGroup, FakeInstance } from "../runner/faults/fake-account.ts";
-import { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeGroup, FakeInstance } from "../runner/faults/aws/fake-account.ts";
+import { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
-import { failure } from "../runner/faults/fake-kubernetes.ts";
+import { failure } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import { FakeKubernetesApi, type RawObject } from "../runner/fake-kubernetes-api.ts";
 import { SimulatedCluster } from "./cluster.ts";
 import { SimulatedEtcd, type Standing } from "./etcd.ts";

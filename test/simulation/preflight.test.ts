@@ -3,7 +3,7 @@ import { z } from "zod";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { defineProbe, loadKinds } from "../../runner/kinds/index.ts";
 import { judge } from "../judged.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { quickCluster, quickPlatform, type DrawnLife } from "./life.ts";
 import { fair, live } from "./live.ts";
 import { Scene } from "./scene.ts";

@@ -1,4 +1,4 @@
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 
 /** Calls that succeed and do nothing. */
 const ignored: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-import type { FakeMachines } from "../runner/faults/fake-machines.ts";
+import type { FakeMachines } from "../runner/faults/machines/fake-machines.ts";
 import type { Happenings } from "./happenings.ts";
 import type { Sabotage } from "./sabotage.ts";
 

@@ -1,10 +1,10 @@
 import { createStatements, type Statements } from "../../lab/specimen/services/statements.ts";
 import type { Clock } from "../../runner/core/clock.ts";
 import type { Rng } from "../../runner/core/rng.ts";
-import { delayKeys } from "../../runner/faults/mesh-latency.ts";
+import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
 import type { HttpClient } from "../../runner/platform/http/client.ts";
 import type { Outcome } from "../../runner/platform/http/request.ts";
-import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Raw } from "../raw.ts";
 import { note, type Truth } from "./truth.ts";
 import type { SimulatedProcess } from "./process.ts";

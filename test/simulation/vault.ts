@@ -1,5 +1,5 @@
-import type { FakeInstance } from "../runner/faults/fake-account.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeInstance } from "../runner/faults/aws/fake-account.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 
 /** As the environment file finds them: the tag `role`. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ProbeSpec } from "../../scenarios/schema.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
-import type { FakeKubernetes } from "../runner/faults/fake-kubernetes.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
+import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Chance } from "./chance.ts";
 import type { DrawnCluster, DrawnDrill, DrawnLife } from "./life.ts";
 import { note, type Truth } from "./truth.ts";

@@ -3,7 +3,7 @@ import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { Ec2Client } from "../../runner/platform/index.ts";
 import { judge } from "../judged.ts";
-import type { FakeAws } from "../runner/faults/fake-aws.ts";
+import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 import { shortZoneLoss } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnLife, type DrawnPlatform } from "./life.ts";

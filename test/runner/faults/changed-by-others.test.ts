@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/index.ts";
-import type { FakeAws } from "./fake-aws.ts";
+import type { FakeAws } from "./aws/fake-aws.ts";
 import { injected, selecting } from "./fault-under-test.ts";
 
 const { faults } = await loadKinds();

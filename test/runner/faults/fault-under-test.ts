@@ -4,11 +4,11 @@ import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/in
 import { lookingAgain } from "../../../runner/planning/plan.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
-import type { Late } from "./fake-aws-past.ts";
-import { FakeAws } from "./fake-aws.ts";
-import { FakeChores } from "./fake-chores.ts";
-import { hitsManaged } from "./fake-managed.ts";
-import { addRoutedService, needsRoutes } from "./fake-routes.ts";
+import type { Late } from "./aws/fake-aws-past.ts";
+import { FakeAws } from "./aws/fake-aws.ts";
+import { FakeChores } from "./etcd/fake-chores.ts";
+import { hitsManaged } from "./aws/fake-managed.ts";
+import { addRoutedService, needsRoutes } from "./mesh/fake-routes.ts";
 
 // Each kind has its own spec, which `plan` parses with its schema.
 // oxlint-disable-next-line typescript/no-explicit-any

@@ -9,7 +9,7 @@ import { kinds } from "../planning/prepared.ts";
 import { guardInput } from "../planning/sample-plan.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
-import { FakeAws } from "./fake-aws.ts";
+import { FakeAws } from "./aws/fake-aws.ts";
 import { awsError } from "./fake-errors.ts";
 
 interface Setup {

@@ -5,7 +5,7 @@ import { forecast, forecastRights, readPlatform, type Forecast } from "../../../
 import { connect, type World } from "../../../runner/platform/index.ts";
 import type { KeptTopic, KeptTopics } from "../../../runner/platform/events/event-log.ts";
 import { startAws } from "../../lab/aws/aws-under-test.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { RawCluster } from "./raw-cluster.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import routeDelay from "../../../runner/faults/route-delay.ts";
-import routeError from "../../../runner/faults/route-error.ts";
+import routeDelay from "../../../runner/faults/mesh/route-delay/route-delay.ts";
+import routeError from "../../../runner/faults/mesh/route-error/route-error.ts";
 import type { UnreadCallers } from "../../../runner/journal/index.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";

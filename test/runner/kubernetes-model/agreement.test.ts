@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { takenAtOnce } from "../../../runner/faults/shared/kubernetes/update-strategy.ts";
+import { takenAtOnce } from "../../../runner/faults/kubernetes/workloads/update-strategy.ts";
 import { lostSafeguards } from "../../../runner/forecast/change/manifests/safeguards.ts";
 import { forecast, snapshotSchema } from "../../../runner/forecast/index.ts";
 import { workloadOf } from "../../../runner/forecast/reading/workload.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Scenario } from "../../../scenarios/schema.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { awsWorld, drillOf, kinds, plainProbes, prepared } from "./prepared.ts";
 
 const select = { names: ["peer-2"] };

@@ -6,7 +6,7 @@ import { allowedNamespaces } from "../../../runner/planning/target-policy.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
 import { nodeTarget, targetOf, workloadTarget } from "../../../runner/kinds/index.ts";
 import { limitsSchema, type Limits } from "../../../scenarios/schema.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, guardInput, identity, kubernetes, nodesOf, podsOf } from "./sample-plan.ts";

@@ -4,7 +4,7 @@ import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts"
 import { loadKinds, workloadTarget } from "../../../runner/kinds/index.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
 import type { OwnPlace } from "../../../runner/platform/clients.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, guardInput, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";

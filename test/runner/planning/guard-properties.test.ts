@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
 import type { Inventory, Target } from "../../../runner/core/index.ts";
 import { nodeTarget, podTarget, targetOf, workloadTarget } from "../../../runner/kinds/index.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { faultOn, identity, kubernetes } from "./sample-plan.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadKinds } from "../../../runner/kinds/index.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { names } from "../faults/fault-under-test.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 

@@ -5,7 +5,7 @@ import { refusalsFor } from "../../../runner/planning/guard.ts";
 import { requireWithinNamespaces } from "../../../runner/planning/namespaced.ts";
 import { rightsOf } from "../../../runner/planning/permissions.ts";
 import { namespaceLimit } from "../../../runner/platform/kubernetes/namespaced.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { kinds } from "./prepared.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import type { Inventory, Plan } from "../../../runner/core/index.ts";
-import { withOtherAddresses } from "../../../runner/faults/shared/machines/network-peers.ts";
+import { withOtherAddresses } from "../../../runner/faults/machines/network/network-peers.ts";
 import {
   observerRefusals,
   observersInWords,

@@ -3,7 +3,7 @@ import { examine, shortcomings, type InstancesFor } from "../../../runner/planni
 import { rightsOf } from "../../../runner/planning/index.ts";
 import { DryRunIgnored } from "../../../runner/platform/aws/api.ts";
 import { ec2Behind } from "../platform/aws/ec2-behind.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { planText } from "../../../cli/plan/plan.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";

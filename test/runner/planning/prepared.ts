@@ -3,7 +3,7 @@ import { prepare } from "../../../runner/planning/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { fakeEtcd } from "../../contracts/fake-etcd.ts";
 import { Service, serviceKinds } from "../engine.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { nothingWritten, sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { simulatedClock } from "../simulated-clock.ts";

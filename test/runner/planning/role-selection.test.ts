@@ -7,7 +7,7 @@ import { leaderWarnings } from "../../../runner/planning/role-selection.ts";
 import type { AskCandidate, World } from "../../../runner/platform/index.ts";
 import type { FaultSpec, Scenario } from "../../../scenarios/schema.ts";
 import { neededKeys } from "../../contracts/some-targets.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { worldOf } from "../platform/worlds.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { drillOf, kinds } from "./prepared.ts";

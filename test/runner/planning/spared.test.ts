@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { sparedByZone, zonesInWords } from "../../../reports/words/spared.ts";
 import type { NetworkInterface } from "../../../runner/platform/index.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { zones } from "../sample-platform.ts";
 import { awsWorld, drillOf, kinds, plainProbes, prepared } from "./prepared.ts";

@@ -3,7 +3,7 @@ import { parseEnvironment } from "../../../runner/environment/environment-file.t
 import { createMask, type Inventory, type PlannedFault } from "../../../runner/core/index.ts";
 import { asksForPods, targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleAws, sampleEnvironment } from "../sample-platform.ts";
 import { faultOn, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { seeded, type Inventory } from "../../../runner/core/index.ts";
-import networkCut from "../../../runner/faults/network-cut.ts";
-import podKill from "../../../runner/faults/pod-kill.ts";
-import processPause from "../../../runner/faults/process-pause.ts";
+import networkCut from "../../../runner/faults/machines/network-cut/network-cut.ts";
+import podKill from "../../../runner/faults/kubernetes/pod-kill/pod-kill.ts";
+import processPause from "../../../runner/faults/machines/process-pause/process-pause.ts";
 import { whatIsThere } from "../../../runner/kinds/select.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import type { AnyFault } from "../faults/fault-under-test.ts";
 
 /** A self-managed etcd, on hosts that no API lists. */

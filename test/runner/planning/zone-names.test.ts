@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { hasDefaultInterval, withDefaults } from "../../../runner/kinds/index.ts";
 import { withZoneNames } from "../../../runner/planning/zone-names.ts";
 import type { Select } from "../../../scenarios/select.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
-import { zoneIds } from "../faults/fake-shifts.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { zoneIds } from "../faults/aws/fake-shifts.ts";
 import { awsWorld, drillOf, kinds, prepared } from "./prepared.ts";
 
 const id = zoneIds["eu-west-1b"]!;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseAllDocuments } from "yaml";
-import routeDelay from "../../../runner/faults/route-delay.ts";
-import routeError from "../../../runner/faults/route-error.ts";
+import routeDelay from "../../../runner/faults/mesh/route-delay/route-delay.ts";
+import routeError from "../../../runner/faults/mesh/route-error/route-error.ts";
 import { authorize } from "../../../runner/platform/linkerd/authorization.ts";
 import {
   defaultPolicyAnnotation,
@@ -11,7 +11,7 @@ import {
   withOneManifest,
 } from "../../../runner/platform/linkerd/index.ts";
 import type { Raw } from "../../raw.ts";
-import { FakeMesh } from "../faults/fake-mesh.ts";
+import { FakeMesh } from "../faults/mesh/fake-mesh.ts";
 import { platformFor, underTest, type AnyFault } from "../faults/fault-under-test.ts";
 import { account, byRoute, clients, onServer, paths, policy, policyCases, server } from "./linkerd-policies.ts";
 

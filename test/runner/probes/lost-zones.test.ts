@@ -5,7 +5,7 @@ import podsReady from "../../../runner/probes/pods-ready.ts";
 import targetsHealthy from "../../../runner/probes/targets-healthy.ts";
 import workloadAvailable from "../../../runner/probes/workload-available.ts";
 import { rawPod } from "../fake-kubernetes-api.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { zones } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { openOnCluster, put, rawNode, remove } from "./sample-cluster.ts";

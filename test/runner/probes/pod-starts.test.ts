@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { StreamState } from "../../../runner/execution/ask-repeatedly.ts";
 import podStarts from "../../../runner/probes/pod-starts.ts";
 import type { Raw } from "../../raw.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
-import { addRoutedService } from "../faults/fake-routes.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
+import { addRoutedService } from "../faults/mesh/fake-routes.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 const ready = { conditions: [{ type: "Ready", status: "True" }] };

@@ -5,10 +5,10 @@ import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
 import type { MachineRole } from "../../../runner/platform/aws/iam.ts";
 import type { BucketAccess } from "../../../runner/platform/aws/s3.ts";
 import policyUnchanged from "../../../runner/probes/policy-unchanged.ts";
-import { FakeKubernetes } from "../faults/fake-kubernetes.ts";
+import { FakeKubernetes } from "../faults/kubernetes/fake-kubernetes.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { clientOf } from "../faults/fake-kubernetes-client.ts";
+import { clientOf } from "../faults/kubernetes/fake-kubernetes-client.ts";
 import { askOnce, sampleContext, watching } from "./sample-fleet.ts";
 import type { HitTarget } from "../../../runner/kinds/probe.ts";
 

@@ -7,7 +7,7 @@ import { callPace } from "../../../runner/platform/aws/call-pace.ts";
 import type { RegisteredTarget } from "../../../runner/platform/aws/load-balancing.ts";
 import type { AskablePod } from "../../../runner/platform/kubernetes/pod-probing.ts";
 import targetsHealthy from "../../../runner/probes/targets-healthy.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { askOnce, sampleContext, wait, walks, watching, type Step } from "./sample-fleet.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Outcome } from "../../../runner/platform/http/request.ts";
 import turnedAway from "../../../runner/probes/turned-away.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { sampleContext } from "./sample-fleet.ts";
 

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { stuckInWords } from "../../../reports/words/cleanup.ts";
 import type { Fault } from "../../../runner/kinds/fault.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import deploymentScale from "../../../runner/faults/deployment-scale.ts";
-import diskFail from "../../../runner/faults/disk-fail.ts";
-import networkCut from "../../../runner/faults/network-cut.ts";
-import volumeDetach from "../../../runner/faults/volume-detach.ts";
+import deploymentScale from "../../../runner/faults/kubernetes/deployment-scale/deployment-scale.ts";
+import diskFail from "../../../runner/faults/machines/disk-fail/disk-fail.ts";
+import networkCut from "../../../runner/faults/machines/network-cut/network-cut.ts";
+import volumeDetach from "../../../runner/faults/aws/volume-detach/volume-detach.ts";
 import kubeApi from "../../../runner/probes/kube-api.ts";
 import { folderUndo } from "../../../runner/probes/shared/etcd/keys.ts";
 import { whyNotToReach } from "../../../runner/undoing/index.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { injected, underTest } from "../faults/fault-under-test.ts";
 
 const denying = (aws: FakeAws, deny: World["environment"]["deny"]): World => {

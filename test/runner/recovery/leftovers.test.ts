@@ -10,8 +10,8 @@ import {
   findLeftKeys,
   sharedSecret,
 } from "../../../runner/recovery/index.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
 
 const lease = { namespace: "ops", name: "firedrill" };
 

@@ -16,7 +16,7 @@ import {
 } from "../../../runner/recovery/index.ts";
 import { lockForSweep } from "../../../runner/recovery/sweep-lock.ts";
 import { sweep } from "../../../runner/recovery/sweep.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { adviseOn } from "../../../runner/core/advice.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";

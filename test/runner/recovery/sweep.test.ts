@@ -6,8 +6,8 @@ import { discoveryPermissions, findTaggedResources, untagByHand } from "../../..
 import { inTags, noRoomFor, ownershipOf, ownershipTagsFor } from "../../../runner/undoing/ownership-tags.ts";
 import { sweep } from "../../../runner/recovery/sweep.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { awsError } from "../faults/fake-errors.ts";

@@ -3,7 +3,7 @@ import { globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createMask } from "../../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../../runner/environment/index.ts";
-import { isSameCommand } from "../../../runner/faults/shared/commands.ts";
+import { isSameCommand } from "../../../runner/faults/custom/running/commands.ts";
 import { copyUndoFiles, pathInCopy, withCopiedFiles } from "../../../runner/recovery/undo-files.ts";
 import { put, tempFolder } from "../../scratch.ts";
 

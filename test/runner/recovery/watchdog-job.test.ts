@@ -3,8 +3,8 @@ import { remarkInWords } from "../../../reports/words/endings.ts";
 import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { isOwnPod, loadKinds } from "../../../runner/kinds/index.ts";
 import { nodesHitBy, ownJob, watchdogJob } from "../../../runner/recovery/watchdog/job.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 

@@ -3,7 +3,7 @@ import { remarkInWords } from "../../../reports/words/endings.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { KubernetesRequest, World } from "../../../runner/platform/index.ts";
 import { startWatchdogJob } from "../../../runner/recovery/watchdog/job.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 

@@ -4,7 +4,7 @@ import type { Group, PlannedFault } from "../../../runner/core/index.ts";
 import { targetOf, type HitTarget } from "../../../runner/kinds/index.ts";
 import type { RegisteredTarget } from "../../../runner/platform/index.ts";
 import { MachineServices } from "../../../runner/targets/machine-services.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { samplePlatform } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { RunNote } from "../../../runner/journal/index.ts";
 import { clusterOfMachines } from "../../../runner/targets/unplanned-pods.ts";
-import { FakeAws } from "../faults/fake-aws.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
 import { sampleTarget } from "../sample-platform.ts";
 
 /** @param allowed how many reads succeed: the first is of the nodes, the second of the pods */

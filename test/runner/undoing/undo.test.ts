@@ -3,7 +3,7 @@ import type { EarlyEndCaveat } from "../../../runner/kinds/fault.ts";
 import { asChange } from "../../../runner/platform/changes.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { undoFault, type UndoInput } from "../../../runner/undoing/undo.ts";
-import { failure } from "../faults/fake-kubernetes.ts";
+import { failure } from "../faults/kubernetes/fake-kubernetes.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 const given = {

@@ -1,4 +1,4 @@
-import type { FakeKubernetes } from "../../runner/faults/fake-kubernetes.ts";
+import type { FakeKubernetes } from "../../runner/faults/kubernetes/fake-kubernetes.ts";
 import { containerOf, isRunning } from "../workloads.ts";
 import type { Raw } from "../../raw.ts";
 

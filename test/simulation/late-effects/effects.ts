@@ -1,6 +1,6 @@
 import type { Clock } from "../../../runner/core/clock.ts";
-import type { FakeInstance } from "../../runner/faults/fake-account.ts";
-import type { FakeAws } from "../../runner/faults/fake-aws.ts";
+import type { FakeInstance } from "../../runner/faults/aws/fake-account.ts";
+import type { FakeAws } from "../../runner/faults/aws/fake-aws.ts";
 import type { Happenings } from "../happenings.ts";
 import { note, type Span } from "../truth.ts";
 import { workerRole } from "../workers.ts";

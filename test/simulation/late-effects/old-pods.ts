@@ -1,6 +1,6 @@
 import type { Clock } from "../../../runner/core/clock.ts";
 import type { Raw } from "../../raw.ts";
-import type { FakeKubernetes } from "../../runner/faults/fake-kubernetes.ts";
+import type { FakeKubernetes } from "../../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Happenings } from "../happenings.ts";
 
 /** How the pods of Deployment web stop. */

@@ -8,7 +8,7 @@ import type { AclEntry } from "../../../lab/aws/state.ts";
 import type { AclRule } from "../../../runner/platform/aws/api.ts";
 import type { AutoScalingClient } from "../../../runner/platform/aws/auto-scaling.ts";
 import type { Ec2Client } from "../../../runner/platform/aws/ec2.ts";
-import type { FakeAws } from "../../runner/faults/fake-aws.ts";
+import type { FakeAws } from "../../runner/faults/aws/fake-aws.ts";
 
 export interface Changeable {
   readonly aws: FakeAws;

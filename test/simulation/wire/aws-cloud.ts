@@ -16,8 +16,8 @@ import type {
 } from "../../../lab/aws/state.ts";
 import type { AclRule } from "../../../runner/platform/aws/api.ts";
 import type { Activity as ToldActivity } from "../../../runner/platform/aws/auto-scaling.ts";
-import type { FakeAcl, FakeGroup, FakeInstance } from "../../runner/faults/fake-account.ts";
-import type { FakeAws } from "../../runner/faults/fake-aws.ts";
+import type { FakeAcl, FakeGroup, FakeInstance } from "../../runner/faults/aws/fake-account.ts";
+import type { FakeAws } from "../../runner/faults/aws/fake-aws.ts";
 import { zones } from "../../runner/sample-platform.ts";
 
 type Told = ReturnType<FakeAws["told"]>;

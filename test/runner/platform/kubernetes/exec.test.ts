@@ -4,8 +4,8 @@ import type { AddressInfo } from "node:net";
 import { WebSocketServer } from "ws";
 import { isPassing, KubernetesFailure } from "../../../../runner/platform/kubernetes/failure.ts";
 import { clientOn, type KubernetesClient } from "../../../../runner/platform/kubernetes/client.ts";
-import { connects } from "../../../../runner/faults/shared/kubernetes/network-policies.ts";
-import { lookInto } from "../../../../runner/faults/shared/kubernetes/container-processes.ts";
+import { connects } from "../../../../runner/faults/kubernetes/policies/network-policies.ts";
+import { lookInto } from "../../../../runner/faults/kubernetes/containers/container-processes.ts";
 import { connectTo, kubeconfigFor } from "./server.ts";
 
 /** The channel that carries a command's exit status. */

@@ -1,0 +1,276 @@
+import { z } from "zod";
+import { dataVolumes, shortName, type Volume } from "../../../core/index.ts";
+import {
+  defineFault,
+  machineSelects,
+  matchMachines,
+  pickFrom,
+  requireInstances,
+  targetOf,
+  type FaultContext,
+} from "../../../kinds/index.ts";
+import { codeOf, type Ec2Client, type Ec2Instance } from "../../../platform/index.ts";
+import {
+  alreadyTagged,
+  awsCommand,
+  inTags,
+  noRoomFor,
+  notBegun,
+  ownershipTagsFor,
+  readLeft,
+  removeOwnershipTags,
+  restoreAll,
+  taggedByAnother,
+  tagsRecord,
+  undoWithinMs,
+  waitOutStaleTags,
+  type Standing,
+} from "../../../undoing/index.ts";
+import { hasNotBegun, keyPermission, saysOfKeys } from "../../undo-records.ts";
+
+/** Stored on each volume, since a detached volume does not record where it was attached. */
+const left = z.strictObject({
+  device: z.string(),
+  card: z.number().optional(),
+  instance: z.string(),
+  name: z.string(),
+  /** Whether it is deleted with its instance; reattaching turns that off. */
+  deleteOnTermination: z.literal(true).optional(),
+});
+const volumeRecord = left.extend({ id: z.string() });
+const record = z.strictObject({
+  fault: z.string(),
+  lastsMs: z.number(),
+  volumes: z.array(volumeRecord),
+  marks: tagsRecord,
+});
+type DetachedVolume = z.output<typeof volumeRecord>;
+
+export default defineFault({
+  summary: "detaches the data volumes of running EC2 instances",
+  description: "The detach is forced: nothing is unmounted first.",
+  undoneBy: "attaching them again",
+  triesUndo: true,
+  example: { for: "1m", select: { role: "etcd", follower: true, pick: 1 } },
+  schema: z.strictObject({}),
+  selects: machineSelects,
+  permissions: {
+    iam: [
+      "ec2:DescribeInstances",
+      "ec2:DescribeVolumes",
+      "ec2:DetachVolume",
+      "ec2:AttachVolume",
+      "ec2:ModifyInstanceAttribute",
+      "ec2:CreateTags",
+      "ec2:DeleteTags",
+      keyPermission,
+    ],
+  },
+  sparesZone: true,
+  traits: { wording: { clause: "{targets} lost {its disk|their disks}" } },
+
+  async plan(spec, context) {
+    const { inventory, rng, world } = context;
+    const select = spec.select ?? {};
+    const having = matchMachines(inventory, select).filter((instance) => dataVolumes(instance).length > 0);
+    const picked = pickFrom(having, select.pick ?? "all", rng);
+    requireInstances(picked, spec, inventory, "running instance with a data volume");
+    const volumes = picked.flatMap((instance) =>
+      dataVolumes(instance).map(({ id, device, card, deleteOnTermination }) => ({
+        id,
+        device,
+        ...(card === undefined ? {} : { card }),
+        instance: instance.id,
+        name: shortName(instance.name),
+        ...(deleteOnTermination ? { deleteOnTermination } : {}),
+      })),
+    );
+    const ec2 = await world.ec2();
+    const { live, marked } = await waitOutStaleTags(context, async () => {
+      const now = await ec2.volumes({ ids: volumes.map(({ id }) => id) });
+      return { live: now, marked: now.flatMap(({ id, tags }) => alreadyTagged(`volume ${id}`, tags) ?? []) };
+    });
+    const noRoom = volumes.flatMap(({ id, ...where }) =>
+      noRoomFor(`volume ${id}`, live.find((one) => one.id === id)?.tags, where, world.environment.name),
+    );
+    return {
+      targets: picked.map((instance) => ({ ...targetOf(instance, inventory), survives: true as const })),
+      says: `detach ${volumes.map(({ id, name }) => `${id} from ${name}`).join(", ")} (DetachVolume with force, undone by AttachVolume unless something else has attached it; the OS may need a reboot before it can reuse the device name)${saysOfKeys(live)}`,
+      undo: { fault: spec.id, lastsMs: context.lastsMs, volumes, marks: {} },
+      objections: [
+        ...marked,
+        ...noRoom,
+        ...live.flatMap(({ id, isMultiAttach }) =>
+          isMultiAttach
+            ? [
+                `volume ${id} has Multi-Attach enabled, and firedrill can't tell its attachments apart to restore one; use disk-fail`,
+              ]
+            : [],
+        ),
+      ],
+    };
+  },
+
+  claims: (undoRecord) => record.parse(undoRecord).volumes.map(({ id }) => id),
+
+  async inject({ undo }, context) {
+    const planned = record.parse(undo);
+    const { fault, lastsMs, volumes } = planned;
+    const ec2 = await context.world.ec2();
+    const marks = Object.fromEntries(
+      volumes.map(({ id, ...where }) => [id, inTags(ownershipTagsFor(fault, lastsMs, where, context))]),
+    );
+    await context.amend({ ...planned, marks });
+    for (const [id, tags] of Object.entries(marks)) await ec2.tag([id], tags, context.signal);
+    for (const { id, instance } of volumes)
+      await context.strike([instance], () => ec2.forceDetach(id, instance, context.signal));
+  },
+
+  async observe({ undo, targets }, { world, signal }) {
+    const { volumes } = record.parse(undo);
+    const now = await (await world.ec2()).volumes({ ids: volumes.map(({ id }) => id), signal });
+    return targets.map(({ id: instance, name }) => {
+      const still = now
+        .filter(({ attachment }) => attachment?.instanceId === instance && attachment.state === "attached")
+        .map(({ id }) => id);
+      return {
+        id: instance,
+        took: still.length === 0,
+        says:
+          still.length === 0 ? `${name} has lost its data volumes` : `${still.join(", ")} is still attached to ${name}`,
+      };
+    });
+  },
+
+  undoWithinMs,
+  async undo(undoRecord, context) {
+    const { fault, volumes, marks } = record.parse(undoRecord);
+    if (hasNotBegun({ marks })) return notBegun;
+    const { world, clock, signal } = context;
+    const ec2 = await world.ec2();
+    const look = () => ec2.volumes({ ids: volumes.map(({ id }) => id), signal });
+    const inUseSinceMs = new Map<string, number>();
+    let standings: readonly Standing[] = [];
+    const said = await restoreAll(context, {
+      things: volumes,
+      otherwise: `still not reattached: ${volumes.map(({ id, name }) => `${id} of ${name}`).join(", ")}`,
+      steadyMs: 1_000,
+      async look() {
+        const [now, machines] = await Promise.all([
+          look(),
+          ec2.instances({ ids: volumes.map(({ instance }) => instance), signal }),
+        ]);
+        standings = volumes.map((volume) =>
+          standingOf(
+            volume,
+            now.find(({ id }) => id === volume.id),
+            machines,
+            { fault, marks, context },
+          ),
+        );
+        return standings;
+      },
+      async restore(volume, looks) {
+        const { id, name } = volume;
+        const sinceMs = inUseSinceMs.get(id);
+        const isLeaving = clock.now() - (sinceMs ?? -Infinity) < leavesWithinMs;
+        if (isLeaving && looks === "as before") return undefined;
+        const answer = await attach(ec2, volume, signal);
+        if (answer === "in use") inUseSinceMs.set(id, sinceMs ?? clock.now());
+        if (answer === "in use" && sinceMs !== undefined && !isLeaving) return `${id} is attached to ${name}`;
+        return answer === "attached" ? `reattached ${id} to ${name}` : undefined;
+      },
+    });
+    // Use the last check, which was confirmed: another one may return stale data.
+    for (const [index, { instance, device, deleteOnTermination }] of volumes.entries()) {
+      if (deleteOnTermination && standings[index] === "as before")
+        await ec2.setDeleteOnTermination(instance, device, signal);
+    }
+    const now = (await look()).filter(
+      ({ id, tags }) => taggedByAnother(id, tags, marks?.[id], fault, context) === undefined,
+    );
+    await removeOwnershipTags(marks, now, (ids, tags) => ec2.untag(ids, tags, signal));
+    return said.join("; ");
+  },
+
+  fromTags: (fault, things) => ({
+    fault,
+    lastsMs: 0,
+    volumes: readLeft(things, "volume", left).map(({ id, left: where }) => ({ id, ...where })),
+  }),
+
+  byHand: (undoRecord, environment) =>
+    record.parse(undoRecord).volumes.flatMap(({ id, instance, device, card, deleteOnTermination }) => {
+      const mapping = JSON.stringify([{ DeviceName: device, Ebs: { DeleteOnTermination: true } }]);
+      return [
+        awsCommand(
+          environment,
+          "ec2",
+          "attach-volume",
+          "--volume-id",
+          id,
+          "--instance-id",
+          instance,
+          "--device",
+          device,
+          ...(card === undefined ? [] : ["--ebs-card-index", String(card)]),
+        ),
+        ...(deleteOnTermination
+          ? [
+              awsCommand(
+                environment,
+                "ec2",
+                "modify-instance-attribute",
+                "--instance-id",
+                instance,
+                "--block-device-mappings",
+                mapping,
+              ),
+            ]
+          : []),
+      ];
+    }),
+});
+
+function standingOf(
+  { id, instance, name }: DetachedVolume,
+  now: Volume | undefined,
+  machines: readonly Ec2Instance[],
+  { fault, marks, context }: { fault: string; marks: z.output<typeof tagsRecord>; context: FaultContext },
+): Standing {
+  if (!now) return { left: `volume ${id} of ${name} is gone` };
+  const left = taggedByAnother(id, now.tags, marks?.[id], fault, context);
+  if (left !== undefined) return { left };
+  if (now.attachment?.state === "attached") {
+    return now.attachment.instanceId === instance
+      ? "as before"
+      : { left: `${id} is now attached to ${now.attachment.instanceId}: left there` };
+  }
+  if (now.state !== "available") return "between";
+  const machine = machines.find((one) => one.id === instance);
+  if (machine && !["shutting-down", "terminated"].includes(machine.state)) return "ours";
+  return { left: `${id} is unattached: ${name} (${instance}) is gone, and its replacement will attach it` };
+}
+
+/**
+ * A volume that EC2 reports as attached may still be detaching. It only counts as attached if it still is after this
+ * long.
+ */
+const leavesWithinMs = 15_000;
+
+async function attach(
+  ec2: Ec2Client,
+  { id, device, card, instance }: DetachedVolume,
+  signal: AbortSignal,
+): Promise<"attached" | "in use" | "not now"> {
+  try {
+    await ec2.attach(id, { instance, device, card }, signal);
+    return "attached";
+  } catch (error) {
+    const code = codeOf(error);
+    if (code === "VolumeInUse") return "in use";
+    // The machine is changing state; the next check will show the result.
+    if (["IncorrectState", "IncorrectInstanceState"].includes(code)) return "not now";
+    throw error;
+  }
+}

@@ -1,0 +1,285 @@
+import { z } from "zod";
+import { advice, ExpectedError, listed } from "../../../core/index.ts";
+import { defineFault, type FaultContext, type InjectContext } from "../../../kinds/index.ts";
+import { codeOf, type ZonalShift, type ZonalShiftClient } from "../../../platform/index.ts";
+import {
+  awsCommand,
+  cancelShiftByHand,
+  isShiftOf,
+  lateMs,
+  lookUntilFound,
+  notBegun,
+  onceVisible,
+  outputOf,
+  readLeft,
+  shiftComment,
+  shiftedResource,
+  undoWithinMs,
+  waitOutStaleTags,
+  waitUntil,
+  zonalShift,
+} from "../../../undoing/index.ts";
+import { shiftable, shiftedNodes } from "./shiftable.ts";
+
+const schema = z.strictObject({
+  resource: z
+    .enum(["load-balancer", "group", "eks-cluster"])
+    .optional()
+    .describe("What `select.names` names: load balancers (the default), Auto Scaling Groups or an EKS cluster"),
+});
+
+/** The shift itself records what it moves and from where. */
+const left = z.strictObject({ balancer: z.string() });
+const record = z.strictObject({
+  fault: z.string(),
+  /** The ARNs of what is shifted, of any type. */
+  balancers: z.array(z.string()),
+  zone: z.string(),
+  zoneId: z.string(),
+  minutes: z.number(),
+  /** The ids of the shifts that were started; absent from journals that don't record it. */
+  own: z.array(z.string()).optional(),
+});
+
+/**
+ * The shift expires this long after it should have been cancelled, so it ends even if the machine that runs firedrill
+ * is lost.
+ */
+const graceMinutes = 15;
+/** The longest shift that AWS allows: three days. */
+const mostMinutes = 72 * 60;
+/** Clients may cache DNS answers for a minute. */
+const effectWithinMs = 3 * 60_000;
+const endsWithinMs = 60_000;
+/** EKS polls for shifts. */
+const nodesReturnWithinMs = 3 * 60_000;
+
+export default defineFault<z.output<typeof schema>>({
+  responds: true,
+  summary: "moves traffic, or groups' launches, away from a zone",
+  description:
+    "Uses a zonal shift of the Application Recovery Controller (ARC). It has taken effect once the DNS name of a load balancer no longer resolves to an address in that zone, a group launches only elsewhere, or the cluster's nodes there are cordoned.",
+  notes: [
+    "The shift of a group moves no traffic, so shift its load balancer too. That of an EKS cluster affects every pod in the zone, so all of them have to pass the environment's `deny` and `optIn.labels`.",
+  ],
+  undoneBy:
+    "cancelling the shift; if that never happens, it ends by itself 15 minutes after it should have been cancelled",
+  example: { select: { names: ["front"], zone: "any" } },
+  schema,
+  selects: ["names", "zone"],
+  permissions: {
+    iam: [
+      "arc-zonal-shift:CancelZonalShift",
+      "arc-zonal-shift:GetManagedResource",
+      "arc-zonal-shift:ListZonalShifts",
+      "arc-zonal-shift:StartZonalShift",
+    ],
+  },
+  conditionalPermissions: [
+    {
+      neededFor: "load balancers",
+      whenSet: ({ resource = "load-balancer" }) => resource === "load-balancer",
+      iam: [
+        "ec2:DescribeNetworkInterfaces",
+        "elasticloadbalancing:DescribeLoadBalancers",
+        "elasticloadbalancing:DescribeTags",
+      ],
+    },
+    {
+      neededFor: "groups",
+      whenSet: ({ resource }) => resource === "group",
+      iam: ["autoscaling:DescribeAutoScalingGroups"],
+    },
+    {
+      neededFor: "an EKS cluster",
+      whenSet: ({ resource }) => resource === "eks-cluster",
+      iam: ["eks:DescribeCluster"],
+      rbac: [{ apiGroups: [""], resources: ["nodes"], verbs: ["list"], namespaced: false }],
+    },
+  ],
+  namedResources: {
+    types: ["ALB", "NLB"],
+    names: ({ select, resource = "load-balancer" }) => (resource === "load-balancer" ? select?.names : []),
+    shifted({ select: { names = [] } = {}, resource }) {
+      if (resource === "group")
+        return names.map((name) => ({
+          service: "autoscaling",
+          path: `autoScalingGroup:*:autoScalingGroupName/${name}`,
+        }));
+      return resource === "eks-cluster" ? names.map((name) => ({ service: "eks", path: `cluster/${name}` })) : [];
+    },
+  },
+  traits: { wording: { clause: "traffic of {targets} was shifted away from a zone" } },
+
+  async plan(spec, context) {
+    const { world, lastsMs } = context;
+    const { names, zone } = spec.select ?? {};
+    if (typeof zone !== "string")
+      throw new ExpectedError(
+        `response ${spec.id}: select.zone is missing; give the zone to move traffic away from, such as $zone`,
+      );
+    const [shifts, ec2] = [await world.zonalShift(), await world.ec2()];
+    const found = await shiftable[spec.resource ?? "load-balancer"].plan({ id: spec.id, zone, names }, context);
+    const arns = found.targets.map(({ id }) => id);
+    const { marked } = await waitOutStaleTags(context, async () => ({
+      marked: (await Promise.all(arns.map((arn) => whyNot(arn, shifts)))).flat(),
+    }));
+    const zoneId = (await ec2.zoneIds())[zone];
+    const minutes = Math.min(mostMinutes, Math.ceil(lastsMs / 60_000) + graceMinutes);
+    return {
+      ...found,
+      says: `move ${whatMoves(arns)} away from ${zone} (StartZonalShift, undone by CancelZonalShift, which can't be tested in advance; it expires after ${minutes} min)`,
+      undo: { fault: spec.id, balancers: arns, zone, zoneId: zoneId ?? "", minutes, own: [] },
+      effectWithinMs: Math.max(effectWithinMs, found.effectWithinMs ?? 0),
+      objections: [
+        ...marked,
+        ...(zoneId === undefined ? [`EC2 did not report the id of zone ${zone}; try again: ${advice("plan")}`] : []),
+        ...found.objections,
+      ],
+    };
+  },
+
+  async inject({ undo }, context) {
+    const planned = record.parse(undo);
+    const own: string[] = [];
+    for (const balancer of planned.balancers) {
+      own.push(await context.strike([balancer], () => begin(balancer, planned, context)));
+      await context.amend({ ...planned, own: [...own] });
+    }
+  },
+
+  async observe(plan, context) {
+    const planned = record.parse(plan.undo);
+    return shiftable[shiftedResource(planned.balancers[0]!).kind].observe(plan, planned, context);
+  },
+
+  undoWithinMs,
+  async undo(undoRecord, context) {
+    const { fault, balancers, zone, own } = record.parse(undoRecord);
+    const { world, signal } = context;
+    const shifts = await world.zonalShift();
+    const active = async (): Promise<ZonalShift[]> =>
+      (await Promise.all(balancers.map((balancer) => shifts.active(balancer, signal)))).flat();
+    const ours = async (): Promise<string[]> =>
+      (await active()).flatMap((one) => (isShiftOf(one, fault, context) || own?.includes(one.id) ? [one.id] : []));
+    // A shift whose start was never confirmed can be found by our comment.
+    const found =
+      own?.length === balancers.length
+        ? []
+        : await lookUntilFound(context.clock, signal, ours, own ? showsWithinMs : lateMs);
+    const begun = [...new Set([...(own ?? []), ...found])];
+    if (begun.length === 0) return notBegun;
+    const cancelled = await Promise.all(begun.map((id) => cancel(id, shifts, context)));
+    await waitUntil(
+      context,
+      endsWithinMs,
+      `${whatMoves(balancers)} is still shifted away from ${zone}`,
+      async () => (await ours()).length === 0,
+    );
+    for (const { resource, awayFrom } of await active())
+      context.notAsBefore?.(`someone else has shifted ${whatMoves([resource])} away from ${awayFrom} in the meantime`);
+    const cluster = balancers.find((arn) => shiftedResource(arn).kind === "eks-cluster");
+    if (cluster !== undefined && world.environment.kubernetes)
+      await waitUntil(
+        context,
+        nodesReturnWithinMs,
+        `the shift has ended, but EKS still keeps pods off the nodes in ${zone}`,
+        // Taints that stay may belong to someone else's shift, or to an autoshift.
+        async () =>
+          (await shiftedNodes(world, signal)).length === 0 ||
+          Boolean((await shifts.movedFrom(cluster, signal))?.length),
+      );
+    return cancelled.some(Boolean)
+      ? `${whatMoves(balancers)} may go to ${zone} again`
+      : "nothing to undo: the shift had already ended";
+  },
+
+  fromTags(fault, things) {
+    const found = readLeft(things, zonalShift, left);
+    return {
+      fault,
+      balancers: found.map(({ left: { balancer } }) => balancer),
+      zone: "its zone",
+      zoneId: "",
+      minutes: 0,
+      own: found.map(({ id }) => id),
+    };
+  },
+
+  byHand(undoRecord, environment, run) {
+    const { fault, balancers, own } = record.parse(undoRecord);
+    if (own?.length === balancers.length) return own.map((id) => cancelShiftByHand(environment, id));
+    return balancers.map((balancer) => {
+      const query = `items[?starts_with(comment, 'firedrill ${run.id} ${fault} ')].zonalShiftId`;
+      return cancelShiftByHand(
+        environment,
+        outputOf(
+          awsCommand(
+            environment,
+            "arc-zonal-shift",
+            "list-zonal-shifts",
+            "--status",
+            "ACTIVE",
+            "--resource-identifier",
+            balancer,
+            "--query",
+            query,
+            "--output",
+            "text",
+          ),
+        ),
+      );
+    });
+  },
+});
+
+/** A shift that was just started may not be visible yet. */
+const showsWithinMs = 15_000;
+
+const nouns = { "load-balancer": "load balancer", group: "group", "eks-cluster": "EKS cluster" };
+
+/** Such as `traffic of load balancer front`. One response shifts resources of one type. */
+function whatMoves(arns: readonly string[]): string {
+  const { kind } = shiftedResource(arns[0] ?? "");
+  const names = arns.map((arn) => shiftedResource(arn).name);
+  return `${kind === "group" ? "new capacity" : "traffic"} of ${nouns[kind]} ${listed(names, 3)}`;
+}
+
+async function whyNot(arn: string, shifts: ZonalShiftClient): Promise<string[]> {
+  const { kind, name } = shiftedResource(arn);
+  const movedFrom = await shifts.movedFrom(arn);
+  if (!movedFrom) return [`${nouns[kind]} ${name} does not allow zonal shifts; ${shiftable[kind].howToEnable}`];
+  return movedFrom.map(
+    (zone) =>
+      `${whatMoves([arn])} is already shifted away from ${zone}; cancel that shift first, or wait until it ends: aws arc-zonal-shift list-zonal-shifts --status ACTIVE`,
+  );
+}
+
+/** An attempt whose answer was lost may have started the shift; the retry then conflicts with our own. */
+async function begin(
+  resource: string,
+  { fault, zoneId: awayFrom, minutes }: z.output<typeof record>,
+  context: InjectContext,
+): Promise<string> {
+  const { world, signal } = context;
+  const shifts = await world.zonalShift();
+  try {
+    return await shifts.start({ resource, awayFrom, minutes, comment: shiftComment(fault, context) }, signal);
+  } catch (error) {
+    if (codeOf(error) !== "ConflictException") throw error;
+    const own = (await shifts.active(resource, signal)).find((one) => isShiftOf(one, fault, context));
+    if (!own) throw error;
+    return own.id;
+  }
+}
+
+/** @returns whether it was still active */
+async function cancel(id: string, shifts: ZonalShiftClient, { clock, signal }: FaultContext): Promise<boolean> {
+  try {
+    return await onceVisible(clock, signal, () => shifts.cancel(id, signal));
+  } catch (error) {
+    // AWS forgets shifts that ended long ago. Active ones are checked for afterwards in any case.
+    if (codeOf(error) !== "ResourceNotFoundException") throw error;
+    return false;
+  }
+}

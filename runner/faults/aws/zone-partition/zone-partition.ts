@@ -1,0 +1,314 @@
+import { z } from "zod";
+import type { ZoneChoice } from "../../../../scenarios/select.ts";
+import { ExpectedError, shortName, subnetsOf, type Inventory } from "../../../core/index.ts";
+import {
+  defineFault,
+  matchInstances,
+  matchMembers,
+  requireInstances,
+  runningInstances,
+  targetOf,
+  type EffectCheck,
+} from "../../../kinds/index.ts";
+import { codeOf, ruleText, type Ec2Client } from "../../../platform/index.ts";
+import {
+  alreadyTagged,
+  inTags,
+  noRoomFor,
+  onceVisible,
+  ownershipTagsFor,
+  undoWithinMs,
+  waitOutStaleTags,
+} from "../../../undoing/index.ts";
+import {
+  evidenceActions,
+  isChecked,
+  planVerification,
+  portSchema,
+  seenPartitioned,
+  stillSilent,
+} from "../evidence/sightings.ts";
+import { podsIn, subnetBystanders } from "../subnets/subnet-bystanders.ts";
+import { subnetsToCut, type SubnetChoice } from "./zone-subnets.ts";
+import {
+  describePartition,
+  noRoomForRules,
+  partitionFromTags,
+  partitionRecord,
+  restoreByHand,
+  restoreSubnets,
+  rulesAgainst,
+  type PartitionRecord,
+} from "../subnets/network-acls.ts";
+
+const cutOff = { survives: true, silenced: true, isCutOff: true } as const;
+
+type Scope = "zone" | "all";
+
+/** By machine: where it has an interface that is not cut off. */
+const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
+
+/** Network ACLs are stateless: open connections break at once, in both directions. */
+export default defineFault<{ scope: Scope; port?: number } & SubnetChoice>({
+  summary: "cuts the subnets of a zone off with a network ACL",
+  undoneBy: "restoring the original ACL",
+  triesUndo: true,
+  notes: [
+    "Every subnet in which a selected machine has an interface is cut off, and those that `otherSubnets` adds. Other machines there are bystanders: limits, opt-in, `deny` and the quorum count them, and `limits.bystanders` has to allow their roles.",
+    "Pods with an address there but a node elsewhere, as on Fargate, are bystanders with the role `pods`. They are seen only if the drill or `deny` makes firedrill read the cluster.",
+    "Everything else in the subnets, except the account's load balancers, is a bystander too, with the role `databases`, `caches`, `nat-gateways`, `aws-services`, `managed-instances` or `unknown-owners`.",
+  ],
+  example: { scope: "all", for: "2m", select: { role: "etcd", zone: "any" } },
+  schema: z.strictObject({
+    scope: z
+      .enum(["zone", "all"])
+      .default("zone")
+      .describe("`zone` cuts it off from the other zones of its VPC, `all` from everything"),
+    subnets: z
+      .record(z.string(), z.string().min(1))
+      .optional()
+      .describe("Only the subnets with these tags; defaults to all subnets of the selected machines"),
+    otherSubnets: z
+      .union([z.literal("all"), z.record(z.string(), z.string().min(1))], {
+        error: "give all, or tags such as { tier: data }",
+      })
+      .optional()
+      .describe("Also the zone's subnets without a selected machine, in the same VPC: `all`, or those with these tags"),
+    port: portSchema,
+  }),
+  selects: ["role", "zone", "tags", "names", "leader"],
+  permissions: {
+    iam: [
+      "ec2:DescribeInstances",
+      "ec2:DescribeSubnets",
+      "ec2:DescribeNetworkAcls",
+      "ec2:DescribeNetworkInterfaces",
+      "ec2:CreateNetworkAcl",
+      "ec2:CreateNetworkAclEntry",
+      "ec2:CreateTags",
+      "ec2:ReplaceNetworkAclAssociation",
+      "ec2:DeleteNetworkAcl",
+    ],
+    optionalIam: evidenceActions,
+  },
+  hitsZone: true,
+  traits: { wording: { participle: "cut off" } },
+
+  async plan(spec, context) {
+    const { inventory, world } = context;
+    const { leader, ...rest } = spec.select ?? {};
+    const zone = leader === true ? zoneOfLeader(inventory, rest.zone) : rest.zone;
+    if (typeof zone !== "string") {
+      throw new ExpectedError(
+        `fault ${spec.id}: choose the zone to cut off with select.zone, or with select.leader: true for the zone of the etcd leader`,
+      );
+    }
+    const found = matchInstances(inventory, { ...rest, zone });
+    requireInstances(found, spec, inventory);
+    const ec2 = await world.ec2();
+    const { ids: subnetIds, subnets: mine } = await subnetsToCut(spec, zone, found, world);
+    const isThere = (instance: (typeof found)[number]): boolean =>
+      subnetsOf(instance).some((subnet) => subnetIds.includes(subnet));
+    const selected = found.filter(isThere);
+    const vpcs = [...new Set(mine.map(({ vpc }) => vpc))];
+    const vpc = vpcs[0]!;
+    const all = await ec2.subnets({ "vpc-id": [vpc] });
+    const { acls, marked } = await waitOutStaleTags(context, async () => {
+      const now = await ec2.networkAcls({ "vpc-id": [vpc] });
+      const theirs = now.filter(({ associations }) => associations.some(({ subnet }) => subnetIds.includes(subnet)));
+      return { acls: now, marked: theirs.flatMap(({ id, tags }) => alreadyTagged(`network ACL ${id}`, tags) ?? []) };
+    });
+    const others = spec.scope === "zone" ? all.filter((subnet) => subnet.zone !== zone) : [];
+    const subnets = subnetIds.map((id) => ({
+      id,
+      original: acls.find((acl) => acl.associations.some(({ subnet }) => subnet === id))?.id ?? "",
+    }));
+    const denied = others.flatMap(({ cidrs }) => cidrs).sort();
+    const originals = acls.filter(({ id }) => subnets.some(({ original }) => original === id));
+    const bystanders = runningInstances(inventory).filter(
+      (instance) => isThere(instance) && !selected.some(({ id }) => id === instance.id),
+    );
+    const hit = (instance: (typeof selected)[number]) => ({ ...targetOf(instance, inventory), ...cutOff });
+    const machines = [...selected, ...bystanders].map(hit);
+    const unlisted = await subnetBystanders(subnetIds, zone, context);
+    const pods = podsIn(mine, machines, inventory).map((pod) => ({ ...pod, ...cutOff }));
+    const elsewhere = [...selected, ...bystanders].flatMap((instance) => {
+      const open = subnetsOf(instance).filter((subnet) => !subnetIds.includes(subnet));
+      return open.length > 0
+        ? [
+            {
+              id: instance.id,
+              open: `${shortName(instance.name)} also has an interface in ${open.join(" and ")}, which is not cut off`,
+            },
+          ]
+        : [];
+    });
+    const expected = {
+      ...(spec.scope === "all" ? { effect: "cut-off" as const } : { effect: "split" as const, across: denied }),
+      port: spec.port,
+      required: selected.flatMap(({ id }) => (elsewhere.some((one) => one.id === id) ? id : [])),
+      stillReachable: [...selected, ...bystanders].flatMap(({ id, subnet = "" }) =>
+        subnetIds.includes(subnet) ? [] : id,
+      ),
+    };
+    return {
+      targets: [...machines, ...pods],
+      subnets: subnetIds,
+      settings: { elsewhere: Object.fromEntries(elsewhere.map(({ id, open }) => [id, open])) },
+      ...(await planVerification(machines, expected, context)),
+      bystanders: [...bystanders.map(hit), ...pods, ...unlisted.bystanders],
+      ...(unlisted.names.length > 0 && { alsoHit: unlisted.names }),
+      says: [
+        describePartition(spec.scope, zone, subnetIds),
+        ...elsewhere.map(({ open }) => open),
+        ...(unlisted.names.length > 0 ? [`also in these subnets and cut off: ${unlisted.names.join(", ")}`] : []),
+      ].join("; "),
+      undo: {
+        fault: spec.id,
+        lastsMs: context.lastsMs,
+        vpc,
+        subnets,
+        denied,
+        known: acls.map(({ id }) => id).sort(),
+        scope: spec.scope,
+        own: [],
+      },
+      objections: [
+        ...(vpcs.length > 1
+          ? [
+              `the subnets are in ${vpcs.length} VPCs (${vpcs.join(", ")}), but an ACL belongs to a single VPC; use one fault per VPC`,
+            ]
+          : []),
+        ...(spec.scope === "zone"
+          ? originals.flatMap((acl) => noRoomForRules(acl, rulesAgainst(denied, acl.rules), world.environment))
+          : []),
+        ...noRoomFor("our network ACL", undefined, { vpc, subnets, scope: spec.scope }, world.environment.name),
+        ...subnets
+          .filter(({ original }) => original === "")
+          .map(({ id }) => `subnet ${id} has no network ACL according to EC2`),
+        ...marked,
+        ...unlisted.objections,
+      ],
+    };
+  },
+
+  claims: (undoRecord) => partitionRecord.parse(undoRecord).subnets.map(({ id }) => id),
+
+  async inject({ undo, targets }, context) {
+    const planned = partitionRecord.parse(undo);
+    const { fault, lastsMs, vpc, subnets, scope, denied = [] } = planned;
+    const { world, clock, signal } = context;
+    const ec2 = await world.ec2();
+    const now = await ec2.networkAcls({ "association.subnet-id": subnets.map(({ id }) => id) }, signal);
+    const ties = subnets.map(({ id, original }) => {
+      const acl = now.find(({ associations }) => associations.some(({ subnet }) => subnet === id));
+      const association = acl?.associations.find(({ subnet }) => subnet === id);
+      if (!association || acl?.id !== original) {
+        throw new Error(
+          `subnet ${id} has a different network ACL (${acl?.id ?? "none"}) than at planning time (${original})`,
+        );
+      }
+      return {
+        id,
+        association: association.id,
+        rules: scope === "all" ? [] : rulesAgainst(denied, acl.rules),
+        like: scope === "all" ? "" : original,
+      };
+    });
+
+    const tags = inTags(ownershipTagsFor(fault, lastsMs, { vpc, subnets, scope }, context));
+    const own = new Map<string, string>();
+    for (const { like, rules } of ties) {
+      if (own.has(like)) continue;
+      const acl = await ec2.createNetworkAcl(vpc, tags, signal);
+      own.set(like, acl);
+      await context.amend({ ...planned, own: [...own.values()] });
+      for (const rule of rules) await onceVisible(clock, signal, () => ec2.addAclRule(acl, rule, signal));
+    }
+    const made = {
+      ...planned,
+      own: [...own.values()],
+      carry: [...new Set(ties.flatMap(({ rules }) => rules.map(ruleText)))],
+    };
+    await context.amend(made);
+
+    const tied: Record<string, string> = {};
+    await context.strike(
+      targets.map(({ id }) => id),
+      async () => {
+        for (const { id, association, like } of ties) {
+          let tie = association;
+          tied[id] = await onceVisible(clock, signal, async () => {
+            try {
+              return await ec2.replaceAclAssociation(tie, own.get(like)!, signal);
+            } catch (error) {
+              // The id was stale, from before an earlier run: every replacement changes it.
+              if (codeOf(error) === "InvalidAssociationID.NotFound")
+                tie =
+                  (await tieOf(
+                    ec2,
+                    subnets.find((one) => one.id === id)!,
+                    signal,
+                  )) ?? tie;
+              throw error;
+            }
+          });
+        }
+      },
+    );
+    await context.amend({ ...made, ties: tied });
+  },
+
+  /** If a machine is still reachable through another interface, only what runs on it can show that it was cut off. */
+  async observe(plan, context) {
+    const { elsewhere } = settingsSchema.parse(plan.settings);
+    const seen = await seenPartitioned(
+      { ...plan, targets: plan.targets.filter(({ kind }) => kind !== "pod") },
+      context,
+    );
+    const isCutOff = seen.some(({ id, took }) => took && !(id in elsewhere));
+    const pods = plan.targets
+      .filter(({ kind }) => kind === "pod")
+      .map(({ id, name }) => ({
+        id,
+        took: isCutOff,
+        inForce: true,
+        says: `${name} shares a subnet with the machines`,
+      }));
+    return [...seen, ...pods].map((one: EffectCheck) => {
+      const open = elsewhere[one.id];
+      if (open === undefined) return one;
+      // For a bystander, it is enough to see that its subnet is cut off.
+      const took = plan.bystanders?.some(({ id }) => id === one.id)
+        ? one.took || isCutOff
+        : one.took && isChecked(one.id, plan);
+      return { ...one, took, partly: true, says: `${one.says}; ${open}` };
+    });
+  },
+
+  observesFromNodes: true,
+  missing: stillSilent,
+
+  undoWithinMs,
+  undo: (undoRecord, context) => restoreSubnets(partitionRecord.parse(undoRecord), context),
+
+  fromTags: partitionFromTags,
+
+  byHand: (undoRecord, environment) => restoreByHand(partitionRecord.parse(undoRecord), environment),
+});
+
+/** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */
+async function tieOf(
+  ec2: Ec2Client,
+  { id, original }: PartitionRecord["subnets"][number],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const [acl] = await ec2.networkAcls({ "association.subnet-id": [id] }, signal);
+  return acl?.id === original ? acl.associations.find(({ subnet }) => subnet === id)?.id : undefined;
+}
+
+/** The leader's current zone; undefined if there is no leader, or it is not in the named zone. */
+function zoneOfLeader(inventory: Inventory, named: ZoneChoice | undefined): string | undefined {
+  const [leader] = matchMembers(inventory, { leader: true });
+  return named === undefined || named === leader?.zone ? leader?.zone : undefined;
+}

@@ -1,0 +1,185 @@
+// What the chores that run the user's own commands have in common.
+import { z } from "zod";
+import type { FaultSpec } from "../../../../scenarios/schema.ts";
+import { positiveDuration } from "../../../../scenarios/values.ts";
+import { advice, count, ExpectedError, messageOf, type FaultPlan } from "../../../core/index.ts";
+import { commandNamed, type Environment, type EtcdUse } from "../../../environment/index.ts";
+import {
+  inventoryRules,
+  type Fault,
+  type FaultContext,
+  type InjectContext,
+  type PlanContext,
+} from "../../../kinds/index.ts";
+import { etcdctl, NeedsHuman, notBegun, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
+import { commandObjections, requireUnchanged, runCommand, textOf, type Given } from "../../custom/running/commands.ts";
+import { changeKey } from "../../machines/changes/change.ts";
+import { hasNotBegun } from "../../undo-records.ts";
+import { hasHealthyVoters, readCluster, type ClusterState, type MemberState } from "./cluster-state.ts";
+import { unhealthyVoters } from "./targets.ts";
+
+/** Stored in the marker of the command. The cluster is described as it was before. */
+const left = z.strictObject({
+  command: z.string(),
+  timeoutMs: z.number(),
+  settleMs: z.number(),
+  clusterId: z.string(),
+  memberIds: z.array(z.string()),
+  voters: z.int(),
+  /** Only harmless work has begun, such as a snapshot. */
+  isPreparing: z.literal(true).optional(),
+});
+export const choreRecord = left.extend({ fault: z.string(), lastsMs: z.number(), marks: tagsRecord });
+export type ChoreRecord = z.output<typeof choreRecord>;
+
+export const choreSchema = z.strictObject({
+  run: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("Its name under `commands` in the environment file; by default the only one with this `use`"),
+  settleTimeout: positiveDuration
+    .default(60_000)
+    .describe("How long etcd may take to show the result, once the command has exited"),
+});
+export type ChoreSettings = z.output<typeof choreSchema>;
+
+const pollEveryMs = 200;
+const graceMs = 30_000;
+
+/** @throws ExpectedError unless exactly one command fits */
+export function choreCommand(fault: string, use: EtcdUse, name: string | undefined, { commands = {} }: Environment) {
+  const fitting = Object.keys(commands).filter((one) => commands[one]!.use === use && one === (name ?? one));
+  if (fitting.length === 1) return { name: fitting[0]!, command: commands[fitting[0]!]! };
+  throw new ExpectedError(
+    fitting.length === 0
+      ? `fault ${fault}: the environment file has no command ${name === undefined ? "" : `${name} `}with use: ${use}; docs/etcd.md has an example`
+      : `fault ${fault}: commands ${fitting.join(", ")} all have use: ${use}; name one of them in the drill`,
+  );
+}
+
+/** The common part of a plan, and the command line for its sentence. */
+export async function planChore(
+  spec: FaultSpec & ChoreSettings,
+  use: EtcdUse,
+  given: Given,
+  { world, inventory, lastsMs }: PlanContext,
+) {
+  const { name, command } = choreCommand(spec.id, use, spec.run, world.environment);
+  const { clusterId, members } = inventory.etcd!;
+  const undo: ChoreRecord = {
+    fault: spec.id,
+    lastsMs,
+    marks: {},
+    command: name,
+    timeoutMs: command.timeout,
+    settleMs: spec.settleTimeout,
+    clusterId,
+    memberIds: members.map(({ id }) => id).sort(),
+    voters: members.filter(({ learner }) => !learner).length,
+  };
+  const objections = [...unhealthyVoters(inventory), ...(await commandObjections(command, given, world))];
+  if (world.environment.watchdog?.job && !command.undo)
+    objections.push(
+      "the watchdog of this environment is a Job in the cluster and cannot reach etcd; remove watchdog.job",
+    );
+  // The injection has already waited for the effect.
+  const plan = { undo, objections, waitsMs: command.timeout + spec.settleTimeout + graceMs, effectWithinMs: 5_000 };
+  return { plan, command, text: textOf(command.run, given) };
+}
+
+/** Records that the chore may have begun. @returns a function that runs one of its commands */
+export async function beginChore(
+  record: ChoreRecord,
+  context: InjectContext,
+): Promise<(name: string, given?: Given) => Promise<void>> {
+  const { fault, lastsMs, marks: _marks, ...about } = record;
+  const { world, run } = context;
+  const tags = ownershipTagsFor(fault, lastsMs, about, context);
+  await context.amend({ ...record, marks: { "the membership of etcd": tags } });
+  context.allMarked?.();
+  (await world.etcd()).followMembers?.(record.memberIds);
+  return async (name, given = []) => {
+    const command = commandNamed(`fault ${fault}`, name, world.environment);
+    await requireUnchanged(name, command);
+    await runCommand(name, command, given, { key: changeKey(run.id, fault), tags }, context);
+  };
+}
+
+/** The targets count as hit from the start of the work, however long it takes, and even if it fails. */
+export function startWork({ targets }: Pick<FaultPlan, "targets">, { strike, stopping }: InjectContext): Promise<void> {
+  stopping?.throwIfAborted();
+  return strike(
+    targets.map(({ id }) => id),
+    async () => {},
+  );
+}
+
+/** Polls until the condition holds, the time is up or the run is stopped. @returns the last state */
+export async function settle(
+  { settleMs }: ChoreRecord,
+  { world, clock, signal, stopping, awaits }: FaultContext,
+  isDone: (state: ClusterState) => boolean | Promise<boolean>,
+): Promise<ClusterState> {
+  const untilMs = clock.now() + settleMs;
+  for (;;) {
+    const state = await readCluster(world);
+    if ((await isDone(state)) || clock.now() >= untilMs || stopping?.aborted) return state;
+    awaits?.(state.says);
+    await clock.sleep(pollEveryMs, signal);
+  }
+}
+
+export function newMembers({ members }: ClusterState, { memberIds }: ChoreRecord): MemberState[] {
+  return members.filter(({ id }) => !memberIds.includes(id));
+}
+
+/** Waits for as many healthy voters as before. @throws NeedsHuman with the state of the cluster */
+export async function requireHealthy(record: ChoreRecord, context: FaultContext): Promise<ClusterState> {
+  const isHealthy = (state: ClusterState): boolean =>
+    hasHealthyVoters(state, record.voters) && state.members.length <= record.memberIds.length;
+  const state = await settle(record, context, isHealthy);
+  if (isHealthy(state)) return state;
+  throw new NeedsHuman(
+    `${record.command} did not leave etcd with its ${count(record.voters, "healthy voter")}; ${state.says}; finish the work by hand, then run ${advice("recover")}`,
+  );
+}
+
+/** The common members of these kinds. `finish` is their undo, which runs once the command has exited. */
+export function chore(finish: (record: ChoreRecord, context: FaultContext) => Promise<string>) {
+  return {
+    needs: ["etcd", "commands"],
+    permissions: { iam: [], rbac: inventoryRules, eitherPlatform: true },
+    sparesZone: true,
+    isUntagged: true,
+    undoWithinMs(undo) {
+      const { timeoutMs = 60_000, settleMs = 60_000 } = undo ? choreRecord.parse(undo) : {};
+      return timeoutMs + settleMs + graceMs;
+    },
+    async undo(undo, context) {
+      const record = choreRecord.parse(undo);
+      if (hasNotBegun(record)) return notBegun;
+      const { world, run, signal, awaits } = context;
+      const commands = await world.commands();
+      const key = changeKey(run.id, record.fault);
+      awaits?.(`${record.command} is still running`);
+      await commands.ended(key, signal);
+      awaits?.(undefined);
+      (await world.etcd()).followMembers?.(record.memberIds);
+      const said = await finish(record, context).catch(async (error: unknown) => {
+        if (error instanceof NeedsHuman || signal.aborted) throw error;
+        throw new Error(`${messageOf(error)}; ${(await readCluster(world)).says}`, { cause: error });
+      });
+      await commands.unmark(key);
+      return said;
+    },
+    async missing({ targets, undo }, { world }) {
+      const state = await readCluster(world);
+      return hasHealthyVoters(state, choreRecord.parse(undo).voters)
+        ? []
+        : targets.map(({ id }) => ({ id, says: state.says }));
+    },
+    fromTags: (fault, things) => ({ fault, lastsMs: 0, ...readLeft(things, "command", left)[0]!.left }),
+    byHand: (_undo, environment) => [etcdctl(environment, "member", "list")],
+  } satisfies Partial<Fault>;
+}

@@ -1,0 +1,102 @@
+import { quoted } from "../../../../scenarios/shell.ts";
+import { defineFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
+import { etcdctl, NeedsHuman } from "../../../undoing/index.ts";
+import { asOwn, textOf } from "../../custom/running/commands.ts";
+import {
+  beginChore,
+  chore,
+  choreCommand,
+  choreRecord,
+  choreSchema,
+  newMembers,
+  planChore,
+  settle,
+  startWork,
+  type ChoreRecord,
+  type ChoreSettings,
+} from "../chores/chore.ts";
+import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
+import { memberTargets } from "../chores/targets.ts";
+
+export default defineFault<ChoreSettings>({
+  summary: "adds an etcd member for a while, by your own command",
+  description:
+    "Runs the command that has `use: etcd-member-add`. It has worked once one new member votes and has caught up, and `for` counts from then.",
+  notes: [
+    "The guard counts the new member as a voter that is down, since it raises the quorum even if it never starts.",
+    "firedrill dials the new member at the client URL that it advertises, with the credentials of `etcd`.",
+  ],
+  undoneBy: "running the command's undo, and checking that the member is gone",
+  example: { for: "30s" },
+  schema: choreSchema,
+  selects: [],
+  traits: { isChore: true, wording: { clause: "an extra etcd member joined and caught up" } },
+  ...chore(removeMember),
+
+  async plan(spec, context) {
+    // None of them is taken down, but all have to opt in to a change of their cluster.
+    const targets = memberTargets(spec.id, context.inventory).map((target) => ({
+      ...target,
+      etcdMember: undefined,
+      addsVoter: true as const,
+    }));
+    const { plan, command, text } = await planChore(spec, "etcd-member-add", [], context);
+    return { ...plan, targets, says: `add a member to etcd by running ${text} (undone: ${textOf(command.undo!, [])})` };
+  },
+
+  async inject(plan, context) {
+    const record = choreRecord.parse(plan.undo);
+    const run = await beginChore(record, context);
+    await startWork(plan, context);
+    await run(record.command);
+    await settle(record, context, (state) => effectIn(state, record).took);
+  },
+
+  async observe({ targets, undo }, { world }) {
+    const effect = effectIn(await readCluster(world), choreRecord.parse(undo));
+    // A sweep knows no targets.
+    return (targets.length > 0 ? targets : [{ id: "etcd" }]).map(({ id }) => ({ id, ...effect }));
+  },
+
+  byHand(record, environment) {
+    const { folder = ".", undo } = environment.commands?.[choreRecord.parse(record).command] ?? {};
+    return [...(undo ? [`cd ${quoted(folder)} && ${textOf(undo, [])}`] : []), etcdctl(environment, "member", "list")];
+  },
+});
+
+function effectIn(state: ClusterState, record: ChoreRecord): Omit<EffectCheck, "id"> {
+  const added = newMembers(state, record);
+  if (added.length === 0 && state.clusterId !== undefined) return { took: false, says: "etcd has no new member" };
+  const took = added.length === 1 && added[0]!.problem === undefined && hasHealthyVoters(state, record.voters + 1);
+  return { took, inForce: true, says: took ? `${labelOf(added[0]!)} votes and has caught up` : state.says };
+}
+
+async function removeMember(record: ChoreRecord, context: FaultContext): Promise<string> {
+  const { world, signal, note } = context;
+  const { command } = choreCommand(record.fault, "etcd-member-add", record.command, world.environment);
+  const text = textOf(command.undo!, []);
+  const before = await readCluster(world);
+  if (before.clusterId !== record.clusterId)
+    throw new Error(`${text} was not run, as etcd cluster ${record.clusterId} does not answer`);
+  // The command still runs: it may have started a process or a machine.
+  if (newMembers(before, record).length === 0) context.hadEnded?.("the new etcd member had already been removed");
+  const commands = await world.commands();
+  const heard = (line: string): void => note(`undo of ${record.command}: ${line}`);
+  const { exitCode, said } = await commands.run(asOwn(command, command.undo!, []), { signal, heard });
+  if (exitCode !== 0) throw new Error(`${text} exited with code ${exitCode}${said && `: ${said}`}`);
+  const isAsBefore = ({ members }: ClusterState): boolean =>
+    members
+      .map(({ id }) => id)
+      .sort()
+      .join() === record.memberIds.join();
+  const state = await settle(record, context, isAsBefore);
+  if (isAsBefore(state)) return `ran ${text}; ${state.says}`;
+  if (state.members.length === record.memberIds.length && hasHealthyVoters(state, record.voters)) {
+    context.notAsBefore?.(`etcd has other members than before: ${newMembers(state, record).map(labelOf).join(", ")}`);
+    return `ran ${text}; ${state.says}`;
+  }
+  const byHand = newMembers(state, record).map(
+    ({ id }) => `by hand: ${etcdctl(world.environment, "member", "remove", id)}`,
+  );
+  throw new NeedsHuman([`${text} did not leave etcd with the members that it had`, state.says, ...byHand].join("; "));
+}

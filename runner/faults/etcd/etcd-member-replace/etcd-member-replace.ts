@@ -1,0 +1,63 @@
+import type { Target } from "../../../core/index.ts";
+import { defineFault, type EffectCheck } from "../../../kinds/index.ts";
+import {
+  beginChore,
+  chore,
+  choreRecord,
+  choreSchema,
+  newMembers,
+  planChore,
+  requireHealthy,
+  settle,
+  startWork,
+  type ChoreRecord,
+  type ChoreSettings,
+} from "../chores/chore.ts";
+import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
+import { memberSelects, pickVoters } from "../chores/targets.ts";
+
+export default defineFault<ChoreSettings>({
+  summary: "replaces an etcd member, by your own command",
+  description:
+    "Runs the command that has `use: etcd-member-replace`, with the member's name as `$names` and its id as `$ids`. It has worked once that id is gone, and one new member votes and has caught up.",
+  notes: [
+    "A replacement that is cut short is not rolled back. The run then says what state each member is in, and exits with 6.",
+  ],
+  undoneBy: "checking that etcd has all its voters again",
+  example: { select: { follower: true, pick: 1 } },
+  schema: choreSchema,
+  selects: memberSelects,
+  traits: { isChore: true, wording: { participle: "replaced" } },
+  ...chore(async (record, context) => (await requireHealthy(record, context)).says),
+
+  async plan(spec, context) {
+    const targets = pickVoters(spec, 1, context).map(({ survives: _survives, ...target }) => target);
+    const { plan, text } = await planChore(spec, "etcd-member-replace", targets, context);
+    if (targets.length > 1) plan.objections.push("it replaces one member at a time; use pick: 1");
+    const says = `replace etcd member ${targets.map(labelOf).join(", ")} by running ${text} (not undone)`;
+    return { ...plan, targets, says, undoOnlyCleansUp: true };
+  },
+
+  async inject(plan, context) {
+    const record = choreRecord.parse(plan.undo);
+    const run = await beginChore(record, context);
+    await startWork(plan, context);
+    await run(record.command, plan.targets);
+    await settle(record, context, (state) => effectOn(plan.targets[0]!, state, record).took);
+  },
+
+  async observe({ targets, undo }, { world }) {
+    const state = await readCluster(world);
+    return targets.map((target) => ({ ...effectOn(target, state, choreRecord.parse(undo)), inForce: true }));
+  },
+});
+
+function effectOn(old: Target, state: ClusterState, record: ChoreRecord): EffectCheck {
+  const { id } = old;
+  if (state.members.some((member) => member.id === id))
+    return { id, took: false, says: `${labelOf(old)} is still a member` };
+  const added = newMembers(state, record);
+  return added.length === 1 && added[0]!.problem === undefined && hasHealthyVoters(state, record.voters)
+    ? { id, took: true, says: `${labelOf(old)} is gone, and ${labelOf(added[0]!)} votes and has caught up` }
+    : { id, took: false, says: state.says };
+}

@@ -1,0 +1,42 @@
+import { z } from "zod";
+import { ExpectedError } from "../../../core/index.ts";
+import { defineFault, pickPods, pickProxies, podSelects } from "../../../kinds/index.ts";
+import { signalNames, type SignalName } from "../containers/container-processes.ts";
+import { planSignals, signalling, signallingKeys } from "../containers/container-signalling.ts";
+import { pickMemberPods } from "./etcd-pods.ts";
+import type { WayName } from "../containers/signal-way.ts";
+import { withAdvice } from "../../mesh/control-plane/advice.ts";
+import { withCutOff } from "../../mesh/control-plane/blast-radius.ts";
+
+export default defineFault<{ signal: SignalName; container?: string; via?: WayName }>({
+  ...signalling,
+  summary: "sends a signal to the processes of a container",
+  undoneBy: "sending `CONT`, if the signal was `STOP`",
+  notes: [
+    "`exec` needs a shell in the image. Its `STOP` and `KILL` reach every process except PID 1, which the kernel protects.",
+    "`node` reaches PID 1 in any image, and needs `reach` in the environment file.",
+    "`ephemeral-container` does too, by ptrace. It needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and its entry stays in the pod. Under Pod Security `baseline` or `restricted`, the node's `kernel.yama.ptrace_scope` must be 0.",
+    "Other signals go to the main process, which must handle them, or the run is inconclusive. Pods that share their node's process namespace are refused.",
+  ],
+  example: { signal: "STOP", for: "30s", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
+  schema: z.strictObject({
+    signal: z.enum(signalNames).default("STOP").describe("The signal to send"),
+    ...signallingKeys,
+  }),
+  selects: [...podSelects, "mesh", "etcdMember"],
+  needs: ["kubernetes"],
+  standardFailure: ({ signal, select }) => (signal === "STOP" && !select?.mesh ? "frozen" : undefined),
+  traits: { wording: { clause: "a signal was sent to {targets}", lastingParticiple: "frozen" } },
+
+  async plan(spec, context) {
+    if (spec.select?.mesh) {
+      if (spec.select.etcdMember)
+        throw new ExpectedError(`fault ${spec.id}: select by mesh or by etcdMember, not both`);
+      const { pods, container, cutOff } = pickProxies(spec, context);
+      const plan = await planSignals(pods, { container, ...spec, lastsMs: context.lastsMs }, context);
+      return cutOff.length > 0 ? withCutOff(plan, cutOff) : withAdvice(plan, "proxy", pods, context);
+    }
+    const picked = spec.select?.etcdMember ? pickMemberPods(spec, context) : pickPods(spec, context);
+    return planSignals(picked, { ...spec, lastsMs: context.lastsMs }, context);
+  },
+});

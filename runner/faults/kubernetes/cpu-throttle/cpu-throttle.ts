@@ -1,0 +1,271 @@
+import { z } from "zod";
+import { share } from "../../../../scenarios/select.ts";
+import { messageOf, type Pod } from "../../../core/index.ts";
+import { defineFault, inNamespaces, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
+import {
+  applicationOf,
+  isConflict,
+  isForbidden,
+  isGone,
+  isNotStarted,
+  isPassing,
+  resources,
+  type V1Pod,
+  type World,
+} from "../../../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  forgetPods,
+  kubectl,
+  noAnnotations,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../../../undoing/index.ts";
+import {
+  isNativeSidecar,
+  isSameCpu,
+  isThrottled,
+  limitInForce,
+  lowerCpu,
+  resizeFrom,
+  untilInForce,
+  type Resize,
+} from "./cpu-limits.ts";
+import { containerNames, containerOf, containerSchema, readPod } from "../objects/pods.ts";
+import { preflightMarks } from "../objects/dry-runs.ts";
+import { claimsPods } from "../../undo-records.ts";
+
+const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
+/** Stored on each pod before it is resized. */
+const left = z.strictObject({ container: z.string(), isSidecar: z.boolean().optional(), to: cpu, original: cpu });
+const throttled = left.extend({ namespace: z.string(), name: z.string(), uid: z.string() });
+type Throttled = z.output<typeof throttled>;
+const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(throttled) });
+
+const millicores = z.string().regex(/^[1-9]\d*m$/, {
+  error: "give millicores such as 100m, or a percentage of the current limit such as 10%",
+  abort: true,
+});
+
+const kubeletMs = 30_000;
+
+/**
+ * The pod is resized in place: changing the workload's template would replace it, and the drill would measure a
+ * rollout. A running pod's limit can't be removed, so a container without one is refused: there would be no undo.
+ */
+export default defineFault<{ to: string; container?: string }>({
+  summary: "lowers a container's CPU limit without a restart",
+  undoneBy: "restoring the original limit",
+  triesUndo: true,
+  notes: [
+    "It needs Kubernetes 1.33, and a container with a CPU limit. Undoing it by hand needs `kubectl` 1.32.",
+    "Put load on the container: one that needs less than the new limit isn't throttled, and the run is inconclusive. The CFS period can't be changed, as Kubernetes sets it for a whole node.",
+    "The request is lowered only if it would exceed the limit or change the pod's QoS class. The scheduler may then give the free CPU to others, and the undo waits for room.",
+  ],
+  example: { to: "10%", for: "2m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },
+  schema: z.strictObject({
+    to: z
+      .union([millicores, share], {
+        error: "give millicores such as 100m, or a percentage of the current limit such as 10%",
+      })
+      .default("10%")
+      .describe("The new CPU limit, at least `10m`: millicores such as `100m`, or a percentage of the current limit"),
+    container: containerSchema,
+  }),
+  selects: podSelects,
+  needs: ["kubernetes"],
+  permissions: {
+    iam: [],
+    rbac: [
+      ...inventoryRules,
+      inNamespaces("", ["pods"], ["get", "patch"]),
+      inNamespaces("", ["pods/resize"], ["patch"]),
+    ],
+    optionalRbac: [inNamespaces("", ["pods/exec"], ["create", "get"])],
+  },
+  traits: { wording: { clause: "{targets} had {its|their} CPU throttled" } },
+
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickPods(spec, context).map((pod) => ({ ...pod, container: spec.container ?? applicationOf(pod) }));
+    const looks = await Promise.all(picked.map((pod) => look(pod, pod.container, spec.to, world)));
+    const to = spec.to.endsWith("%") ? `${spec.to} of the current limit` : spec.to;
+    return {
+      targets: picked.map((pod) => ({ ...podTarget(pod), container: pod.container, survives: true as const })),
+      says: `lower the CPU limit of ${containerNames(picked)} to ${to}, without a restart (undone by restoring the original limit)`,
+      undo: { fault: spec.id, lastsMs: context.lastsMs, pods: looks.flatMap((one) => ("refused" in one ? [] : [one])) },
+      waitsMs: kubeletMs,
+      objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
+    };
+  },
+
+  claims: claimsPods,
+  preflight: preflightMarks,
+
+  async inject({ undo }, context) {
+    const known = record.parse(undo);
+    const { fault, lastsMs, pods } = known;
+    const { signal } = context;
+    const client = await context.world.kubernetes();
+    const gone: string[] = [];
+    const asked: Resize[] = [];
+    for (const { namespace, name, uid, ...mark } of pods) {
+      const { container, to, original } = mark;
+      const marks = {
+        metadata: { uid, annotations: annotationsFor(fault, lastsMs, mark, context) },
+      };
+      try {
+        await patiently(context, () => client.merge({ resource: resources.pods, namespace, name }, marks, { signal }));
+      } catch (error) {
+        if (!isGone(error) && !isConflict(error)) throw error;
+        gone.push(uid);
+        context.spare([uid], `${name} is gone`);
+        context.note(`pod ${name} in ${namespace} disappeared before it could be throttled`);
+        continue;
+      }
+      const done = await context.strike([uid], () =>
+        resizeFrom(client, { namespace, name, uid, container }, original, to, context),
+      );
+      if ("gone" in done) context.spare([uid], `${name} is gone`);
+      if ("other" in done)
+        throw new Error(
+          `${name}: the CPU limit of ${container} was set to ${done.other} by someone else; the plan was to lower it from ${original.limit}`,
+        );
+      if ("resized" in done) asked.push(done.resized);
+    }
+    await forgetPods(known, gone, context);
+    context.allMarked?.();
+    for (const one of asked) await untilInForce(client, one, kubeletMs, context);
+  },
+
+  /**
+   * The kubelet must report the lower limit and, if we can read it, the container must be throttled: an idle one never
+   * hits its limit.
+   */
+  async observe({ targets, undo }, context) {
+    const { pods } = record.parse(undo);
+    return Promise.all(
+      targets.map(async (target) => {
+        const { id, name } = target;
+        const { container, to, namespace } = pods.find(({ uid }) => uid === id)!;
+        const pod = await readPod(target, context);
+        if (!pod) return { id, took: false, inForce: true, says: `${name} is gone` };
+        const limit = limitInForce(pod, container);
+        if (!isSameCpu(limit, to.limit))
+          return { id, took: false, says: `${container} of ${name} has a CPU limit of ${limit ?? "nothing"}` };
+        const lowered = `${container} of ${name} has a CPU limit of ${to.limit}`;
+        const waits = await isThrottled({ namespace, pod: name, container }, context).catch((error: unknown) => {
+          if (isNotStarted(error) || isForbidden(error)) return undefined;
+          throw error;
+        });
+        if (waits === undefined)
+          return { id, took: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
+        return {
+          id,
+          took: waits,
+          inForce: true,
+          says: `${lowered}, and ${waits ? "is throttled by it" : "stays below it"}`,
+        };
+      }),
+    );
+  },
+
+  async undo(undoRecord, context) {
+    const { fault, pods } = record.parse(undoRecord);
+    const { signal } = context;
+    const client = await context.world.kubernetes();
+    const own = await ownAmong<V1Pod>(
+      client,
+      pods.map(({ namespace, name, uid }) => ({ resource: resources.pods, namespace, name, uid })),
+      fault,
+      context,
+      (pod, uid) =>
+        isLowered(
+          pod,
+          pods.find((one) => one.uid === uid),
+        ),
+    );
+    if (own.length === 0) return "nothing to undo: no pod has the annotations of this run";
+    const said: string[] = [];
+    for (const { ref, object } of own) {
+      const { namespace, name, uid, container, to, original } = pods.find((pod) => pod.uid === ref.uid)!;
+      if (isSameCpu(containerOf(object, container)?.resources?.limits?.["cpu"], original.limit))
+        context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
+      const done = await resizeFrom(client, { namespace, name, uid, container }, to, original, context);
+      if ("resized" in done) await untilInForce(client, done.resized, kubeletMs, context);
+      if ("gone" in done) said.push(`${name} is gone`);
+      else {
+        await client.merge(ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
+        if ("other" in done) context.notAsBefore?.(`${name} was given a CPU limit of ${done.other} by someone else`);
+        said.push(
+          "other" in done
+            ? `${name} was given a CPU limit of ${done.other} by someone else: left unchanged`
+            : `restored the CPU limit of ${name} to ${original.limit}`,
+        );
+      }
+    }
+    return said.join("; ");
+  },
+
+  fromTags: (fault, things) => ({
+    fault,
+    lastsMs: 0,
+    pods: readLeft(things, "pods", left).map(({ namespace = "", name, id: uid, left: found }) => ({
+      namespace,
+      name,
+      uid,
+      ...found,
+    })),
+  }),
+
+  byHand: (undoRecord, environment) =>
+    record.parse(undoRecord).pods.map(({ namespace, name, container, isSidecar, original: { limit, request } }) => {
+      const amounts = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
+      const patch = JSON.stringify({
+        spec: { [isSidecar ? "initContainers" : "containers"]: [{ name: container, resources: amounts }] },
+      });
+      return kubectl(environment, "-n", namespace, "patch", "pod", name, "--subresource", "resize", "--patch", patch);
+    }),
+});
+
+function isLowered(pod: V1Pod, throttled: Throttled | undefined): boolean {
+  return (
+    throttled !== undefined &&
+    isSameCpu(containerOf(pod, throttled.container)?.resources?.limits?.["cpu"], throttled.to.limit)
+  );
+}
+
+/** The planned change to the pod, or why a dry run refused it. */
+async function look(
+  { namespace, name, uid, mirror, node }: Pod,
+  container: string,
+  to: string,
+  world: World,
+): Promise<Throttled | { readonly refused: string }> {
+  if (mirror)
+    return {
+      refused: `${name} is a static pod on node ${node}, which Kubernetes cannot resize; change its manifest on the node`,
+    };
+  const client = await world.kubernetes();
+  const live = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
+  if (!live) return { refused: `${name} is gone` };
+  const marked = alreadyAnnotated(`pod ${name}`, live.metadata?.annotations);
+  if (marked !== undefined) return { refused: marked };
+  const lowering = lowerCpu(live, container, to);
+  if ("refused" in lowering) return { refused: `${name} ${lowering.refused}` };
+  const isSidecar = isNativeSidecar(live, container);
+  try {
+    // Check the undo too: a LimitRange or policy may now reject the values that the pod was created with.
+    for (const cpu of [lowering.to, lowering.original])
+      await client.resizePod({ namespace, name, uid }, container, cpu, { dryRun: true, isSidecar });
+  } catch (error) {
+    if (isPassing(error)) throw error;
+    // The pod was there a moment ago.
+    const missing =
+      "the API has no pods/resize; that needs Kubernetes 1.33, or 1.32 with the feature gate InPlacePodVerticalScaling";
+    return { refused: `${name} can't be resized while it runs: ${isGone(error) ? missing : messageOf(error)}` };
+  }
+  return { namespace, name, uid, container, ...(isSidecar && { isSidecar }), ...lowering };
+}

@@ -1,0 +1,320 @@
+import { z } from "zod";
+import { count, ExpectedError, isAutoscalerManager, type FaultPlan, type Workload } from "../../../core/index.ts";
+import {
+  defineFault,
+  inCluster,
+  inNamespaces,
+  inventoryRules,
+  pickControlPlane,
+  pickWorkloads,
+  workloadSelects,
+  workloadTarget,
+  type PlanContext,
+} from "../../../kinds/index.ts";
+import { replicaCountsOf } from "../../../kubernetes-model/index.ts";
+import { isForbidden, resources, scalerOf, webhookResources, type V1Deployment } from "../../../platform/index.ts";
+import {
+  alreadyHit,
+  annotationsFor,
+  hitLabelOf,
+  kubectl,
+  noAnnotations,
+  noHitLabel,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../../../undoing/index.ts";
+import { webhooksServedBy, whyStuckAtZero } from "../workloads/own-webhooks.ts";
+import { withAdvice } from "../../mesh/control-plane/advice.ts";
+import { withWholeMesh } from "../../mesh/control-plane/blast-radius.ts";
+import {
+  endOutage,
+  outageRecord,
+  outageUndoMs,
+  planOutage,
+  waitUntilDown,
+  whyTooShort,
+  whyUntested,
+} from "../../mesh/control-plane/control-plane-outage.ts";
+import { requireAdmitted } from "../../undo-records.ts";
+import { pickRollouts, refuseCustomOwner, rolloutRules, whyNotScalable } from "../workloads/rollouts.ts";
+
+/** Stored on each Deployment by the patch that scales it. */
+const left = z.strictObject({
+  to: z.number(),
+  original: z.number(),
+  label: z.string().optional(),
+  mesh: outageRecord.optional(),
+});
+const record = z.strictObject({
+  fault: z.string(),
+  lastsMs: z.number(),
+  to: z.number(),
+  deployments: z.array(
+    z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string(), original: z.number() }),
+  ),
+  /** Absent for Deployments. */
+  kind: z.literal("rollout").optional(),
+  mesh: outageRecord.optional(),
+});
+
+const webhookRules = [
+  inCluster(
+    "admissionregistration.k8s.io",
+    Object.values(webhookResources).map(({ name }) => name),
+    ["list"],
+  ),
+  inNamespaces("", ["services"], ["list"]),
+];
+
+/** The webhooks that a Deployment serves, and why they would keep it from being scaled up from zero. */
+async function checkWebhooks({ kind, namespace, name }: Workload, { world, inventory, signal }: PlanContext) {
+  const client = await world.kubernetes();
+  const live = await client.find<V1Deployment>({ resource: resources[`${kind}s`], namespace, name }, { signal });
+  // A Rollout may take its template from a Deployment.
+  const webhooks = live?.spec?.template ? await webhooksServedBy(live, client, signal) : [];
+  const labels = inventory.kubernetes?.namespaces.find((one) => one.name === namespace)?.labels;
+  return { webhooks, objections: live && webhooks.length > 0 ? whyStuckAtZero(live, webhooks, labels) : [] };
+}
+
+/** The undo patch. Removes our marks, and leaves the replica count alone if none is given. */
+function scaledBack(same: object, replicas: number | undefined): object {
+  return {
+    metadata: { ...same, annotations: noAnnotations, labels: noHitLabel },
+    ...(replicas === undefined ? {} : { spec: { replicas } }),
+  };
+}
+
+/** How many of the replicas that the fault took an autoscaler has asked for again; undefined if none. */
+function restoredByAutoscaler(live: V1Deployment | undefined, { to, deployments, mesh }: z.output<typeof record>) {
+  const { original = to } = deployments.find(({ uid }) => uid === live?.metadata?.uid) ?? {};
+  const replicas = live?.spec?.replicas ?? to;
+  // A drill of a mesh is about the time without its control plane.
+  if (mesh || Math.min(original, replicas) <= to || !isAutoscalerManager(scalerOf(live?.metadata))) return undefined;
+  return replicas >= original ? "all" : "some";
+}
+
+const wasScaled = (ref: string, replicas: number, byAutoscaler: boolean): string =>
+  `${ref} was scaled to ${replicas} by ${byAutoscaler ? "its autoscaler" : "someone else"}`;
+
+export default defineFault<{ to: number }>({
+  summary: "scales Deployments or Argo Rollouts up or down",
+  undoneBy: "restoring the original number of replicas",
+  triesUndo: true,
+  undoWithinMs: (undo) => (undo?.["mesh"] ? outageUndoMs : 60_000),
+  notes: [
+    "If an autoscaler restores all the replicas that it took, that counts as recovery. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone.",
+    "With `select.mesh`, it takes down that part of the control plane of the selected pods' mesh. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
+  ],
+  example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
+  schema: z.strictObject({ to: z.int().min(0).default(0).describe("The number of replicas") }),
+  selects: [...workloadSelects, "mesh"],
+  needs: ["kubernetes"],
+  permissions: {
+    iam: [],
+    rbac: [...inventoryRules, inNamespaces("apps", ["deployments"], ["get", "patch"])],
+    optionalRbac: webhookRules,
+  },
+  controlPlaneRbac: [
+    ...webhookRules,
+    inNamespaces("", ["events"], ["list"]),
+    inNamespaces("", ["pods/eviction"], ["create"]),
+  ],
+  rbacFor: rolloutRules,
+  traits: { wording: { participle: "rescaled" } },
+
+  async plan(spec, context) {
+    // Linkerd's parts need each other to start.
+    if (spec.select?.mesh === "control-plane")
+      throw new ExpectedError(
+        `fault ${spec.id}: select.mesh is control-plane, but ${spec.kind} takes one part: discovery, identity or injector`,
+      );
+    const controlPlane = spec.select?.mesh && pickControlPlane(spec, context);
+    refuseCustomOwner(spec, context, "and an operator may delete the data of the replicas that it removes");
+    const rollouts = controlPlane ? undefined : await pickRollouts(spec, context);
+    const picked =
+      controlPlane?.parts ??
+      rollouts ??
+      pickWorkloads(spec, context, "Deployment", (matching) => {
+        const deployments = matching.filter(({ kind }) => kind === "deployment");
+        // Scaling to the current count would prove nothing.
+        const other = deployments.filter(({ desired }) => desired !== spec.to);
+        return other.length > 0 ? other : deployments;
+      });
+    const changed = picked.filter(({ desired }) => desired !== spec.to);
+    const checks = await Promise.all((spec.to === 0 ? changed : []).map((one) => checkWebhooks(one, context))).catch(
+      (error: unknown) => {
+        // One namespace's rights don't show webhooks.
+        if (isForbidden(error) && !controlPlane) return [];
+        throw error;
+      },
+    );
+    const plan: FaultPlan = {
+      targets: picked.map((one) => ({
+        ...workloadTarget(one, Math.max(0, one.desired - spec.to)),
+        survives: true as const,
+      })),
+      ...(spec.to === 0 && { hitsWholeService: true as const }),
+      says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(", ")} to ${spec.to} (undone by restoring the original count)`,
+      undo: {
+        fault: spec.id,
+        lastsMs: context.lastsMs,
+        to: spec.to,
+        ...(rollouts && { kind: "rollout" }),
+        deployments: changed.map(({ namespace, name, uid, desired: original }) => ({ namespace, name, uid, original })),
+      },
+      objections: [
+        ...(changed.length > 0
+          ? []
+          : [
+              `${picked.map(({ ref }) => ref).join(", ")} ${picked.length === 1 ? "has" : "have"} ${count(spec.to, "replica")} already: nothing would change`,
+            ]),
+        ...changed.flatMap((one) => alreadyHit(one) ?? []),
+        ...(rollouts ?? []).flatMap((one) => whyNotScalable(one, context) ?? []),
+        ...checks.flatMap(({ objections }) => objections),
+        ...(controlPlane && spec.select?.mesh === "discovery" && spec.for !== undefined
+          ? await whyTooShort(controlPlane, spec.for, context)
+          : []),
+      ],
+    };
+    if (!controlPlane) return plan;
+    const inMesh = withWholeMesh(plan, controlPlane, context);
+    if (!checks[0]) return inMesh;
+    const outage = await planOutage(inMesh, controlPlane, checks[0].webhooks, context);
+    return withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context);
+  },
+
+  claims: (undoRecord) => record.parse(undoRecord).deployments.map(({ uid }) => uid),
+
+  async preflight({ undo }, context) {
+    const { to, deployments, kind = "deployment" } = record.parse(undo);
+    const client = await context.world.kubernetes();
+    for (const { namespace, name, uid, original } of deployments) {
+      const dryRun = (replicas: number) => () =>
+        client.merge({ resource: resources[`${kind}s`], namespace, name }, scaledBack({ uid }, replicas), {
+          signal: context.signal,
+          dryRun: true,
+        });
+      await requireAdmitted("its undo", dryRun(original), context);
+      await requireAdmitted("it", dryRun(to), context);
+    }
+  },
+
+  async inject({ undo, waitsMs = 0 }, context) {
+    const { fault, lastsMs, to, deployments, mesh, kind = "deployment" } = record.parse(undo);
+    const client = await context.world.kubernetes();
+    const { value: label, labels } = hitLabelOf(fault, context);
+    for (const { namespace, name, uid, original } of deployments) {
+      const patch = {
+        metadata: { uid, labels, annotations: annotationsFor(fault, lastsMs, { to, original, label, mesh }, context) },
+        spec: { replicas: to },
+      };
+      await context.strike([uid], () =>
+        patiently(context, () =>
+          client.merge({ resource: resources[`${kind}s`], namespace, name }, patch, { signal: context.signal }),
+        ),
+      );
+      if (mesh) await waitUntilDown({ namespace, name }, waitsMs, context);
+    }
+  },
+
+  /**
+   * The controller must have created or deleted the pods; something else may have scaled the Deployment again first.
+   */
+  async observe(plan, context) {
+    const [{ targets, undo }, { world, signal }] = [plan, context];
+    const { to, mesh, kind = "deployment" } = record.parse(undo);
+    const untested = mesh && (await whyUntested(plan, context));
+    const client = await world.kubernetes();
+    return Promise.all(
+      targets.map(async ({ id, name, namespace }) => {
+        const live = await client.find<V1Deployment>({ resource: resources[`${kind}s`], namespace, name }, { signal });
+        const { all: pods, ready, observed: isSeen } = replicaCountsOf(kind, live);
+        const restored = restoredByAutoscaler(live, record.parse(undo));
+        if (restored)
+          return {
+            id,
+            // It may act before the first check, or even before any pod has gone.
+            took: ready <= to,
+            inForce: true,
+            isHealed: restored === "all",
+            says: wasScaled(`${kind}/${name}`, live!.spec!.replicas!, true),
+          };
+        return {
+          id,
+          took: live?.metadata?.uid === id && isSeen && pods === to && !untested,
+          inForce: live?.spec?.replicas === to,
+          says: `${kind}/${name} has ${pods} ${pods === 1 ? "pod" : "pods"}${untested && pods === to ? `, but ${untested}` : ""}`,
+        };
+      }),
+    );
+  },
+
+  async undo(undoRecord, context) {
+    const { fault, to, deployments, mesh, kind = "deployment" } = record.parse(undoRecord);
+    if (deployments.length === 0) return "nothing to scale back: all already had this many replicas";
+    const client = await context.world.kubernetes();
+    const refs = deployments.map(({ namespace, name, uid }) => ({
+      resource: resources[`${kind}s`],
+      namespace,
+      name,
+      uid,
+    }));
+    const own = await ownAmong<V1Deployment>(client, refs, fault, context, ({ spec }) => spec?.replicas === to);
+    if (own.length === 0) return "nothing to scale back: no Deployment has the annotations of this run";
+    const said: string[] = [];
+    for (const { ref, object } of own) {
+      const { original } = deployments.find(({ uid }) => uid === ref.uid)!;
+      const now = object.spec?.replicas ?? 1;
+      const ours = now === to;
+      const { uid, resourceVersion } = object.metadata!;
+      const back = scaledBack({ uid, resourceVersion }, ours ? original : undefined);
+      const { spec } = await client.merge<V1Deployment>(
+        ref,
+        // Our marks stay until the mesh works again, so that a sweep can finish the job.
+        mesh ? { ...back, metadata: { uid, resourceVersion } } : back,
+        { signal: context.signal },
+      );
+      if (ours && spec?.replicas !== original)
+        throw new Error(`${kind}/${ref.name} has ${spec?.replicas} replicas, not ${original}`);
+      const restored = restoredByAutoscaler(object, record.parse(undoRecord));
+      const others = wasScaled(`${kind}/${ref.name}`, now, restored !== undefined);
+      if (!ours && now !== original && restored !== "all") context.notAsBefore?.(others);
+      const isBack = ours || (mesh && now === original);
+      said.push(isBack ? `${kind}/${ref.name} has ${count(original, "replica")} again` : `${others}: left unchanged`);
+      if (!mesh) continue;
+      said.push(...(await endOutage(object, mesh, context)));
+      await client.merge(ref, scaledBack({ uid }, undefined), { signal: context.signal });
+    }
+    return said.join("; ");
+  },
+
+  fromTags(fault, things) {
+    const areRollouts = things[0]?.type === "rollouts";
+    const found = readLeft(things, areRollouts ? "rollouts" : "deployments", left);
+    const counts = new Set(found.map(({ left: { to } }) => to));
+    if (counts.size > 1) throw new Error(`one fault scaled to conflicting counts: ${[...counts].join(" and ")}`);
+    const deployments = found.map(({ namespace = "", name, id: uid, left: { original } }) => ({
+      namespace,
+      name,
+      uid,
+      original,
+    }));
+    const mesh = found[0]?.left.mesh;
+    return {
+      fault,
+      lastsMs: 0,
+      to: [...counts][0] ?? 0,
+      deployments,
+      ...(mesh && { mesh }),
+      ...(areRollouts && { kind: "rollout" }),
+    };
+  },
+
+  byHand(undoRecord, environment) {
+    const { deployments, kind = "deployment" } = record.parse(undoRecord);
+    return deployments.map(({ namespace, name, original }) =>
+      kubectl(environment, "-n", namespace, "scale", `${kind}/${name}`, `--replicas=${original}`),
+    );
+  },
+});

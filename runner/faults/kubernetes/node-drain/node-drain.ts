@@ -1,0 +1,274 @@
+import { z } from "zod";
+import { formatDuration } from "../../../../scenarios/duration.ts";
+import { selectSchema } from "../../../../scenarios/select.ts";
+import { positiveDuration } from "../../../../scenarios/values.ts";
+import { count, isDaemon, listed, type Pod } from "../../../core/index.ts";
+import {
+  clusterOf,
+  defineFault,
+  inCluster,
+  matchNodes,
+  matchPods,
+  nodeInventoryRules,
+  nodeTarget,
+  pickFrom,
+  podTarget,
+  requireTargets,
+} from "../../../kinds/index.ts";
+import { resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  kubectl,
+  noAnnotations,
+  ownAmong,
+  patiently,
+  readLeft,
+} from "../../../undoing/index.ts";
+import { askBudgets, evict, evictionRules } from "../objects/eviction.ts";
+import { goneWithinMs, podKilling, podNames, seenToEnd } from "../objects/pods.ts";
+import { preflightDeletions, preflightEvictions } from "../objects/dry-runs.ts";
+import { requireAdmitted } from "../../undo-records.ts";
+
+/** Stored on each node that was not already cordoned, by the patch that cordons it. */
+const left = z.strictObject({});
+const record = z.strictObject({
+  fault: z.string(),
+  lastsMs: z.number(),
+  /** The nodes that were not already cordoned. */
+  nodes: z.array(z.strictObject({ name: z.string(), uid: z.string() })),
+});
+const settings = z.object({
+  withinMs: z.number(),
+  kill: z.boolean().optional(),
+  keptOut: z.object({ workloads: z.array(z.string()), select: selectSchema }).optional(),
+});
+
+interface Spec {
+  within: number;
+  force: boolean;
+  deleteEmptyDirData: boolean;
+  workloads?: string[];
+  kill?: boolean;
+}
+
+export default defineFault<Spec>({
+  summary: "cordons Kubernetes nodes and evicts their pods",
+  undoneBy: "uncordoning the nodes that it cordoned",
+  notes: [
+    "It works like `kubectl drain --ignore-daemonsets`. The run is inconclusive if it evicts no pod that an SLO watches.",
+    "With `workloads`, the drill can't hold if one of their pods is on a selected node at the end, such as a node that was added meanwhile.",
+  ],
+  example: { for: "2m", select: { zone: "any", pick: 1 } },
+  schema: z.strictObject({
+    within: positiveDuration.default(30_000).describe("How long to retry an eviction that a disruption budget refuses"),
+    force: z.boolean().default(false).describe("Also evicts pods that no controller would recreate"),
+    deleteEmptyDirData: z
+      .boolean()
+      .default(true)
+      .describe("Evicts pods even though their `emptyDir` volumes are lost; with `false` the drill is refused instead"),
+    workloads: z
+      .array(z.string().regex(/^[^/]+\/[^/]+\/[^/]+$/, { error: "give namespace/kind/name: shop/deployment/web" }))
+      .min(1)
+      .optional()
+      .describe(
+        "Removes only the pods of these, such as `shop/deployment/web`, and also cordons the selected nodes that have none",
+      ),
+    kill: z
+      .boolean()
+      .optional()
+      .describe("Deletes the pods at once instead, without a grace period and whatever their disruption budgets say"),
+  }),
+  involves: ({ select = {}, workloads = [] }) => [
+    select,
+    ...workloads.map((id) => ({ namespace: id.split("/")[0], owner: id.slice(id.indexOf("/") + 1) })),
+  ],
+  selects: ["node", "labels", "zone", "notZone", "names", "pick"],
+  needs: ["kubernetes"],
+  permissions: { iam: [], rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },
+  conditionalPermissions: [
+    { neededFor: "kill: true", ...podKilling.permissions, whenSet: ({ kill }) => kill === true },
+  ],
+  traits: { wording: { participle: "drained" } },
+
+  async plan(spec, { inventory, rng, world, lastsMs }) {
+    const select = spec.select ?? {};
+    const cluster = clusterOf(inventory, spec.id);
+    const { workloads, kill } = spec;
+    const movable = matchPods(cluster, {}).filter((pod) => !pod.mirror && !isDaemon(pod) && isAmong(pod, workloads));
+    const evictable = movable.filter(({ workload }) => spec.force || workload !== undefined);
+    // Draining an empty node would prove nothing.
+    const matched = matchNodes(cluster, select);
+    const occupied = matched.filter(({ name }) => evictable.some(({ node }) => node === name));
+    const { pick = "all" } = select;
+    const picked = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
+    requireTargets(picked, spec.select, spec.id, "node with a pod to evict", cluster.nodes);
+    const isThere = ({ node }: Pod): boolean => picked.some(({ name }) => name === node);
+    const pods = evictable.filter(isThere);
+    const alone = movable.filter((pod) => isThere(pod) && pod.workload === undefined);
+    const [losing, budgets] = await Promise.all([withEmptyDir(pods, world), askBudgets(kill ? [] : pods, world)]);
+    const cordons = picked.filter(({ unschedulable }) => !unschedulable);
+    const removal = kill
+      ? `${podKilling.says(pods, 0)}; other pods stay`
+      : `evict ${count(pods.length, "pod")} (not undone); ${workloads ? "other" : "DaemonSet and static"} pods stay; ` +
+        `evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`;
+    const names = picked.map(({ name }) => name);
+    return {
+      targets: [...picked.map((node) => ({ ...nodeTarget(node), survives: true as const })), ...pods.map(podTarget)],
+      says:
+        `drain ${names.join(", ")}: cordon (undone by uncordon) and ${removal}` +
+        (alone.length === 0
+          ? ""
+          : spec.force
+            ? `; nothing replaces ${podNames(alone)}`
+            : `; ${podNames(alone)} ${alone.length === 1 ? "stays" : "stay"}, as nothing would bring ${alone.length === 1 ? "it" : "them"} back (force: true evicts)`) +
+        (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
+      undo: { fault: spec.id, lastsMs, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
+      movesTargets: true,
+      ...(!kill && { waitsMs: spec.within }),
+      effectWithinMs: goneWithinMs(pods, kill ? 0 : undefined),
+      settings: {
+        withinMs: spec.within,
+        ...(kill && { kill }),
+        ...(workloads && { keptOut: { workloads, select: pick === "all" ? select : { names } } }),
+      },
+      objections: [
+        ...budgets.objections,
+        ...(spec.deleteEmptyDirData || losing.length === 0
+          ? []
+          : [`the emptyDir volumes of ${podNames(losing)} would be lost, which deleteEmptyDirData: false forbids`]),
+        ...cordons.flatMap(({ name, annotations }) => alreadyAnnotated(`node ${name}`, annotations) ?? []),
+      ],
+    };
+  },
+
+  claims: (undoRecord) => record.parse(undoRecord).nodes.map(({ uid }) => uid),
+
+  async preflight(plan, context) {
+    const { fault, lastsMs, nodes } = record.parse(plan.undo);
+    const client = await context.world.kubernetes();
+    for (const { name, uid } of nodes) {
+      const dryRun = (annotations: object, unschedulable: true | null) => () =>
+        client.merge(
+          { resource: resources.nodes, name },
+          { metadata: { uid, annotations }, spec: { unschedulable } },
+          { signal: context.signal, dryRun: true },
+        );
+      await requireAdmitted("its undo", dryRun(noAnnotations, null), context);
+      await requireAdmitted("it", dryRun(annotationsFor(fault, lastsMs, {}, context), true), context);
+    }
+    await (settings.parse(plan.settings).kill ? preflightDeletions : preflightEvictions)(plan, context);
+  },
+
+  async inject({ targets, undo, settings: given }, context) {
+    const { fault, lastsMs, nodes } = record.parse(undo);
+    const client = await context.world.kubernetes();
+    for (const { name, uid } of nodes) {
+      const patch = {
+        metadata: { uid, annotations: annotationsFor(fault, lastsMs, {}, context) },
+        spec: { unschedulable: true },
+      };
+      await context.strike([uid], () =>
+        patiently(context, () => client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal })),
+      );
+    }
+    const pods = targets.filter(({ kind }) => kind === "pod");
+    const { kill, withinMs } = settings.parse(given);
+    if (kill) return podKilling.inject(pods, 0, context);
+    const evicted = await evict(pods, { withinMs }, context);
+    for (const { id, name } of targets.filter(({ kind }) => kind === "node")) {
+      const itsPods = pods.filter(({ node }) => node === name);
+      if (itsPods.length === 0 || itsPods.some((pod) => evicted.has(pod.id))) continue;
+      const why = `node ${name} was not drained: ${itsPods.length === 1 ? "its pod" : `all ${itsPods.length} pods`} stayed`;
+      context.spare([id], why);
+      context.note(why);
+    }
+  },
+
+  async observe({ targets }, context) {
+    const client = await context.world.kubernetes();
+    const nodes = targets
+      .filter(({ kind }) => kind === "node")
+      .map(async ({ id, name }) => {
+        const node = await client.find<V1Node>({ resource: resources.nodes, name }, { signal: context.signal });
+        const took = node?.metadata?.uid !== id || node.spec?.unschedulable === true;
+        return { id, took, says: took ? `${name} is cordoned` : `${name} is not cordoned` };
+      });
+    return [
+      ...(await Promise.all(nodes)),
+      ...(await seenToEnd(
+        targets.filter(({ kind }) => kind === "pod"),
+        context,
+      )),
+    ];
+  },
+
+  /** A cordon keeps out no pod that tolerates it, and doesn't cover a node that joins later. */
+  async finalCheck({ targets, settings: given }, { world, signal }) {
+    const { workloads, select = {} } = settings.parse(given).keptOut ?? {};
+    if (!workloads) return [];
+    const namespaces = [...new Set(workloads.map((one) => one.split("/")[0]!))];
+    const cluster = await (await world.kubernetes()).cluster({ signal, namespaces });
+    const nodes = new Set<string | undefined>(matchNodes(cluster, select).map(({ name }) => name));
+    const back = matchPods(cluster, {}).filter(
+      (pod) => nodes.has(pod.node) && isAmong(pod, workloads) && !targets.some(({ id }) => id === pod.uid),
+    );
+    return back.length === 0
+      ? []
+      : [`${podNames(back)} started on ${listed([...new Set(back.map(({ node }) => node!))])}`];
+  },
+
+  async undo(undoRecord, context) {
+    const { fault, nodes } = record.parse(undoRecord);
+    if (nodes.length === 0) return "nothing to uncordon: all were already cordoned";
+    const client = await context.world.kubernetes();
+    const refs = nodes.map(({ name, uid }) => ({ resource: resources.nodes, name, uid }));
+    const own = await ownAmong<V1Node>(client, refs, fault, context, ({ spec }) => spec?.unschedulable === true);
+    if (own.length === 0) return "nothing to uncordon: no node has the annotations of this run";
+    const said: string[] = [];
+    for (const { ref, object } of own) {
+      const cordoned = object.spec?.unschedulable === true;
+      const others = `${ref.name} was uncordoned by someone else`;
+      if (!cordoned) context.hadEnded?.(others);
+      const { uid, resourceVersion } = object.metadata!;
+      // null removes the key, as uncordon does.
+      const patch = {
+        metadata: { uid, resourceVersion, annotations: noAnnotations },
+        ...(cordoned ? { spec: { unschedulable: null } } : {}),
+      };
+      const { spec } = await client.merge<V1Node>(ref, patch, { signal: context.signal });
+      if (spec?.unschedulable === true) throw new Error(`node ${ref.name} is still cordoned`);
+      said.push(cordoned ? `uncordoned ${ref.name}` : others);
+    }
+    return said.join("; ");
+  },
+
+  fromTags: (fault, things) => ({
+    fault,
+    lastsMs: 0,
+    nodes: readLeft(things, "nodes", left).map(({ name, id: uid }) => ({ name, uid })),
+  }),
+
+  byHand: (undoRecord, environment) =>
+    record.parse(undoRecord).nodes.map(({ name }) => kubectl(environment, "uncordon", name)),
+});
+
+function isAmong({ namespace, workload }: Pod, workloads: readonly string[] | undefined): boolean {
+  return workloads?.includes(`${namespace}/${workload}`) ?? true;
+}
+
+/** The pods that use an emptyDir. The inventory has no pod volumes, so the pods of their nodes are read again. */
+async function withEmptyDir(pods: readonly Pod[], world: World): Promise<Pod[]> {
+  const client = await world.kubernetes();
+  const { base, name } = resources.pods;
+  const nodes = [...new Set(pods.flatMap(({ node }) => node ?? []))];
+  const having = await Promise.all(
+    nodes.map((node) =>
+      client.all<V1Pod, string>({ base, name }, { fieldSelector: `spec.nodeName=${node}` }, ({ metadata, spec }) =>
+        spec?.volumes?.some(({ emptyDir }) => emptyDir) ? metadata?.uid : undefined,
+      ),
+    ),
+  );
+  const uids = new Set(having.flat());
+  return pods.filter(({ uid }) => uids.has(uid));
+}

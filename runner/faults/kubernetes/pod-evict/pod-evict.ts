@@ -1,0 +1,55 @@
+import { z } from "zod";
+import { formatDuration } from "../../../../scenarios/duration.ts";
+import { positiveDuration } from "../../../../scenarios/values.ts";
+import { defineFault, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
+import { askBudgets, evict, evictionRules } from "../objects/eviction.ts";
+import { goneWithinMs, mirrorObjections, podNames, replacedBy, seenToEnd } from "../objects/pods.ts";
+import { preflightEvictions } from "../objects/dry-runs.ts";
+
+const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
+
+export default defineFault<{ graceSeconds?: number; within: number }>({
+  summary: "evicts Kubernetes pods, respecting disruption budgets",
+  example: { within: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },
+  schema: z.strictObject({
+    graceSeconds: z
+      .int()
+      .min(0)
+      .optional()
+      .describe("Seconds between SIGTERM and SIGKILL; defaults to the pod's grace period"),
+    within: positiveDuration.default(30_000).describe("How long to retry an eviction that a disruption budget refuses"),
+  }),
+  selects: podSelects,
+  needs: ["kubernetes"],
+  permissions: { iam: [], rbac: [...inventoryRules, ...evictionRules] },
+  standardFailure: () => "evicted",
+  traits: { wording: { participle: "evicted" } },
+
+  async plan(spec, context) {
+    const { world } = context;
+    const picked = pickPods(spec, context);
+    const budgets = await askBudgets(
+      picked.filter(({ mirror }) => !mirror),
+      world,
+    );
+    return {
+      targets: picked.map(podTarget),
+      says: `evict ${podNames(picked)} (not undone: ${replacedBy(picked)}); evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`,
+      undo: null,
+      waitsMs: spec.within,
+      effectWithinMs: goneWithinMs(picked, spec.graceSeconds),
+      settings: {
+        withinMs: spec.within,
+        ...(spec.graceSeconds === undefined ? {} : { graceSeconds: spec.graceSeconds }),
+      },
+      objections: [...mirrorObjections(picked), ...budgets.objections],
+    };
+  },
+
+  observe: ({ targets }, context) => seenToEnd(targets, context),
+  preflight: preflightEvictions,
+
+  async inject({ targets, settings: given }, context) {
+    await evict(targets, settings.parse(given), context);
+  },
+});

@@ -1,0 +1,28 @@
+import { z } from "zod";
+import { changesMachines } from "../changes/change.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "../changes/traced-calls.ts";
+
+const errors = ["EIO", "ENOSPC", "EDQUOT", "EROFS"] as const;
+
+export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
+  summary: "makes disk calls fail for a single process",
+  description: "Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.",
+  undoneBy: "detaching `strace`",
+  notes: ["It has the same needs and limits as `disk-slow`: see `firedrill explain disk-slow`."],
+  example: { error: "EIO", for: "30s", select: { follower: true, pick: 1 } },
+  schema: z.strictObject({
+    error: z
+      .enum(errors)
+      .default("EIO")
+      .describe("The error: a broken disk, a full one, a full quota, or one that became read-only"),
+    ...callsShape,
+  }),
+  sparesZone: true,
+  traits: { wording: { clause: "{targets} got disk errors" } },
+  settings: z.object({ error: z.enum(errors), ...callsShape }),
+  hits: "processes",
+  mayMiss: missesSomeFiles,
+  scripts: (settings, place) => tampersWith(settings, `error=${settings.error}`, place),
+  says: (settings, names) =>
+    `make ${callWords(settings)} of ${names} fail with ${settings.error} (using strace; undone by detaching it, which the machine does itself if necessary)`,
+});

@@ -1,0 +1,28 @@
+import { z } from "zod";
+import { formatDuration } from "../../../../scenarios/duration.ts";
+import { positiveDuration } from "../../../../scenarios/values.ts";
+import { changesMachines } from "../changes/change.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "../changes/traced-calls.ts";
+
+export default changesMachines<HitCalls & { delay: number }>({
+  summary: "makes disk calls slow for a single process",
+  description: "Each `fsync`, or whichever calls `calls` lists, takes longer.",
+  undoneBy: "detaching `strace`",
+  notes: [
+    "The machine needs `strace`, and nothing else may be tracing the process. Tracing slows down all of its system calls. If the process is replaced, its successor is hit as well.",
+    "Memory-mapped files and `io_uring` are not affected. With `read` and `write`, neither are files that stay open for less than a second, so a probed service has to notice the fault.",
+  ],
+  example: { delay: "300ms", for: "30s", select: { leader: true } },
+  schema: z.strictObject({
+    delay: positiveDuration.default(300).describe("How much longer each call takes"),
+    ...callsShape,
+  }),
+  sparesZone: true,
+  traits: { wording: { clause: "{targets} had {its|their} disk I/O slowed down" } },
+  settings: z.object({ delay: z.number(), ...callsShape }),
+  hits: "processes",
+  mayMiss: missesSomeFiles,
+  scripts: (settings, place) => tampersWith(settings, `delay_enter=${Math.round(settings.delay * 1000)}`, place),
+  says: (settings, names) =>
+    `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (using strace; undone by detaching it, which the machine does itself if necessary)`,
+});

@@ -1,0 +1,94 @@
+import { z } from "zod";
+import { formatDuration } from "../../../../scenarios/duration.ts";
+import { positiveDuration } from "../../../../scenarios/values.ts";
+import { changesMachines } from "../changes/change.ts";
+import {
+  checksDefaultRoute,
+  checksLanes,
+  checksRules,
+  countsHits,
+  countsLate,
+  endsLanes,
+  makesRules,
+  removesRules,
+  slowEffects,
+  startsLanes,
+  type PacketEffects,
+  type Packets,
+} from "../network/packet-rules.ts";
+
+const answerKinds = ["none", "error", "nothing"] as const;
+
+interface Settings {
+  readonly answers?: (typeof answerKinds)[number] | undefined;
+  /** Milliseconds. */
+  readonly delay?: number | undefined;
+}
+
+/** Port 53, and 853 for DNS over TLS. */
+const answers = ["udp sport 53", "tcp sport { 53, 853 }"];
+const questions = ["udp dport 53", "tcp dport { 53, 853 }"];
+
+/**
+ * Rewrites a response: overwrites its response code and sets its record count to 0; resolvers ignore the trailing
+ * bytes. A checksum of 0 means "no checksum", which only IPv4 allows, so responses over TCP and IPv6 are dropped
+ * instead.
+ */
+const answersBy = (code: number): readonly string[] => [
+  `meta nfproto ipv4 meta l4proto udp counter @th,80,16 set ${0x8180 + code} @th,112,16 set 0 @th,48,16 set 0 accept`,
+  "counter drop",
+];
+
+function effectsOf(key: string, { answers: kind = "none", delay }: Settings): PacketEffects {
+  if (delay !== undefined) return slowEffects(key, { delay });
+  return { arriving: { none: ["counter drop"], error: answersBy(2), nothing: answersBy(3) }[kind] };
+}
+
+function packetsOf({ delay }: Settings): Packets {
+  return { hosts: delay === undefined ? "itself" : "everybody", on: delay === undefined ? answers : questions };
+}
+
+const words = {
+  none: "queries get no response",
+  error: "every query fails (SERVFAIL)",
+  nothing: "no name exists (NXDOMAIN)",
+};
+
+/** DNS responses are changed in transit; the name servers and the caches of programs keep working. */
+export default changesMachines<Settings>({
+  summary: "makes DNS fail or slow on machines",
+  description:
+    "Affects all programs and containers on the machines. Names that they have cached, and those in /etc/hosts, still resolve.",
+  undoneBy: "removing the rules that drop or change responses",
+  example: { for: "1m", select: { zone: "any" }, answers: "error" },
+  schema: z.strictObject({
+    answers: z
+      .enum(answerKinds)
+      .optional()
+      .describe(
+        "`none`, the default, makes lookups time out; `error` fails them at once with SERVFAIL; `nothing` answers that the name does not exist",
+      ),
+    delay: positiveDuration.optional().describe("Instead of `answers`: names resolve, but with this delay"),
+  }),
+  sparesZone: true,
+  traits: { wording: { clause: "DNS was disrupted on {targets}" } },
+  settings: z.object({ answers: z.enum(answerKinds).optional(), delay: z.number().optional() }),
+
+  scripts(settings, { key }) {
+    const { delay } = settings;
+    const effects = effectsOf(key, settings);
+    return {
+      check: `${checksRules(effects)}${delay === undefined ? "" : `${checksDefaultRoute("the key answers needs none")}${checksLanes(key, { delay }, "the key answers does not need it")}`}`,
+      begin: `${makesRules(key, packetsOf(settings), effects)}${delay === undefined ? "" : `\n${startsLanes(key, { delay }, undefined)}`}`,
+      restore: `${removesRules(key)}\n${delay === undefined ? "" : endsLanes(key)}`,
+      seen: `${countsHits(key, { absent: "names resolve", knocks: "timeout 1 getent ahosts firedrill.invalid.", ...(delay !== undefined && { more: countsLate(key) }) })}
+if [ "$hits" = 0 ]; then echo 'not no DNS lookup has been made yet'; else echo "took $hits responses were delayed, changed or dropped"; fi`,
+    };
+  },
+
+  says: ({ answers: kind = "none", delay }, names) =>
+    `make DNS fail on ${names}: ${delay === undefined ? words[kind] : `responses are delayed by ${formatDuration(delay)}`} (undone by removing the rules, which the machine does itself if necessary)`,
+
+  objections: ({ answers: kind, delay }) =>
+    kind !== undefined && delay !== undefined ? ["give answers or delay, not both"] : [],
+});

@@ -1,0 +1,121 @@
+import { z } from "zod";
+import { formatDuration } from "../../../../scenarios/duration.ts";
+import { share } from "../../../../scenarios/select.ts";
+import { positiveDuration } from "../../../../scenarios/values.ts";
+import { changesMachines } from "../changes/change.ts";
+import {
+  neverOnNetwork,
+  othersThan,
+  peersOf,
+  peersSchema,
+  peersShape,
+  portsSchema,
+  withOtherAddresses,
+  type Peers,
+  type PeersSelect,
+} from "../network/network-peers.ts";
+import {
+  bitRate,
+  checksDefaultRoute,
+  checksLanes,
+  checksNames,
+  checksRules,
+  countsHits,
+  countsLate,
+  endsLanes,
+  knocksAt,
+  makesRules,
+  onPorts,
+  removesRules,
+  slowEffects,
+  startsLanes,
+  type Slowness,
+} from "../network/packet-rules.ts";
+
+interface Settings extends Slowness, Partial<Peers> {
+  readonly ports?: readonly number[] | undefined;
+  /**
+   * Without peers: the addresses or names of the platform's other machines. Traffic to them shows whether the fault
+   * took effect.
+   */
+  readonly known?: readonly string[] | undefined;
+}
+
+const usualDelayMs = 200;
+const withDefault = ({ delay, jitter, loss, duplicates, bandwidth }: Slowness): Slowness =>
+  (delay ?? jitter ?? loss ?? duplicates ?? bandwidth) === undefined
+    ? { delay: usualDelayMs }
+    : { delay, jitter, loss, duplicates, bandwidth };
+
+export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonly number[] }, Settings>({
+  summary: "delays, drops, duplicates or throttles packets on machines",
+  description:
+    "Affects outgoing packets; loss and bandwidth also affect incoming ones. Container traffic is included. The SSH connection of firedrill is not affected.",
+  undoneBy: "removing the queues and rules that it created",
+  involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
+  example: { for: "1m", select: { role: "etcd", zone: "any" }, loss: "10%" },
+  schema: z.strictObject({
+    delay: positiveDuration
+      .optional()
+      .describe("How long each outgoing packet is delayed; `200ms` if no other effect is given"),
+    jitter: positiveDuration.optional().describe("How much the delay varies, up and down"),
+    loss: share.optional().describe("The share of packets to drop, in each direction"),
+    duplicates: share.optional().describe("The share of packets to send twice"),
+    bandwidth: bitRate.optional().describe("The bandwidth limit, such as `10mbit`, in each direction"),
+    peers: peersSchema
+      .optional()
+      .describe("Only traffic between the selected machines and these; defaults to all traffic"),
+    ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
+  }),
+  traits: { wording: { clause: "{targets} had {its|their} network degraded" } },
+  settings: z.object({
+    delay: z.number().optional(),
+    jitter: z.number().optional(),
+    loss: share.optional(),
+    duplicates: share.optional(),
+    bandwidth: bitRate.optional(),
+    ports: portsSchema.optional(),
+    hosts: peersShape.hosts.exactOptional(),
+    peerNames: peersShape.peerNames.exactOptional(),
+    known: peersShape.hosts.optional(),
+  }),
+
+  settle({ delay, jitter, loss, duplicates, bandwidth, ports, peers, ...spec }, context, targets) {
+    const own = Object.entries({ delay, jitter, loss, duplicates, bandwidth, ports }).filter(
+      ([, value]) => value !== undefined,
+    );
+    return { ...Object.fromEntries(own), ...(peers && peersOf(spec, peers, targets, context)) };
+  },
+
+  around: async ({ hosts }, context, targets) =>
+    hosts ? { hosts: await withOtherAddresses(hosts, targets, context) } : { known: othersThan(targets, context) },
+
+  scripts({ hosts, known, ports, ...settings }, { key }) {
+    const slowness = withDefault(settings);
+    const effects = slowEffects(key, slowness);
+    return {
+      check: `${checksRules(effects)}${"peers" in settings ? "" : checksDefaultRoute("name the peers in the drill, such as peers: { role: etcd }")}\n${checksLanes(key, slowness, "loss and bandwidth work without it")}`,
+      preflight: checksNames(hosts),
+      begin: `${makesRules(key, { hosts: hosts ?? "everybody", known, on: onPorts(ports) }, effects)}\n${startsLanes(key, slowness, hosts)}`,
+      restore: `${removesRules(key)}\n${endsLanes(key)}`,
+      seen: `${countsHits(key, { absent: "the network is not slowed down", knocks: knocksAt(hosts ?? known, ports), more: countsLate(key) })}
+if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "took $hits packets were affected"; fi`,
+    };
+  },
+
+  ports: ({ ports }) => ports,
+
+  objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
+
+  says({ peerNames, ports, ...settings }, names) {
+    const { delay, jitter, loss, duplicates, bandwidth } = withDefault(settings);
+    const how = [
+      delay !== undefined && `${formatDuration(delay)} late`,
+      jitter !== undefined && `up to ${formatDuration(jitter)} early or late`,
+      loss !== undefined && `${loss} lost`,
+      duplicates !== undefined && `${duplicates} duplicated`,
+      bandwidth !== undefined && `at most ${bandwidth}/s`,
+    ].filter((one) => one !== false);
+    return `slow down the network of ${names}${peerNames === undefined ? "" : ` with ${peerNames}`}${ports ? ` on port ${ports.join(", ")}` : ""}: packets ${how.join(", ")} (undone by removing queues and rules, which the machine does itself if necessary)`;
+  },
+});

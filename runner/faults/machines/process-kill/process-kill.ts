@@ -1,0 +1,215 @@
+import { z } from "zod";
+import type { FaultPlan } from "../../../core/index.ts";
+import { defineFault, machineSelects, type InjectContext } from "../../../kinds/index.ts";
+import { MachineUnreachable } from "../../../platform/index.ts";
+import { changeKey } from "../changes/change.ts";
+import { choosePlaces, placeNames, portsByTarget, refusalsOf } from "../selection/targets.ts";
+import {
+  findsProcesses,
+  identityLibrary,
+  notRunning,
+  placedProcessSchema,
+  processSchema,
+  type HitProcesses,
+  type ProcessRef,
+} from "../selection/processes.ts";
+import { footprintSchema } from "../selection/process-tree.ts";
+import { machineRef } from "../../undo-records.ts";
+
+const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
+/** By target: which processes are selected, and the PID, start time and name of each at planning time. */
+const beforeSchema = z.record(
+  z.string(),
+  z.object({
+    process: placedProcessSchema,
+    processes: z.array(z.string()),
+    footprint: footprintSchema,
+    services: z.string().optional(),
+  }),
+);
+
+export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
+  summary: "kills processes, for their supervisor to restart",
+  description:
+    "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill is refused.",
+  example: { process: { unit: "payments.service" }, select: { pick: 1 } },
+  schema: z.strictObject({
+    process: processSchema
+      .optional()
+      .describe("The processes on the selected machines; defaults to the selected etcd members"),
+    restartedBy: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("What restarts them, if the plan cannot find out, such as `a loop in our image`"),
+  }),
+  selects: machineSelects,
+  permissions: { iam: [] },
+  needs: ["reach"],
+  sparesZone: true,
+  traits: { wording: { participle: "killed" } },
+
+  async plan(spec, context) {
+    const chosen = await choosePlaces(
+      spec,
+      context,
+      { process: spec.process },
+      (process) => `${findsProcesses(process!)}\n${findsRestarters(spec.restartedBy === undefined)}`,
+    );
+    const { targets, places } = chosen;
+    const restarters = [...new Set(places.flatMap(({ facts }) => facts["restarter"] ?? spec.restartedBy ?? []))];
+    return {
+      targets: targets.map((target) => ({ ...target, silenced: true as const })),
+      says: `kill ${placeNames(chosen)} (SIGKILL, not undone: ${restarters.join(", ") || "nothing"} restarts ${targets.length === 1 ? "it" : "them"})`,
+      undo: null,
+      settings: { places: places.map(({ target, machine }) => ({ target, machine })) },
+      before: Object.fromEntries(
+        places.map(({ target, process, processes, footprint, facts: { services } }) => [
+          target,
+          { process, processes, footprint, ...(services !== undefined && { services }) },
+        ]),
+      ),
+      ports: portsByTarget(places),
+      objections: refusalsOf(places),
+    };
+  },
+
+  async inject(plan, context) {
+    await Promise.all(placesOf(plan).map((place) => kill(place, context)));
+  },
+
+  async observe(plan, { world, run, signal }) {
+    const machines = await world.machines();
+    return Promise.all(
+      placesOf(plan).map(async ({ target, name, machine, processes }) => {
+        const { took, says } = await machines.see(
+          machine,
+          { key: changeKey(run.id, target), seen: seenToEnd(processes) },
+          { signal },
+        );
+        return { id: target, took, says: `${name} ${says}` };
+      }),
+    );
+  },
+
+  missing: (plan, context) => notRunning(placesOf(plan), context),
+});
+
+interface ProcessesToKill extends HitProcesses {
+  readonly name: string;
+  readonly processes: readonly string[];
+}
+
+function placesOf({ targets, settings, before }: FaultPlan): ProcessesToKill[] {
+  const known = beforeSchema.parse(before);
+  const { places } = settingsSchema.parse(settings);
+  return targets.map(({ id, name }) => ({
+    target: id,
+    name,
+    machine: places.find(({ target }) => target === id)!.machine,
+    ...known[id]!,
+  }));
+}
+
+const each = (processes: readonly string[], work: string): string => `while read -r pid since comm; do
+  ${work}
+done <<'firedrill-end'
+${processes.join("\n")}
+firedrill-end`;
+
+/** One call for all: a parent that outlives its children even briefly would start new ones. */
+const killing = (processes: readonly string[]): string => `${identityLibrary}
+there=
+${each(processes, 'if runs "$pid" "$since"; then there="$there $pid"; fi')}
+[ -n "$there" ] || { echo gone; exit; }
+kill -KILL $there && exit
+${each(processes, 'if runs "$pid" "$since" && ! kill -0 "$pid"; then exit 1; fi')}`;
+
+const seenToEnd = (processes: readonly string[]): string => `${identityLibrary}
+${each(processes, 'if runs "$pid" "$since"; then echo "not is still running ($comm, $pid)"; exit; fi')}
+echo 'took has exited'`;
+
+/** Kills exactly these processes, never one that has reused a PID. */
+async function kill(
+  { target, name, machine, processes }: ProcessesToKill,
+  { world, signal, strike, spare, note }: InjectContext,
+): Promise<void> {
+  const machines = await world.machines();
+  const once = (): Promise<string> => machines.act(machine, killing(processes), { signal });
+  const said = await strike([target], async () => {
+    try {
+      return await once();
+    } catch (error) {
+      if (!(error instanceof MachineUnreachable)) throw error;
+      // The connection may have depended on the process that was killed.
+      note(`retrying: ${error.message}`);
+      return (await once()).replace("gone", "");
+    }
+  });
+  if (said !== "gone") return;
+  spare([target], "it had already exited");
+  note(`${name} exited before it could be killed`);
+}
+
+/**
+ * Shell functions that find what restarts a killed process; they need `processLibrary`. `restarter <pid> <all>` prints
+ * what would, if known, when all of these processes are killed at once.
+ *
+ * A unit or container is only restarted when its main process exits. Inits such as tini exit with their child.
+ */
+const restartLibrary = `
+name_of() { read -r name 2>/dev/null < "/proc/$1/comm" && echo "$name"; }
+is_among() { case " $2 " in *" \${1:-none} "*) ;; *) return 1 ;; esac; }
+first_inside() { [ "$(awk '/^NSpid:/ && NF > 2 { print $NF }' "/proc/$1/status" 2>/dev/null)" = 1 ]; }
+ends_container() {
+  first_inside "$1" && return
+  first=$(parent_of "$1") && first_inside "$first" || return 1
+  case $(name_of "$first") in tini | docker-init | dumb-init | catatonit) ;; *) return 1 ;; esac
+}
+by_container() {
+  ends_container "$1" || return 1
+  if grep -q kubepods "/proc/$1/cgroup"; then echo 'its kubelet'; return; fi
+  container=$(grep -oE '[0-9a-f]{64}' "/proc/$1/cgroup" | tail -n 1)
+  [ -n "$container" ] || return 1
+  for tool in docker podman nerdctl; do
+    said=$($tool inspect "$container" 2>/dev/null | tr -d ' \\n\\t') || continue
+    policy=$(echo "$said" | grep -oE '("RestartPolicy":\\{"Name"|restart\\.policy"):"(always|unless-stopped|on-failure)' | head -n 1)
+    if [ -n "$policy" ]; then echo "$tool (restart: \${policy##*\\"})"; return; fi
+  done
+  return 1
+}
+by_unit() {
+  unit=$(unit_of "$1")
+  [ -n "$unit" ] && is_among "$(systemctl show --property=MainPID --value "$unit" 2>/dev/null)" "$2" || return 1
+  case $(systemctl show --property=Restart --value "$unit") in always | on-failure | on-abnormal | on-abort) echo "$unit" ;; *) return 1 ;; esac
+}
+by_parent() {
+  parent=$(name_of "$(parent_of "$1")")
+  case $parent in runsv | s6-supervise | supervise | supervisord | supervise-daemo) echo "$parent" ;; *) return 1 ;; esac
+}
+# Patroni detaches the server that it starts, so only their unit connects the two.
+by_patroni() {
+  unit=$(unit_of "$1")
+  [ -n "$unit" ] && [ "$(name_of "$1")" = postgres ] || return 1
+  [ "$(name_of "$(systemctl show --property=MainPID --value "$unit" 2>/dev/null)")" = patroni ] && echo Patroni
+}
+restarter() { by_container "$1" || by_unit "$1" "$2" || by_parent "$1" || by_patroni "$1"; }`;
+
+/** Runs after `findsProcesses`, and reports the fact `restarter`. With `refuses`, refuses if there is none. */
+const findsRestarters = (refuses: boolean): string => `${restartLibrary}
+all=$(echo $(pids))
+restarters=
+for pid in $all; do
+  # It dies and is restarted with its parent.
+  if is_among "$(parent_of "$pid")" "$all"; then continue; fi
+  if one=$(restarter "$pid" "$all"); then
+    case $restarters in *"$one"*) ;; *) restarters="$restarters\${restarters:+, }$one" ;; esac
+  ${
+    refuses
+      ? `else
+    echo "refused: found nothing that would restart $(name_of "$pid") ($pid); if something does, name it with restartedBy"
+  `
+      : ""
+  }fi
+done
+[ -z "$restarters" ] || echo "fact: restarter $restarters"`;

@@ -1,0 +1,39 @@
+/** What else a fault on a part of a mesh affects. */
+import { count, listed, type FaultPlan, type Pod } from "../../../core/index.ts";
+import { podTarget, type ControlPlane, type PlanContext } from "../../../kinds/index.ts";
+import { meshFacts } from "../../../platform/index.ts";
+import { denial } from "../../../undoing/index.ts";
+import { podNames } from "../../kubernetes/objects/pods.ts";
+
+/** Adds the pods behind a ztunnel to a plan, so that the guard counts them. */
+export function withCutOff(plan: FaultPlan, pods: readonly Pod[]): FaultPlan {
+  return {
+    ...plan,
+    says: `${plan.says}; that cuts off ${count(pods.length, "pod")} on the same node: ${podNames(pods)}`,
+    bystanders: pods.map((pod) => ({ ...podTarget(pod), roles: ["pods"], survives: true, isCutOff: true })),
+    alsoHit: pods.map(({ name }) => name),
+  };
+}
+
+/** Adds to a plan that it affects the whole mesh. The control plane's opt-in covers that, but `deny` still applies. */
+export function withWholeMesh(plan: FaultPlan, { mesh, served }: ControlPlane, context: PlanContext): FaultPlan {
+  const namespaces = [...new Set(served.map(({ namespace }) => namespace))].sort();
+  const labelsOf = new Map(context.inventory.kubernetes?.namespaces.map(({ name, labels }) => [name, labels]));
+  const denied = Map.groupBy(served, ({ name, namespace, labels, workload }) =>
+    denial(context.world.environment, {
+      names: [name, ...(workload === undefined ? [] : [workload, workload.split("/")[1]!])],
+      namespace,
+      labels: [labels, labelsOf.get(namespace)],
+    }),
+  );
+  denied.delete(undefined);
+  return {
+    ...plan,
+    says: `${plan.says}; this affects the whole mesh (${meshFacts[mesh.kind].title}: ${count(served.length, "pod")} in ${listed(namespaces, 5)})`,
+    meshNamespaces: namespaces,
+    objections: [
+      ...plan.objections,
+      ...[...denied].map(([why, pods]) => `the control plane also serves ${podNames(pods)}, ${why}`),
+    ],
+  };
+}

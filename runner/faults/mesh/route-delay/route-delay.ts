@@ -1,0 +1,28 @@
+import { z } from "zod";
+import { duration } from "../../../../scenarios/schema.ts";
+import { callFailures } from "../../../core/index.ts";
+import { defineFault, inNamespaces } from "../../../kinds/index.ts";
+import { routeFault, routeShape } from "../routes/route-fault.ts";
+
+const { permissions } = routeFault;
+
+export default defineFault({
+  ...routeFault,
+  summary: "makes the mesh delay a share of a Service's requests",
+  description:
+    "A VirtualService delays them itself. An HTTPRoute sends them through the helper pod, so they arrive with its identity.",
+  example: { delay: "1s", share: "20%", for: "1m", select: { namespace: "shop", owner: "deployment/web" } },
+  schema: z.strictObject({
+    delay: duration
+      .refine((ms) => ms >= 100 && ms <= 30_000, { error: "give a delay from 100ms to 30s" })
+      .default(1_000)
+      .describe("How long each of them is delayed, from 100ms to 30s"),
+    ...routeShape,
+  }),
+  permissions: { ...permissions, rbac: [...permissions.rbac!, inNamespaces("", ["services"], ["create"])] },
+  traits: {
+    hasSetup: true,
+    failsRequests: [callFailures.noResponse, callFailures.timeout],
+    wording: { clause: "the mesh delayed requests to {targets}" },
+  },
+});

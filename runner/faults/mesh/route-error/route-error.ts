@@ -1,0 +1,17 @@
+import { z } from "zod";
+import { defineFault } from "../../../kinds/index.ts";
+import { routeFault, routeShape } from "../routes/route-fault.ts";
+import { errorStatus } from "../routes/rules.ts";
+
+export default defineFault({
+  ...routeFault,
+  summary: "makes the mesh fail a share of a Service's requests",
+  description: "They get status 500 without reaching a pod, by the mesh's own HTTPRoute or VirtualService.",
+  example: { share: "20%", for: "1m", select: { namespace: "shop", owner: "deployment/web" } },
+  schema: z.strictObject(routeShape),
+  traits: {
+    hasSetup: true,
+    failsRequests: [String(errorStatus)],
+    wording: { clause: "the mesh injected errors into requests to {targets}" },
+  },
+});

@@ -1,0 +1,252 @@
+// All that `route-error` and `route-delay` have in common.
+import { isDeepStrictEqual } from "node:util";
+import { z } from "zod";
+import { share } from "../../../../scenarios/select.ts";
+import { messageOf } from "../../../core/index.ts";
+import { inNamespaces, inventoryRules, workloadSelects, type Fault, type FaultContext } from "../../../kinds/index.ts";
+import {
+  groupOf,
+  policyTypes,
+  resources,
+  routeKinds,
+  routeResource,
+  writtenRouteTypes,
+  type RouteType,
+} from "../../../platform/index.ts";
+import {
+  alreadyAnnotated,
+  annotationsFor,
+  isOwn,
+  kubectl,
+  lookUntilFound,
+  noAnnotations,
+  patiently,
+  withoutMarks,
+} from "../../../undoing/index.ts";
+import { objectName, requireAdmitted } from "../../undo-records.ts";
+import {
+  createOnce,
+  hitsAmong,
+  removeHelper,
+  sendRequests,
+  startHelper,
+  wasDiverted,
+  type HelperPlan,
+} from "./helper.ts";
+import { planRoutes, type RouteSettings } from "./plan.ts";
+import {
+  editsOf,
+  leftSchema,
+  newRoute,
+  recordSchema,
+  rulesKeyOf,
+  rulesOf,
+  type RouteEdit,
+  type RouteObject,
+} from "./record.ts";
+import { errorStatus, isInForce, withoutFault } from "./rules.ts";
+
+export const routeShape = {
+  share: share
+    .refine((text) => /^([5-9]|\d{2,3})%$/.test(text), {
+      error: "give a whole percentage of 5% or more: a smaller share takes too many requests to see",
+    })
+    .default("20%")
+    .describe("The share of the requests, from 5%"),
+  service: z.string().min(1).optional().describe("The name of the Service, if the workload has several"),
+  port: z.int().min(1).max(65_535).optional().describe("The Service's port, if it has several"),
+  path: z
+    .string()
+    .regex(/^\/[!-~]*$/, { error: "give a path such as /health" })
+    .optional()
+    .describe("What is requested to see the effect; by default the path of the readiness probe. All paths are hit"),
+};
+
+/** Of the seven that a batch is expected to have. One or two may be chance. */
+const minHits = 3;
+
+function ruleFor(type: RouteType) {
+  const resource = routeResource(type);
+  const isWritten = writtenRouteTypes.some((one) => one === type);
+  return inNamespaces(
+    groupOf(resource),
+    [resource.name],
+    isWritten ? ["create", "delete", "get", "list", "patch"] : ["list"],
+  );
+}
+
+export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "schema"> = {
+  undoneBy: "restoring the Service's routes and deleting the helper pod",
+  notes: [
+    "Needs Linkerd 2, Istio with sidecars, or Istio ambient with a waypoint. Only callers in the mesh are affected, so give probes `mesh: true`.",
+    "A helper pod from the observers' image joins the mesh, and has to see the effect in its own requests.",
+    "Of the optional rights, it needs those for your mesh's routes. The built-in `admin` role usually lacks them.",
+  ],
+  selects: workloadSelects,
+  needs: ["kubernetes"],
+  undoWithinMs: 120_000,
+  permissions: {
+    iam: [],
+    rbac: [
+      ...inventoryRules,
+      inNamespaces("", ["pods", "services"], ["get"]),
+      inNamespaces("", ["pods/proxy"], ["create"]),
+      inNamespaces("", ["events"], ["list"]),
+      inNamespaces("discovery.k8s.io", ["endpointslices"], ["list"]),
+      inNamespaces("batch", ["jobs"], ["create", "delete", "get", "list"]),
+    ],
+    // Which of them it needs depends on the mesh, so its plan checks that.
+    optionalRbac: [
+      ...(Object.keys(routeKinds) as RouteType[]).map(ruleFor),
+      ...policyTypes.map(({ group, name }) => inNamespaces(group, [name], ["list"])),
+      inNamespaces("", ["serviceaccounts"], ["get"]),
+      inNamespaces("", ["services"], ["create"]),
+    ],
+  },
+
+  plan: planRoutes,
+
+  claims(undoRecord) {
+    const { namespace, service, routes } = recordSchema.parse(undoRecord);
+    return routes.map(({ name = service }) => `route ${name} in ${namespace}`);
+  },
+
+  async preflight({ undo }, context) {
+    const record = recordSchema.parse(undo);
+    const client = await context.world.kubernetes();
+    const options = { signal: context.signal, dryRun: true };
+    for (const edit of editsOf(record, objectName(record.fault, context))) {
+      const { ref, type, uid, isNew, before, after } = edit;
+      const merge = (rules: unknown) => () =>
+        client.merge(ref, { metadata: { uid }, spec: { [rulesKeyOf(type)]: rules } }, options);
+      const create = () => client.create(ref.resource, ref.namespace, newRoute(edit, record, {}), options);
+      if (!isNew) await requireAdmitted("its undo", merge(before), context);
+      await requireAdmitted("it", isNew ? create : merge(after), context);
+    }
+  },
+
+  async inject({ undo, settings, targets, before }, context) {
+    const record = recordSchema.parse(undo);
+    const { fault, lastsMs, namespace, ...left } = record;
+    const marks = () => annotationsFor(fault, lastsMs, left, context);
+    const owned = await startHelper(
+      record,
+      { ...settings, unverified: before?.["unverified"] } as HelperPlan,
+      marks(),
+      context,
+    );
+    // The helper may have taken minutes to start.
+    const client = await context.world.kubernetes();
+    const ref = { resource: resources.services, namespace, name: record.service };
+    const service = await patiently(context, () => client.find(ref, { signal: context.signal }));
+    if (service?.metadata?.uid !== before?.["uid"])
+      throw new Error(`Service ${record.service} was replaced after planning`);
+    await context.strike(
+      targets.map(({ id }) => id),
+      async () => {
+        for (const edit of editsOf(record, objectName(fault, context))) {
+          if (edit.isNew)
+            await createOnce(edit.ref, newRoute(edit, record, { ...owned, annotations: marks() }), context);
+          else await patiently(context, () => change(edit, fault, marks(), context));
+        }
+      },
+    );
+  },
+
+  async observe({ undo, targets, settings }, context) {
+    const record = recordSchema.parse(undo);
+    const client = await context.world.kubernetes();
+    for (const edit of editsOf(record, objectName(record.fault, context))) {
+      const live = await client.find<RouteObject>(edit.ref, { signal: context.signal });
+      if (!isInForce(rulesOf(edit.type, live), edit))
+        return targets.map(({ id }) => ({
+          id,
+          took: false,
+          says: `${edit.title} was ${live ? "changed" : "deleted"}`,
+        }));
+    }
+    const samples = await sendRequests(record, context);
+    const hits = hitsAmong(samples, record);
+    const says = `${hits} of ${samples.length} requests to Service ${record.service} from inside the mesh ${record.delayMs === undefined ? `got ${errorStatus}` : "were delayed"}`;
+    const took = hits >= minHits || samples.some(wasDiverted);
+    const inForce = hits > 0 || (settings as unknown as HelperPlan).hasCircuitBreaker === true;
+    return targets.map(({ id }) => ({ id, took, inForce, says }));
+  },
+
+  async undo(undoRecord, context) {
+    const record = recordSchema.parse(undoRecord);
+    const [done, failures]: [string[], string[]] = [[], []];
+    // One that can't be restored must not keep the others broken.
+    for (const edit of editsOf(record, objectName(record.fault, context))) {
+      try {
+        if (await restore(edit, record.fault, context))
+          done.push(`${edit.isNew ? "deleted" : "restored"} ${edit.title}`);
+      } catch (error) {
+        context.signal.throwIfAborted();
+        failures.push(`${edit.title}: ${messageOf(error)}`);
+      }
+    }
+    if (failures.length > 0) throw new Error(failures.join("; "));
+    if (await removeHelper(record, done.length > 0, context)) done.push("removed the helper pod");
+    return done.join(", and ") || "nothing to undo: no route has the annotations of this run";
+  },
+
+  fromTags(fault, things) {
+    // A route's own note goes first: whoever may only write Jobs must not choose its rules.
+    const { left, namespace = "" } = things.find(({ type }) => type !== "jobs") ?? things[0]!;
+    return { ...leftSchema.parse(left), fault, lastsMs: 0, namespace };
+  },
+
+  byHand(undoRecord, environment, run) {
+    const record = recordSchema.parse(undoRecord);
+    const own = objectName(record.fault, { run });
+    const commands = editsOf(record, own).map(({ type, ref: { name }, isNew, before }) => {
+      const patch = { metadata: { annotations: noAnnotations }, spec: { [rulesKeyOf(type)]: before } };
+      return isNew ? ["delete", type, name] : ["patch", type, name, "--type=merge", "-p", JSON.stringify(patch)];
+    });
+    return [...commands, ["delete", "job", own]].map((words) => kubectl(environment, "-n", record.namespace, ...words));
+  },
+};
+
+/** Writes the fault and its marks in one patch, and only over the rules that are on record. */
+async function change(edit: RouteEdit, fault: string, annotations: object, context: FaultContext): Promise<void> {
+  const { ref, type, uid, before, after, title } = edit;
+  const { signal } = context;
+  const client = await context.world.kubernetes();
+  const live = await client.find<RouteObject>(ref, { signal });
+  if (live && isOwn(live, fault, context)) return;
+  const { resourceVersion, uid: now, annotations: theirs } = live?.metadata ?? {};
+  if (now !== uid || alreadyAnnotated(title, theirs) || !isDeepStrictEqual(rulesOf(type, live), before))
+    throw new Error(`${title} has changed since the plan was made`);
+  await client.merge(
+    ref,
+    { metadata: { uid, resourceVersion, annotations }, spec: { [rulesKeyOf(type)]: after } },
+    { signal },
+  );
+}
+
+/** @returns whether there was anything to restore */
+async function restore(edit: RouteEdit, fault: string, context: FaultContext): Promise<boolean> {
+  const { ref, type, title, isNew } = edit;
+  const { clock, signal } = context;
+  const client = await context.world.kubernetes();
+  const read = () => client.find<RouteObject>(ref, { signal });
+  const readOwn = async () => [await read()].filter((one) => one && isOwn(one, fault, context));
+  const [own] = await lookUntilFound(clock, signal, readOwn);
+  const live = own ?? (await read());
+  const rules = rulesOf(type, live);
+  const restored = isNew ? [] : withoutFault(rules, edit, objectName(fault, context));
+  const hasFault = !isDeepStrictEqual(restored, rules);
+  if (!own && hasFault) throw new Error(withoutMarks("it"));
+  if (!hasFault) context.hadEnded?.(`${title} was ${live ? "reverted" : "deleted"} by someone else`);
+  else if (isNew ? !isInForce(rules, edit) : !isDeepStrictEqual(restored, edit.before))
+    context.notAsBefore?.(`${title} was changed by someone else`);
+  if (!own) return false;
+
+  const { uid = "", resourceVersion } = own.metadata!;
+  const metadata = { uid, resourceVersion, annotations: noAnnotations };
+  if (isNew) await client.remove(ref, uid, { signal });
+  else await client.merge(ref, { metadata, ...(hasFault && { spec: { [rulesKeyOf(type)]: restored } }) }, { signal });
+  if ((await readOwn()).length > 0) throw new Error("it still has the fault");
+  return true;
+}

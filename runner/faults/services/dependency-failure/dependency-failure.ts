@@ -1,0 +1,137 @@
+import type { Select } from "../../../../scenarios/select.ts";
+import { ExpectedError, type FaultPlan, type UndoRecord } from "../../../core/index.ts";
+import {
+  defineFault,
+  inNamespaces,
+  inventoryRules,
+  machineSelects,
+  podSelects,
+  selectsPods,
+  type Fault,
+  type PlanContext,
+} from "../../../kinds/index.ts";
+import { directDestination } from "./destination.ts";
+import { byPolicy, isPolicyLeft } from "./by-policy.ts";
+import { lapsesInPods, planInPods } from "./pods.ts";
+import { inPods } from "./in-pods.ts";
+import { attemptsIn, dependencyScripts } from "./scripts.ts";
+import { conflictIn, describeFailure, failureSchema, storedFailure, type Failure } from "./settings.ts";
+import { subresource } from "../../kubernetes/containers/ephemeral-containers.ts";
+import { changesMachines } from "../../machines/changes/change.ts";
+import { claimsPods } from "../../undo-records.ts";
+
+const about = {
+  summary: "makes one dependency of pods or machines fail",
+  description:
+    "A Service, a host name or an address range is refused, hangs, doesn't resolve or is slow, for the targets alone. Open connections are hit too, and callers still get their answers.",
+  undoneBy: "removing the packet rules or the NetworkPolicy",
+  notes: [
+    "In pods, it needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
+    "Where that isn't allowed, `mode: hang` uses a NetworkPolicy. The network plugin has to enforce it, no other policy may select the pods for egress, and their image needs a shell with `nc`, `bash` or `curl`. The run is inconclusive if an open connection outlasts the policy.",
+    "On machines, it needs `reach` and nftables, and no rights in Kubernetes.",
+    "The run is inconclusive if no target tries to reach the dependency, if the dependency gets a new address, or if the workload gets a new pod.",
+  ],
+  example: {
+    for: "30s",
+    select: { namespace: "shop", owner: "deployment/web", pick: 1 },
+    to: { host: "db.example.com" },
+    mode: "hang",
+  },
+  schema: failureSchema,
+  sparesZone: true,
+  traits: { hasSetup: true, wording: { clause: "a dependency of {targets} was disrupted" } },
+} satisfies Partial<Fault<Failure>>;
+
+const onMachines = changesMachines<Failure>({
+  ...about,
+  settings: storedFailure,
+  scripts: (failure, { key }) => dependencyScripts(key, failure, directDestination(failure.to)),
+  ports: ({ to }) => (to.port === undefined ? undefined : [to.port]),
+  says: (failure, names) =>
+    `add packet rules to ${names} so that ${describeFailure(failure)} (undone by removing the rules, which the machine does itself if necessary)`,
+  onRestored(output, target, { recordUse }) {
+    const attempts = attemptsIn(output);
+    if (attempts !== undefined) recordUse?.({ ...target, attempts });
+  },
+});
+
+const podPermissions = {
+  iam: [],
+  rbac: [
+    ...inventoryRules,
+    inNamespaces("", ["pods"], ["get", "patch"]),
+    inNamespaces("", ["pods/exec"], ["create", "get"]),
+    inNamespaces("", ["services"], ["get"]),
+    inNamespaces("discovery.k8s.io", ["endpointslices"], ["list"]),
+  ],
+  // The plan tries it, and its refusal says how to grant it.
+  optionalRbac: [{ ...inNamespaces("", [subresource], ["patch"]), neededFor: "dependencies of pods" }],
+};
+
+const meansPods = (select: Select): boolean => selectsPods(select) || select.node !== undefined;
+const hasPods = (record: FaultPlan["undo"] | undefined): boolean => record?.["pods"] !== undefined;
+const hasPolicy = (record: FaultPlan["undo"] | undefined): boolean => record?.["types"] !== undefined;
+const wayOf = (record: UndoRecord | null) => (hasPolicy(record) ? byPolicy : hasPods(record) ? inPods : onMachines);
+
+export default defineFault<Failure>({
+  ...about,
+  involves: ({ select = {} }) => [select, { isUnbounded: true }],
+  selects: [...new Set([...podSelects, ...machineSelects])],
+  permissions: { ...podPermissions, eitherPlatform: true },
+  conditionalPermissions: [
+    {
+      neededFor: "dependencies of pods that can't get packet rules",
+      iam: [],
+      rbac: [inNamespaces("networking.k8s.io", ["networkpolicies"], ["get", "list", "create", "delete"])],
+      whenSet: ({ mode, select = {}, via }) => mode === "hang" && via !== "ephemeral-container" && meansPods(select),
+      whenPlanned: ({ undo }) => hasPolicy(undo),
+    },
+  ],
+  requirements: (select) => (meansPods(select) ? { needs: ["kubernetes"], permissions: podPermissions } : onMachines),
+
+  async plan(spec, context) {
+    const { id, select = {} } = spec;
+    const hitsPods = meansPods(select);
+    const conflict = conflictIn(spec, hitsPods);
+    if (conflict !== undefined) throw new ExpectedError(`fault ${id}: ${conflict}`);
+    if (hitsPods && (select.tags ?? select.leader ?? select.follower) !== undefined)
+      throw new ExpectedError(`fault ${id}: tags, leader and follower select machines, so they don't go with pods`);
+    const plan = await (hitsPods ? planInPods(spec, context) : onMachines.plan(spec, context));
+    return {
+      ...plan,
+      settings: storedFailure.parse(spec),
+      objections: [...plan.objections, ...(hitsPods ? [] : ownWayIn(spec, context))],
+    };
+  },
+
+  claims: claimsPods,
+  preflight: (plan, context) => wayOf(plan.undo).preflight!(plan, context),
+  inject: (plan, context) => wayOf(plan.undo).inject(plan, context),
+
+  async observe(plan, context) {
+    const checks = await wayOf(plan.undo).observe!(plan, context);
+    // Requests need not reach every replica.
+    const counts = storedFailure.parse(plan.settings).requireUse === false || checks.some(({ took }) => took);
+    return checks.map((check) => {
+      if (!check.inForce) return check;
+      return counts ? { ...check, took: true } : { ...check, says: `${check.says}, but nothing has tried to use it` };
+    });
+  },
+
+  finalCheck: async (plan, context) => (hasPods(plan.undo) ? lapsesInPods(plan, context) : []),
+  undo: (record, context) => wayOf(record).undo!(record, context),
+  fromTags: (fault, things) =>
+    (things.some(isPolicyLeft) ? byPolicy : things[0]?.type === "pods" ? inPods : onMachines).fromTags!(fault, things),
+  reaches: (record, environment) => (hasPods(record) ? [] : onMachines.reaches!(record, environment)),
+  byHand: (record, environment, run) => wayOf(record).byHand!(record, environment, run),
+});
+
+/** ssh calls the machine, and callers are spared. An agent or a kubelet calls out, like any application. */
+function ownWayIn({ to: { cidr, host = "", port } }: Failure, { world }: PlanContext): string[] {
+  const { ssm, kubernetes } = world.environment.reach ?? {};
+  if (!(ssm ?? kubernetes) || ![undefined, 53, 443, 6443].includes(port)) return [];
+  if (cidr === undefined && !(ssm && /^(ssm|ssmmessages|ec2messages)\./i.test(host))) return [];
+  return [
+    `${cidr ?? host} may include what ${ssm ? "the SSM agent" : "the kubelet"} needs, through which the fault is undone; name the dependency's own host or port, or use reach.ssh`,
+  ];
+}

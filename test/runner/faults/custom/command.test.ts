@@ -1,0 +1,218 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { inOwnFolder } from "../../../../runner/environment/command-settings.ts";
+import command from "../../../../runner/faults/custom/command/command.ts";
+import { markedIn } from "../../../../runner/undoing/index.ts";
+import { sampleEnvironment } from "../../sample-platform.ts";
+import { FakeAws } from "../aws/fake-aws.ts";
+import { injected, planned, underTest, type UnderTest } from "../fault-under-test.ts";
+import { scratchFolder } from "../../scratch.ts";
+
+/** On a platform whose environment file names these commands. */
+function named(commands: object, more: object = {}): UnderTest {
+  const aws = new FakeAws();
+  return underTest(command, aws, { ...aws.world(), environment: sampleEnvironment({ commands, ...more }) });
+}
+
+describe("command", () => {
+  const power = { run: "power-off", select: { role: "etcd", names: ["peer-2", "peer-3"] } };
+
+  it("passes the selected targets to the command and to the guard", async () => {
+    const [one, plan] = await planned(command, power);
+    assert.equal(
+      plan.says,
+      "run power-off: /ops/power.sh off i-2 i-3 on peer-2, peer-3 (undone: /ops/power.sh on i-2 i-3)",
+    );
+    assert.deepEqual(
+      plan.targets.map(({ id, etcdMember }) => [id, etcdMember]),
+      [
+        ["i-2", "222"],
+        ["i-3", "333"],
+      ],
+    );
+    assert.equal(plan.unobservable, undefined);
+    assert.deepEqual(await one.took(plan), [false, false]);
+    await one.inject(plan);
+    assert.deepEqual(one.struck, ["i-2", "i-3"]);
+    assert.deepEqual(
+      await one.observe(plan),
+      ["i-2", "i-3"].map((id) => ({ id, took: true, inForce: true, says: "/ops/power.sh is-off i-2 i-3 says yes" })),
+    );
+    assert.equal(await one.undo(plan), "ran /ops/power.sh on i-2 i-3");
+    assert.deepEqual([...one.aws.commands.off], []);
+  });
+
+  it("marks each target, so that another fault can run it on others meanwhile", async () => {
+    const marked: string[] = [];
+    const inject: typeof command.inject = (plan, context) =>
+      command.inject(plan, { ...context, amend: async (record) => void marked.push(...markedIn(record)) });
+    await injected({ ...command, inject }, power);
+    assert.deepEqual(marked, ["i-2 by command power-off", "i-3 by command power-off"]);
+  });
+
+  describe("with several targets", () => {
+    type Check = (isOff: boolean[]) => number;
+    const all: Check = (isOff) => (isOff.every(Boolean) ? 0 : 1);
+    const any: Check = (isOff) => (isOff.some(Boolean) ? 0 : 1);
+
+    /** @param misses the action that exits with 0, but leaves out the last target */
+    function scripted(check: Check, misses?: "off" | "on"): UnderTest {
+      const aws = new FakeAws();
+      const client = aws.commands.client();
+      const run: typeof client.run = async (call, options) =>
+        call.words[1] === "is-off"
+          ? { exitCode: check(call.words.slice(2).map((id) => aws.commands.off.has(id))), said: "" }
+          : client.run(call.words[1] === misses ? { ...call, words: call.words.slice(0, -1) } : call, options);
+      return underTest(command, aws, { ...aws.world(), commands: async () => ({ ...client, run }) });
+    }
+
+    for (const [name, check] of Object.entries({ all, any })) {
+      it(`names the one that the undo missed, if inForce asks about ${name} of them`, async () => {
+        const one = scripted(check, "on");
+        const plan = await one.plan(power);
+        await one.inject(plan);
+        await assert.rejects(one.undo(plan), /power-off is still in effect on peer-3/);
+        assert.match((await one.plan(power)).objections.join(), /already in effect on peer-3/);
+      });
+
+      it(`sees no effect on the one that was missed, if inForce asks about ${name} of them`, async () => {
+        const one = scripted(check, "off");
+        const plan = await one.plan(power);
+        await one.inject(plan);
+        assert.deepEqual(await one.took(plan), [true, false]);
+      });
+    }
+
+    for (const exitCode of [0, 1, 2])
+      it(`works with a check that needs both, and exits with ${exitCode} for one alone`, async () => {
+        const one = scripted((isOff) => (isOff.length === 2 ? all(isOff) : exitCode));
+        const plan = await one.plan(power);
+        assert.deepEqual(plan.objections, []);
+        await one.inject(plan);
+        assert.deepEqual(await one.took(plan), [true, true]);
+        await one.undo(plan);
+      });
+
+    it("says if inForce can't tell fixed targets apart, which it can with $names", async () => {
+      const says = async (...inForce: string[]) =>
+        (await named({ a: { run: ["x"], inForce, hits: power.select } }).plan({ run: "a" })).says;
+      assert.match(await says("x", "is-off"), /can't tell the targets apart, so give it \$names/);
+      assert.doesNotMatch(await says("x", "is-off", "$names"), /apart/);
+    });
+  });
+
+  it("takes a command's fixed machines or pods from the environment file", async () => {
+    const plan = await named({ a: { run: ["x"], hits: { leader: true } } }).plan({ run: "a" });
+    assert.deepEqual(
+      plan.targets.map(({ name, survives }) => [name, survives]),
+      [["peer-1", undefined]],
+    );
+    assert.match(plan.says, /^run a: x on peer-1 \(not undone\)$/);
+    assert.match(plan.unobservable!, /cannot tell whether a took effect: the environment file has no inForce/);
+    const pods = await named({ a: { run: ["x"], hits: { namespace: "shop", owner: "statefulset/db" } } }).plan({
+      run: "a",
+    });
+    assert.deepEqual(
+      pods.targets.map(({ kind, name }) => [kind, name]),
+      [["pod", "db-0"]],
+    );
+  });
+
+  it("says that its targets are unknown if nothing declares them", async () => {
+    const plan = await named({ a: { run: ["x"] } }).plan({ run: "a" });
+    assert.deepEqual(plan.targets, []);
+    assert.match(plan.says, /no limit applies to it, because the environment file does not say what it hits \(hits\)/);
+  });
+
+  const refused: [name: string, commands: object, spec: Record<string, unknown>, says: RegExp][] = [
+    [
+      "a command that the environment file does not name",
+      { a: { run: ["x"] } },
+      { run: "constructor" },
+      /the environment file has no command constructor; it has a \(commands\)/,
+    ],
+    [
+      "a selection that the command would not hear of",
+      { a: { run: ["x"] } },
+      { run: "a", select: { role: "etcd" } },
+      /takes no targets, so a drill can't select any; remove select/,
+    ],
+    [
+      "a command that is told what to hit, and is not",
+      { a: { run: ["x", "$names"] } },
+      { run: "a" },
+      /command a needs targets; choose them with select/,
+    ],
+  ];
+  for (const [name, commands, spec, says] of refused)
+    it(`refuses ${name}`, () => assert.rejects(named(commands).plan(spec), says));
+
+  it("refuses a fault that is already active, and an undo that the watchdog couldn't run", async () => {
+    const one = underTest(command);
+    for (const id of ["i-2", "i-3"]) one.aws.commands.off.add(id);
+    assert.deepEqual((await one.plan(power)).objections, [
+      "power-off is already in effect: the drill would prove nothing",
+    ]);
+    const job = { watchdog: { job: { namespace: "ops", image: "firedrill", serviceAccount: "w" } } };
+    assert.match(
+      (await named({ a: { run: ["x"], undo: ["y"] } }, job).plan({ run: "a" })).objections.join(),
+      /the watchdog of this environment is a Job in the cluster and cannot run the undo command/,
+    );
+  });
+
+  it("refuses a command whose script can't be hashed", async () => {
+    const folder = scratchFolder();
+    execFileSync("mkfifo", [join(folder, "pipe.sh")]);
+    const written = { a: { run: ["sh", "pipe.sh"], timeout: 1_000 } };
+    const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
+    const aws = new FakeAws();
+    const world = { ...aws.world(), environment: { ...sampleEnvironment(), commands } };
+    const { objections } = await underTest(command, aws, world).plan({ run: "a" });
+    assert.match(objections.join(), /^pipe\.sh can't be hashed/);
+  });
+
+  const unreadable: [what: string, file: string, spoil: (path: string) => void, why: string][] = [
+    ["has become a pipe", "helper.sh", (path) => execFileSync("mkfifo", [path]), "helper.sh can't be hashed"],
+    ["fails with an I/O error", "helper", (path) => symlinkSync("/proc/self/mem", path), "EIO"],
+  ];
+  for (const [what, file, spoil, why] of unreadable)
+    it(`runs the undo when a script ${what}, and says what it couldn't check`, async () => {
+      const folder = scratchFolder();
+      const written = { a: { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2", file], timeout: 1_000 } };
+      const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
+      const aws = new FakeAws();
+      const one = underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } });
+      const plan = await one.plan({ run: "a" });
+      await one.inject(plan);
+      assert.deepEqual([...aws.commands.off], ["i-2"]);
+      spoil(join(folder, file));
+      assert.match(
+        await one.undo(plan),
+        new RegExp(`^ran x on .*; its scripts could not be checked for changes: ${why}`),
+      );
+      assert.deepEqual([...aws.commands.off], []);
+    });
+
+  it("runs the environment file's undo, whatever a journal says", async () => {
+    const [one, plan] = await injected(command, power);
+    const forged = { ...plan, undo: { ...plan.undo!, undo: "rm -rf /", marks: { x: {} } } };
+    assert.equal(await one.undo(forged), "ran /ops/power.sh on i-2 i-3");
+    assert.deepEqual(one.notes, [
+      "the undo command for power-off has changed in the environment file: /ops/power.sh on i-2 i-3",
+    ]);
+  });
+
+  it("doesn't call the undo changed in another checkout", async () => {
+    const [one, plan] = await injected(command, power);
+    await one.undo({ ...plan, undo: { ...plan.undo!, undo: "'/my jobs/7/power.sh' on i-2 i-3", marks: { x: {} } } });
+    assert.deepEqual(one.notes, []);
+  });
+
+  it("is not undone while it is still active", async () => {
+    const [one, plan] = await injected(command, power);
+    one.aws.meddle = () => "ignored";
+    await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has finished, but power-off is still in effect/);
+  });
+});
