@@ -18,7 +18,7 @@ import { emptyStream, probesOf, readObservation } from "../runner/judging/stream
 import type { ProbeContext } from "../runner/kinds/probe.ts";
 import { connect } from "../runner/platform/clients.ts";
 import type { EtcdFleet } from "../runner/platform/etcd/client.ts";
-import etcdWrite from "../runner/probes/etcd-write.ts";
+import etcdWrite from "../runner/probes/etcd/etcd-write/etcd-write.ts";
 import { startLocalEtcd, type LocalEtcd } from "../test/e2e/local-etcd.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import { monotonicMs, type Seen } from "./error-bar/witness.ts";

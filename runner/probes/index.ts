@@ -1,12 +1,12 @@
 /** One file per probe, named after its kind. `shared/` holds code that several of them use. */
 import { builtInKind } from "../kinds/index.ts";
-import dns from "./dns.ts";
-import etcdWrite from "./etcd-write.ts";
-import grpc from "./grpc.ts";
-import http from "./http.ts";
-import tcp from "./tcp.ts";
+import dns from "./services/dns/dns.ts";
+import etcdWrite from "./etcd/etcd-write/etcd-write.ts";
+import grpc from "./services/grpc/grpc.ts";
+import http from "./services/http/http.ts";
+import tcp from "./services/tcp/tcp.ts";
 
-export { missingContainersSince } from "./shared/kubernetes/missing-containers.ts";
+export { missingContainersSince } from "./kubernetes/watching/missing-containers.ts";
 
 /** The kinds that an observer's program contains. */
 export const observerKinds = {

@@ -9,7 +9,7 @@ import { checkEtcd } from "../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../runner/consistency/read-history.ts";
 import { noLimit } from "../../runner/consistency/facts.ts";
 import { openFile } from "../../runner/journal/journal-file.ts";
-import etcdConsistency from "../../runner/probes/etcd-consistency.ts";
+import etcdConsistency from "../../runner/probes/etcd/etcd-consistency/etcd-consistency.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { tempFolder, textAt } from "../scratch.ts";
 import { worldFor } from "../world.ts";

@@ -9,7 +9,7 @@ import { connectEtcd } from "../../runner/platform/etcd/client.ts";
 import { createMask, realClock as clock } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
-import { EtcdVoters } from "../../runner/probes/shared/etcd/voters.ts";
+import { EtcdVoters } from "../../runner/probes/etcd/members/voters.ts";
 import { tempFolder, put } from "../scratch.ts";
 import { writeCertificates } from "./certificates.ts";
 import { someEtcds } from "./etcds.ts";

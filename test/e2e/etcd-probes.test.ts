@@ -9,9 +9,9 @@ import { worldFor } from "../world.ts";
 import { eventually } from "../eventually.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
-import etcdMembers from "../../runner/probes/etcd-members.ts";
-import etcdQuorum from "../../runner/probes/etcd-quorum.ts";
-import etcdWrite from "../../runner/probes/etcd-write.ts";
+import etcdMembers from "../../runner/probes/etcd/etcd-members/etcd-members.ts";
+import etcdQuorum from "../../runner/probes/etcd/etcd-quorum/etcd-quorum.ts";
+import etcdWrite from "../../runner/probes/etcd/etcd-write/etcd-write.ts";
 
 const waitMs = 60_000;
 

@@ -8,7 +8,7 @@ import type { EventHistory } from "../../runner/judging/run-history.ts";
 import type { EventOutcomes, ProbeContext } from "../../runner/kinds/probe.ts";
 import { readStream } from "../../runner/platform/events/nats-reader.ts";
 import { failedIn, type RequestWindow } from "../../runner/platform/http/request.ts";
-import events from "../../runner/probes/events.ts";
+import events from "../../runner/probes/data/events/events.ts";
 import { worldFor } from "../world.ts";
 import { makeStream, startLocalNats, type LocalNats } from "./local-nats.ts";
 

@@ -4,7 +4,7 @@ import { parseAllDocuments } from "yaml";
 import { exitCodes } from "../../runner/core/index.ts";
 import type { PreflightContext, ProbeContext } from "../../runner/kinds/probe.ts";
 import type { World } from "../../runner/platform/index.ts";
-import kubeObject from "../../runner/probes/kube-object.ts";
+import kubeObject from "../../runner/probes/kubernetes/kube-object/kube-object.ts";
 import { eventually } from "../eventually.ts";
 import { put, tempFolder } from "../scratch.ts";
 import { worldFor } from "../world.ts";

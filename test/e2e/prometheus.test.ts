@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { realClock, type Answer } from "../../runner/core/index.ts";
 import type { World } from "../../runner/platform/world.ts";
 import { startServer, type TestServer } from "../runner/platform/http/server.ts";
-import { sampleContext } from "../runner/probes/sample-fleet.ts";
+import { sampleContext } from "../runner/probes/aws/sample-fleet.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
 import { worldFor } from "../world.ts";
 import { startLocalPrometheus, type LocalPrometheus } from "./local-prometheus.ts";
-import prometheus from "../../runner/probes/prometheus.ts";
+import prometheus from "../../runner/probes/monitoring/prometheus/prometheus.ts";
 
 describe("probe prometheus, against a real Prometheus", () => {
   let shop: TestServer;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, globSync } from "node:fs";
 import { basename, join } from "node:path";
 import { eventually } from "../eventually.ts";
-import { PaymentsApi } from "../runner/probes/payments-api.ts";
+import { PaymentsApi } from "../runner/probes/data/payments-api.ts";
 import { afterTest, put, root, tempFolder, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill } from "./firedrill.ts";
 

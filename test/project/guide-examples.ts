@@ -22,7 +22,7 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   }));
   assert.deepEqual(
     files.map(({ path }) => path),
-    ["runner/platform/vault.ts", "runner/probes/vault-unsealed.ts", "reports/tap.ts"],
+    ["runner/platform/vault.ts", "runner/probes/security/vault-unsealed/vault-unsealed.ts", "reports/tap.ts"],
   );
   for (const { path, code } of files) put(checkout, path, code);
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))

@@ -18,9 +18,9 @@ describe("the import-direction check", () => {
     ).map(({ file, line, message }) => `${file}:${line} ${message}`);
 
   it("keeps tcp, dns and grpc to the public contract", () => {
-    for (const path of ["tcp", "dns", "grpc"].map((kind) => `runner/probes/${kind}.ts`)) {
+    for (const path of ["tcp", "dns", "grpc"].map((kind) => `runner/probes/services/${kind}/${kind}.ts`)) {
       assert.deepEqual(check({ [path]: textAt(root, path) }), []);
-      const more = `import { time } from "../core/index.ts";\n${textAt(root, path)}`;
+      const more = `import { time } from "../../../core/index.ts";\n${textAt(root, path)}`;
       assert.match(check({ [path]: more }).join(), /may import only that and Node's modules/);
     }
   });

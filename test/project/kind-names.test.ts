@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { checkKindNames } from "../../scripts/kind-names.ts";
 
 describe("the check for names of kinds", () => {
-  const kinds = ["runner/faults/kubernetes/pod-kill/pod-kill.ts", "runner/probes/http.ts"].map((path) => ({
-    path,
-    source: "",
-  }));
+  const kinds = ["runner/faults/kubernetes/pod-kill/pod-kill.ts", "runner/probes/services/http/http.ts"].map(
+    (path) => ({
+      path,
+      source: "",
+    }),
+  );
   const generic = "runner/judging/effect.ts";
 
   for (const [what, path, source, isReported] of [

@@ -3,7 +3,7 @@ import { inWords } from "../../reports/words/report.ts";
 import { judge } from "../../runner/judging/index.ts";
 import { machineSelects, machinesIn, matchMachines, targetOf, type Fault } from "../../runner/kinds/index.ts";
 import type { AskCandidate } from "../../runner/platform/index.ts";
-import roleHolders from "../../runner/probes/role-holders.ts";
+import roleHolders from "../../runner/probes/data/role-holders/role-holders.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import { runDrill, Service, serviceKinds } from "./engine.ts";
 

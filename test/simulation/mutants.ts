@@ -237,14 +237,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: "requests for all nodes go through the proxy of the first",
     seed: 499,
-    file: "runner/probes/shared/kubernetes/node-proxies.ts",
+    file: "runner/probes/services/http/node-proxies.ts",
     code: "sender: senderFrom(node, index, name)",
     instead: "sender: senderFrom(nodes[0]!, index, name)",
   },
   {
     name: "addresses on a lost node count as ready",
     seed: 49,
-    file: "runner/probes/endpoints.ts",
+    file: "runner/probes/kubernetes/endpoints/endpoints.ts",
     code: 'podUid === undefined ? "ready" : standings.pod({ uid: podUid, node, ready: true })',
     instead: '"ready"',
   },
@@ -349,7 +349,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "the pods of a Job make up for those that a Deployment lacks",
     seed: 55,
-    file: "runner/probes/pods-ready.ts",
+    file: "runner/probes/kubernetes/pods-ready/pods-ready.ts",
     code: "good: sum(counted.map(({ good }) => good))",
     instead:
       "good: [...pods.items.values()].filter((pod) => pod.apart && pod.ready).length + sum(counted.map(({ good }) => good))",
@@ -357,14 +357,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a pod counts as ready as long as Kubernetes reports it so",
     seed: 15,
-    file: "runner/probes/shared/kubernetes/standing.ts",
+    file: "runner/probes/kubernetes/watching/standing.ts",
     code: "this.#standings.pod(pod!)",
     instead: 'pod!.ready ? "ready" : "not ready"',
   },
   {
     name: "a frozen container that was started again counts as frozen until the undo",
     seed: 825,
-    file: "runner/probes/shared/kubernetes/standing.ts",
+    file: "runner/probes/kubernetes/watching/standing.ts",
     code: "-Infinity) > struckMs)) return true;",
     instead: "-Infinity) > struckMs)) return false;",
   },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { summaryOf } from "../../../runner/history/summary.ts";
 import { isAborting } from "../../../runner/notifying/notice.ts";
 import type { HttpClient } from "../../../runner/platform/http/client.ts";
-import http from "../../../runner/probes/http.ts";
+import http from "../../../runner/probes/services/http/http.ts";
 import type { Scenario, Slo } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";

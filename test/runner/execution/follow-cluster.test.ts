@@ -5,7 +5,7 @@ import { followCluster } from "../../../runner/execution/follow-cluster.ts";
 import type { Milestone } from "../../../runner/journal/entries.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
 import { rawPod, refused } from "../fake-kubernetes-api.ts";
-import { podTarget, rawNode, rawSlice, sampleClusterApi } from "../probes/sample-cluster.ts";
+import { podTarget, rawNode, rawSlice, sampleClusterApi } from "../probes/kubernetes/sample-cluster.ts";
 
 const web1 = podTarget("web-1", { workload: "deployment/web", node: "node-1" });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { judge } from "../../judged.ts";
-import cloudwatch from "../../../runner/probes/cloudwatch.ts";
+import cloudwatch from "../../../runner/probes/monitoring/cloudwatch/cloudwatch.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { runDrill, Service } from "../engine.ts";
 

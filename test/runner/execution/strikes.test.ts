@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Strikes } from "../../../runner/execution/strikes.ts";
-import { podTarget } from "../probes/sample-cluster.ts";
+import { podTarget } from "../probes/kubernetes/sample-cluster.ts";
 
 describe("the targets hit by an injection", () => {
   const targets = ["a", "b", "c"].map((id) => podTarget(id, { id }));

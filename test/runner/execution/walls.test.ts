@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Answer } from "../../../runner/core/answer.ts";
 import type { Probe } from "../../../runner/kinds/probe.ts";
-import separated from "../../../runner/probes/separated.ts";
+import separated from "../../../runner/probes/security/separated/separated.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";

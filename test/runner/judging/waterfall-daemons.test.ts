@@ -4,7 +4,7 @@ import type { Outage } from "../../../runner/judging/judged-run.ts";
 import type { FaultHistory } from "../../../runner/judging/run-history.ts";
 import { servedSteps } from "../../../runner/judging/waterfall/kubernetes.ts";
 import type { WaterfallInput } from "../../../runner/judging/waterfall/steps.ts";
-import http from "../../../runner/probes/http.ts";
+import http from "../../../runner/probes/services/http/http.ts";
 import { sampleTarget } from "../sample-platform.ts";
 
 describe("the first request through a daemon that was killed", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { z } from "zod";
 import { defineWritesProbe, type Attempt, type WriteStore } from "../../../runner/kinds/index.ts";
 import { worldFor } from "../../world.ts";
-import { openWriting } from "../probes/writing.ts";
+import { openWriting } from "../probes/data/writing.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 /** A store in memory, with ten writes in it. */

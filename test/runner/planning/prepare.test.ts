@@ -8,12 +8,12 @@ import { EtcdFailure } from "../../../runner/platform/etcd/failure.ts";
 import type { EtcdFleet } from "../../../runner/platform/etcd/client.ts";
 import { clientOn } from "../../../runner/platform/kubernetes/client.ts";
 import { QueryRefused } from "../../../runner/platform/network.ts";
-import etcdHash from "../../../runner/probes/etcd-hash.ts";
+import etcdHash from "../../../runner/probes/etcd/etcd-hash/etcd-hash.ts";
 import { waitOutStaleTags } from "../../../runner/undoing/ownership-tags.ts";
-import { sampleClusterApi } from "../probes/sample-cluster.ts";
+import { sampleClusterApi } from "../probes/kubernetes/sample-cluster.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import http from "../../../runner/probes/http.ts";
+import http from "../../../runner/probes/services/http/http.ts";
 import { awsWorld, bareWorld, drillOf, kinds, plainFaults, prepared, stopping, stopWith } from "./prepared.ts";
 
 /** Prepares a drill on three members, of which this many answer each check; the last number repeats. */

@@ -1,15 +1,15 @@
 import type { HitTarget, Probe } from "../../../runner/kinds/index.ts";
-import ecsTasks from "../../../runner/probes/ecs-tasks.ts";
-import nodesReady from "../../../runner/probes/nodes-ready.ts";
-import podsReady from "../../../runner/probes/pods-ready.ts";
-import targetsHealthy from "../../../runner/probes/targets-healthy.ts";
-import workloadAvailable from "../../../runner/probes/workload-available.ts";
+import ecsTasks from "../../../runner/probes/aws/ecs-tasks/ecs-tasks.ts";
+import nodesReady from "../../../runner/probes/kubernetes/nodes-ready/nodes-ready.ts";
+import podsReady from "../../../runner/probes/kubernetes/pods-ready/pods-ready.ts";
+import targetsHealthy from "../../../runner/probes/aws/targets-healthy/targets-healthy.ts";
+import workloadAvailable from "../../../runner/probes/kubernetes/workload-available/workload-available.ts";
 import { rawPod } from "../fake-kubernetes-api.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { zones } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { openOnCluster, put, rawNode, remove } from "./sample-cluster.ts";
-import { askOnce, sampleContext, walks } from "./sample-fleet.ts";
+import { openOnCluster, put, rawNode, remove } from "./kubernetes/sample-cluster.ts";
+import { askOnce, sampleContext, walks } from "./aws/sample-fleet.ts";
 
 const [a, b] = zones;
 const inLostZone = /it depends on .* in eu-west-1a, which a real outage would take too/;

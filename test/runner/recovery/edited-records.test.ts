@@ -6,8 +6,8 @@ import deploymentScale from "../../../runner/faults/kubernetes/deployment-scale/
 import diskFail from "../../../runner/faults/machines/disk-fail/disk-fail.ts";
 import networkCut from "../../../runner/faults/machines/network-cut/network-cut.ts";
 import volumeDetach from "../../../runner/faults/aws/volume-detach/volume-detach.ts";
-import kubeApi from "../../../runner/probes/kube-api.ts";
-import { folderUndo } from "../../../runner/probes/shared/etcd/keys.ts";
+import kubeApi from "../../../runner/probes/kubernetes/kube-api/kube-api.ts";
+import { folderUndo } from "../../../runner/probes/etcd/keyspace/keys.ts";
 import { whyNotToReach } from "../../../runner/undoing/index.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { injected, underTest } from "../faults/fault-under-test.ts";

@@ -10,7 +10,7 @@ import { trialOf } from "../../../../runner/campaigns/margin/trial.ts";
 import type { Clock } from "../../../../runner/core/clock.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import type { HttpClient } from "../../../../runner/platform/http/client.ts";
-import http from "../../../../runner/probes/http.ts";
+import http from "../../../../runner/probes/services/http/http.ts";
 import type { Scenario, Slo } from "../../../../scenarios/schema.ts";
 import { judge } from "../../../judged.ts";
 import { runDrill, Service } from "../../engine.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { prepare } from "../../../../runner/planning/prepare.ts";
-import http from "../../../../runner/probes/http.ts";
+import http from "../../../../runner/probes/services/http/http.ts";
 import type { JudgedSlo } from "../../../../runner/judging/judged-run.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { sloSchema } from "../../../../scenarios/schema.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { asker, type OpenedProbe } from "../../../../runner/execution/ask-probe.ts";
 import type { OpenProbe, Probe } from "../../../../runner/kinds/probe.ts";
 import { valueOfWindow, type Sender } from "../../../../runner/platform/index.ts";
-import http from "../../../../runner/probes/http.ts";
+import http from "../../../../runner/probes/services/http/http.ts";
 import { judge } from "../../../judged.ts";
 import { runDrill, Service } from "../../engine.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";

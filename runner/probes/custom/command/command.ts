@@ -1,0 +1,179 @@
+import { existsSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import { z } from "zod";
+import { formatDuration } from "../../../../scenarios/duration.ts";
+import { runsOnce } from "../../../../scenarios/once.ts";
+import { quoted } from "../../../../scenarios/shell.ts";
+import { ExpectedError, messageOf, timedOut } from "../../../core/index.ts";
+import { commandFor, hasChangedScripts, unhashedScripts, type CommandSettings } from "../../../environment/index.ts";
+import { defineProbe, type CheckResult, type ProbeContext } from "../../../kinds/index.ts";
+import type { CommandsClient } from "../../../platform/index.ts";
+
+const schema = z.strictObject({
+  run: z.string().min(1).describe("Its name under `commands` in the environment file"),
+  expect: z
+    .union([z.string().max(200), z.int()], { error: "give a text of up to 200 characters, or a whole number" })
+    .optional()
+    .describe("Its whole standard output, without surrounding white space. By default, the exit code alone decides"),
+  once: z
+    .literal("after-recovery")
+    .optional()
+    .describe("Runs it only once, when the platform has recovered, within the command's own `timeout`"),
+});
+type Settings = z.output<typeof schema>;
+
+/** Starting a process blocks firedrill for some milliseconds. */
+const minEveryMs = 100;
+const defaultMaxConcurrent = 8;
+/** Output is kept for the first failure with each of this many reasons. */
+const maxReasons = 5;
+/** What shells exit with for a program that isn't executable, or isn't found. */
+const notStartedCodes = [126, 127];
+
+export default defineProbe<Settings>({
+  summary: "runs a check defined in the environment file",
+  isClient: true,
+  description: "Exit code 0 is good; any other, or a timeout, is bad. The report shows the end of its output.",
+  notes: [
+    "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the drill is guarded like one that breaks something.",
+    "A command that can't be started, or exits with 126 or 127, is unknown.",
+    "With `once`, it needs an SLO with `always: true`, which is inconclusive if the command never ran.",
+  ],
+  example: { run: "redis-ping", expect: "PONG" },
+  schema,
+  needs: ["commands"],
+  defaults: { everyMs: 1000, timeoutMs: 5000 },
+  traits: {
+    wording: {
+      failed: "the check command failed",
+      stalled: "the check command stalled",
+      still: "the check command was still failing",
+      fine: "the check command passed",
+    },
+  },
+
+  address: ({ run }, { commands }) => commands?.[run]?.run.map(quoted).join(" "),
+  sideEffect: ({ run }, { commands }) =>
+    commands?.[run]?.readOnly ? undefined : `runs command ${run}, which is not marked readOnly`,
+
+  async preflight(spec, { name, world }) {
+    const command = commandFor("probe", name, spec.run, world.environment);
+    if ((spec.every ?? minEveryMs) < minEveryMs)
+      throw new ExpectedError(
+        `probe ${name} starts a process for each check; give every: ${formatDuration(minEveryMs)} or more`,
+      );
+    const problem =
+      unhashedScripts(command)[0] ??
+      missingScript(command) ??
+      (await (await world.commands()).missing(invocation(command)));
+    if (problem !== undefined)
+      throw new ExpectedError(`probe ${name}: ${problem} (commands.${spec.run} in the environment file)`);
+    return runsOnce(spec) ? { extraMs: command.timeout } : {};
+  },
+
+  async checkOnce(spec, context, signal) {
+    const { client, command } = await connect(spec, context);
+    return check(client, command, spec, signal);
+  },
+
+  async open(spec, context) {
+    const { name, clock, timeoutMs } = context;
+    const { client, command } = await connect(spec, context);
+    const { maxConcurrent = defaultMaxConcurrent } = command;
+    // Includes those that have timed out, until their processes are gone.
+    const running = new Set<Promise<CheckResult>>();
+    const outputs = outputRecorder(context);
+    return {
+      streams: [
+        {
+          name,
+          async check(signal) {
+            if (running.size >= maxConcurrent)
+              return {
+                value: "unknown",
+                why: `earlier checks are still running (maxConcurrent is ${maxConcurrent})`,
+                skipped: true,
+              };
+            const startMs = clock.now();
+            const checking = check(client, command, spec, signal);
+            running.add(checking);
+            const result = await checking.finally(() => running.delete(checking));
+            const isTimeout = signal.aborted && messageOf(signal.reason) === timedOut(timeoutMs);
+            if (isTimeout) outputs.add(startMs, { ...result, value: "bad", why: timedOut(timeoutMs) });
+            else if (!signal.aborted) outputs.add(startMs, result);
+            const { output, ...answer } = result;
+            // A plan has no report to show the output in.
+            const said = context.recordOutput ? undefined : output.at(-1);
+            return answer.why && said ? { ...answer, why: `${answer.why}: ${said}` } : answer;
+          },
+        },
+      ],
+      endBaseline: outputs.forgetReasons,
+      async close() {
+        await Promise.all(running);
+        outputs.finish();
+      },
+    };
+  },
+});
+
+async function connect({ run }: Settings, { name, world }: Pick<ProbeContext, "name" | "world">) {
+  const client = await world.commands();
+  const command = commandFor("probe", name, run, world.environment);
+  if (await hasChangedScripts(command))
+    throw new ExpectedError(`a script of ${run} changed after planning and was not run; run the drill again`);
+  return { client, command };
+}
+
+/** An interpreter that can't find its script exits like a check that failed. */
+function missingScript({ run: [program = "", ...args], folder = "." }: CommandSettings): string | undefined {
+  const [script = ""] = args[0] === "run" ? args.slice(1) : args;
+  const isScript =
+    /^(?:node|deno|bun|k6|python[\d.]*|ruby|perl|(?:ba)?sh)$/.test(basename(program)) &&
+    /^[\w./][\w./-]*\.[a-z]+$/.test(script);
+  return isScript && !existsSync(resolve(folder, script)) ? `there is no script ${script} in ${folder}` : undefined;
+}
+
+function invocation({ run: words, folder = ".", timeout: timeoutMs, secrets }: CommandSettings) {
+  return { words, folder, timeoutMs, secrets };
+}
+
+/** Never throws: what goes wrong on this machine says nothing about the service. */
+async function check(
+  client: CommandsClient,
+  command: CommandSettings,
+  { expect }: Settings,
+  signal: AbortSignal,
+): Promise<CheckResult> {
+  try {
+    const { exit, stdout, output } = await client.capture(invocation(command), signal);
+    if (exit === "timeout") return { value: "bad", why: timedOut(command.timeout), output };
+    if (exit === "cancelled") return { value: "unknown", why: "it was stopped", output };
+    if (typeof exit !== "number") return { value: "bad", why: `killed by ${exit}`, output };
+    if (notStartedCodes.includes(exit))
+      return { value: "unknown", why: `a program could not be started, exit code ${exit}`, output };
+    if (exit !== 0) return { value: "bad", why: `exit code ${exit}`, output };
+    if (expect !== undefined && stdout?.trim() !== String(expect).trim())
+      return { value: "bad", why: `its output is not ${quoted(String(expect))}`, output };
+    return { value: "good", output };
+  } catch (error) {
+    return { value: "unknown", why: messageOf(error), output: [] };
+  }
+}
+
+/** Records the first failure for each reason, and the last check, so that the journal doesn't grow with the run. */
+function outputRecorder({ recordOutput }: ProbeContext) {
+  const reasons = new Set<string>();
+  let unrecorded: [startMs: number, result: CheckResult] | undefined;
+  return {
+    add(startMs: number, result: CheckResult): void {
+      unrecorded = [startMs, result];
+      if (result.why === undefined || reasons.has(result.why) || reasons.size >= maxReasons) return;
+      reasons.add(result.why);
+      recordOutput?.(startMs, result);
+      unrecorded = undefined;
+    },
+    forgetReasons: () => reasons.clear(),
+    finish: () => unrecorded && recordOutput?.(...unrecorded),
+  };
+}

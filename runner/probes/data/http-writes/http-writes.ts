@@ -1,0 +1,42 @@
+import { defineWritesProbe } from "../../../kinds/index.ts";
+import { hostsOfRequest, requestWarnings, type RequestSpec } from "../../../platform/index.ts";
+import { schema, type Settings } from "./settings.ts";
+import { HttpStore } from "./store.ts";
+
+export default defineWritesProbe<Settings>({
+  summary: "writes over HTTP, and reads everything back",
+  description:
+    "Each write has a unique id, which is looked for after the recovery. The SLOs `lossless`, `duplicates` and `rpo` judge what was found, and the others judge the writes as requests.",
+  notes: [
+    "The writes stay in the service, so use a test account.",
+    "`duplicates` needs a read that shows every copy: a list, a search by `{{uuid}}` that returns a list, or `read.count`. With any other it is inconclusive.",
+    "With `write.id`, the response to a read must also contain the write's `{{uuid}}`, as a server may give the id of a lost write to another one.",
+    "It counts against `traffic.maxRate` with every attempt and one read for each write: `rate` × (`retries` + 2).",
+  ],
+  example: {
+    write: { url: "http://shop.example.com/orders", body: '{"ref":"{{uuid}}"}' },
+    read: { url: "http://shop.example.com/orders?ref={{uuid}}" },
+  },
+  schema,
+  hosts: ({ write, read }) => [...new Set([...hostsOfRequest(write), ...hostsOfRequest(read)])],
+  requests: ({ write, read }) => [write, read],
+  address: ({ write }) => write.url,
+  leaves: ({ write }) => `by ${write.method} ${write.url}, which firedrill does not remove`,
+
+  preflight({ write, read }) {
+    const { caveats, warnings } = warningsOf(write);
+    return { caveats, warnings: [...warnings, ...warningsOf(read).warnings] };
+  },
+
+  async connect(spec, { world, clock, timeoutMs }, throttle) {
+    const http = await world.http();
+    const [writer, reader] = [http.requester(spec.write), http.requester(spec.read)];
+    await Promise.all([writer.ready(), reader.ready()]);
+    return new HttpStore({ spec, writer, reader, throttle, clock, timeoutMs });
+  },
+});
+
+/** Here, `{{id}}` is a placeholder too. */
+function warningsOf(request: RequestSpec): ReturnType<typeof requestWarnings> {
+  return requestWarnings(JSON.parse(JSON.stringify(request).replaceAll("{{id}}", "{{uuid}}")) as RequestSpec);
+}

@@ -1,0 +1,170 @@
+import { createHash } from "node:crypto";
+import { z } from "zod";
+import { rate } from "../../../../scenarios/values.ts";
+import {
+  historyFileName,
+  recordLine,
+  type HistoryHead,
+  type HistoryRecord,
+  type OperationRecord,
+} from "../../../consistency/index.ts";
+import { ExpectedError, hasCode, messageOf, seeded, seedFor, type Answer, type Mask } from "../../../core/index.ts";
+import type { JournalSink } from "../../../journal/index.ts";
+import { defineProbe, type ProbeContext } from "../../../kinds/index.ts";
+import { Workload } from "./workload.ts";
+import { dialTimeoutMs, folderUndo, ownFolder } from "../keyspace/keys.ts";
+
+export default defineProbe<{ clients: number; keys: number; rate: number }>({
+  summary: "records what etcd answers, to check its consistency",
+  description: "Good while operations are answered. The SLO `consistent: true` judges what was recorded.",
+  example: { rate: "20/s" },
+  schema: z.strictObject({
+    clients: z
+      .int()
+      .min(1)
+      .max(64)
+      .default(8)
+      .describe("How many clients use etcd at the same time, each through one member"),
+    keys: z.int().min(1).max(64).default(5).describe("How many keys the clients share; fewer keys mean more conflicts"),
+    rate: rate
+      .default(50)
+      .describe("The total rate of operations of all clients, up to the `etcd.maxRate` of the environment"),
+  }),
+  needs: ["etcd"],
+  etcdRights: ["keys", "optional-hash"],
+  traits: { layer: "etcd" },
+  etcdRate: ({ rate: perSecond }) => perSecond,
+  recordsHistory: true,
+  defaults: { everyMs: 1000, timeoutMs: 2000 },
+
+  async open({ clients, keys, rate: perSecond }, context) {
+    const { world, clock, run, name, timeoutMs, openFile, note } = context;
+    const fleet = await world.etcd();
+    await fleet.warm(dialTimeoutMs);
+    const own = await ownFolder(fleet, context);
+    const said = tally();
+    let writer: HistoryWriter | undefined;
+    const closeFile = async (): Promise<void> => {
+      const written = await writer?.close();
+      if (written) context.recorded(historyFileName, written);
+      else if (writer) note(`${historyFileName} is incomplete and will not be judged: ${writer.failure}`);
+    };
+    let workload: Workload;
+    try {
+      workload = await Workload.start({
+        fleet,
+        prefix: own.prefix,
+        clients,
+        keys,
+        perSecond,
+        timeoutMs,
+        clock,
+        rng: seeded(seedFor(0, run.id)),
+        async begin(head) {
+          const file = (writer = await HistoryWriter.create(openFile, head, world.mask));
+          return (record) => file.record(record);
+        },
+        onOperation: said.count,
+      });
+    } catch (error) {
+      await writer?.close();
+      own.unused();
+      throw new ExpectedError(`probe ${name}: ${messageOf(error)}`, undefined, { cause: error });
+    }
+    return {
+      streams: [{ name, check: async () => said.answer() }],
+      async close() {
+        await workload.finish();
+        await closeFile();
+        await own.clean();
+      },
+    };
+  },
+
+  ...folderUndo,
+});
+
+/** The outcomes of the operations since the last check. Whether the responses were correct is judged after the run. */
+function tally(): { count(record: OperationRecord): void; answer(): Answer } {
+  let counts = { ok: 0, failed: 0, ambiguous: 0 };
+  let why: string | undefined;
+  return {
+    count(record) {
+      counts[record.is ?? "ok"] += 1;
+      if (record.is !== undefined) why = record.why;
+    },
+    answer() {
+      const { ok, failed, ambiguous } = counts;
+      const reason = why ?? "no operation has completed";
+      counts = { ok: 0, failed: 0, ambiguous: 0 };
+      why = undefined;
+      if (ok === 0) return { value: "bad", why: reason };
+      return failed + ambiguous === 0 ? { value: "good" } : { value: "good", detail: { ok, failed, ambiguous } };
+    },
+  };
+}
+
+class HistoryWriter {
+  readonly #file: JournalSink;
+  readonly #mask: Mask;
+  #queued: string[] = [];
+  #writing: Promise<void> = Promise.resolve();
+  #failure: string | undefined;
+  #lines = 0;
+  readonly #hash = createHash("sha256");
+
+  private constructor(file: JournalSink, mask: Mask) {
+    this.#file = file;
+    this.#mask = mask;
+  }
+
+  /** Throws if the file already exists: a run has one history. */
+  static async create(openFile: ProbeContext["openFile"], head: HistoryHead, mask: Mask): Promise<HistoryWriter> {
+    let file: JournalSink;
+    try {
+      file = await openFile(historyFileName);
+    } catch (error) {
+      if (hasCode(error, "EEXIST"))
+        throw new ExpectedError(`${historyFileName} already exists; a drill can only have one etcd-consistency probe`);
+      throw new ExpectedError(`${historyFileName} can't be created: ${messageOf(error)}`, undefined, { cause: error });
+    }
+    const writer = new HistoryWriter(file, mask);
+    writer.#add(head);
+    return writer;
+  }
+
+  /** Queues the record; it is not on disk yet on return. Never throws. */
+  record(record: HistoryRecord): void {
+    this.#add("why" in record ? this.#mask.data(record) : record);
+  }
+
+  /** @returns the number of lines and their SHA-256; undefined if a write failed, with the reason in {@link failure} */
+  async close(): Promise<{ readonly lines: number; readonly sha256: string } | undefined> {
+    await this.#writing;
+    await this.#file.close();
+    return this.#failure === undefined ? { lines: this.#lines, sha256: this.#hash.digest("hex") } : undefined;
+  }
+
+  get failure(): string {
+    return this.#failure ?? "";
+  }
+
+  #add(record: HistoryHead | HistoryRecord): void {
+    this.#lines += 1;
+    this.#queued.push(recordLine(record));
+    this.#writing = this.#writing.then(() => this.#drain());
+  }
+
+  /** Stops writing after the first failure: a gap in the middle would look like a violation by etcd. */
+  async #drain(): Promise<void> {
+    const batch = this.#queued.join("");
+    this.#queued = [];
+    if (batch === "" || this.#failure !== undefined) return;
+    try {
+      await this.#file.write(batch);
+      this.#hash.update(batch);
+    } catch (error) {
+      this.#failure = messageOf(error);
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import { z } from "zod";
+import { messageOf, time, type Answer } from "../../../core/index.ts";
+import { defineProbe } from "../../../kinds/index.ts";
+import type { EtcdMemberClient } from "../../../platform/index.ts";
+import { askAny } from "../members/ask-any.ts";
+import { dialTimeoutMs, folderUndo, ownKeys } from "../keyspace/keys.ts";
+
+const hedgeMs = 200;
+/** The whole ledger is read on every check. It stops growing at this size, but is still checked. */
+const mostEntries = 5000;
+const digits = 8;
+
+export default defineProbe({
+  summary: "checks that every acknowledged etcd write can be read",
+  description: "Keeps a numbered ledger in etcd. Unknown while nothing can be read.",
+  example: { every: "1s" },
+  schema: z.strictObject({}),
+  needs: ["etcd"],
+  defaults: { everyMs: 500, timeoutMs: 2000 },
+  etcdRights: ["keys"],
+  traits: {
+    wording: { failed: "acknowledged etcd writes were missing", still: "acknowledged etcd writes were still missing" },
+    layer: "etcd",
+    needsMajority: true,
+    provesDurability: true,
+  },
+
+  async open(_spec, context) {
+    const { clock, timeoutMs, name, run, world } = context;
+    const fleet = await world.etcd();
+    await fleet.warm(dialTimeoutMs);
+    const { members } = fleet;
+    const own = await ownKeys(fleet, context);
+    const keyOf = (entry: number): string => String(entry).padStart(digits, "0");
+    /** By entry: when it was acknowledged. */
+    const acknowledged = new Map<number, number>();
+    /**
+     * By entry: how many times in a row it was missing. One member may return stale data; once all have missed it, it
+     * is lost.
+     */
+    const missed = new Map<number, number>();
+    let asked = 0;
+
+    // Members that didn't answer are asked last: three timeouts in a row would use up the time.
+    const silent = new Set<string>();
+    const inTurn = (first: number): EtcdMemberClient[] => {
+      const turned = members.map((_, index) => members[(first + index) % members.length]!);
+      return [
+        ...turned.filter(({ name: one }) => !silent.has(one)),
+        ...turned.filter(({ name: one }) => silent.has(one)),
+      ];
+    };
+    const heard = async <T>(member: EtcdMemberClient, answer: Promise<T>): Promise<T> => {
+      silent.add(member.name);
+      const value = await answer;
+      silent.delete(member.name);
+      return value;
+    };
+
+    /** Takes less than half of the timeout, leaving the rest for the read. */
+    const append = async (entry: number): Promise<string> => {
+      if (entry > mostEntries) return "";
+      try {
+        await askAny({ members: inTurn(entry), hedgeMs, timeoutMs: timeoutMs * 0.4, clock }, (member, leftMs) =>
+          heard(member, own.put(member, keyOf(entry), run.id, leftMs)),
+        );
+        acknowledged.set(entry, clock.now());
+        return "";
+      } catch (error) {
+        return messageOf(error);
+      }
+    };
+    const check = async (): Promise<Answer> => {
+      asked += 1;
+      const first = asked;
+      const startMs = clock.now();
+      const notWritten = await append(asked);
+      // Only entries that were acknowledged before the read must be in it.
+      const expected = [...acknowledged.keys()];
+      const leftMs = timeoutMs - (clock.now() - startMs);
+      let found: Set<string>;
+      try {
+        const keys = await askAny({ members: inTurn(first), hedgeMs, timeoutMs: leftMs * 0.9, clock }, (member, ms) =>
+          heard(member, member.keys(own.folder, ms)),
+        );
+        found = new Set(keys);
+      } catch (error) {
+        return { value: "unknown", why: `the ledger can't be read: ${messageOf(error)}` };
+      }
+      const missing = expected.filter((entry) => !found.has(own.folder + keyOf(entry))).sort((a, b) => a - b);
+      for (const entry of missed.keys()) if (!missing.includes(entry)) missed.delete(entry);
+      for (const entry of missing) missed.set(entry, (missed.get(entry) ?? 0) + 1);
+      const isLost = [...missed.values()].some((times) => times > members.length);
+      if (missing.length > 0) {
+        const times = missing.map((entry) => acknowledged.get(entry)!);
+        const spanMs = Math.max(...times) - Math.min(...times);
+        return {
+          value: "bad",
+          why:
+            missing.length === 1
+              ? `entry ${missing[0]} acknowledged but missing`
+              : `at least ${time(spanMs, "down")} of writes lost, from entry ${missing[0]} on`,
+          detail: { missing: missing.length, entries: expected.length },
+          ...(isLost ? { forGood: true } : {}),
+        };
+      }
+      // Failed writes are for a write probe to judge: nothing that was acknowledged is lost.
+      return notWritten === "" ? { value: "good" } : { value: "good", detail: { write: notWritten } };
+    };
+    return { streams: [{ name, indirect: true, check }], close: () => own.close() };
+  },
+  ...folderUndo,
+});

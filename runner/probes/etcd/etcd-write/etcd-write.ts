@@ -1,0 +1,94 @@
+import { z } from "zod";
+import { observersSchema } from "../../../../scenarios/observers.ts";
+import { duration } from "../../../../scenarios/schema.ts";
+import { ExpectedError, slackMs } from "../../../core/index.ts";
+import { defineProbe, type ProbeContext, type ProbeStream, type WritesSettings } from "../../../kinds/index.ts";
+import type { EtcdFleet } from "../../../platform/index.ts";
+import { throughAnyMember } from "./any-member.ts";
+import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "../keyspace/keys.ts";
+import { recordedWrites } from "./recorded-writes.ts";
+import { majorityPrediction, refusalPrediction } from "../../predictions.ts";
+import { hitsEtcdMember } from "../../hit-targets.ts";
+
+const defaults = { everyMs: 100, timeoutMs: 1000 };
+
+export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; readBack?: WritesSettings | undefined }>({
+  summary: "checks that a quorum of etcd acknowledges a small write",
+  example: { every: "20ms" },
+  schema: z.strictObject({
+    via: z
+      .enum(["any", "each"])
+      .default("any")
+      .describe(
+        "`any` writes like a client that fails over, starting with a different member each time; `each` writes through every member, with one stream per member",
+      ),
+    hedge: duration
+      .optional()
+      .describe(
+        "With `via: any`: how long to wait for a member before also trying the next. By default, all are tried as soon as an answer takes longer than usual",
+      ),
+    observers: observersSchema,
+    readBack: recordedWrites.schema
+      .optional()
+      .describe("Gives each write a key of its own, and reads them all back after recovery, for `lossless` and `rpo`"),
+  }),
+  recordsWrites: true,
+  recordsOnlyWith: "readBack",
+  etcdRights: ["keys"],
+  isClient: true,
+  traits: {
+    wording: {
+      failed: "etcd writes failed",
+      stalled: "etcd writes stalled",
+      still: "etcd writes were still failing",
+      fine: "no etcd write failed",
+    },
+    layer: "etcd",
+    needsMajority: true,
+    measuresEtcdWrites: true,
+  },
+  watchesTargets: (spec, hits) => spec.via === "each" && hitsEtcdMember(spec, hits),
+  needs: ["etcd"],
+  defaults,
+  // Unlike an HTTP probe's rate, the interval isn't shared: it decides how exact each observer is.
+  etcdRate: ({ every = defaults.everyMs, via, readBack }, observers, members) =>
+    observers > 0 ? (observers * (via === "each" ? members : 1) * 1_000) / every : readBack?.rate,
+
+  streamRate: ({ readBack }) => readBack?.rate ?? Infinity,
+
+  predict: (_spec, input) => refusalPrediction(input) ?? majorityPrediction(input, true),
+
+  async preflight(spec, context) {
+    if (!spec.readBack) return {};
+    if (spec.via === "each" || spec.hedge !== undefined || ("observers" in spec && spec.observers !== undefined))
+      throw new ExpectedError(
+        `probe ${context.name}: readBack doesn't work with via: each, hedge or observers; use a second probe`,
+      );
+    return recordedWrites.preflight!({ ...spec, ...spec.readBack }, context);
+  },
+
+  async open(spec, context) {
+    if (spec.readBack) return recordedWrites.open({ ...spec, ...spec.readBack }, context);
+    const fleet = await context.world.etcd();
+    await fleet.warm(dialTimeoutMs);
+    const keys = await ownKeys(fleet, context);
+    const streams =
+      spec.via === "each"
+        ? eachMember(fleet, keys, context)
+        : [{ name: context.name, check: throughAnyMember(fleet.members, keys, spec.hedge, context) }];
+    return { streams, close: () => keys.close() };
+  },
+  ...folderUndo,
+});
+
+function eachMember(fleet: EtcdFleet, keys: OwnKeys, { name, run, timeoutMs }: ProbeContext): ProbeStream[] {
+  return fleet.members.map((member) => {
+    return {
+      name: `${name}/${member.name}`,
+      async check() {
+        await keys.put(member, member.name, run.id, timeoutMs + slackMs);
+        return { value: "good" };
+      },
+    };
+  });
+}

@@ -1,0 +1,154 @@
+import { z } from "zod";
+import type { Select } from "../../../../scenarios/select.ts";
+import { quoted } from "../../../../scenarios/shell.ts";
+import { ExpectedError, type Answer, type Endpoint, type WatchedSlice, type WatchScope } from "../../../core/index.ts";
+import {
+  defineProbe,
+  describeSelect,
+  heartbeatRule,
+  inNamespaces,
+  podNodesRule,
+  requireServicesOf,
+  unrelatedServices,
+} from "../../../kinds/index.ts";
+import { namesOf } from "../../counts.ts";
+import { answerOf, countOf, Standings, type Standing } from "../watching/standing.ts";
+import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
+
+export default defineProbe<{ atLeast: number }>({
+  summary: "checks that Services have enough ready addresses",
+  description:
+    "Addresses of killed pods never count. An address that gets requests but does not answer is bad, however many others there are. Without `select.names`, it watches the Service of the workload in `select.owner`.",
+  example: { atLeast: 2, select: { namespace: "shop", names: ["web"] } },
+  schema: z.strictObject({
+    atLeast: z.int().min(1).default(1).describe("How many ready addresses each Service must have"),
+  }),
+  involves: ({ select = {} }) => (select.names ?? ["*"]).map((service) => ({ ...select, service })),
+  selects: ["namespace", "names", "owner"],
+  permissions: {
+    iam: [],
+    rbac: [inNamespaces("discovery.k8s.io", ["endpointslices"], ["list", "watch"]), podNodesRule],
+    optionalRbac: [heartbeatRule, inNamespaces("", ["pods"], ["list", "watch"])],
+  },
+  needs: ["kubernetes"],
+  traits: { wording: { failed: "Services were short of endpoints", still: "Services were still short of endpoints" } },
+  checksPodsDirectly: true,
+  defaults: { everyMs: 500, timeoutMs: 3000 },
+
+  async resolve(spec, { backends, hit }) {
+    const { namespace, names = [], owner } = spec.select ?? {};
+    if (namespace === undefined) return { spec };
+    if (names.length > 0) {
+      // Where no pod is hit, the drill may have no right to list them.
+      const isNearby = hit.some((target) => target.namespace === namespace);
+      return { spec, warnings: isNearby ? unrelatedServices(names, hit, await backends(namespace)) : [] };
+    }
+    if (owner === undefined) return { spec };
+    const [service = ""] = requireServicesOf(owner, await backends(namespace));
+    return {
+      spec: { ...spec, select: { namespace, names: [service] } },
+      says: `the endpoints of Service ${service}, which selects the pods of ${owner}`,
+    };
+  },
+
+  async preflight({ select = {} }, { name, kubernetes }) {
+    const services = servicesOf(select, name);
+    requireSlices(await kubernetes!.list(scopeOf(services, select)), services, select, name);
+  },
+
+  async open({ atLeast, ...spec }, context) {
+    const { name, clock, timeoutMs, hit } = context;
+    const cluster = requireKubernetes(context);
+    const select: Select = spec.select ?? {};
+    const services = servicesOf(select, name);
+    const slices = await cluster.open(scopeOf(services, select));
+    requireSlices([...slices.items.values()], services, select, name);
+    const nodes = await cluster.open({ collection: "nodes" });
+    const { heartbeats, answers } = context;
+    const endpoints = (): Endpoint[] => [...slices.items.values()].flatMap((slice) => slice.endpoints);
+    const standings = new Standings(context, nodes.items, (its) =>
+      endpoints().flatMap(({ node, podUid }) => (podUid !== undefined && node === its ? [podUid] : [])),
+    );
+    const there = answers && (await podsIfAllowed(context, select.namespace));
+    if (there) {
+      const uids = new Set(endpoints().map(({ podUid }) => podUid));
+      // Their replacements are behind the Service too.
+      const workloads = new Set(
+        [...there.pods.items.values()].flatMap(({ uid, workload }) =>
+          workload !== undefined && uids.has(uid) ? [workload] : [],
+        ),
+      );
+      answers.ask(name, there.pods, ({ uid, workload = "" }) => uids.has(uid) || workloads.has(workload));
+    }
+
+    const judge = () => {
+      standings.takeHits();
+      const found = services.map((service) => ({
+        service,
+        ...judged(readyOf(service, slices.items.values(), standings), atLeast, standings.why),
+      }));
+      const bad = found.filter(({ value }) => value === "bad");
+      if (bad.length > 0)
+        return { value: "bad" as const, why: namesOf(bad.map(({ service, why }) => `${service}: ${why}`)) };
+      return found.some(({ value }) => value === "unknown")
+        ? { value: "unknown" as const, why: standings.why }
+        : { value: "good" as const };
+    };
+    const collections = [slices, nodes, ...[heartbeats, answers].filter((one) => one !== undefined)];
+    return { streams: [watchedStream({ name, clock, timeoutMs, collections, judge, hit })], close: async () => {} };
+  },
+});
+
+function servicesOf(select: Select | undefined, probe: string): string[] {
+  const services = [...new Set(select?.names)];
+  if (services.length === 0)
+    throw new ExpectedError(
+      `probe ${probe}: select.names must list the Services to watch, unless select has a namespace and an owner`,
+    );
+  return services;
+}
+
+function scopeOf(services: readonly string[], { namespace }: Select): WatchScope<"endpointslices"> {
+  return {
+    collection: "endpointslices",
+    namespace,
+    labelSelector: `kubernetes.io/service-name in (${services.join(",")})`,
+  };
+}
+
+function requireSlices(
+  slices: readonly WatchedSlice[],
+  services: readonly string[],
+  select: Select,
+  probe: string,
+): void {
+  const missing = services.filter((service) => !slices.some((slice) => slice.service === service));
+  if (missing.length === 0) return;
+  const expose = `kubectl expose deployment ${quoted(missing[0]!)}${typeof select.namespace === "string" ? ` --namespace ${quoted(select.namespace)}` : ""} --port <port>`;
+  throw new ExpectedError(
+    `probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector, for a Deployment with ${expose}`,
+  );
+}
+
+/** The standing of each endpoint that gets requests. Deduplicated, since a dual-stack pod is in two slices. */
+function readyOf(service: string, slices: Iterable<WatchedSlice>, standings: Standings): Standing[] {
+  const ready = new Map<string, Standing>();
+  for (const slice of slices) {
+    if (slice.service !== service) continue;
+    for (const { address, podUid, node, ready: isReady } of slice.endpoints) {
+      if (isReady)
+        ready.set(
+          podUid ?? address,
+          podUid === undefined ? "ready" : standings.pod({ uid: podUid, node, ready: true }),
+        );
+    }
+  }
+  return [...ready.values()];
+}
+
+function judged(all: readonly Standing[], atLeast: number, whyUnknown: string): Answer {
+  const lost = all.filter((one) => one === "silent" || one === "away").length;
+  if (lost > 0) return { value: "bad", why: `${lost} of ${all.length} ready endpoints do not answer` };
+  const answer = answerOf(countOf(all), atLeast, "ready", whyUnknown);
+  return answer.value === "good" && all.includes("suspect") ? { value: "unknown", why: whyUnknown } : answer;
+}

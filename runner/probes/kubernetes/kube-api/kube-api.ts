@@ -1,0 +1,172 @@
+import { z } from "zod";
+import { quoted } from "../../../../scenarios/shell.ts";
+import { ExpectedError, messageOf, slackMs, type Answer } from "../../../core/index.ts";
+import { defineProbe, inOwnNamespace, type ProbeContext } from "../../../kinds/index.ts";
+import {
+  inFewWords,
+  isPassing,
+  KubernetesFailure,
+  requestFor,
+  resources,
+  unlessGone,
+  type KubernetesConnection,
+} from "../../../platform/index.ts";
+import { annotationOf, environmentKey, ownershipTagKeys } from "../../../undoing/index.ts";
+import { ownNamespace } from "../../../environment/index.ts";
+import { requireKubernetes, requireNamespace } from "../watching/watches.ts";
+
+const openDeadlineMs = 10_000;
+const cleanDeadlineMs = 5_000;
+
+export default defineProbe<{ namespace?: string }>({
+  summary: "checks that the Kubernetes API answers reads and writes",
+  description: "Reads and writes its own Lease, as two streams: `<name>/read` and `<name>/write`.",
+  example: { every: "250ms" },
+  schema: z.strictObject({
+    namespace: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("The namespace of its Lease; defaults to the first one that the environment allows, or else `default`"),
+  }),
+  permissions: {
+    iam: [],
+    rbac: [inOwnNamespace("coordination.k8s.io", ["leases"], ["get", "create", "patch", "delete"])],
+    // Lets a sweep find what a dead run left behind.
+    optionalRbac: [inOwnNamespace("coordination.k8s.io", ["leases"], ["list"])],
+  },
+  needs: ["kubernetes"],
+  defaults: { everyMs: 500, timeoutMs: 2000 },
+  traits: {
+    wording: {
+      failed: "the API was down",
+      still: "the API was still down",
+      stalled: "the API stalled",
+      fine: "the API stayed up",
+    },
+    layer: "api-server",
+    needsMajority: true,
+  },
+
+  preflight({ namespace }, { name, inventory, world }) {
+    requireNamespace(inventory, namespace ?? ownNamespace(world.environment), name);
+  },
+
+  async open(spec, context) {
+    requireKubernetes(context);
+    const { world, name, timeoutMs } = context;
+    const { connection } = await world.kubernetes();
+    const namespace = spec.namespace ?? ownNamespace(world.environment);
+    const lease = leaseCalls(connection, namespace, context);
+    const removed = await context.registerCleanup(`the Lease ${lease.id} in namespace ${namespace}`, {
+      namespace,
+      lease: lease.id,
+    });
+    const remove = async (): Promise<void> => {
+      try {
+        removed(true, await removeLease(connection, namespace, lease.id));
+      } catch (error) {
+        removed(false, messageOf(error));
+        context.note(
+          `the Lease ${lease.id} in namespace ${namespace} could not be deleted (${messageOf(error)}); delete it with: ${removal(namespace, lease.id)}`,
+        );
+      }
+    };
+    try {
+      await lease.make();
+    } catch (error) {
+      const refused = error instanceof KubernetesFailure && !isPassing(error);
+      // Without a clear rejection, it may have been created anyway: no answer, or the API server timed out waiting for
+      // etcd.
+      if (refused) removed(true, "it was not created");
+      else await remove();
+      if (!(error instanceof KubernetesFailure)) throw error;
+      throw new ExpectedError(`probe ${name}: ${error.message}`, error.exitCode, { cause: error });
+    }
+    // The check's own deadline must expire before the library's.
+    const deadlineMs = timeoutMs + slackMs;
+    return {
+      streams: [
+        { name: `${name}/read`, check: (signal) => answered(() => lease.read(signal, deadlineMs)) },
+        { name: `${name}/write`, check: (signal) => answered(() => lease.write(signal, deadlineMs)) },
+      ],
+      close: remove,
+    };
+  },
+
+  async undo(record, { world }) {
+    const { namespace, lease } = leftLease.parse(record);
+    const { connection } = await world.kubernetes();
+    return removeLease(connection, namespace, lease);
+  },
+  byHand(record) {
+    const { data } = leftLease.safeParse(record);
+    return data ? [removal(data.namespace, data.lease)] : [];
+  },
+});
+
+/** Both become part of a path, and a journal may have been edited. */
+const leftLease = z.object({ namespace: z.string().regex(/^[\w-]+$/), lease: z.string().regex(/^firedrill-[\w.-]*$/) });
+
+/** Its name includes the run id, so it can't be anyone else's. */
+async function removeLease(connection: KubernetesConnection, namespace: string, name: string): Promise<string> {
+  const request = requestFor("delete", { resource: resources.leases, namespace, name });
+  await unlessGone(connection.request(request, { deadlineMs: cleanDeadlineMs }));
+  return `deleted the Lease ${name} in namespace ${namespace}`;
+}
+
+const removal = (namespace: string, name: string): string =>
+  `kubectl -n ${quoted(namespace)} delete lease ${quoted(name)}`;
+
+async function answered(call: () => Promise<unknown>): Promise<Answer> {
+  try {
+    await call();
+    return { value: "good" };
+  } catch (error) {
+    return { value: "bad", why: inFewWords(error) };
+  }
+}
+
+/** The calls on the Lease. Reads and writes go to etcd: an answer from the API server's cache would prove little. */
+function leaseCalls(connection: KubernetesConnection, namespace: string, { run, name, clock, world }: ProbeContext) {
+  // A DNS subdomain: at most 253 lowercase letters, digits, '-' and '.', starting and ending with a letter or digit.
+  const id = `firedrill-${run.id}-${name}`
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9-]/g, "-")
+    .slice(0, 253)
+    .replace(/-+$/, "");
+  const lease = { resource: resources.leases, namespace, name: id };
+  let writes = 0;
+  const body = () => {
+    writes += 1;
+    // A write that changes nothing is answered without being stored.
+    return {
+      holderIdentity: `firedrill ${run.id} ${writes}`,
+      renewTime: new Date(clock.wall()).toISOString().replace("Z", "000Z"),
+    };
+  };
+  return {
+    id,
+    async make(): Promise<void> {
+      const annotations = {
+        [annotationOf(ownershipTagKeys.run)]: run.id,
+        [annotationOf(ownershipTagKeys.drill)]: run.drill,
+        [environmentKey]: world.environment.name,
+      };
+      const object = {
+        apiVersion: "coordination.k8s.io/v1",
+        kind: "Lease",
+        metadata: { name: id, namespace, annotations },
+        spec: body(),
+      };
+      await connection.request({ ...requestFor("create", lease), body: object }, { deadlineMs: openDeadlineMs });
+    },
+    read: (signal: AbortSignal, deadlineMs: number) =>
+      connection.request(requestFor("get", lease), { signal, deadlineMs }),
+    write: (signal: AbortSignal, deadlineMs: number) =>
+      connection.request(
+        { ...requestFor("patch", lease), isProbing: true, body: { spec: body() } },
+        { signal, deadlineMs },
+      ),
+  };
+}

@@ -1,0 +1,84 @@
+import { z } from "zod";
+import type { Select } from "../../../../scenarios/select.ts";
+import type { WatchedNode } from "../../../core/index.ts";
+import { defineProbe, heartbeatRule, inCluster, labelSelectorOf, matchesNode } from "../../../kinds/index.ts";
+import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts";
+import { answerOf, countOf, Standings } from "../watching/standing.ts";
+import { eachPrediction } from "../../predictions.ts";
+import { matchingNodes, requireKubernetes, watchedStream } from "../watching/watches.ts";
+import { hitsNode } from "../../hit-targets.ts";
+
+export default defineProbe<{ atLeast?: AtLeast }>({
+  summary: "checks that as many nodes are ready as at the start",
+  description: "Lost nodes never count, but their replacements do.",
+  example: { atLeast: "80%" },
+  schema: z.strictObject({
+    atLeast: atLeastSchema
+      .optional()
+      .describe("How many nodes must be ready, such as `5` or `80%`; defaults to as many as at the start"),
+  }),
+  traits: {
+    wording: { failed: "nodes were missing", still: "nodes were still missing" },
+    layer: "nodes",
+    recoverySteps: ["node ready"],
+  },
+  countsOtherZones: true,
+  watchesTargets: hitsNode,
+  selects: ["names", "labels", "zone", "notZone"],
+  permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])], optionalRbac: [heartbeatRule] },
+  needs: ["kubernetes"],
+  checksPodsDirectly: true,
+  defaults: { everyMs: 500, timeoutMs: 3000 },
+
+  preflight({ select = {} }, { name, inventory }) {
+    matchingNodes(inventory.kubernetes!.nodes, select, name);
+  },
+
+  predict: ({ select = {} }, input) =>
+    eachPrediction(
+      new Set(
+        input.inventory.kubernetes?.nodes
+          .filter((node) => matchesNode(node, select))
+          .flatMap(({ uid, instanceId = uid }) => [uid, instanceId]),
+      ),
+      input,
+      ({ silenced, kind }) => silenced === true && kind !== "process",
+    ),
+
+  async open(spec, context) {
+    const { name, clock, timeoutMs, hit } = context;
+    const select: Select = spec.select ?? {};
+    const nodes = await requireKubernetes(context).open({
+      collection: "nodes",
+      labelSelector: labelSelectorOf(select.labels),
+    });
+    const isMeant = (node: WatchedNode): boolean => matchesNode(node, select);
+    const meant = matchingNodes([...nodes.items.values()], select, name);
+    const wanted = wantedOfThoseThere(spec.atLeast, meant.filter(({ ready }) => ready).length);
+    const { heartbeats } = context;
+    const standings = new Standings(context, nodes.items);
+
+    const judge = () => {
+      standings.takeHits();
+      return answerOf(
+        countOf([...nodes.items.values()].filter(isMeant).map((node) => standings.node(node))),
+        wanted,
+        "ready",
+        standings.why,
+      );
+    };
+    return {
+      streams: [
+        watchedStream({
+          name,
+          clock,
+          timeoutMs,
+          collections: [nodes, ...(heartbeats ? [heartbeats] : [])],
+          judge,
+          hit,
+        }),
+      ],
+      close: async () => {},
+    };
+  },
+});

@@ -1,0 +1,84 @@
+import { z } from "zod";
+import { duration } from "../../../../scenarios/values.ts";
+import { defineProbe } from "../../../kinds/index.ts";
+import { compared, comparisonSchema, expectedSeries, missingSeriesSchema, monitoring } from "../queries/monitoring.ts";
+import { watchAlert } from "./alert.ts";
+import { samplingOf } from "./sampling.ts";
+
+const schema = z
+  .strictObject({
+    query: z.string().min(1).optional().describe("A PromQL expression, evaluated at the time of each check"),
+    is: comparisonSchema.optional(),
+    alert: z.string().min(1).optional().describe("The name of an alerting rule, instead of a query"),
+    labels: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe("With `alert`: only alerts with all of these labels count"),
+    delay: duration
+      .optional()
+      .describe(
+        "How long data takes to reach Prometheus; defaults to the scrape interval plus up to 10s for the scrape",
+      ),
+    missingSeries: missingSeriesSchema,
+  })
+  .refine(({ alert, labels, query, is }) => (alert ? !query && !is : query && is && !labels), {
+    error: "give either query and is, or alert with optional labels",
+  });
+type Spec = z.output<typeof schema>;
+
+const emptyQuery = 'no data; check the names in the query, or add "or vector(0)" if it is empty while all is well';
+
+export default defineProbe<Spec>({
+  summary: "watches a Prometheus alert, or compares a PromQL query",
+  description:
+    "Good while every value satisfies `is`, or while the alert is not firing. Unknown if data is missing, partial or stale.",
+  notes: [
+    "The run waits for `delay` and for the query's longest range, up to 5m of it, so that the last answers come from samples taken after the fault.",
+    "Set `delay` for a query of recording rules or `ALERTS`, whose own ranges and `for` are not read.",
+    "A pending alert is not firing, but the baseline and the recovery wait for it to clear.",
+  ],
+  example: { query: 'sum(up{job="shop"})', is: ">= 3" },
+  schema,
+  needs: ["prometheus"],
+  defaults: { everyMs: 1000, timeoutMs: 2000 },
+  alertKey: "alert",
+  address: (_spec, { prometheus }) => prometheus?.url,
+  traits: { provesEffect: true },
+  ...monitoring<Spec>("Prometheus", async ({ alert, labels, query, is, ...rest }, asking, setUp) => {
+    const { world, clock } = asking;
+    const prometheus = await world.prometheus();
+    if (alert !== undefined) return watchAlert(prometheus, { ...rest, alert, labels }, asking, setUp);
+    const spec = { ...rest, query: query!, is: is! };
+    const { stale, ...limits } = await samplingOf(prometheus, spec, clock);
+    const series = expectedSeries(spec.missingSeries);
+    let hadData = false;
+    return {
+      ...limits,
+      endBaseline: series.endBaseline,
+      async check(signal) {
+        const { samples, partial } = await prometheus.query(spec.query, signal);
+        const answer = series.check(samples, compared(samples, spec.is));
+        if (partial !== undefined && (answer.value !== "bad" || needsAllData(spec)))
+          return {
+            value: "unknown",
+            why: "partial response",
+            ...(partial && { detail: { warning: partial.slice(0, 200) } }),
+          };
+        hadData ||= samples.length > 0;
+        if (!hadData) return { value: "unknown", why: emptyQuery };
+        if (answer.value !== "good" || spec.missingSeries === "ignore") return answer;
+        const [selector] = await stale(signal);
+        return selector === undefined ? answer : { value: "unknown", why: `stale samples of ${selector}` };
+      },
+    };
+  }),
+});
+
+/** A total that has to reach some number also falls short when part of the data can't be read. */
+function needsAllData({ query, is }: { readonly query: string; readonly is: string }): boolean {
+  return (
+    /^[\s(]*(sum|count)\b/i.test(query) &&
+    !/\)\s*\//.test(query) &&
+    compared([{ labels: "", value: 0 }], is).value === "bad"
+  );
+}

@@ -1,0 +1,85 @@
+import { z } from "zod";
+import type { Select } from "../../../../scenarios/select.ts";
+import { ExpectedError } from "../../../core/index.ts";
+import { defineProbe, inNamespaces, podNodesRule, type ProbeContext } from "../../../kinds/index.ts";
+import { stuckAutoscalerWords, whyCannotScale } from "../../../platform/index.ts";
+import { followGroupScaling, selectedPolicies } from "./group-scaling.ts";
+import { followWorkloadScaling, selectedAutoscaler } from "./workload-scaling.ts";
+import { awaitingScaleBack } from "./scaling.ts";
+
+const forWorkload = {
+  permissions: {
+    iam: [],
+    rbac: [
+      inNamespaces("autoscaling", ["horizontalpodautoscalers"], ["list", "watch"]),
+      inNamespaces("", ["pods"], ["list", "watch"]),
+    ],
+    optionalRbac: [
+      inNamespaces("metrics.k8s.io", ["pods"], ["list"]),
+      inNamespaces("", ["events"], ["list"]),
+      inNamespaces("apps", ["deployments", "statefulsets"], ["list", "watch"]),
+      podNodesRule,
+    ],
+  },
+  needs: ["kubernetes"],
+} as const;
+
+const forGroup = {
+  permissions: {
+    iam: [
+      "autoscaling:DescribeAutoScalingGroups",
+      "autoscaling:DescribePolicies",
+      "cloudwatch:DescribeAlarms",
+      "ec2:DescribeInstances",
+    ],
+  },
+};
+
+const isGroup = ({ role, tags, names }: Select): boolean => (role ?? tags ?? names) !== undefined;
+
+export default defineProbe<{ scalesBack?: boolean }>({
+  summary: "records how an autoscaler reacts, and what stops it",
+  description:
+    "Follows a workload's HorizontalPodAutoscaler, which may be KEDA's: its metric, the desired and ready pods, and the nodes. With `role`, `tags` or `names`, it follows an Auto Scaling Group and the alarms of its scaling policies. The report shows where the time went, and names what stopped the scaling. The run has not recovered while the autoscaler is still at work.",
+  notes: [
+    "An obstacle, such as the maximum, is not a bad answer. Put the SLOs on the service's requests.",
+    "For a workload, it lists and watches horizontalpodautoscalers and pods. For a group, it needs autoscaling:DescribePolicies and cloudwatch:DescribeAlarms.",
+    "Without the right to list pods.metrics.k8s.io, the rise of the metric counts as part of the decision, and kept connections go unnoticed. Naming a quota takes the right to list events.",
+  ],
+  example: { select: { namespace: "shop", owner: "deployment/web" } },
+  schema: z.strictObject({
+    scalesBack: z
+      .boolean()
+      .optional()
+      .describe("After the faults, it has only recovered once it has scaled back to its earlier size"),
+  }),
+  traits: { wording: { failed: "scaling went on", still: "scaling had not finished" }, hidesLatency: true },
+  selects: ["namespace", "owner", "role", "tags", "names"],
+  requirements: ({ select = {} }) => (isGroup(select) ? forGroup : forWorkload),
+  polls: ({ select = {} }) => (isGroup(select) ? { groups: [select] } : {}),
+  defaults: { everyMs: 500, timeoutMs: 3000 },
+
+  async preflight({ select = {} }, context) {
+    const { name, kubernetes, inventory } = context;
+    if (isGroup(select)) {
+      if (select.namespace ?? select.owner)
+        throw new ExpectedError(
+          `probe ${name}: select either a workload, with namespace and owner, or a group, with role, tags or names`,
+        );
+      await selectedPolicies(inventory.groups, select, context);
+      return { awsCalls: { service: "monitoring", action: "DescribeAlarms", perCheck: 1 } };
+    }
+    const all = await kubernetes!.list({ collection: "horizontalpodautoscalers", namespace: select.namespace });
+    const autoscaler = selectedAutoscaler(all, select, name);
+    const obstacle = whyCannotScale(autoscaler);
+    if (!obstacle) return {};
+    const { says, fix } = stuckAutoscalerWords(obstacle, autoscaler);
+    const detail = obstacle.detail ? ` (${obstacle.detail})` : "";
+    return { warnings: [`follows ${autoscaler.ref}, which ${says}${detail}. ${fix.slice(0, -1)}`] };
+  },
+
+  open({ select = {}, scalesBack }, context) {
+    const follow = (own: ProbeContext) => (isGroup(select) ? followGroupScaling : followWorkloadScaling)(select, own);
+    return scalesBack ? awaitingScaleBack(context, follow) : follow(context);
+  },
+});
