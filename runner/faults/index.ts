@@ -1,2 +1,2 @@
-/** One file per fault, named after its kind. `shared/` holds code that several of them use. */
+/** The faults, in families by what they act on, each in a folder named after its kind. */
 export { takenAtOnce as takenByRollout, whyNothingRestarts } from "./kubernetes/workloads/update-strategy.ts";

@@ -1,11 +1,8 @@
-import { existsSync, readdirSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { sep } from "node:path";
 
 /** The kind that a file is, by its path from the root: `runner/faults/aws/instance-stop/instance-stop.ts`. */
 export function kindAt(path: string): string | undefined {
-  const [, room, name] = /^runner\/(faults|probes)\/(?!index\.)([\w-]+)\.[jt]s$/.exec(path) ?? [];
-  // A room that has no families yet has its kinds at the top.
-  if (room && !existsSync(new URL(import.meta.resolve(`#own/runner/${room}/aws`)))) return name;
   return /^runner\/(?:faults|probes)\/[\w-]+\/([\w-]+)\/\1\.[jt]s$/.exec(path)?.[1];
 }
 

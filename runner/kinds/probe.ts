@@ -399,7 +399,7 @@ interface Cleanup {
 export interface ProbeDefinition<P extends object = object>
   extends ProbeCore<P>, PlatformAccess<P>, Guarded<P>, Plannable<P>, Reporting, Cleanup {}
 
-/** A definition with its defaults filled in: the default export of `runner/probes/<kind>.ts`. */
+/** A definition with its defaults filled in: the default export of a probe's `<kind>.ts`. */
 export type Probe<P extends object = object> = ProbeDefinition<P> &
   Required<Pick<ProbeDefinition, "selects" | "permissions" | "defaults">>;
 

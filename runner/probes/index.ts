@@ -1,4 +1,4 @@
-/** One file per probe, named after its kind. `shared/` holds code that several of them use. */
+/** The probes, in families by what they watch, each in a folder named after its kind. */
 import { builtInKind } from "../kinds/index.ts";
 import dns from "./services/dns/dns.ts";
 import etcdWrite from "./etcd/etcd-write/etcd-write.ts";
