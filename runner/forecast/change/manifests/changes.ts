@@ -6,7 +6,7 @@ import type { Snapshot } from "../../snapshot.ts";
 import type { Source } from "../overlay.ts";
 import { digestOf } from "../scope.ts";
 import { isRecord, type Manifest, type ManifestObject } from "./parse.ts";
-import type { Category } from "./shapes.ts";
+import { monitoring, type Category } from "./shapes.ts";
 
 /** An object that has changed, or may have. */
 export interface Change<T = ManifestObject> {
@@ -33,6 +33,7 @@ const clusterScoped =
 
 export function changesBetween(previous: readonly Manifest[], next: readonly Manifest[], namespace: string): Change[] {
   const [before, after] = [byIdentity(previous, namespace), byIdentity(next, namespace)];
+  for (const [identity, one] of after) refuseAmbiguous(one, before.get(identity));
   return [...new Map([...before, ...after])].flatMap(([identity, manifest]): Change[] => {
     const [was, is] = [before.get(identity)?.object, after.get(identity)?.object];
     const paths = was && is ? differences(compared(was), compared(is), "") : [];
@@ -75,8 +76,30 @@ function addressOf({ kind, metadata: { namespace, name } }: ManifestObject): str
 
 const hooksOf = ({ object }: Manifest): string | undefined => object.metadata.annotations?.["helm.sh/hook"];
 
-function byIdentity(manifests: readonly Manifest[], defaultNamespace: string): Map<string, Manifest> {
-  const found = new Map<string, Manifest>();
+/** The last definition of an object, which is the one that `kubectl apply` leaves. */
+interface Definition extends Manifest {
+  /** The one before it, if that differs. */
+  readonly overrides: Definition | undefined;
+}
+
+/** Two definitions may be meant for two clusters, and then the last would hide a change to the first. */
+function refuseAmbiguous(next: Definition, previous: Definition | undefined): void {
+  const { object, overrides } = next;
+  if (!overrides || monitoring.test(object.kind) || isUnchanged(previous, next)) return;
+  throw new ExpectedError(
+    `${next.file}:${next.lineOf("")}: ${addressOf(object)} is defined differently at ${overrides.file}:${overrides.lineOf("")}; give only the manifests that are applied together`,
+  );
+}
+
+function isUnchanged(was: Definition | undefined, is: Definition | undefined): boolean {
+  return was && is ? isSame(was.object, is.object) && isUnchanged(was.overrides, is.overrides) : was === is;
+}
+
+const isSame = (one: ManifestObject, other: ManifestObject): boolean =>
+  differences(compared(one), compared(other), "").length === 0;
+
+function byIdentity(manifests: readonly Manifest[], defaultNamespace: string): Map<string, Definition> {
+  const found = new Map<string, Definition>();
   // Tests, and hooks for a rollback or an uninstall, don't run when a release is applied.
   for (const manifest of manifests.filter((one) => /install|upgrade/.test(hooksOf(one) ?? "install"))) {
     const { apiVersion, kind, metadata } = manifest.object;
@@ -86,12 +109,9 @@ function byIdentity(manifests: readonly Manifest[], defaultNamespace: string): M
       metadata: { ...metadata, namespace, name: metadata.name ?? metadata.generateName! },
     };
     const identity = [apiVersion.split("/").at(-2), addressOf(object), hooksOf(manifest)].join(" ");
-    const first = found.get(identity);
-    if (first && differences(compared(first.object), compared(object), "").length > 0)
-      throw new ExpectedError(
-        `${manifest.file}:${manifest.lineOf("")}: ${addressOf(object)} is defined differently at ${first.file}:${first.lineOf("")}; give only the manifests that are applied together`,
-      );
-    found.set(identity, { ...manifest, object });
+    const earlier = found.get(identity);
+    const overrides = earlier && isSame(earlier.object, object) ? earlier.overrides : earlier;
+    found.set(identity, { ...manifest, object, overrides });
   }
   return found;
 }

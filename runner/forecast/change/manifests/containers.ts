@@ -23,9 +23,10 @@ function* probeDoubts(was: SeenContainer | undefined, { probes }: SeenContainer)
   const passed = new Set(Object.values(was?.probes ?? {}).flat());
   for (const [field, forms] of Object.entries(probes)) {
     if (forms.some((one) => passed.has(one))) continue;
-    if (was?.probes[field]) yield [field, "it is not known whether its pods pass the changed probe"];
     // A wrong readiness probe only stalls the rollout. A wrong liveness probe lets it finish, and then kills every pod.
-    else if (field === "livenessProbe" && was && forms[0] !== probes["readinessProbe"]?.[0])
+    if (field !== "readinessProbe" && forms[0] === probes["readinessProbe"]?.[0]) continue;
+    if (was?.probes[field]) yield [field, "it is not known whether its pods pass the changed probe"];
+    else if (field === "livenessProbe" && was)
       yield [field, "if its pods fail the new liveness probe, they all keep restarting"];
   }
 }

@@ -41,6 +41,12 @@ function* defectsOf(object: unknown, pod: string): Generator<Defect> {
       names.add(container.name);
       for (const [effect, key, detail] of containerDefects(container, volumes))
         yield [effect, `${list}.${index}.${key}`, detail];
+      for (const key of valueAt(object, `${pod}.hostNetwork`) ? [] : loopbackProbes(container))
+        yield [
+          "unknown",
+          `${list}.${index}.${key}`,
+          `a probe of container ${container.name} has a loopback host, which is the node and not the pod`,
+        ];
       const security = (key: string) =>
         valueAt(container, `securityContext.${key}`) ?? valueAt(object, `${pod}.securityContext.${key}`);
       if (security("runAsNonRoot") && security("runAsUser") === 0)
@@ -52,6 +58,13 @@ function* defectsOf(object: unknown, pod: string): Generator<Defect> {
     }
   const grace = `${pod}.terminationGracePeriodSeconds`;
   if (valueAt(object, grace) === 0) yield ["unknown", grace, "its pods get no time to finish their requests"];
+}
+
+/** The kubelet sends probes from the node's network. */
+function loopbackProbes(container: Container): string[] {
+  return (["readinessProbe", "livenessProbe", "startupProbe"] as const).filter((key) =>
+    /^(localhost|127\.[\d.]+|::1)$/.test((container[key]?.httpGet ?? container[key]?.tcpSocket)?.host ?? ""),
+  );
 }
 
 function* containerDefects(container: Container, volumes: ReadonlySet<unknown>): Generator<Defect> {

@@ -8,13 +8,9 @@ import { rbacGroup } from "./links/rights.ts";
 import { isCosmetic } from "./metadata.ts";
 import { isRecord, type ManifestObject } from "./parse.ts";
 import { workloadsOf } from "./pods.ts";
-import { isCustomGroup } from "./shapes.ts";
+import { isCustomGroup, monitoring } from "./shapes.ts";
 import { unjudgedPaths } from "./updates.ts";
 import { valueAt } from "./values.ts";
-
-/** They watch a platform, and serve no request. */
-const monitoring =
-  /^((Service|Pod)Monitor|PrometheusRule|Probe|ScrapeConfig|(Cluster)?PodMonitoring|VM(\w+Scrape|Rule)|Grafana(Dashboard|Folder))$/;
 
 export function applyOther(change: Change, draft: Draft): void {
   const { kind, namespace, name, previous, next } = change;

@@ -144,3 +144,7 @@ export const understood = new Map<string, readonly [Category, z.ZodType]>([
   ["admissionregistration.k8s.io/v1 MutatingWebhookConfiguration", ["webhooks", webhooks]],
   ["admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration", ["webhooks", webhooks]],
 ]);
+
+/** Kinds that watch a platform, and serve no request. */
+export const monitoring =
+  /^((Service|Pod)Monitor|PrometheusRule|Probe|ScrapeConfig|(Cluster)?PodMonitoring|VM(\w+Scrape|Rule)|Grafana(Dashboard|Folder))$/;

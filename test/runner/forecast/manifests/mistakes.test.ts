@@ -19,6 +19,8 @@ const memory = (request: string, limit: string) => ({
 const mount = { container: { volumeMounts: [{ name: "tmp", mountPath: "/tmp" }] } };
 const noGrace = { pod: { terminationGracePeriodSeconds: 0 } };
 const probe = { tcpSocket: { port: 9999 } };
+const onLoopback = { container: { startupProbe: { tcpSocket: { host: "127.0.0.1", port: 8080 } } } };
+const hostNetwork = { pod: { hostNetwork: true } };
 const none = /^$/;
 
 async function objections(text: string, from: Release = {}): Promise<string> {
@@ -44,6 +46,17 @@ describe("mistakes in a pod template", () => {
       none,
       { container: { readinessProbe: probe } },
     ],
+    "a liveness probe that becomes like a new readiness probe": [
+      { container: { livenessProbe: probe, readinessProbe: probe } },
+      none,
+      { container: { livenessProbe: { tcpSocket: { port: 1 } }, readinessProbe: undefined } },
+    ],
+    "both probes moving to another port": [
+      { container: { livenessProbe: probe, readinessProbe: probe } },
+      /changed probe/,
+    ],
+    "a probe of loopback": [onLoopback, /the node and not the pod/],
+    "a probe of loopback in the node's network": [{ ...onLoopback, ...hostNetwork }, none, hostNetwork],
     "a misspelt Secret": [reading("dbb", "pw"), /Secret shop\/dbb, which is not/],
     "a misspelt key": [reading("db", "pass"), /^reference-broken$/],
     "a missing ConfigMap": [{ pod: { volumes: [{ name: "a", configMap: { name: "a" } }] } }, /ConfigMap shop\/a/],
@@ -59,6 +72,43 @@ describe("mistakes in a pod template", () => {
     it(name, async () => assert.match(await objections(textOf(to, secret), from), expected));
 });
 
+describe("an object that is defined twice", () => {
+  const config = (level: string) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: secret.metadata,
+    data: { level },
+  });
+  const monitor = (jobLabel: string) => ({
+    apiVersion: "monitoring.coreos.com/v1",
+    kind: "ServiceMonitor",
+    metadata: secret.metadata,
+    spec: { jobLabel },
+  });
+  const twice = [config("info"), config("warn")];
+
+  async function between(from: object[], to: object[]): Promise<string> {
+    const snapshot = await snapshotOf();
+    const previous = filesOf(textOf({}, ...from));
+    return objectionsTo(overlayManifests(snapshot, filesOf(textOf({}, ...to)), { previous }), snapshot);
+  }
+
+  it("passes if the change leaves both alone, or removes one", async () => {
+    assert.equal(await between(twice, [...twice, secret]), "");
+    assert.equal(await between(twice, [config("warn")]), "");
+  });
+
+  it("is refused if either is new or changes", async () => {
+    await assert.rejects(between([config("warn")], twice), /defined differently/);
+    await assert.rejects(between(twice, [config("debug"), config("warn")]), /defined differently/);
+    await assert.rejects(between(twice, [config("info"), config("debug")]), /defined differently/);
+  });
+
+  it("passes if it only monitors", async () => {
+    assert.equal(await between([monitor("a"), monitor("b")], [monitor("c"), monitor("d")]), "");
+  });
+});
+
 describe("additions to manifests", () => {
   const objects = () => structuredClone([...objectsOf("web", "shop", {}), secret]) as V1Service[];
 
@@ -72,6 +122,21 @@ describe("additions to manifests", () => {
       );
     assert.equal(await objections(labelled("team")), "");
     assert.match(await objections(labelled("istio.io/use-waypoint")), /not-understood/);
+  });
+
+  it("doesn't pass a policy that isolates pods by a label that they got while running", async () => {
+    const seen = await snapshotOf();
+    const labelled = { ...seen, podLabels: seen.podLabels!.map((labels) => ({ ...labels, role: "primary" })) };
+    const policy = {
+      apiVersion: "networking.k8s.io/v1",
+      kind: "NetworkPolicy",
+      metadata: secret.metadata,
+      spec: { podSelector: { matchLabels: { role: "primary" } } },
+    };
+    const on = (snapshot: typeof seen) =>
+      objectionsTo(overlayManifests(snapshot, filesOf(textOf({}, policy)), { previous: filesOf(textOf()) }), snapshot);
+    assert.equal(on(seen), "");
+    assert.match(on(labelled), /not known what pod/);
   });
 
   it("passes another port of a Service, if the old ones stay and all have names", async () => {

@@ -52,12 +52,16 @@ function doubtAbout(address: string, workloads: readonly Pair[], areRead: boolea
   const [was, is] = [before.objects.get(address), after.objects.get(address)];
   if (isDeepStrictEqual(was?.policy, is?.policy)) return undefined;
   const { namespace } = (is ?? was)!;
-  const known = new Set(workloads.map((pair) => serviceIdOf(pair.was!)));
-  const isSelected = (pod: SeenPod): boolean =>
-    [was, is].some((one) => one?.policy && matchesSelector(one.policy.podSelector, labelsOf(pod, draft.before)));
-  const other = draft.before.pods.find(
-    (pod) => pod.namespace === namespace && !known.has(workloadIdOf(pod)) && isSelected(pod),
-  );
+  const templates = new Map(workloads.map((pair) => [serviceIdOf(pair.was!), pair.was!.pods!.labels]));
+  const selectors = [was, is].flatMap((one) => (one?.policy ? [one.policy.podSelector] : []));
+  // A running pod may have labels that its template lacks, as a database's primary does.
+  const isUnjudged = (pod: SeenPod): boolean => {
+    const template = templates.get(workloadIdOf(pod));
+    return selectors.some(
+      (one) => matchesSelector(one, labelsOf(pod, draft.before)) && !(template && matchesSelector(one, template)),
+    );
+  };
+  const other = draft.before.pods.find((pod) => pod.namespace === namespace && isUnjudged(pod));
   if (other) return `it is not known what pod ${other.name} needs`;
   const freed = before
     .from(address, "isolates")
