@@ -183,6 +183,14 @@ export async function fewAtOnce<T extends object>(
   return failures;
 }
 
+/**
+ * The pause before the next poll grows with the time waited: a delay of seconds is noticed at once, and one of minutes
+ * costs few calls.
+ */
+export function pauseMs(sinceMs: number, clock: Clock): number {
+  return Math.min(5_000, Math.max(300, (clock.now() - sinceMs) / 20));
+}
+
 /** Local time in a time zone: `2026-10-25T01:30`. Sorts chronologically as text. */
 export type WallTime = string;
 

@@ -25,6 +25,7 @@ export {
   fewAtOnce,
   momentOf,
   offsetAt,
+  pauseMs,
   realClock,
   scheduleOnceRead,
   slackMs,

@@ -21,6 +21,10 @@ export {
   type SurgeControl,
 } from "./fault.ts";
 export { drillWithFault, drillWithProbe } from "./example-drills.ts";
+export type { Clients, Selection, TargetSource } from "./fault-adapter/binding.ts";
+export { faultKind } from "./fault-adapter/fault-kind.ts";
+export { machinesOrPods } from "./fault-adapter/sources.ts";
+export { notBegun } from "./fault-adapter/undo.ts";
 export { hasDefaultInterval, keepDefaultInterval, loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";
 export { eksOperator, managedObjections } from "./managed-instances.ts";
 export { builtInKind } from "./plugins/as-kind.ts";

@@ -1,4 +1,4 @@
-/** `firedrill/plugin`: the public contract for probes. Everything here is a released interface. */
+/** `firedrill/plugin`: the public contract for probes and faults. Everything here is a released interface. */
 import type { LookupFunction } from "node:net";
 import { z } from "zod";
 
@@ -144,6 +144,168 @@ export function defineWritesProbe<Schema extends z.ZodObject, Connection = undef
   probe: WritesPlugin<Schema, Connection>,
 ): WritesPlugin<Schema, Connection> {
   return probe;
+}
+
+/** A target that a fault lists itself, such as a container. A drill selects it by `names`, `labels` and `zone`. */
+export interface OwnTarget {
+  readonly name: string;
+  /** Unique among the fault's targets; by default the name. */
+  readonly id?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly zone?: string | undefined;
+  readonly address?: string | undefined;
+}
+
+/** One of the fault's own targets, a machine or a pod. */
+export interface FaultTarget extends OwnTarget {
+  readonly id: string;
+  /** For a machine, its tags. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Empty if it is in none. */
+  readonly zone: string;
+  /** Only a pod has one. */
+  readonly namespace?: string | undefined;
+}
+
+export interface FaultContext {
+  /** The fault's `id` in the drill. */
+  readonly fault: string;
+  /** Aborts when the call has timed out. */
+  readonly signal: AbortSignal;
+}
+
+type Targeted<Together> = Together extends true
+  ? { readonly targets: readonly FaultTarget[] }
+  : { readonly target: FaultTarget };
+
+export interface PrepareContext extends FaultContext {
+  /** Refuses the drill before anything is injected. The reason should name the target, and say what to do. */
+  refuse(why: string): void;
+}
+
+export interface DescribeContext<State> extends FaultContext {
+  readonly targets: readonly FaultTarget[];
+  /** What each call of `prepare` returned. */
+  readonly states: readonly State[];
+}
+
+export interface StateContext<State> extends FaultContext {
+  /** What `prepare` returned, or `inject` last saved. */
+  readonly state: State;
+  /** While a drill is being planned, the id is `plan`. */
+  readonly run: { readonly id: string; readonly drill: string };
+}
+
+export interface IsActiveContext<State> extends StateContext<State> {
+  /** True for the checks right before and after `undo`. */
+  readonly isUndoing: boolean;
+}
+
+export interface UndoContext<State> extends StateContext<State> {
+  /** Adds a line to the run's journal. */
+  note(text: string): void;
+}
+
+export interface InjectContext<State> extends UndoContext<State> {
+  /** Replaces the state, as with the id of what was just created. Resolves once `undo` would get it after a crash. */
+  save(state: State): Promise<void>;
+  /** Says that nothing was changed after all, as when the target is gone. It then counts as not hit. */
+  spare(why: string): void;
+}
+
+export type ActiveResult =
+  | boolean
+  | {
+      readonly active: boolean;
+      /** What was seen, with the target's name: `web-1 is paused`. */
+      readonly says?: string | undefined;
+      /** Only a part of the fault is in place. With `active: false`, that proves neither its effect nor its undo. */
+      readonly partly?: boolean | undefined;
+    };
+
+type Awaitable<T> = T | Promise<T>;
+
+/**
+ * A way to break something. `prepare`, `inject`, `isActive` and `undo` are called for each target, for all at the same
+ * time. `Clients` is what the context of a built-in fault has in addition.
+ */
+export interface FaultPlugin<
+  Schema extends z.ZodObject = z.ZodObject,
+  State = unknown,
+  Together extends boolean = false,
+  Clients = unknown,
+> {
+  /** Its `kind` in a drill: lower-case letters, digits and hyphens. */
+  readonly name: string;
+  /** Its own keys in a drill. Their values have to be JSON. */
+  readonly schema: Schema;
+  /** Lists all that it could hit, and changes nothing. Without it, a drill selects machines or pods. */
+  targets?(settings: z.output<Schema>, context: FaultContext & Clients): Awaitable<readonly OwnTarget[]>;
+  /** What one of those is called: `container`. */
+  readonly noun?: string;
+  /**
+   * Reads what the others need, such as the original of what `inject` changes, and returns it as JSON. It changes
+   * nothing: it is called for every plan, and again right before the injection.
+   */
+  prepare?(settings: z.output<Schema>, context: PrepareContext & Targeted<Together> & Clients): Awaitable<State>;
+  /** Breaks the target. If it throws, `undo` is still called. */
+  inject(settings: z.output<Schema>, context: InjectContext<State> & Targeted<Together> & Clients): unknown;
+  /**
+   * Asks the target whether the fault is in effect, and throws if it can't tell. It has to be false before `inject`,
+   * true from then on, and false once `undo` has left nothing to restore. For a kill, it has to be true once.
+   */
+  isActive(
+    settings: z.output<Schema>,
+    context: IsActiveContext<State> & Targeted<Together> & Clients,
+  ): Awaitable<ActiveResult | (Together extends true ? readonly ActiveResult[] : never)>;
+  /**
+   * Restores the target, and may return a string that says what it did. A kill has none. It may be called in another
+   * process, twice, or after an `inject` that didn't finish. It is retried if it throws, unless `isActive` was false
+   * both before and after.
+   */
+  undo?(settings: z.output<Schema>, context: UndoContext<State> & Targeted<Together> & Clients): unknown;
+
+  /**
+   * For what can only be done to all targets in one step: each function is called once, with `targets` in place of
+   * `target`. `isActive` may then return a list, with an answer for each.
+   */
+  readonly together?: Together;
+  /** How many calls of `inject` may run at a time. No more are made once one has failed. */
+  readonly concurrency?: number;
+  readonly timeouts?: {
+    /** For `inject` on all targets, on top of 30 s. */
+    readonly injectMs?: number;
+    /** For `isActive`; by default 10 s. */
+    readonly checkMs?: number;
+    /** Until `isActive` has to be true; by default 60 s. */
+    readonly effectMs?: number;
+    /** For all attempts of `undo`, until `isActive` is false; by default 60 s. */
+    readonly undoMs?: number;
+  };
+
+  /** For `firedrill list faults`; it completes the sentence "It …". */
+  readonly summary?: string;
+  /** For `firedrill explain`. */
+  readonly description?: string;
+  readonly notes?: readonly string[];
+  /** Its own keys, and common ones such as `select` and `for`. */
+  readonly example?: Readonly<Record<string, unknown>>;
+  /** Completes "It is undone by …": `removing the toxic`. */
+  readonly undoneBy?: string;
+  /** For headlines: `{ participle: "paused" }`, or `{ clause: "{targets} lost {its disk|their disks}" }`. */
+  readonly wording?: { readonly participle: string } | { readonly clause: string };
+  /** Its line in a plan: `pause web-1, web-2`. By default that has its name, settings and targets. */
+  describe?(settings: z.output<Schema>, context: DescribeContext<State> & Clients): Awaitable<string>;
+}
+
+/** Gives a fault's functions their types. A plugin file exports the result as its default. */
+export function defineFault<
+  Schema extends z.ZodObject,
+  State = undefined,
+  Together extends boolean = false,
+  Clients = unknown,
+>(fault: FaultPlugin<Schema, State, Together, Clients>): FaultPlugin<Schema, State, Together, Clients> {
+  return fault;
 }
 
 const error = "give a host and a port, such as db.example.com:5432 or [::1]:5432";

@@ -53,7 +53,6 @@ export {
   lateMs,
   machinesAmong,
   markedIn,
-  notBegun,
   ownIds,
   removeOnceFree,
   removeOwnershipTags,
@@ -79,3 +78,4 @@ export {
   webAclRule,
   zonalShift,
 } from "./untaggable.ts";
+export { notBegun } from "../kinds/index.ts";

@@ -1,4 +1,4 @@
-import { advice, byName, jsonOf, shortName, type Clock, type Group } from "../core/index.ts";
+import { pauseMs, advice, byName, jsonOf, shortName, type Clock, type Group } from "../core/index.ts";
 import { z } from "zod";
 import type { FaultContext, InjectContext, TaggedResource, PlanContext } from "../kinds/index.ts";
 import { codeOf, type World } from "../platform/index.ts";
@@ -197,14 +197,6 @@ const settlesMs = 3_000;
 /** The same for calls on a resource that was just created, which fail until it is visible. */
 const visibleWithinMs = 15_000;
 const lookAgainMs = 300;
-
-/**
- * The pause before the next poll grows with the time waited: a delay of seconds is noticed at once, and one of minutes
- * costs few calls.
- */
-export function pauseMs(sinceMs: number, clock: Clock): number {
-  return Math.min(5_000, Math.max(lookAgainMs, (clock.now() - sinceMs) / 20));
-}
 
 /**
  * How many polls in a row may fail: starting over after each failure would never finish if every third response is

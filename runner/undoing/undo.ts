@@ -2,6 +2,7 @@ import { z } from "zod";
 import {
   DeadlineExceeded,
   messageOf,
+  pauseMs,
   withDeadline,
   type Clock,
   type DependencyUse,
@@ -10,7 +11,7 @@ import {
 } from "../core/index.ts";
 import { undoMs, type Fault, type FaultContext, type HitMachine } from "../kinds/index.ts";
 import { actFor, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
-import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, pauseMs, waitUntil } from "./ownership-tags.ts";
+import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, waitUntil } from "./ownership-tags.ts";
 
 const retryAfterMs = 500;
 /** How many conflicts in a row are tolerated: kubelets and controllers write to the objects that an undo changes. */
@@ -285,9 +286,6 @@ type Marks = z.output<typeof tagsRecord>;
 export function markedIn(record: UndoRecord): string[] {
   return Object.keys(z.object({ marks: tagsRecord }).safeParse(record).data?.marks ?? {});
 }
-
-/** The message for an injection that never got as far as tagging anything, and so changed nothing. */
-export const notBegun = "nothing to undo: nothing had been changed yet";
 
 /**
  * Removes the ownership tags: those recorded in the journal, visible yet or not; otherwise the visible ones.
