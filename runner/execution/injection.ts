@@ -10,7 +10,7 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import type { Journal, JournalWords } from "../journal/index.ts";
-import type { Fault, HitMachine, InjectContext, Kinds } from "../kinds/index.ts";
+import type { Fault, HitMachine, InjectContext, Kinds, SurgeControl } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import type { RecordedFault, TargetRecords } from "../targets/index.ts";
@@ -37,7 +37,7 @@ export interface InjectionInput {
   readonly clock: Clock;
   readonly run: { readonly id: string; readonly drill: string };
   readonly stopping: AbortSignal;
-  readonly surges?: InjectContext["surges"];
+  readonly surges?: SurgeControl | undefined;
 }
 
 /** Repeated during an injection. Each throws Refused. */
@@ -184,7 +184,7 @@ export class Injection {
 
   /** Whether it keeps a group from replacing a machine on which the other is still in force. */
   protects(other: Injection): boolean {
-    const groups = other !== this && other.isOpen && this.isOpen ? this.kind.protects?.(this.record) : undefined;
+    const groups = other !== this && other.isOpen && this.isOpen ? this.kind.aws?.protects?.(this.record) : undefined;
     return other.strikes.hit().some(({ group }) => groups?.some(({ name }) => name === group));
   }
 
@@ -271,7 +271,7 @@ export class Injection {
       kind: this.spec.kind,
       signal: deadline,
       stopping,
-      surges: this.#input.surges,
+      services: { surges: this.#input.surges },
       allMarked,
       amend: async (record) => {
         deadline.throwIfAborted();
@@ -335,8 +335,8 @@ export class Injection {
     const { world, clock } = this.#input;
     const undone = new AbortController();
     const { signal } = undone;
-    const following = this.kind
-      .follow?.(this.record, { world, clock, signal, note: (text) => void (signal.aborted || this.#note(text)) })
+    const following = this.kind.aws
+      ?.follow?.(this.record, { world, clock, signal, note: (text) => void (signal.aborted || this.#note(text)) })
       .catch((error: unknown) => {
         if (signal.aborted) return;
         noteFact(this.#input, { code: "not-watched", what: "fault", name: this.spec.id, why: messageOf(error) });

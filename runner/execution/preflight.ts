@@ -50,7 +50,7 @@ export async function preflightFault(
   if (!kind.preflight) return;
   const hitMachines = [...plan.faults, fault].flatMap((one) => machinesAmong(one, clock.wall()));
   const note = (text: string): void => journal?.append("note", { text });
-  const context = { world, clock, run, kind: fault.kind, hitMachines, note };
+  const context = { world, clock, run, kind: fault.kind, aws: { hitMachines }, note };
   await withDeadline(
     clock,
     preflightDeadlineMs + Math.min(fault.waitsMs ?? 0, maxExtraMs),

@@ -5,21 +5,23 @@ export {
   requirementsOf,
   defineFault,
   undoMs,
-  type ConditionalPermissions,
   type Fault,
-  type FaultContext,
-  type FaultPreflightContext,
-  type HitMachine,
-  type InjectContext,
+  type FaultDefinition,
   type MissingTarget,
-  type ObserveContext,
-  type Permissions,
-  type PlanContext,
-  type RbacRule,
   type EffectCheck,
   type TaggedResource,
-  type SurgeControl,
 } from "./fault.ts";
+export type { ConditionalPermissions, Permissions } from "./permissions.ts";
+export type {
+  FaultContext,
+  FaultPreflightContext,
+  InjectContext,
+  ObserveContext,
+  PlanContext,
+} from "./fault-context.ts";
+export type { HitMachine } from "./families/aws.ts";
+export type { MeshContext, RbacRule } from "./families/kubernetes.ts";
+export type { SurgeControl } from "./families/services.ts";
 export { drillWithFault, drillWithProbe } from "./example-drills.ts";
 export type { Clients, Selection, TargetSource } from "./fault-adapter/binding.ts";
 export { faultKind } from "./fault-adapter/fault-kind.ts";
@@ -126,7 +128,8 @@ export {
   wasHit,
 } from "./role-holders.ts";
 export { candidatePods, watchRole, type RoleWatchContext } from "./role-watch.ts";
-export type { EventRight } from "./event-rights.ts";
+export type { EventRight } from "./families/events.ts";
+export type { EtcdFaultRight, EtcdProbeRight } from "./families/etcd.ts";
 export type { Involved } from "./involved.ts";
 export { lookupsHitBy, type NamedLookup } from "./lookups.ts";
 export { ownersOf, pickControlPlane, pickProxies, type ControlPlane } from "./mesh-selection.ts";

@@ -2,7 +2,7 @@
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { ExpectedError, listed, NothingSelected, type Cluster, type Pod, type Workload } from "../core/index.ts";
 import { meshesOf, meshesServing, meshFacts, type Mesh } from "../platform/index.ts";
-import type { PlanContext } from "./fault.ts";
+import type { PlanContext } from "./fault-context.ts";
 import { clusterOf, isOwnPod, matchPods, pickPods, requireOnCluster, workloadKey } from "./pod-selection.ts";
 
 type Spec = Pick<FaultSpec, "id" | "kind" | "select" | "overlaps">;

@@ -17,7 +17,7 @@ import {
 } from "../core/index.ts";
 import { isActivePod } from "../kubernetes-model/index.ts";
 import { observerLabels, routeHelperLabels, trialPodLabels, wayLabels } from "../platform/index.ts";
-import type { PlanContext } from "./fault.ts";
+import type { PlanContext } from "./fault-context.ts";
 import { pickFrom, requireTargets } from "./select.ts";
 
 /** The keys that select pods; `zone` is their node's. */

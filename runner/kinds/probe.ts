@@ -27,9 +27,11 @@ import type {
   Sender,
   World,
 } from "../platform/index.ts";
-import type { EventRight } from "./event-rights.ts";
+import type { EtcdCapability, EtcdProbeRight } from "./families/etcd.ts";
+import type { EventsCapability } from "./families/events.ts";
 import type { Involving } from "./involved.ts";
-import type { FaultContext, Permissions } from "./fault.ts";
+import type { FaultContext } from "./fault-context.ts";
+import type { Permissions } from "./permissions.ts";
 import type { ServiceSupport } from "./service-requests.ts";
 import type { Backends } from "./services.ts";
 import type { WriteSink } from "./write-record.ts";
@@ -293,12 +295,8 @@ interface PlatformAccess<P> {
   readonly selects?: readonly string[];
   polls?(spec: ProbeSpec & P): Polled;
   readonly permissions?: Permissions;
-  /**
-   * What etcd must allow it: keys under the environment's prefix, or the hash of the data. Without an `optional-hash` it
-   * runs, but can't prove consistency.
-   */
-  readonly etcdRights?: readonly ("keys" | "hash" | "optional-hash")[];
-  eventRights?(spec: ProbeSpec & P): readonly EventRight[];
+  readonly etcd?: EtcdCapability<EtcdProbeRight>;
+  readonly events?: EventsCapability<ProbeSpec & P>;
   /** The sections that the environment must have, in addition to AWS if the probe needs IAM permissions. */
   readonly needs?: readonly Exclude<EnvironmentPart, "aws">[];
   /** Further needs that depend on the drill's settings. */

@@ -1,4 +1,4 @@
-import type { RbacRule } from "./fault.ts";
+import type { RbacRule } from "./families/kubernetes.ts";
 
 const apps = ["deployments", "statefulsets", "daemonsets", "replicasets"];
 

@@ -18,7 +18,7 @@ import {
   type Rng,
   type Target,
 } from "../core/index.ts";
-import type { PlanContext } from "./fault.ts";
+import type { PlanContext } from "./fault-context.ts";
 
 export const machineSelects = [
   "role",

@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
-import { conditionalFor, type Fault, type Kinds, type Probe } from "../kinds/index.ts";
+import { conditionalFor, type EtcdFaultRight, type Kinds, type EtcdProbeRight } from "../kinds/index.ts";
 import {
   isLook,
   mayWe,
@@ -274,20 +274,20 @@ export async function lacksAtEtcd(
   world: World,
   kinds: Kinds,
 ): Promise<{ readonly shortcomings: string[]; readonly warnings: string[] }> {
-  const needing = (right: NonNullable<Probe["etcdRights"]>[number]): string[] => [
+  const needing = (right: EtcdProbeRight): string[] => [
     ...new Set(
       drills.flatMap(({ probes }) =>
         Object.entries(probes).flatMap(([name, spec]) =>
-          kinds.probes[spec.kind]?.etcdRights?.includes(right) ? [name] : [],
+          kinds.probes[spec.kind]?.etcd?.rights.includes(right) ? [name] : [],
         ),
       ),
     ),
   ];
   const [comparing, recording] = [needing("hash"), needing("optional-hash")];
-  const faultsNeeding = (right: NonNullable<Fault["etcdRights"]>[number]): string[] => [
+  const faultsNeeding = (right: EtcdFaultRight): string[] => [
     ...new Set(
       drills.flatMap(({ faults }) =>
-        faults.flatMap(({ id, kind }) => (kinds.faults[kind]?.etcdRights?.includes(right) ? [id] : [])),
+        faults.flatMap(({ id, kind }) => (kinds.faults[kind]?.etcd?.rights.includes(right) ? [id] : [])),
       ),
     ),
   ];

@@ -11,8 +11,8 @@ export function eventRightsOf(
   environment?: Environment,
 ): EventRight[] {
   const all = scenarios.flatMap((scenario) => [
-    ...Object.values(scenario.probes).flatMap((spec) => probes[spec.kind]?.eventRights?.(spec) ?? []),
-    ...actsOf(scenario).flatMap((spec) => faults[spec.kind]?.eventRights?.(spec, environment) ?? []),
+    ...Object.values(scenario.probes).flatMap((spec) => probes[spec.kind]?.events?.rights(spec) ?? []),
+    ...actsOf(scenario).flatMap((spec) => faults[spec.kind]?.events?.rights(spec, environment) ?? []),
   ]);
   return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
 }

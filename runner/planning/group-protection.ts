@@ -21,7 +21,7 @@ interface Planned {
 }
 
 function protectedBy({ kind, undo }: PlannedFault, kinds: Kinds) {
-  return (undo && kinds.faults[kind]?.protects?.(undo)) ?? [];
+  return (undo && kinds.faults[kind]?.aws?.protects?.(undo)) ?? [];
 }
 
 /** The inventory as a fault will find it, with the protection that the planned faults give its groups by then. */

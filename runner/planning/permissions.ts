@@ -144,7 +144,7 @@ export function rightsOf(
         }
       }
       if (select?.mesh) add(meshPermissions(kinds.faults[kind]!, select.mesh), undefined, meshNamespaces(environment));
-      add({ iam: [], rbac: kinds.faults[kind]!.rbacFor?.(select ?? {}) ?? [] }, select?.namespace, allowed);
+      add({ iam: [], rbac: kinds.faults[kind]!.kubernetes?.rbacFor?.(select ?? {}) ?? [] }, select?.namespace, allowed);
       const pods = podsSeenBy(permissions);
       if (pods === "none" && environment && asksForPods(environment))
         add({ iam: [], rbac: nodeInventoryRules }, undefined, undefined);
@@ -220,7 +220,7 @@ function servingActions({ selects, permissions, hitsZone }: Fault): readonly str
 }
 
 /** What a fault needs where the mesh is installed. A sidecar is in the selected pod, so for a proxy it is optional. */
-function meshPermissions({ permissions, controlPlaneRbac = [] }: Fault, part: Select["mesh"]): Permissions {
+function meshPermissions({ permissions, kubernetes }: Fault, part: Select["mesh"]): Permissions {
   const { rbac = [], optionalRbac = [] } = permissions;
   const [needed, optional] = [
     [...nodeInventoryRules, ...rbac],
@@ -228,7 +228,7 @@ function meshPermissions({ permissions, controlPlaneRbac = [] }: Fault, part: Se
   ];
   return part === "proxy"
     ? { iam: [], optionalRbac: [...needed, ...optional] }
-    : { iam: [], rbac: [...needed, ...controlPlaneRbac], optionalRbac: optional };
+    : { iam: [], rbac: [...needed, ...(kubernetes?.controlPlaneRbac ?? [])], optionalRbac: optional };
 }
 
 /** Where an environment lets the parts of a mesh be hit; undefined if that is no fixed list. */

@@ -350,7 +350,9 @@ export class TargetRecords {
       baseline: this.#baseline ?? inventory,
       lookups: this.#lookups(plan, spec, live),
       hasOwnCheck: kinds.faults[plan.kind]?.missing !== undefined,
-      protectedGroups: plan.undo ? kinds.faults[plan.kind]?.protects?.(plan.undo).map(({ name }) => name) : undefined,
+      protectedGroups: plan.undo
+        ? kinds.faults[plan.kind]?.aws?.protects?.(plan.undo).map(({ name }) => name)
+        : undefined,
       listed: new Set(world.environment.machines?.map(({ name }) => name)),
     }).map((record, index) => this.#services.addTo(record, plan.targets[index]!, live));
   }

@@ -9,7 +9,14 @@ import {
   type FaultPlan,
   type UndoRecord,
 } from "../core/index.ts";
-import { undoMs, type Fault, type FaultContext, type HitMachine } from "../kinds/index.ts";
+import {
+  undoMs,
+  type Fault,
+  type FaultContext,
+  type HitMachine,
+  type MeshContext,
+  type SurgeControl,
+} from "../kinds/index.ts";
 import { actFor, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
 import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, waitUntil } from "./ownership-tags.ts";
 
@@ -38,10 +45,10 @@ export interface UndoInput {
   readonly injection?: { readonly beganMs: number; readonly isSeen: boolean | undefined };
   /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
-  readonly hitMachines?: FaultContext["hitMachines"];
-  readonly surges?: FaultContext["surges"];
+  readonly hitMachines?: readonly HitMachine[] | undefined;
+  readonly surges?: SurgeControl | undefined;
   note(text: string): void;
-  /** As {@link FaultContext.markRestarted}; left out where nothing counts targets any more. */
+  /** As the context's `aws.markRestarted`; left out where nothing counts targets any more. */
   markRestarted?(ids: readonly string[]): void;
 }
 
@@ -58,10 +65,10 @@ export interface Undone {
   readonly dependencyUse?: readonly DependencyUse[];
 }
 
-type UnproxiedPod = Parameters<NonNullable<FaultContext["lostProxy"]>>[0];
+type UnproxiedPod = Parameters<MeshContext["lostProxy"]>[0];
 
 /**
- * For {@link FaultContext.hitMachines}.
+ * For the context's `aws.hitMachines`.
  *
  * @param hitAtMs the wall-clock time when the fault took effect
  */
@@ -73,7 +80,7 @@ export function machinesAmong({ targets, undo }: Pick<FaultPlan, "targets" | "un
 
 /** Whether its undo waits for machines that other faults may still keep down, and so has to come after theirs. */
 export function waitsForOthers(fault: Fault | undefined, record: UndoRecord): boolean {
-  return (fault?.protects?.(record).length ?? 0) > 0;
+  return (fault?.aws?.protects?.(record).length ?? 0) > 0;
 }
 
 /** Thrown by an undo that has done all it may, so that it isn't retried. The message says what a human must do. */
@@ -147,15 +154,13 @@ export async function undoFault({
             run,
             signal,
             deadlineMs: untilMs,
-            hitMachines,
-            surges,
             note,
             awaits,
             notAsBefore,
             hadEnded,
-            markRestarted,
-            lostProxy: (pod) => void unproxied.set(`${pod.namespace}/${pod.name}`, pod),
-            recordUse: (use) => void uses.set(use.id, use),
+            aws: { hitMachines, markRestarted },
+            mesh: { lostProxy: (pod) => void unproxied.set(`${pod.namespace}/${pod.name}`, pod) },
+            services: { surges, recordUse: (use) => void uses.set(use.id, use) },
             spare: () => {},
           }),
         ),

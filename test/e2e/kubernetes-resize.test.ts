@@ -10,7 +10,7 @@ import type { KubernetesClient } from "../../runner/platform/kubernetes/client.t
 import type { V1Pod } from "../../runner/platform/kubernetes/index.ts";
 import { realClock, seeded } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/environment.ts";
-import type { InjectContext, PlanContext } from "../../runner/kinds/fault.ts";
+import type { InjectContext, PlanContext } from "../../runner/kinds/fault-context.ts";
 import cpuThrottle from "../../runner/faults/kubernetes/cpu-throttle/cpu-throttle.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { send, type ApiAnswer } from "./kubernetes-request.ts";

@@ -82,12 +82,12 @@ export function serviceKinds(service: Service): Kinds {
       service.broken.add(String(plan.undo?.["service"]));
       if (error) throw error;
     },
-    async undo(record, { clock, awaits, notAsBefore, hadEnded, markRestarted }) {
+    async undo(record, { clock, awaits, notAsBefore, hadEnded, aws }) {
       service.log.push(["undo", record["service"], record["learned"] ?? []].flat().join(" "));
       awaits?.(service.undoAwaits);
       if (service.undoMisses !== undefined) notAsBefore?.(service.undoMisses);
       if (service.undoFindsEnded !== undefined) hadEnded?.(service.undoFindsEnded);
-      markRestarted?.(service.undoFindsAlive);
+      aws?.markRestarted?.(service.undoFindsAlive);
       await clock.sleep(service.undoTakesMs);
       const error = service.undoErrors.shift();
       if (error) throw error;

@@ -301,7 +301,7 @@ export const mutants: readonly Mutant[] = [
     name: "a machine that was stopped and started again counts as lost",
     seed: 667,
     file: "runner/faults/aws/instances/stopped-instances.ts",
-    code: "        context.markRestarted?.([id]);\n",
+    code: "        context.aws?.markRestarted?.([id]);\n",
     instead: "",
   },
   {

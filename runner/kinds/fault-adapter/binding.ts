@@ -2,7 +2,8 @@ import type { z } from "zod";
 import type { FaultSpec } from "../../../scenarios/schema.ts";
 import type { Clock, Target } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import type { Fault, FaultContext, PlanContext } from "../fault.ts";
+import type { FamilyCapabilities, Fault } from "../fault.ts";
+import type { FaultContext, PlanContext } from "../fault-context.ts";
 import type { FaultPlugin, FaultTarget, StateContext } from "../plugin.ts";
 
 /** What a definition finds in its context besides the public members, if it runs in this process. */
@@ -65,8 +66,7 @@ type Declaration =
   | "needs"
   | "permissions"
   | "requirements"
-  | "etcdRights"
-  | "namedResources"
+  | keyof FamilyCapabilities<object>
   | "traits"
   | "standardFailure"
   | "sparesZone"

@@ -1,5 +1,5 @@
 import { fewAtOnce, type FaultPlan } from "../../core/index.ts";
-import type { InjectContext } from "../fault.ts";
+import type { InjectContext } from "../fault-context.ts";
 import type { Adapted } from "./binding.ts";
 import { asJson, contextFor, keyOf, readPlan, savedStates, type Step } from "./steps.ts";
 

@@ -1,6 +1,6 @@
 import type { FaultSpec } from "../../../scenarios/schema.ts";
 import { realClock, type FaultPlan } from "../../core/index.ts";
-import type { PlanContext } from "../fault.ts";
+import type { PlanContext } from "../fault-context.ts";
 import type { Adapted, Settings } from "./binding.ts";
 import { check, on, where } from "./check.ts";
 import {

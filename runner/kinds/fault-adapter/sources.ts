@@ -1,6 +1,6 @@
 import type { FaultSpec } from "../../../scenarios/schema.ts";
 import { byName, ExpectedError, matchesPatterns, type Target } from "../../core/index.ts";
-import type { PlanContext } from "../fault.ts";
+import type { PlanContext } from "../fault-context.ts";
 import type { FaultTarget, OwnTarget } from "../plugin.ts";
 import { pickPods, podTarget, selectsPods } from "../pod-selection.ts";
 import { machineSelects, machinesIn, matchMachines, pickFrom, requireTargets, targetOf } from "../select.ts";

@@ -1,5 +1,5 @@
 import { messageOf, pauseMs, withDeadline, type UndoRecord } from "../../core/index.ts";
-import type { FaultContext } from "../fault.ts";
+import type { FaultContext } from "../fault-context.ts";
 import type { Adapted } from "./binding.ts";
 import { check, defaultCheckMs, on, where } from "./check.ts";
 import { configuredFor, contextFor, readRecord, type Step, type Work } from "./steps.ts";

@@ -225,7 +225,7 @@ export function namedArns(
   const below = (path: string): string => all.slice(0, -1) + path;
   if (type === "role") return (aws.passRoles ?? []).map(below);
   const byAct = scenarios.flatMap(actsOf).flatMap((act) => {
-    const named = kinds.faults[act.kind]?.namedResources;
+    const named = kinds.faults[act.kind]?.aws?.namedResources;
     return named?.types.some((one) => one === type) ? [named.names(act)] : [];
   });
   const names = byAct.flat();

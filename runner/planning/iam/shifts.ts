@@ -18,7 +18,7 @@ export function shiftedArns(
 ): string[] {
   const shifted = scenarios
     .flatMap(actsOf)
-    .flatMap((act) => kinds.faults[act.kind]?.namedResources?.shifted?.(act) ?? []);
+    .flatMap((act) => kinds.faults[act.kind]?.aws?.namedResources?.shifted?.(act) ?? []);
   return [
     ...new Set(
       shifted.map(({ service, path }) => `arn:${partitionOf(region)}:${service}:${region}:${accountId}:${path}`),

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import type { Fault, InjectContext, Permissions, EffectCheck } from "../../../runner/kinds/fault.ts";
+import type { Fault, EffectCheck } from "../../../runner/kinds/fault.ts";
+import type { InjectContext } from "../../../runner/kinds/fault-context.ts";
+import type { Permissions } from "../../../runner/kinds/permissions.ts";
 import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
 import { lookingAgain } from "../../../runner/planning/plan.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
@@ -90,7 +92,7 @@ export function underTest(
     signal: new AbortController().signal,
     note: (text) => void notes.push(text),
     notAsBefore: (what) => void missed.push(what),
-    markRestarted: (ids) => void alive.push(...ids),
+    aws: { markRestarted: (ids) => void alive.push(...ids) },
     spare: (ids) => void spared.push(...ids),
     async strike(ids, call) {
       const answer = await call();
@@ -123,7 +125,8 @@ export function underTest(
           },
         ),
       ),
-    preflight: (plan) => clock.until(fault.preflight!(plan, { ...context("run-1", plan), hitMachines: plan.targets })),
+    preflight: (plan) =>
+      clock.until(fault.preflight!(plan, { ...context("run-1", plan), aws: { hitMachines: plan.targets } })),
     inject: (plan, run = "run-1", also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
     undo: (plan, run = "run-1") =>
       clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),

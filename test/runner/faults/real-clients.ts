@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { realClock, seeded, type FaultPlan } from "../../../runner/core/index.ts";
-import type { InjectContext } from "../../../runner/kinds/fault.ts";
+import type { InjectContext } from "../../../runner/kinds/fault-context.ts";
 import { takeInventory, type World } from "../../../runner/platform/index.ts";
 import type { AnyFault } from "./fault-under-test.ts";
 
@@ -36,7 +36,7 @@ export async function injectOn(
     strike: (_ids, call) => call(),
     amend: async (amended) => void (record = amended),
   };
-  await fault.preflight?.(plan, { ...context, hitMachines: [] });
+  await fault.preflight?.(plan, { ...context, aws: { hitMachines: [] } });
   await fault.inject(plan, context);
   return () => fault.undo!(record, context);
 }

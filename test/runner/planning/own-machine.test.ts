@@ -121,7 +121,7 @@ describe("a fault on a whole host that is reached as localhost", () => {
     const preflight = async (peer: string) => {
       const { world, plan } = await planned(ownNetwork, peer);
       const [clock, run, { signal }] = [simulatedClock(), { id: "run-1", drill: "d" }, new AbortController()];
-      await fault.preflight!(plan, { world, clock, run, signal, kind: "k", hitMachines: [], note: () => {} });
+      await fault.preflight!(plan, { world, clock, run, signal, kind: "k", aws: { hitMachines: [] }, note: () => {} });
     };
     await preflight("localhost");
     await assert.rejects(preflight("peer.invalid"), /m1: peer\.invalid does not resolve here/);

@@ -92,7 +92,10 @@ describe("a drill whose etcd user lacks a right", () => {
   ] as const)
     it(`is refused if a fault needs it: ${right}`, async () => {
       const world = bareWorld({ etcd }, { etcd: async () => fleet });
-      assert.match((await prepared(world, { kinds: stopWith({ etcdRights: [right] }) })).refusals.join("\n"), says);
+      assert.match(
+        (await prepared(world, { kinds: stopWith({ etcd: { rights: [right] } }) })).refusals.join("\n"),
+        says,
+      );
     });
 });
 

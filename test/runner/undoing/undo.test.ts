@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { EarlyEndCaveat } from "../../../runner/kinds/fault.ts";
+import type { EarlyEndCaveat } from "../../../runner/kinds/fault-context.ts";
 import { asChange } from "../../../runner/platform/changes.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { undoFault, type UndoInput } from "../../../runner/undoing/undo.ts";

@@ -75,7 +75,7 @@ export default defineFault<{ processes: readonly Process[] }>({
   observe: ({ undo, settings }, context) => seenSuspended(suspensionRecord.parse(undo), processesOf(settings), context),
 
   undoWithinMs: resumeWithinMs,
-  protects: protectedGroups,
+  aws: { protects: protectedGroups },
   undo: (undoRecord, context) => resume(suspensionRecord.parse(undoRecord), context),
   fromTags: suspensionFromTags,
   byHand: (undoRecord, environment) => resumeByHand(suspensionRecord.parse(undoRecord), environment),

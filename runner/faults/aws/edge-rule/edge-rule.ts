@@ -63,7 +63,7 @@ export default defineFault<{ acl: string; url: string }>({
   selects: workloadSelects,
   needs: ["kubernetes"],
   permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
-  namedResources: { types: ["webacl"], names: ({ acl }) => acl },
+  aws: { namedResources: { types: ["webacl"], names: ({ acl }) => acl } },
   traits: { wording: { clause: "a blocking rule was added to the firewall" } },
 
   async plan(spec, context) {

@@ -76,7 +76,12 @@ export default defineFault<FisSettings>({
       ),
   }),
   selects: ["role", "zone", "notZone", "tags", "names"],
-  namedResources: { types: ["experiment-template"], names: ({ template }) => template },
+  aws: {
+    namedResources: { types: ["experiment-template"], names: ({ template }) => template },
+    async follow(undoRecord, context) {
+      for (const id of record.parse(undoRecord).own ?? []) await tellOf(id, context);
+    },
+  },
   traits: { wording: { clause: "AWS FIS disrupted {targets}" } },
   observesFromNodes: true,
   permissions: {
@@ -146,10 +151,6 @@ export default defineFault<FisSettings>({
       rebooted.length === 0 ? stopped : [...stopped, ...(await seenToRestart({ ...plan, targets: rebooted }, context))];
     // The template itself may start them again.
     return all.map((one) => ({ ...one, inForce: true }));
-  },
-
-  async follow(undoRecord, context) {
-    for (const id of record.parse(undoRecord).own ?? []) await tellOf(id, context);
   },
 
   undoWithinMs: undoWithinMs + endsWithinMs,

@@ -51,7 +51,8 @@ export async function membersAtRisk(
   context: FaultContext,
   notStarted: ReadonlySet<string>,
 ): Promise<string[]> {
-  const { world, clock, signal, hitMachines } = context;
+  const { world, clock, signal } = context;
+  const hitMachines = context.aws?.hitMachines;
   const members = group.members.filter(({ lifecycle }) => /^(InService|Pending)/.test(lifecycle));
   if (members.length === 0) return [];
   const instances = await (await world.ec2()).instances({ ids: members.map(({ instanceId }) => instanceId), signal });

@@ -113,7 +113,7 @@ export function changedGroups({ groups }: Pick<SuspensionRecord, "groups">): str
 const isReplacing = (process: string): boolean => replacingProcesses.includes(process);
 const isProtecting = ({ suspends }: GroupRecord): boolean => suspends.some(isReplacing);
 
-/** For `Fault.protects`, of any record that extends a suspension. */
+/** For `aws.protects`, of any record that extends a suspension. */
 export function protectedGroups(record: UndoRecord): Pick<Group, "name" | "suspended">[] {
   const groups = z.array(suspensionRecord.shape.groups.element.loose()).safeParse(record["groups"]).data ?? [];
   return groups.filter(isProtecting).map(({ name, suspends }) => ({ name, suspended: suspends }));
@@ -136,7 +136,8 @@ export const protectionPermissions: ConditionalPermissions = {
 
 /** Refuses unless the processes can be resumed, and it can be told when that is safe. */
 export async function preflightSuspension({ groups }: SuspensionRecord, context: FaultPreflightContext): Promise<void> {
-  const { world, signal, hitMachines } = context;
+  const { world, signal } = context;
+  const { hitMachines } = context.aws;
   const changed = groups.filter(({ suspends }) => suspends.length > 0);
   if (changed.length === 0) return;
   const autoScaling = await world.autoScaling();

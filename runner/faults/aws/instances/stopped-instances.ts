@@ -217,7 +217,7 @@ export async function startAgain(
     async restore({ id }, looks) {
       try {
         await ec2.start([id], { signal });
-        context.markRestarted?.([id]);
+        context.aws?.markRestarted?.([id]);
         return looks === "ours" ? `started ${called.get(id)}` : `${called.get(id)} is running`;
       } catch (error) {
         // Its group has already terminated it, or it is changing state; the next check will show which.

@@ -97,16 +97,18 @@ export default defineFault<z.output<typeof schema>>({
       rbac: [{ apiGroups: [""], resources: ["nodes"], verbs: ["list"], namespaced: false }],
     },
   ],
-  namedResources: {
-    types: ["ALB", "NLB"],
-    names: ({ select, resource = "load-balancer" }) => (resource === "load-balancer" ? select?.names : []),
-    shifted({ select: { names = [] } = {}, resource }) {
-      if (resource === "group")
-        return names.map((name) => ({
-          service: "autoscaling",
-          path: `autoScalingGroup:*:autoScalingGroupName/${name}`,
-        }));
-      return resource === "eks-cluster" ? names.map((name) => ({ service: "eks", path: `cluster/${name}` })) : [];
+  aws: {
+    namedResources: {
+      types: ["ALB", "NLB"],
+      names: ({ select, resource = "load-balancer" }) => (resource === "load-balancer" ? select?.names : []),
+      shifted({ select: { names = [] } = {}, resource }) {
+        if (resource === "group")
+          return names.map((name) => ({
+            service: "autoscaling",
+            path: `autoScalingGroup:*:autoScalingGroupName/${name}`,
+          }));
+        return resource === "eks-cluster" ? names.map((name) => ({ service: "eks", path: `cluster/${name}` })) : [];
+      },
     },
   },
   traits: { wording: { clause: "traffic of {targets} was shifted away from a zone" } },

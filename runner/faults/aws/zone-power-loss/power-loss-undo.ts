@@ -52,9 +52,9 @@ export async function restorePower(record: PowerRecord, context: FaultContext): 
   const start = async (own: FaultContext): Promise<string> => {
     const markRestarted = (ids: readonly string[]): void => {
       for (const id of ids) notStarted.delete(id);
-      own.markRestarted?.(ids);
+      own.aws?.markRestarted?.(ids);
     };
-    const said = await startAgain({ ...record, instances }, { ...own, markRestarted });
+    const said = await startAgain({ ...record, instances }, { ...own, aws: { ...own.aws, markRestarted } });
     notStarted.clear();
     return said.join("; ");
   };

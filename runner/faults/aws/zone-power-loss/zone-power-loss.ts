@@ -176,7 +176,7 @@ export default defineFault<{ machines?: PowerOff }>({
   },
 
   undoWithinMs: resumeWithinMs,
-  protects: protectedGroups,
+  aws: { protects: protectedGroups },
   undo: (record, context) => restorePower(powerRecord.parse(record), context),
   fromTags: powerFromTags,
   byHand: (record, environment) => restorePowerByHand(powerRecord.parse(record), environment),

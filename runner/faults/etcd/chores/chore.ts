@@ -6,7 +6,7 @@ import { advice, count, ExpectedError, messageOf, type FaultPlan } from "../../.
 import { commandNamed, type Environment, type EtcdUse } from "../../../environment/index.ts";
 import {
   inventoryRules,
-  type Fault,
+  type FaultDefinition,
   type FaultContext,
   type InjectContext,
   type PlanContext,
@@ -149,7 +149,7 @@ export async function requireHealthy(record: ChoreRecord, context: FaultContext)
 export function chore(finish: (record: ChoreRecord, context: FaultContext) => Promise<string>) {
   return {
     needs: ["etcd", "commands"],
-    permissions: { iam: [], rbac: inventoryRules, eitherPlatform: true },
+    permissions: { rbac: inventoryRules, eitherPlatform: true },
     sparesZone: true,
     isUntagged: true,
     undoWithinMs(undo) {
@@ -181,5 +181,5 @@ export function chore(finish: (record: ChoreRecord, context: FaultContext) => Pr
     },
     fromTags: (fault, things) => ({ fault, lastsMs: 0, ...readLeft(things, "command", left)[0]!.left }),
     byHand: (_undo, environment) => [etcdctl(environment, "member", "list")],
-  } satisfies Partial<Fault>;
+  } satisfies Partial<FaultDefinition>;
 }

@@ -22,8 +22,7 @@ export default defineFault<{ timeout: number }>({
   schema: z.strictObject({ timeout: positiveDuration.default(300_000).describe("How long one member may take") }),
   selects: memberSelects,
   needs: ["etcd"],
-  permissions: { iam: [] },
-  etcdRights: ["defragment"],
+  etcd: { rights: ["defragment"] },
   sparesZone: true,
   traits: { isChore: true, wording: { participle: "defragmented" } },
 

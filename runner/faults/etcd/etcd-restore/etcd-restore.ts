@@ -63,7 +63,7 @@ export default defineFault<z.output<typeof schema>>({
     return `${says}; ${state.says}`;
   }),
 
-  etcdRights: ["keys"],
+  etcd: { rights: ["keys"] },
 
   async plan(spec, context) {
     const { world, inventory } = context;

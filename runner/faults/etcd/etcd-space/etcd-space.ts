@@ -39,8 +39,7 @@ export default defineFault({
   schema: z.strictObject({}),
   selects: [],
   needs: ["etcd"],
-  permissions: { iam: [] },
-  etcdRights: ["alarms", "keys"],
+  etcd: { rights: ["alarms", "keys"] },
   traits: { wording: { clause: "etcd was out of space" }, raisesAlarm: "NOSPACE" },
 
   async plan(spec, { inventory, lastsMs, world }) {

@@ -106,7 +106,6 @@ export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; pe
   selects: podSelects,
   needs: ["kubernetes"],
   permissions: {
-    iam: [],
     rbac: [
       ...inventoryRules,
       inNamespaces("", ["pods"], ["get"]),

@@ -5,7 +5,7 @@ import {
   inventoryRules,
   podTarget,
   type EffectCheck,
-  type Fault,
+  type FaultDefinition,
   type ObserveContext,
   type PlanContext,
 } from "../../../kinds/index.ts";
@@ -115,7 +115,6 @@ export async function planSignals(
 
 export const signalling = {
   permissions: {
-    iam: [],
     rbac: [
       ...inventoryRules,
       inNamespaces("", ["pods"], ["get", "patch"]),
@@ -236,7 +235,7 @@ export const signalling = {
     const freeze = record.parse(undoRecord);
     return freeze.pods.map((target) => wayOf(target).byHand(target, freeze, environment, run));
   },
-} satisfies Omit<Fault, "summary" | "example" | "schema" | "selects" | "needs" | "plan">;
+} satisfies Omit<FaultDefinition, "summary" | "example" | "schema" | "selects" | "needs" | "plan">;
 
 /** False if the container can't be inspected. */
 async function isStopped(

@@ -77,7 +77,6 @@ export default defineFault<{ to: string; container?: string }>({
   selects: podSelects,
   needs: ["kubernetes"],
   permissions: {
-    iam: [],
     rbac: [
       ...inventoryRules,
       inNamespaces("", ["pods"], ["get", "patch"]),

@@ -111,16 +111,17 @@ export default defineFault<{ to: number }>({
   selects: [...workloadSelects, "mesh"],
   needs: ["kubernetes"],
   permissions: {
-    iam: [],
     rbac: [...inventoryRules, inNamespaces("apps", ["deployments"], ["get", "patch"])],
     optionalRbac: webhookRules,
   },
-  controlPlaneRbac: [
-    ...webhookRules,
-    inNamespaces("", ["events"], ["list"]),
-    inNamespaces("", ["pods/eviction"], ["create"]),
-  ],
-  rbacFor: rolloutRules,
+  kubernetes: {
+    controlPlaneRbac: [
+      ...webhookRules,
+      inNamespaces("", ["events"], ["list"]),
+      inNamespaces("", ["pods/eviction"], ["create"]),
+    ],
+    rbacFor: rolloutRules,
+  },
   traits: { wording: { participle: "rescaled" } },
 
   async plan(spec, context) {

@@ -57,7 +57,6 @@ export default defineFault<{ direction: Direction }>({
   traits: { wording: { participle: "cut off" } },
   observesFromNodes: true,
   permissions: {
-    iam: [],
     rbac: [
       ...inventoryRules,
       inNamespaces("", ["pods"], ["get", "patch"]),

@@ -85,7 +85,7 @@ export default defineFault<Spec>({
   ],
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
-  permissions: { iam: [], rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },
+  permissions: { rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },
   conditionalPermissions: [
     { neededFor: "kill: true", ...podKilling.permissions, whenSet: ({ kill }) => kill === true },
   ],

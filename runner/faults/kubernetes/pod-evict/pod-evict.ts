@@ -21,7 +21,7 @@ export default defineFault<{ graceSeconds?: number; within: number }>({
   }),
   selects: podSelects,
   needs: ["kubernetes"],
-  permissions: { iam: [], rbac: [...inventoryRules, ...evictionRules] },
+  permissions: { rbac: [...inventoryRules, ...evictionRules] },
   standardFailure: () => "evicted",
   traits: { wording: { participle: "evicted" } },
 

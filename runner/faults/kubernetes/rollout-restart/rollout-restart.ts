@@ -40,10 +40,9 @@ export default defineFault({
   selects: [...workloadSelects, "mesh"],
   needs: ["kubernetes"],
   permissions: {
-    iam: [],
     rbac: [...inventoryRules, inNamespaces("apps", ["deployments", "statefulsets", "daemonsets"], ["get", "patch"])],
   },
-  rbacFor: rolloutRules,
+  kubernetes: { rbacFor: rolloutRules },
   standardFailure: () => "rollout",
   traits: { wording: { participle: "restarted" } },
 

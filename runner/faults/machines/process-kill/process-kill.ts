@@ -44,7 +44,6 @@ export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
       .describe("What restarts them, if the plan cannot find out, such as `a loop in our image`"),
   }),
   selects: machineSelects,
-  permissions: { iam: [] },
   needs: ["reach"],
   sparesZone: true,
   traits: { wording: { participle: "killed" } },

@@ -81,7 +81,7 @@ export async function replaceUnproxied(
   for (;;) {
     const pods = (await findUnproxied(injector, context)).filter(({ createdMs }) => createdMs > outage.afterMs);
     if (pods.length === 0) return evicted;
-    for (const { namespace, name } of pods) context.lostProxy?.({ namespace, name });
+    for (const { namespace, name } of pods) context.mesh?.lostProxy({ namespace, name });
     const whyNoMore = pods.some(({ createdMs }) => createdMs > outage.untilMs)
       ? "the injector is back, but new pods still get none"
       : evicted.length >= (environment.limits.pods ?? Infinity)
@@ -127,7 +127,7 @@ async function evict({ namespace, name, uid }: UnproxiedPod, context: FaultConte
       if ((error.status === 429 || isPassing(error)) && clock.now() < untilMs) continue;
       return messageOf(error);
     }
-    context.lostProxy?.({ namespace, name, isEvicted: true });
+    context.mesh?.lostProxy({ namespace, name, isEvicted: true });
     const known = new Set(cluster.pods.map((one) => one.uid));
     await waitUntil(context, evictionTimeoutMs, `nothing has replaced pod ${name} in ${namespace}`, async () => {
       const own = (await read()).pods.filter((one) => workloadKey(one) === workloadKey(pod) && !one.terminating);

@@ -114,7 +114,7 @@ export default defineFault<{ delay: number; of: string[]; share: string }>({
   }),
   selects: podSelects,
   needs: ["kubernetes"],
-  permissions: { iam: [], rbac: [...inventoryRules, inNamespaces("", ["pods"], ["get", "patch"])] },
+  permissions: { rbac: [...inventoryRules, inNamespaces("", ["pods"], ["get", "patch"])] },
   traits: { wording: { clause: "{targets} delayed requests" } },
 
   async plan(spec, { inventory, rng, world, lastsMs }) {

@@ -19,7 +19,7 @@ export default defineFault({
       .describe("How long each of them is delayed, from 100ms to 30s"),
     ...routeShape,
   }),
-  permissions: { ...permissions, rbac: [...permissions.rbac!, inNamespaces("", ["services"], ["create"])] },
+  permissions: { ...permissions, rbac: [...permissions!.rbac!, inNamespaces("", ["services"], ["create"])] },
   traits: {
     hasSetup: true,
     failsRequests: [callFailures.noResponse, callFailures.timeout],

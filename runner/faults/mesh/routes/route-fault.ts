@@ -3,7 +3,13 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { share } from "../../../../scenarios/select.ts";
 import { messageOf } from "../../../core/index.ts";
-import { inNamespaces, inventoryRules, workloadSelects, type Fault, type FaultContext } from "../../../kinds/index.ts";
+import {
+  inNamespaces,
+  inventoryRules,
+  workloadSelects,
+  type FaultDefinition,
+  type FaultContext,
+} from "../../../kinds/index.ts";
 import {
   groupOf,
   policyTypes,
@@ -75,7 +81,7 @@ function ruleFor(type: RouteType) {
   );
 }
 
-export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "schema"> = {
+export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "example" | "schema"> = {
   undoneBy: "restoring the Service's routes and deleting the helper pod",
   notes: [
     "Needs Linkerd 2, Istio with sidecars, or Istio ambient with a waypoint. Only callers in the mesh are affected, so give probes `mesh: true`.",
@@ -86,7 +92,6 @@ export const routeFault: Omit<Fault<RouteSettings>, "summary" | "example" | "sch
   needs: ["kubernetes"],
   undoWithinMs: 120_000,
   permissions: {
-    iam: [],
     rbac: [
       ...inventoryRules,
       inNamespaces("", ["pods", "services"], ["get"]),

@@ -261,7 +261,11 @@ export const byPolicy = {
         (await readPod({ ...pod, id: pod.uid }, context).catch(
           (error: unknown) => void context.note(messageOf(error)),
         ));
-      context.recordUse?.({ id: pod.uid, name: pod.name, ...(restart && live && restartOutcome(live, restart)) });
+      context.services?.recordUse?.({
+        id: pod.uid,
+        name: pod.name,
+        ...(restart && live && restartOutcome(live, restart)),
+      });
     }
     return undoesPolicy.undo(record, context);
   },

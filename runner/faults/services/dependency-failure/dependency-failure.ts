@@ -49,9 +49,9 @@ const onMachines = changesMachines<Failure>({
   ports: ({ to }) => (to.port === undefined ? undefined : [to.port]),
   says: (failure, names) =>
     `add packet rules to ${names} so that ${describeFailure(failure)} (undone by removing the rules, which the machine does itself if necessary)`,
-  onRestored(output, target, { recordUse }) {
+  onRestored(output, target, { services }) {
     const attempts = attemptsIn(output);
-    if (attempts !== undefined) recordUse?.({ ...target, attempts });
+    if (attempts !== undefined) services?.recordUse?.({ ...target, attempts });
   },
 });
 

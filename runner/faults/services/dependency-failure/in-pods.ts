@@ -148,7 +148,12 @@ export const inPods = {
           });
         const counted = attempts ?? attemptsIn(timerOutput(live, helperKey(run.id, fault)));
         if (counted !== undefined)
-          context.recordUse?.({ id: uid, name, attempts: counted, ...(restart && restartOutcome(live, restart)) });
+          context.services?.recordUse?.({
+            id: uid,
+            name,
+            attempts: counted,
+            ...(restart && restartOutcome(live, restart)),
+          });
         if (marked) await client.merge(marked.ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
         return `${name}: ${attempts === undefined ? "no rules were left" : output}`;
       }),

@@ -26,11 +26,13 @@ export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>
   }),
   selects: workloadSelects,
   needs: ["kubernetes", "events"],
-  eventRights({ topic }, environment) {
-    const name = topic ?? environment?.events?.topics?.find((one) => !one.includes("*"));
-    return name === undefined ? [] : [{ resource: "topic", name, operation: "Write" }];
+  events: {
+    rights({ topic }, environment) {
+      const name = topic ?? environment?.events?.topics?.find((one) => !one.includes("*"));
+      return name === undefined ? [] : [{ resource: "topic", name, operation: "Write" }];
+    },
   },
-  permissions: { iam: [], rbac: inventoryRules },
+  permissions: { rbac: inventoryRules },
   traits: { wording: { clause: "consumers were sent events that they can't process" } },
 
   async plan(spec, context) {

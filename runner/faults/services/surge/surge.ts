@@ -35,7 +35,7 @@ export default defineFault<z.output<typeof schema>>({
   example: { probe: "http", to: "3x", ramp: "30s" },
   schema,
   selects: [],
-  permissions: { iam: [], rbac: inventoryRules, eitherPlatform: true },
+  permissions: { rbac: inventoryRules, eitherPlatform: true },
 
   async plan({ id, probe, to, ramp: rampMs = 0 }, context) {
     const { probes, lastsMs } = context;
@@ -59,13 +59,13 @@ export default defineFault<z.output<typeof schema>>({
     };
   },
 
-  async inject({ surge, undo }, { surges, signal }) {
-    await surges!.start(record.parse(undo).fault, surge!, signal);
+  async inject({ surge, undo }, { services, signal }) {
+    await services!.surges!.start(record.parse(undo).fault, surge!, signal);
   },
 
-  async undo(undo, { surges, signal }) {
-    if (!surges) return "nothing to do, as the load ends with its run";
-    await surges.end(record.parse(undo).fault, signal);
+  async undo(undo, { services, signal }) {
+    if (!services?.surges) return "nothing to do, as the load ends with its run";
+    await services.surges.end(record.parse(undo).fault, signal);
     return "returned to the probe's own rate";
   },
 });

@@ -44,10 +44,12 @@ export default defineProbe<{
       ),
   }),
   needs: ["events"],
-  eventRights: ({ topic, groups }) => [
-    { resource: "topic", name: topic, operation: "Describe" },
-    ...groups.map((name) => ({ resource: "group", name, operation: "Describe", topic }) as const),
-  ],
+  events: {
+    rights: ({ topic, groups }) => [
+      { resource: "topic", name: topic, operation: "Describe" },
+      ...groups.map((name) => ({ resource: "group", name, operation: "Describe", topic }) as const),
+    ],
+  },
   defaults: { everyMs: 500, timeoutMs: 2000 },
   traits: {
     wording: { failed: "consumers were behind", still: "consumers were still behind", stalled: "consumers stalled" },

@@ -61,10 +61,12 @@ export default defineProbe<Spec>({
   example: { topic: "drills.events", rate: "50/s" },
   schema,
   needs: ["events"],
-  eventRights: ({ topic, readFrom = topic }) => [
-    { resource: "topic", name: topic, operation: "Write" },
-    { resource: "topic", name: readFrom, operation: "Read" },
-  ],
+  events: {
+    rights: ({ topic, readFrom = topic }) => [
+      { resource: "topic", name: topic, operation: "Write" },
+      { resource: "topic", name: readFrom, operation: "Read" },
+    ],
+  },
   traits: {
     wording: {
       failed: "events were held up",

@@ -31,7 +31,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
       .describe("The total rate of operations of all clients, up to the `etcd.maxRate` of the environment"),
   }),
   needs: ["etcd"],
-  etcdRights: ["keys", "optional-hash"],
+  etcd: { rights: ["keys", "optional-hash"] },
   traits: { layer: "etcd" },
   etcdRate: ({ rate: perSecond }) => perSecond,
   recordsHistory: true,

@@ -17,7 +17,7 @@ export default defineProbe({
   schema: z.strictObject({}),
   needs: ["etcd"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
-  etcdRights: ["keys"],
+  etcd: { rights: ["keys"] },
   traits: {
     wording: { failed: "acknowledged etcd writes were missing", still: "acknowledged etcd writes were still missing" },
     layer: "etcd",

@@ -11,7 +11,7 @@ export default defineProbe({
   description: "Compares their hashes at the same revision. Unknown while a voter is down, unless the others differ.",
   example: { every: "2s" },
   schema: z.strictObject({}),
-  etcdRights: ["hash"],
+  etcd: { rights: ["hash"] },
   traits: {
     wording: { failed: "etcd's members held different data", still: "etcd's members still held different data" },
     layer: "etcd",

@@ -34,7 +34,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   }),
   recordsWrites: true,
   recordsOnlyWith: "readBack",
-  etcdRights: ["keys"],
+  etcd: { rights: ["keys"] },
   isClient: true,
   traits: {
     wording: {
