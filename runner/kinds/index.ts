@@ -23,7 +23,7 @@ export type { HitMachine } from "./families/aws.ts";
 export type { MeshContext, RbacRule } from "./families/kubernetes.ts";
 export type { SurgeControl } from "./families/services.ts";
 export { drillWithFault, drillWithProbe } from "./example-drills.ts";
-export type { Clients, Selection, TargetSource } from "./fault-adapter/binding.ts";
+export type { Binding, Clients, Selection } from "./fault-adapter/binding.ts";
 export { faultKind } from "./fault-adapter/fault-kind.ts";
 export { machinesOrPods } from "./fault-adapter/sources.ts";
 export { notBegun } from "./fault-adapter/undo.ts";

@@ -304,7 +304,7 @@ export function defineFault<
   State = undefined,
   Together extends boolean = false,
   Clients = unknown,
->(fault: FaultPlugin<Schema, State, Together, Clients>): FaultPlugin<Schema, State, Together, Clients> {
+>(fault: FaultPlugin<Schema, State, Together, NoInfer<Clients>>): FaultPlugin<Schema, State, Together, Clients> {
   return fault;
 }
 

@@ -1,7 +1,6 @@
 import type { z } from "zod";
 import type { FaultSpec } from "../../../scenarios/schema.ts";
 import type { Clock, Target } from "../../core/index.ts";
-import type { Environment } from "../../environment/index.ts";
 import type { FamilyCapabilities, Fault } from "../fault.ts";
 import type { FaultContext, PlanContext } from "../fault-context.ts";
 import type { FaultPlugin, FaultTarget, StateContext } from "../plugin.ts";
@@ -86,7 +85,7 @@ export interface Binding<Settings extends object, State> extends Partial<Pick<Fa
   readonly isKnownInactive?: true;
   /** `watched`: it isn't checked once more right before its undo. `reported-late`: that check may be stale. */
   readonly earlyEnd?: "watched" | "reported-late";
-  configured?(state: State, environment: Environment, isResponse?: boolean): Configured;
+  configured?(state: State, context: Pick<Clients, "world" | "isResponse"> & { readonly fault: string }): Configured;
   /** Last checks and ownership marks, which don't count towards the time of the injection. */
   beforeInject?(context: StateContext<State> & Clients): Promise<unknown>;
   /** Removes those marks, once the undo is proven. */

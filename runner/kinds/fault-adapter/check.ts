@@ -25,7 +25,8 @@ export async function check(
   isUndoing = false,
 ): Promise<EffectCheck[]> {
   const { definition } = adapted;
-  const { name, hasUndo } = configuredFor(adapted, step, context);
+  const { name, hasUndo, unobservable } = configuredFor(adapted, work, step, context);
+  if (unobservable !== undefined) return [];
   const ids = step.ids.length > 0 ? step.ids : [name];
   const given = await definition.isActive(work.settings, { ...contextFor(adapted, work, step, context), isUndoing });
   const answers: unknown[] = definition.together && Array.isArray(given) ? given : ids.map(() => given);

@@ -38,10 +38,10 @@ export async function plan(adapted: Adapted, spec: FaultSpec, planContext: PlanC
     }),
   );
   const work = { ...about, steps };
-  const { name, hasUndo, unobservable, injectMs } = configuredFor(adapted, steps[0]!, context);
+  const { name, hasUndo, unobservable, injectMs } = configuredFor(adapted, work, steps[0]!, context);
 
   const objections = [...(selection.objections ?? []), ...new Set(steps.flatMap(({ refusals }) => refusals))];
-  if (objections.length === 0 && unobservable === undefined && !binding.isKnownInactive) {
+  if (objections.length === 0 && !binding.isKnownInactive) {
     const found = steps.map(async (step) => {
       const checks = await check(adapted, work, step, context);
       const place = where(

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { messageOf, type FaultPlan, type Target, type UndoRecord } from "../../core/index.ts";
+import { ExpectedError, messageOf, type FaultPlan, type Target, type UndoRecord } from "../../core/index.ts";
 import { undoMs } from "../fault.ts";
 import type { FaultContext, FaultTarget } from "../plugin.ts";
 import type { Adapted, Clients, Configured, Selection, Settings } from "./binding.ts";
@@ -85,10 +85,20 @@ export function plannedRecord({ binding }: Adapted, { fault, lastsMs, settings, 
 export function asJson(value: unknown, what: string): unknown {
   if (value === undefined) return undefined;
   try {
-    return JSON.parse(JSON.stringify(value));
+    return JSON.parse(JSON.stringify(value, requirePlain));
   } catch (error) {
-    throw new Error(`${what} is not JSON: ${messageOf(error)}`, { cause: error });
+    throw new ExpectedError(`${what} is not JSON: ${messageOf(error)}`, undefined, { cause: error });
   }
+}
+
+/** `JSON.stringify` silently makes `{}` of a Map, or of a promise that wasn't awaited, which would lose the original. */
+function requirePlain(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const original = this[key];
+  const type = Object.prototype.toString.call(original).slice("[object ".length, -1);
+  if (typeof original === "number" && !Number.isFinite(original)) throw new Error(`it has the number ${original}`);
+  if (!/^(?:Object|Array|String|Number|Boolean|Null|Undefined)$/.test(type))
+    throw new Error(`it has a value of type ${type}`);
+  return value;
 }
 
 export type EngineContext = Omit<Clients, "kind" | "lastsMs" | "targets"> &
@@ -111,11 +121,12 @@ export function contextFor(
 
 export function configuredFor(
   { definition, binding }: Adapted,
+  { fault }: Work,
   { state }: Step,
   { world, isResponse }: Pick<Clients, "world" | "isResponse">,
 ): Configured {
   return (
-    binding.configured?.(state, world.environment, isResponse) ?? {
+    binding.configured?.(state, { fault, world, isResponse }) ?? {
       name: definition.name,
       hasUndo: definition.undo !== undefined,
       injectMs: definition.timeouts?.injectMs,

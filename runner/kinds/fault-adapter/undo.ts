@@ -57,7 +57,7 @@ async function undoStep(
 ): Promise<string> {
   const { definition, binding } = adapted;
   const { clock, signal, note, awaits } = context;
-  const { name, hasUndo, unobservable, endsWithinMs } = configuredFor(adapted, step, context);
+  const { name, hasUndo, endsWithinMs } = configuredFor(adapted, work, step, context);
   const own = contextFor(adapted, work, step, context);
   const subject = `${name}${on(step.targets)}`;
   // On a later attempt, how the last one failed says more.
@@ -75,7 +75,7 @@ async function undoStep(
     said = `${subject} was not in effect, and its undo failed: ${messageOf(error)}`;
   }
 
-  if (hasUndo && unobservable === undefined) {
+  if (hasUndo) {
     if (isFirst) awaits?.(`${said}, but the check that it has ended has not answered`);
     for (const sinceMs = clock.now(); ;) {
       const checks = await check(adapted, work, step, context, true);

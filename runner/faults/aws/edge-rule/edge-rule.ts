@@ -1,14 +1,15 @@
-import { z } from "zod";
 import { requestSchema, requestShape } from "../../../../scenarios/traffic.ts";
 import { ExpectedError, listed } from "../../../core/index.ts";
 import {
-  defineFault,
+  faultKind,
   inventoryRules,
   markHeader,
   pickWorkloads,
   workloadSelects,
   workloadTarget,
+  type Clients,
 } from "../../../kinds/index.ts";
+import { defineFault, z, type StateContext } from "../../../kinds/plugin.ts";
 import { trafficRefusals } from "../../../planning/index.ts";
 import { codeOf, hostsOfRequest, isDenied, type Sender } from "../../../platform/index.ts";
 import {
@@ -29,13 +30,9 @@ import { requireWorkloads } from "../../kubernetes/objects/pods.ts";
 
 /** Stored on the rule itself, so the rule never exists without its marks. */
 const left = z.strictObject({ acl: z.string(), id: z.string() });
-const record = left.extend({
-  fault: z.string(),
-  lastsMs: z.number(),
-  /** The name of the rule once it has been, or may have been, added; absent from journals that don't record it. */
-  own: z.array(z.string()).optional(),
-});
-const settingsSchema = z.object({ url: z.string() });
+/** `own` has the name of the rule once it has been, or may have been, added; some journals don't record it. */
+const stateSchema = z.object({ ...left.shape, own: z.array(z.string()).optional() });
+type State = z.output<typeof stateSchema>;
 
 /** Requests per address of the edge: connections rotate through the addresses, and other clients take turns too. */
 const triesForEach = 3;
@@ -44,136 +41,130 @@ const perSecond = 40;
 const showsWithinMs = 15_000;
 
 /** What matters is how long a new rule takes to apply everywhere. */
-export default defineFault<{ acl: string; url: string }>({
-  summary: "adds a firewall rule against the drill's own requests",
-  description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
-  undoneBy: "removing the rule",
-  example: {
-    acl: "shop",
-    url: "http://shop.example.com/",
-    for: "2m",
-    select: { namespace: "shop", owner: "deployment/web" },
-  },
-  schema: z.strictObject({
-    acl: z.string().min(1).describe("The name of the AWS WAF web ACL that protects the load balancer"),
-    url: requestShape.url.describe(
-      "The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment",
-    ),
+export default faultKind(
+  defineFault({
+    name: "edge-rule",
+    summary: "adds a firewall rule against the drill's own requests",
+    description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
+    undoneBy: "removing the rule",
+    example: {
+      acl: "shop",
+      url: "http://shop.example.com/",
+      for: "2m",
+      select: { namespace: "shop", owner: "deployment/web" },
+    },
+    schema: z.strictObject({
+      acl: z.string().min(1).describe("The name of the AWS WAF web ACL that protects the load balancer"),
+      url: requestShape.url.describe(
+        "The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment",
+      ),
+    }),
+    wording: { clause: "a blocking rule was added to the firewall" },
+    together: true,
+    // A rule spreads gradually, and both it and its removal may show up late.
+    timeouts: { effectMs: 60_000, undoMs: undoWithinMs + lateMs },
+
+    async prepare({ acl: wanted, url }, { fault, world, refuse }): Promise<State> {
+      const waf = await world.waf();
+      const acls = await waf.acls();
+      const acl = acls.find(({ name }) => name === wanted);
+      const names = acls.map(({ name }) => name);
+      if (!acl) throw new ExpectedError(`fault ${fault}: there is no web ACL ${wanted}; there are ${listed(names, 3)}`);
+      const rules = (await waf.rules(acl)) ?? [];
+      const tagged = rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${wanted}`, tags) ?? []);
+      const demand = {
+        who: `fault ${fault}`,
+        hosts: hostsOfRequest({ url, proxy: undefined, headers: {} }),
+        perSecond,
+      };
+      for (const why of [...tagged, ...trafficRefusals([demand], world.environment, 0)]) refuse(why);
+      return { acl: acl.name, id: acl.id, own: [] };
+    },
+    describe: ({ acl }, { targets }: Clients) =>
+      `add a rule to web ACL ${acl} that blocks the requests of this run to ${targets.map(({ workload }) => workload).join(", ")} (UpdateWebACL, undone by removing the rule)`,
+
+    async inject(_settings, context) {
+      const { fault, lastsMs, state, world, signal, run, save } = context;
+      const { acl: name, id } = state;
+      const waf = await world.waf();
+      const tags = ownershipTagsFor(fault, lastsMs, { acl: name, id }, context);
+      const rule = objectName(fault, context);
+      try {
+        await waf.addRule({ name, id }, { name: rule, header: markHeader, value: run.id, tags }, signal);
+      } catch (error) {
+        // Unless AWS rejected the call, the rule may have been added anyway.
+        if (!isDenied(error) && !codeOf(error).startsWith("WAF")) await save({ ...state, own: [rule] });
+        throw error;
+      }
+      await save({ ...state, own: [rule] });
+    },
+
+    async isActive({ url }, context) {
+      const { state, world, run, signal, isUndoing } = context;
+      if (isUndoing) {
+        const says = `our rule was removed from web ACL ${state.acl} by someone else`;
+        return (await ownRules(context)).length > 0 || { active: false, says };
+      }
+      const { hostname } = new URL(url);
+      const addresses = await (await world.dns()).addresses(hostname, signal);
+      const tries = triesForEach * Math.max(1, addresses.length);
+      const sender = (await world.http()).sender(
+        requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: "close", expect: { status: 403 } }),
+      );
+      try {
+        const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(
+          Boolean,
+        ).length;
+        const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
+        return { active: refused === tries, partly: refused > 0 && refused < tries, says };
+      } finally {
+        sender.close();
+      }
+    },
+
+    async undo(_settings, context) {
+      const { state, world, clock, signal } = context;
+      const { acl: name, id, own } = state;
+      const waf = await world.waf();
+      // Remove what we added, whether or not it is visible yet.
+      const rules = own?.length
+        ? own
+        : await lookUntilFound(clock, signal, () => ownRules(context), own ? showsWithinMs : lateMs);
+      if (rules.length === 0) return `nothing to undo: web ACL ${name} has no rule of this run`;
+      const otherwise = `web ACL ${name} still has our rule ${rules.join(", ")}`;
+      for (const rule of rules)
+        await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
+      return `removed our rule from web ACL ${name}`;
+    },
   }),
-  selects: workloadSelects,
-  needs: ["kubernetes"],
-  permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
-  aws: { namedResources: { types: ["webacl"], names: ({ acl }) => acl } },
-  traits: { wording: { clause: "a blocking rule was added to the firewall" } },
-
-  async plan(spec, context) {
-    const { world } = context;
-    const picked = pickWorkloads(spec, context);
-    const waf = await world.waf();
-    const acls = await waf.acls();
-    const acl = acls.find(({ name }) => name === spec.acl);
-    if (!acl)
-      throw new ExpectedError(
-        `fault ${spec.id}: there is no web ACL ${spec.acl}; there are ${listed(
-          acls.map(({ name }) => name),
-          3,
-        )}`,
-      );
-    const rules = (await waf.rules(acl)) ?? [];
-    const demand = {
-      who: `fault ${spec.id}`,
-      hosts: hostsOfRequest({ url: spec.url, proxy: undefined, headers: {} }),
-      perSecond,
-    };
-    return {
-      targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
-      says: `add a rule to web ACL ${acl.name} that blocks the requests of this run to ${picked.map(({ ref }) => ref).join(", ")} (UpdateWebACL, undone by removing the rule)`,
-      undo: { fault: spec.id, lastsMs: context.lastsMs, acl: acl.name, id: acl.id, own: [] },
-      // A rule spreads gradually, and how long that takes is what a drill measures.
-      effectWithinMs: 60_000,
-      settings: { url: spec.url },
-      objections: [
-        ...rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${acl.name}`, tags) ?? []),
-        ...trafficRefusals([demand], world.environment, 0),
-      ],
-    };
+  {
+    needs: ["kubernetes"],
+    permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
+    aws: { namedResources: { types: ["webacl"], names: ({ acl }) => acl } },
+    source: {
+      selects: workloadSelects,
+      pick: (spec, context) => ({ targets: pickWorkloads(spec, context).map((one) => workloadTarget(one, 0)) }),
+    },
+    isKnownInactive: true,
+    earlyEnd: "reported-late",
+    released: { settings: ({ url }) => ({ url }), state: stateSchema },
+    beforeInject: ({ targets, world, signal }) => requireWorkloads(targets, world, signal),
+    claims: (record) => [`web ACL ${stateSchema.parse(record).acl}`],
+    fromTags(fault, things) {
+      const [found] = readLeft(things, webAclRule, left);
+      return { fault, lastsMs: 0, ...(found?.left ?? ruleAt("").acl) };
+    },
+    byHand(record, environment, run) {
+      const { acl: name, id } = stateSchema.parse(record);
+      return [removeRuleByHand(environment, { name, id }, objectName(String(record["fault"]), { run }))];
+    },
   },
+);
 
-  claims: (undoRecord) => [`web ACL ${record.parse(undoRecord).acl}`],
-
-  async inject({ undo, targets }, context) {
-    const planned = record.parse(undo);
-    const { fault, lastsMs, acl: name, id } = planned;
-    const { world, signal, run } = context;
-    await requireWorkloads(targets, world, signal);
-    const waf = await world.waf();
-    const tags = ownershipTagsFor(fault, lastsMs, { acl: name, id }, context);
-    const rule = objectName(fault, context);
-    const added = { ...planned, own: [rule] };
-    try {
-      await context.strike(
-        targets.map((target) => target.id),
-        () => waf.addRule({ name, id }, { name: rule, header: markHeader, value: run.id, tags }, signal),
-      );
-    } catch (error) {
-      // Unless AWS rejected the call, the rule may have been added anyway.
-      if (!isDenied(error) && !codeOf(error).startsWith("WAF")) await context.amend(added);
-      throw error;
-    }
-    await context.amend(added);
-  },
-
-  async observe({ targets, settings }, { world, run, signal }) {
-    const { url } = settingsSchema.parse(settings);
-    const { hostname } = new URL(url);
-    const addresses = await (await world.dns()).addresses(hostname, signal);
-    const tries = triesForEach * Math.max(1, addresses.length);
-    const sender = (await world.http()).sender(
-      requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: "close", expect: { status: 403 } }),
-    );
-    try {
-      const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(
-        Boolean,
-      ).length;
-      const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
-      return targets.map(({ id }) => ({ id, took: refused === tries, inForce: refused > 0, says }));
-    } finally {
-      sender.close();
-    }
-  },
-
-  // Both the rule and its removal may show up late.
-  undoWithinMs: undoWithinMs + lateMs,
-  async undo(undoRecord, context) {
-    const { fault, acl: name, id, own } = record.parse(undoRecord);
-    const { world, clock, signal } = context;
-    const waf = await world.waf();
-    const ours = async (): Promise<string[]> =>
-      ((await waf.rules({ name, id }, signal)) ?? []).flatMap((rule) =>
-        isTaggedBy(rule.tags, fault, context) ? [rule.name] : [],
-      );
-    // Remove what we added, whether or not it is visible yet.
-    const rules = own && own.length > 0 ? own : await lookUntilFound(clock, signal, ours, own ? showsWithinMs : lateMs);
-    if (own && own.length > 0 && (await ours()).length === 0)
-      context.hadEnded?.(`our rule was removed from web ACL ${name} by someone else`, { reportedLate: true });
-    if (rules.length === 0) return `nothing to undo: web ACL ${name} has no rule of this run`;
-    const otherwise = `web ACL ${name} still has our rule ${rules.join(", ")}`;
-    for (const rule of rules)
-      await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
-    await waitUntil(context, lateMs, otherwise, async () => (await ours()).length === 0);
-    return `removed our rule from web ACL ${name}`;
-  },
-
-  fromTags(fault, things) {
-    const [found] = readLeft(things, webAclRule, left);
-    return { fault, lastsMs: 0, ...(found?.left ?? ruleAt("").acl) };
-  },
-
-  byHand(undoRecord, environment, run) {
-    const { fault, acl: name, id } = record.parse(undoRecord);
-    return [removeRuleByHand(environment, { name, id }, objectName(fault, { run }))];
-  },
-});
+async function ownRules({ state, fault, run, world, signal }: StateContext<State> & Clients): Promise<string[]> {
+  const rules = (await (await world.waf()).rules({ name: state.acl, id: state.id }, signal)) ?? [];
+  return rules.flatMap(({ name, tags }) => (isTaggedBy(tags, fault, { run }) ? [name] : []));
+}
 
 /** A request with no answer by the deadline does not count as refused. */
 function isRefused(sender: Sender, signal: AbortSignal): Promise<boolean> {

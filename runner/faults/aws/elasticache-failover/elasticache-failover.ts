@@ -10,7 +10,7 @@ import {
   optInNote,
   pickManaged,
   stateBefore,
-  statesOf,
+  stateOf,
   strikeEach,
   unlessServed,
   zonesOf,
@@ -66,7 +66,7 @@ export default defineFault({
       says: `fail over ${namesOf(picked)} (TestFailover; not undone: ElastiCache replaces the old primary)${skipped.length === 0 ? "" : `; ElastiCache's limits leave out ${namesOf(skipped)}`}`,
       undo: null,
       objections,
-      before: statesOf(picked),
+      before: Object.fromEntries(picked.map((one) => [one.id, stateOf(one)])),
       effectWithinMs: failoverWithinMs,
     };
   },
@@ -79,20 +79,21 @@ export default defineFault({
   async observe(plan, { world, signal }) {
     const caches = await world.elasticache();
     return Promise.all(
-      plan.targets.map(async (target) =>
-        checkFailover(plan, target, await caches.find(target.id, signal, { withNodes: false })),
-      ),
+      plan.targets.map(async ({ id, name }) => {
+        const now = await caches.find(id, signal, { withNodes: false });
+        const { active, ...seen } = checkFailover(stateBefore(plan, id), name, now);
+        return { id, took: active, ...seen };
+      }),
     );
   },
 
   // A shard can be reported available before any event of its failover is listed.
   async missing(plan, { world, signal }) {
     const caches = await world.elasticache();
-    const found = plan.targets.map(async (target) => {
-      const { id, name } = target;
+    const found = plan.targets.map(async ({ id, name }) => {
       const now = await caches.find(id, signal);
       const isReplaced = (now?.recoveredAtMs ?? 0) > (stateBefore(plan, id).recoveredAtMs ?? 0);
-      return isReplaced || !checkFailover(plan, target, now).took
+      return isReplaced || !checkFailover(stateBefore(plan, id), name, now).active
         ? []
         : [{ id, says: `the old primary of ${name} has not been replaced` }];
     });

@@ -21,7 +21,6 @@ import {
   describeSelect,
   pickFrom,
   requireTargets,
-  type EffectCheck,
   type InjectContext,
   type PlanContext,
 } from "../../../kinds/index.ts";
@@ -156,7 +155,7 @@ export function pickManaged(
   return { picked, objections };
 }
 
-const callsAtOnce = 8;
+export const callsAtOnce = 8;
 
 /** These services take one target in a call. No more calls are made after one has failed, or the run was stopped. */
 export async function strikeEach(
@@ -176,14 +175,9 @@ export async function strikeEach(
 
 type FailoverState = Pick<ManagedResource, "members" | "failedOverAtMs" | "recoveredAtMs" | "abandonedAtMs">;
 
-/** For {@link FaultPlan.before}. Later events are compared with these, so our own clock doesn't matter. */
-export function statesOf(resources: readonly ManagedResource[]): Record<string, FailoverState> {
-  return Object.fromEntries(
-    resources.map(({ id, members, failedOverAtMs = 0, recoveredAtMs = 0, abandonedAtMs = 0 }) => [
-      id,
-      { members, failedOverAtMs, recoveredAtMs, abandonedAtMs },
-    ]),
-  );
+/** Later events are compared with these, so our own clock doesn't matter. */
+export function stateOf({ members, failedOverAtMs = 0, recoveredAtMs = 0, abandonedAtMs = 0 }: FailoverState) {
+  return { members, failedOverAtMs, recoveredAtMs, abandonedAtMs };
 }
 
 export function stateBefore({ before }: FaultPlan, id: string): FailoverState {
@@ -195,23 +189,21 @@ export function stateBefore({ before }: FaultPlan, id: string): FailoverState {
  * too, and neither does an instance's zone, which may still be catching up with an earlier failover.
  */
 export function checkFailover(
-  plan: FaultPlan,
-  { id, name }: Target,
+  before: FailoverState,
+  name: string,
   now: (FailoverState & Pick<ManagedResource, "status">) | undefined,
-): EffectCheck {
-  if (!now) return { id, took: false, says: `${name} no longer exists` };
-  const before = stateBefore(plan, id);
+): { active: boolean; says: string; partly?: true } {
+  if (!now) return { active: false, says: `${name} no longer exists` };
   const [from, to] = [primaryOf(before), primaryOf(now)];
   if (from && to && from.name !== to.name)
     return from.zone === to.zone
-      ? { id, took: true, partly: true, says: `${name} failed over to ${to.name}, which is in ${to.zone} too` }
-      : { id, took: true, says: `${name} failed over to ${to.name} in ${to.zone}` };
-  const took = (now.failedOverAtMs ?? 0) > (before.failedOverAtMs ?? 0);
-  if (!took && (now.abandonedAtMs ?? 0) > (before.abandonedAtMs ?? 0))
-    return { id, took, says: `RDS abandoned the failover of ${name}, as it had one recently; try again later` };
+      ? { active: true, partly: true, says: `${name} failed over to ${to.name}, which is in ${to.zone} too` }
+      : { active: true, says: `${name} failed over to ${to.name} in ${to.zone}` };
+  const active = (now.failedOverAtMs ?? 0) > (before.failedOverAtMs ?? 0);
+  if (!active && (now.abandonedAtMs ?? 0) > (before.abandonedAtMs ?? 0))
+    return { active, says: `RDS abandoned the failover of ${name}, as it had one recently; try again later` };
   return {
-    id,
-    took,
-    says: took ? `AWS logged a completed failover of ${name}` : `${name} is ${now.status}, and has not failed over`,
+    active,
+    says: active ? `AWS logged a completed failover of ${name}` : `${name} is ${now.status}, and has not failed over`,
   };
 }

@@ -77,7 +77,7 @@ export async function runCommand(
   command: CommandSettings,
   given: Given,
   mark: { readonly key: string; readonly tags: Readonly<Record<string, string>> },
-  { world, note, signal, stopping }: FaultContext,
+  { world, note, signal, stopping }: Pick<FaultContext, "world" | "note" | "signal" | "stopping">,
 ): Promise<void> {
   const client = await world.commands();
   let lines = 0;

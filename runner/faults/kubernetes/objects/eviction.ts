@@ -114,7 +114,7 @@ async function evictOne(
       }
       // A pod counts as hit from the moment of the eviction call, so first check with a dry run that it would succeed.
       await patiently(context, () => client.evictPod(pod, { graceSeconds, signal, dryRun: true }));
-      await ending(target, context, () => client.evictPod(pod, { graceSeconds, signal }));
+      await context.strike([target.id], () => ending(context, () => client.evictPod(pod, { graceSeconds, signal })));
       if (refused > 0) note(`pod ${pod.name} in ${pod.namespace} was evicted after ${refused} refusals`);
       return true;
     } catch (error) {

@@ -15,7 +15,10 @@ import {
   inventoryRules,
   matchPods,
   pickFrom,
+  podSelects,
+  podTarget,
   requireOnCluster,
+  type Binding,
   type InjectContext,
   type ObserveContext,
   type PlanContext,
@@ -34,6 +37,11 @@ import {
   type World,
 } from "../../../platform/index.ts";
 import { patiently } from "../../../undoing/index.ts";
+import { preflightDeletions } from "./dry-runs.ts";
+
+type NamedPod = Pick<Target, "name" | "namespace" | "workload">;
+type PodIdentity = Pick<Target, "name" | "namespace" | "id">;
+type CallContext = Pick<InjectContext, "world" | "clock" | "signal" | "note">;
 
 /** Shared by the faults that delete pods. There is no undo: their controllers create new ones. */
 export const podKilling = {
@@ -46,7 +54,7 @@ export const podKilling = {
   }),
   permissions: { iam: [], rbac: [...inventoryRules, inNamespaces("", ["pods"], ["delete"])] },
 
-  says(pods: readonly Pod[], graceSeconds: number | undefined): string {
+  says(pods: readonly NamedPod[], graceSeconds: number | undefined): string {
     const grace =
       graceSeconds === undefined
         ? `with ${pods.length === 1 ? "its" : "their"} own grace period`
@@ -54,24 +62,53 @@ export const podKilling = {
     return `delete ${podNames(pods)} ${grace} (not undone: ${replacedBy(pods)})`;
   },
 
-  /** Deletes exactly these pods. One that is already gone, or was replaced under the same name, counts as spared. */
+  /** For a fault that deletes pods among other things. */
   async inject(targets: readonly Target[], graceSeconds: number | undefined, context: InjectContext): Promise<void> {
-    const client = await context.world.kubernetes();
     await Promise.all(
-      targets.map(async (target) => {
-        try {
-          await ending(target, context, () =>
-            client.deletePod(podRef(target), { graceSeconds, signal: context.signal }),
-          );
-        } catch (error) {
-          if (!isGone(error) && !isConflict(error)) throw error;
-          context.spare([target.id], "it was already gone");
-          context.note(`pod ${target.name} in ${target.namespace} disappeared before it could be deleted`);
-        }
+      targets.map((target) => {
+        const spare = (why: string): void => context.spare([target.id], why);
+        return context.strike([target.id], () => deletePod({ graceSeconds }, { ...context, target, spare }));
       }),
     );
   },
 } as const;
+
+type KillSettings = z.output<typeof podKilling.schema>;
+
+/** Binds a fault that only deletes the pods which `pick` chooses. */
+export function deletingPods(pick: (spec: FaultSpec, context: PlanContext) => Pod[]): Binding<KillSettings, undefined> {
+  return {
+    needs: ["kubernetes"],
+    permissions: podKilling.permissions,
+    source: {
+      selects: podSelects,
+      preflight: preflightDeletions,
+      pick(spec, context) {
+        const pods = pick(spec, context);
+        const effectWithinMs = goneWithinMs(pods, spec.graceSeconds);
+        return { targets: pods.map(podTarget), objections: mirrorObjections(pods), effectWithinMs };
+      },
+    },
+    isKnownInactive: true,
+    released: { settings: (settings) => settings },
+  };
+}
+
+/** Deletes exactly this pod. One that is already gone, or was replaced under the same name, is spared. */
+export async function deletePod(
+  { graceSeconds }: KillSettings,
+  context: CallContext & { readonly target: PodIdentity; spare(why: string): void },
+): Promise<void> {
+  const { target, signal } = context;
+  const client = await context.world.kubernetes();
+  try {
+    await ending(context, () => client.deletePod(podRef(target), { graceSeconds, signal }));
+  } catch (error) {
+    if (!isGone(error) && !isConflict(error)) throw error;
+    context.spare("it was already gone");
+    context.note(`pod ${target.name} in ${target.namespace} disappeared before it could be deleted`);
+  }
+}
 
 /**
  * Makes the call that ends a pod, retrying while there is no answer. An attempt whose answer was lost may have
@@ -79,27 +116,25 @@ export const podKilling = {
  *
  * @throws KubernetesFailure for what the API refuses, including a pod that was already gone
  */
-export function ending({ id }: Target, context: InjectContext, call: () => Promise<void>): Promise<void> {
+export function ending(context: CallContext, call: () => Promise<void>): Promise<void> {
   let unanswered = false;
-  return context.strike([id], () =>
-    patiently(context, async () => {
-      try {
-        await call();
-      } catch (error) {
-        if (unanswered && (isGone(error) || isConflict(error))) return;
-        unanswered ||= !(error instanceof KubernetesFailure) || error.status === 0 || error.status >= 500;
-        throw error;
-      }
-    }),
-  );
+  return patiently(context, async () => {
+    try {
+      await call();
+    } catch (error) {
+      if (unanswered && (isGone(error) || isConflict(error))) return;
+      unanswered ||= !(error instanceof KubernetesFailure) || error.status === 0 || error.status >= 500;
+      throw error;
+    }
+  });
 }
 
-export function podRef({ namespace = "", name, id }: Target): PodRef {
+export function podRef({ namespace = "", name, id }: PodIdentity): PodRef {
   return { namespace, name, uid: id };
 }
 
 /** `web-1, web-2 in shop`; the first few of many. */
-export function podNames(pods: readonly { readonly name: string; readonly namespace: string }[]): string {
+export function podNames(pods: readonly NamedPod[]): string {
   const namespaces = [...new Set(pods.map(({ namespace }) => namespace))].join(", ");
   return `${listed(
     pods.map(({ name }) => name),
@@ -108,7 +143,7 @@ export function podNames(pods: readonly { readonly name: string; readonly namesp
 }
 
 /** What brings the pods back, or that nothing does. */
-export function replacedBy(pods: readonly Pod[]): string {
+export function replacedBy(pods: readonly NamedPod[]): string {
   const refs = [...new Set(pods.flatMap(({ workload }) => workload ?? []))];
   const alone = pods.filter(({ workload }) => workload === undefined).map(({ name }) => name);
   return [
@@ -143,7 +178,7 @@ export function goneWithinMs(pods: readonly Pick<Pod, "graceSeconds">[], graceSe
 
 /** The pod with this uid; undefined if it is gone or was replaced by one with the same name. */
 export async function readPod(
-  { namespace = "", name, id }: Pick<Target, "namespace" | "name" | "id">,
+  { namespace = "", name, id }: PodIdentity,
   { world, signal }: ObserveContext,
 ): Promise<V1Pod | undefined> {
   const client = await world.kubernetes();
@@ -151,23 +186,23 @@ export async function readPod(
   return pod?.metadata?.uid === id ? pod : undefined;
 }
 
-/** Checks whether pods have ended. One that a finalizer keeps in the API counts once it is no longer ready. */
-export async function seenToEnd(targets: readonly Target[], context: ObserveContext): Promise<EffectCheck[]> {
-  return Promise.all(
-    targets.map(async (target) => {
-      const pod = await readPod(target, context);
-      const { id, name } = target;
-      if (!pod) return { id, took: true, says: `${name} is gone` };
-      const ready = isReady(pod);
-      if (pod.metadata?.deletionTimestamp === undefined)
-        return { id, took: false, says: `${name} still exists and is not terminating` };
-      return {
-        id,
-        took: !ready,
-        says: ready ? `${name} is terminating but still ready` : `${name} is terminating and no longer ready`,
-      };
-    }),
-  );
+/** Whether a pod has ended. One that a finalizer keeps in the API counts once it is no longer ready. */
+export async function checkEnded(target: PodIdentity, context: ObserveContext) {
+  const pod = await readPod(target, context);
+  const { name } = target;
+  if (!pod) return { active: true, says: `${name} is gone` };
+  if (pod.metadata?.deletionTimestamp === undefined)
+    return { active: false, says: `${name} still exists and is not terminating` };
+  const ready = isReady(pod);
+  return { active: !ready, says: `${name} is terminating ${ready ? "but still ready" : "and no longer ready"}` };
+}
+
+export function seenToEnd(targets: readonly Target[], context: ObserveContext): Promise<EffectCheck[]> {
+  const checks = targets.map(async (target) => {
+    const { active, says } = await checkEnded(target, context);
+    return { id: target.id, took: active, says };
+  });
+  return Promise.all(checks);
 }
 
 /** Throws ExpectedError if the owner is not a DaemonSet, or no pod matches. */

@@ -213,6 +213,6 @@ describe("command", () => {
   it("is not undone while it is still active", async () => {
     const [one, plan] = await injected(command, power);
     one.aws.meddle = () => "ignored";
-    await assert.rejects(one.undo(plan), /\/ops\/power\.sh on i-2 i-3 has finished, but power-off is still in effect/);
+    await assert.rejects(one.undo(plan), /ran \/ops\/power\.sh on i-2 i-3, but power-off is still in effect/);
   });
 });

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { cases, recordFault } from "./fault-records.ts";
+
+type Recorded = Awaited<ReturnType<typeof recordFault>>["recorded"];
+const file = new URL("fault-records-0.3.0.json", import.meta.url);
+const released = JSON.parse(readFileSync(file, "utf8")) as Record<string, Recorded>;
+
+describe("a fault of version 0.3.0", () => {
+  for (const [name, given] of Object.entries(cases)) {
+    const { undo, ...expected } = released[name]!;
+    it(`keeps its plan hash, calls and marks: ${name}`, async () => {
+      const { hash, calls, marks } = (await recordFault(given)).recorded;
+      assert.deepEqual({ hash, calls, marks }, expected);
+    });
+
+    if (!undo) continue;
+    for (const from of ["record", "marks"])
+      it(`is undone from its ${from}: ${name}`, async () => {
+        const { one, plan, untouched } = await recordFault(given);
+        assert.notDeepEqual(one.aws.state(), untouched);
+        await (from === "record" ? one.undo({ ...plan, undo }) : one.sweep());
+        assert.deepEqual(one.aws.state(), untouched);
+      });
+  }
+});

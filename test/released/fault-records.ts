@@ -1,0 +1,54 @@
+// fault-records-0.3.0.json is what `recordFault` returned for each case in a checkout of that version.
+import type { UndoRecord } from "../../runner/core/index.ts";
+import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
+import { fingerprint, type Fingerprinted } from "../../runner/planning/approval.ts";
+import { platformFor, underTest } from "../runner/faults/fault-under-test.ts";
+import { sampleEnvironment } from "../runner/sample-platform.ts";
+
+const { faults } = await loadKinds();
+const web = { namespace: "shop", owner: "deployment/web" };
+const fixed = { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2"] };
+
+type Case = readonly [kind: string, spec: Record<string, unknown>, commands?: object];
+
+export const cases: Readonly<Record<string, Case>> = {
+  "command on machines": ["command", { run: "power-off", select: { role: "etcd", pick: 2 } }],
+  "command on pods": ["command", { run: "power-off", select: { ...web, pick: 2 } }],
+  "command without targets": ["command", { run: "a" }, { a: fixed }],
+  "command with fixed targets": ["command", { run: "a" }, { a: { ...fixed, hits: { names: ["peer-2"] } } }],
+  "command without an undo": ["command", { run: "a" }, { a: { run: ["x"], hits: { leader: true } } }],
+  "pod-kill": ["pod-kill", { select: { ...web, pick: 2 } }],
+  "pod-kill with a grace period": ["pod-kill", { graceSeconds: 0, select: { ...web, pick: "one-per-zone" } }],
+  "daemon-kill": ["daemon-kill", { graceSeconds: 90, select: { owner: "daemonset/agent", pick: 2 } }],
+  "rds-failover": ["rds-failover", { select: { optedIn: true } }],
+  "etcd-space": ["etcd-space", { for: 30_000 }],
+  "edge-rule": ["edge-rule", { acl: "shop", url: "http://shop.example.com/", select: web }],
+};
+
+/** Plans and injects a fault on a fake platform. */
+export async function recordFault([kind, spec, commands]: Case) {
+  const fault = faults[kind]!;
+  const amended: UndoRecord[] = [];
+  const inject: Fault["inject"] = (plan, context) =>
+    fault.inject(plan, { ...context, amend: async (record) => void amended.push(record) });
+  const aws = platformFor(fault);
+  const untouched = platformFor(fault).state();
+  const world = { ...aws.world(), ...(commands && { environment: sampleEnvironment({ commands }) }) };
+  const one = underTest({ ...fault, inject }, aws, world, undefined, { id: "f", kind });
+  const plan = await one.plan(spec);
+  const hash = fingerprint({
+    scenario: { name: "d", slos: [] },
+    environment: { name: "staging" },
+    identity: {},
+    plan: { zones: {}, faults: [{ ...plan, id: "f", kind }] },
+    seed: 1,
+  } as unknown as Fingerprinted);
+  await one.inject(plan);
+  const recorded = { hash, undo: amended.at(-1) ?? plan.undo, marks: marksIn(aws.state()), calls: [...aws.changes] };
+  return { one, plan, untouched, recorded };
+}
+
+function marksIn(value: unknown): object[] {
+  if (typeof value !== "object" || value === null) return [];
+  return "firedrill:run" in value ? [value] : Object.values(value).flatMap(marksIn);
+}
