@@ -161,6 +161,11 @@ export const limitsSchema = z.strictObject({
   tasksOfService: replicaLimit.describe(
     "How many tasks of any one ECS service may be missing at once, including those that were missing before the drill; by default all but one",
   ),
+  external: z
+    .int()
+    .min(0)
+    .optional()
+    .describe("How many targets that plugins list may be hit; none unless the environment sets this"),
   namespaces: z
     .array(z.string().min(1))
     .optional()

@@ -164,7 +164,7 @@ export async function completeSet(
 /** Gives the kinds for a drill, by its name or path. */
 export type KindsFor = (source: string) => Promise<Kinds>;
 
-/** Loads plugins only for a drill with a probe that isn't built in: other drills need neither environment nor trust. */
+/** Loads plugins only for a drill with a kind that isn't built in: other drills need neither environment nor trust. */
 export function pluginsOnDemand(builtIn: Kinds, platform: NamedPlatform, by?: string): KindsFor {
   let all: Promise<Kinds> | undefined;
   return async (source) =>
@@ -173,12 +173,13 @@ export function pluginsOnDemand(builtIn: Kinds, platform: NamedPlatform, by?: st
       : builtIn;
 }
 
-function needsPlugins(text: string, { probes }: Kinds): boolean {
+function needsPlugins(text: string, { probes, faults }: Kinds): boolean {
   const { value } = readYaml(text, { quiet: true });
-  const specs = isMapping(value) && isMapping(value["probes"]) ? Object.values(value["probes"]) : [];
-  return specs.some(
-    (spec) => isMapping(spec) && typeof spec["kind"] === "string" && !Object.hasOwn(probes, spec["kind"]),
-  );
+  const hasUnknown = (specs: unknown, known: object): boolean =>
+    Object.values(specs ?? {}).some(
+      (spec) => isMapping(spec) && typeof spec["kind"] === "string" && !Object.hasOwn(known, spec["kind"]),
+    );
+  return isMapping(value) && (hasUnknown(value["probes"], probes) || hasUnknown(value["faults"], faults));
 }
 
 export function drillIn(

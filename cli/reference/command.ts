@@ -11,7 +11,7 @@ export const list = command({
     fits: {
       help: "for drills: show which ones the platform can run, and why it can't run the others; plans each one and touches nothing",
     },
-    env: { ...env, help: "an environment file: adds the probes of its plugins, or is the platform for --fits" },
+    env: { ...env, help: "an environment file: adds the kinds of its plugins, or is the platform for --fits" },
     lab: { ...lab, help: `with --fits: ${lab.help}`, needs: "fits" },
     json,
   },
@@ -26,7 +26,7 @@ export const explain = command({
   completes: "kinds",
   options: {
     schema: { help: "print the file's JSON Schema, with which editors check and complete it" },
-    env: { ...env, help: "an environment file, for the probes of its plugins" },
+    env: { ...env, help: "an environment file, for the probes and faults of its plugins" },
   },
   action: async (options, name: string): Promise<number> =>
     (await import("./explain.ts")).explainCommand(name, schemaKinds, options.schema, options.env),

@@ -18,12 +18,12 @@ export async function listCommand(
   { json = false, fits = false, ...platform }: ListOptions,
 ): Promise<ExitCode> {
   if (fits) return listFitting(what, json, platform);
-  if (platform.env !== undefined && what !== "probes")
-    throw new ExpectedError("--env needs --fits, except for firedrill list probes");
+  if (platform.env !== undefined && what === "drills")
+    throw new ExpectedError("--env needs --fits, except for firedrill list probes and firedrill list faults");
   const found =
     what === "drills"
       ? await drills()
-      : Object.entries((await (what === "probes" ? probeKinds(platform.env) : loadKinds()))[what]).map(
+      : Object.entries((await knownKinds(platform.env))[what]).map(
           ([name, { summary }]) => ({ name, summary }),
         );
   if (json) printJson(found);
@@ -31,8 +31,8 @@ export async function listCommand(
   return exitCodes.held;
 }
 
-/** A default environment that is broken or not trusted doesn't hide the built-in probes. */
-async function probeKinds(env: string | undefined): Promise<Kinds> {
+/** A default environment that is broken or not trusted doesn't hide the built-in kinds. */
+async function knownKinds(env: string | undefined): Promise<Kinds> {
   try {
     return await kindsIn({ env });
   } catch (error) {

@@ -68,9 +68,10 @@ async function check(
     if (
       options.env === undefined &&
       Object.keys(withPlugins.probes).length === Object.keys(kinds.probes).length &&
+      Object.keys(withPlugins.faults).length === Object.keys(kinds.faults).length &&
       !messageOf(error).includes("did you mean")
     )
-      throw new ExpectedError(`${messageOf(error)}\nIf the probe is a plugin, name its environment with --env`);
+      throw new ExpectedError(`${messageOf(error)}\nIf that kind is a plugin, name its environment with --env`);
     return { kind, title: drillIn(read, one, withPlugins, options).scenario.title };
   }
 }

@@ -1,4 +1,5 @@
 import { isAlert } from "./alerts.ts";
+import { countOf, plural } from "./nouns.ts";
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
@@ -133,8 +134,10 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
         ? clauses(`${called} was ${overOf(fault!, effect.over)}`, ...(undone?.notAsBefore ?? []))
         : `${called} was ended early by somebody else${because(undone?.hadEnded?.join(", "))}`;
     }
-    case "not-confirmed":
-      return `it couldn't be checked that ${inProse(fault!, run)} stayed in force until its undo`;
+    case "not-confirmed": {
+      const [why] = run.notes.flatMap(({ fact }) => fact.code === "not-watched" && fact.what === "fault" && fact.name === doubt.fault ? fact.why : []);
+      return `it couldn't be checked that ${inProse(fault!, run)} stayed in force until its undo${because(why)}`;
+    }
     case "unnoticed":
       return `there is no sign that ${inProse(fault!, run)} reached anything: ${doubt.why}, and no probe noticed it; add a probe for what it hits`;
     case "not-together":
@@ -188,6 +191,7 @@ const kindsByWeight: readonly Target["kind"][] = [
   "database",
   "cache",
   "task",
+  "external",
 ];
 
 /** What was hit, as a clause. `replacedMs` is the replacement time that the clause mentions, if any. */
@@ -300,7 +304,7 @@ function whoIn(
         ? `all ${count(n, noun)}`
         : `${n} of ${count(total, noun)}`;
   const named = (noun: string): string =>
-    n > 3 ? count(n, noun) : `${noun}${n === 1 ? "" : "s"} ${listedInProse(targets.map(({ name }) => name))}`;
+    n > 3 ? countOf(n, noun) : `${n === 1 ? noun : plural(noun)} ${listedInProse(targets.map(({ name }) => name))}`;
   // A whole unit goes by its name, however many processes it has.
   const processes = targets.every(({ unit }) => unit !== undefined)
     ? undefined
@@ -338,6 +342,8 @@ function whoIn(
           first.managed?.service;
         return service ? `${some("task", service.serving)} of ${service.name}` : `${count(n, "task")}${zone}`;
       }
+      case "external":
+        return named(first.external?.noun ?? "target");
       case "eks-cluster":
         return named("EKS cluster");
       case "load-balancer":

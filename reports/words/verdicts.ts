@@ -230,11 +230,12 @@ export function runLine({ run, environment }: JudgedRun, code: (name: string) =>
 
 export function reachOf({ instances, ...blastRadius }: NonNullable<JudgedRun["plan"]>["blastRadius"]): string {
   return [
-    ...(instances === 0 && blastRadius.pods ? [] : [count(instances, "instance")]),
+    ...(instances === 0 && (blastRadius.pods ?? blastRadius.external) ? [] : [count(instances, "instance")]),
     ...(["node", "pod", "database", "cache", "task"] as const).flatMap((kind) => {
       const hit = blastRadius[`${kind}s`];
       return hit === undefined ? [] : [count(hit, kind)];
     }),
+    ...(blastRadius.external ? [count(blastRadius.external, "external target")] : []),
   ].join(", ");
 }
 

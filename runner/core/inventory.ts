@@ -1,6 +1,6 @@
 /** The platform as its APIs report it at one moment. */
 export interface Inventory {
-  /** The ids of the managed resources that earlier faults hit. Faults list those themselves, and leave these out. */
+  /** The ids of the managed and external targets that earlier faults hit. Faults list those themselves, and leave these out. */
   readonly managedHit?: readonly string[];
   readonly instances: readonly Instance[];
   readonly groups: readonly Group[];

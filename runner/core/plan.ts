@@ -204,6 +204,8 @@ export interface BlastRadius {
   readonly databases?: number;
   readonly caches?: number;
   readonly tasks?: number;
+  /** Targets that plugins list; absent if none is hit. */
+  readonly external?: number;
   /** Zones in which no machine of the affected roles is left. */
   readonly zonesLost: readonly string[];
   /** Members down at the worst moment, including those that were already down. */

@@ -61,6 +61,7 @@ export const targetSchema = z
       "database",
       "cache",
       "task",
+      "external",
     ]),
     name: text.describe(
       "For an instance, the first label of its Name tag, such as peer-3; otherwise its name in Kubernetes",
@@ -106,6 +107,15 @@ export const targetSchema = z
       })
       .optional()
       .describe("What AWS reported about a database, a cache or a task before the fault"),
+    external: z
+      .object({
+        noun: text.describe("What it is, such as container"),
+        id: text.describe("The plugin's own id for it"),
+        labels: z.record(text, text).optional(),
+        inZone: number.describe("How many targets the plugin listed in its zone"),
+      })
+      .optional()
+      .describe("What a plugin reported about a target of its own"),
     survives: flag.describe("It survives the fault (it is cut off, or loses its disk), so nothing replaces it"),
     silenced: flag.describe("It does not answer while the fault lasts: it is stopped, frozen or cut off"),
     isCutOff: flag.describe("It keeps running, but cannot be reached"),

@@ -24,7 +24,7 @@ export const targetPolicyShape = {
         .register(keys, { is: "plain" }),
       labels: wanted
         .optional()
-        .describe("Labels that everything in Kubernetes must have to be hit")
+        .describe("Labels that everything in Kubernetes, and a plugin's targets, must have to be hit")
         .register(keys, { is: "plain" }),
     })
     .refine(notEmpty, { error: "give tags, labels or both" })
@@ -37,11 +37,11 @@ export const targetPolicyShape = {
         .describe("Protects the pods and workloads in them")
         .register(keys, { is: "plain" }),
       tags: denied.optional().describe("Protects instances and groups").register(keys, { is: "plain" }),
-      labels: denied.optional().describe("Protects pods, workloads and nodes").register(keys, { is: "plain" }),
+      labels: denied.optional().describe("Protects pods, workloads, nodes and a plugin's targets").register(keys, { is: "plain" }),
       names: patterns
         .optional()
         .describe(
-          "Protects instances, groups, nodes, workloads and pods; pods also by workload, such as `deployment/web`",
+          "Protects instances, groups, nodes, workloads, pods and a plugin's targets; pods also by workload, such as `deployment/web`",
         )
         .register(keys, { is: "plain" }),
     })

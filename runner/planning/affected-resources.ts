@@ -98,6 +98,10 @@ export function affectedBy(
             marks: target.tags,
           },
         ];
+      case "external": {
+        const { noun, id, labels } = target.external!;
+        return [{ kind: "external", says: `${noun} ${target.name}`, names: [target.name, id], marks: labels ?? {} }];
+      }
       // They have rules of their own, in managed-guard.ts.
       case "database":
       case "cache":

@@ -23,7 +23,19 @@ export function zonesLost(faults: readonly PlannedFault[], inventory: Inventory)
   // A zone that one fault takes out entirely stays lost, even if another fault hits only some machines of another kind
   // there.
   const lost = [faults, ...faults.map((fault) => [fault])].flatMap((some) => lostWith(takenFromZones(some), inventory));
-  return [...new Set(lost)].sort();
+  return [...new Set([...lost, ...lostByPlugins(faults)])].sort();
+}
+
+function lostByPlugins(faults: readonly PlannedFault[]): string[] {
+  const hit = faults.flatMap(({ sparesZone, targets }) => (sparesZone ? [] : targets));
+  const alike = Map.groupBy(
+    hit.filter(({ external, zone }) => external && zone !== ""),
+    ({ external, zone }) => `${external!.noun}/${zone}`,
+  );
+  return [...alike.values()].flatMap((some) => {
+    const { size } = new Set(some.map(({ id }) => id));
+    return some.find(({ external }) => size >= external!.inZone)?.zone ?? [];
+  });
 }
 
 function lostWith(machines: readonly Target[], inventory: Inventory): string[] {

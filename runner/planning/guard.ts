@@ -33,7 +33,7 @@ import { isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { groupSums, missingTargets, mostDown, passesShare, takenFromZones, workloadSums } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
 import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
-import { passedLimits } from "./limits.ts";
+import { passedLimits, tooManyExternal } from "./limits.ts";
 import { tooManyTasksOfService } from "./managed-guard.ts";
 import { machinesAmongUnknownNodes } from "./namespaced.ts";
 import { nodePoolSums } from "./node-pool-sums.ts";
@@ -117,6 +117,7 @@ const refusals: readonly Refusal[] = [
   tooManyPodsOfWorkload,
   ...managedKinds.map(tooMany),
   tooManyTasksOfService,
+  (input) => tooManyExternal(input, blastRadius(input)),
   trafficNotAllowed,
   etcdAskedTooOften,
 ];

@@ -1,4 +1,5 @@
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
+import { count, type BlastRadius } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 
 type Shared = Exclude<keyof Environment["limits"], "quorumLoss">;
@@ -39,6 +40,19 @@ export function passedLimits<K extends Shared>(
   });
   if (passed.length === 0) return undefined;
   return `limits.${key} is ${passed.map(({ says }) => says).join(" and ")}; ${remedy}, or ${passed.length > 1 ? "change both limits" : passed[0]!.change}`;
+}
+
+/** No other limit covers a plugin's own targets, so an environment that doesn't mention them allows none. */
+export function tooManyExternal(
+  input: Parameters<typeof passedLimits>[0],
+  { external: hit = 0 }: BlastRadius,
+): string | undefined {
+  const { name, limits } = input.environment;
+  const passed =
+    hit > 0 && limits.external === undefined
+      ? `but environment ${name} doesn't say how many of a plugin's targets may be; add limits: { external: ${hit} } to its file`
+      : passedLimits(input, "external", (limit) => hit > limit);
+  return passed && `${count(hit, "external target")} would be hit, ${passed}`;
 }
 
 /**

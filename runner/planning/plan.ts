@@ -310,7 +310,7 @@ export function without(inventory: Inventory, targets: readonly Target[]): Inven
   return {
     ...inventory,
     instances: inventory.instances.filter((instance) => !gone.has(instance.id)),
-    ...(targets.some(isManaged) && { managedHit: [...(inventory.managedHit ?? []), ...gone] }),
+    ...(targets.some((one) => isManaged(one) || one.external) && { managedHit: [...(inventory.managedHit ?? []), ...gone] }),
     ...(machines && { machines: machines.filter((machine) => !gone.has(machine.id)) }),
     ...(etcd &&
       members.size > 0 && {
@@ -370,11 +370,13 @@ export function reachOf(faults: readonly PlannedFault[], inventory: Inventory): 
     different(targets, ({ kind }) => kind === "pod") + targets.reduce((total, { takes = 0 }) => total + takes, 0);
   const unlisted = faults.flatMap(unlistedMachines);
   const nodes = different([...targets, ...unlisted], isNode);
+  const external = different(targets, ({ kind }) => kind === "external");
   return {
     instances: different([...faults.flatMap(largestDraw), ...unlisted], isMachine),
     ...(pods > 0 ? { pods } : {}),
     ...(nodes > 0 ? { nodes } : {}),
     ...managedCounts(faults),
+    ...(external > 0 ? { external } : {}),
     zonesLost: zonesLost(faults, inventory),
     etcdMembersDown: sum ? sum.down + sum.taken : 0,
   };

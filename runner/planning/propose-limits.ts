@@ -107,7 +107,7 @@ function smallestLimits(
       if (least !== undefined) limits[key] = least;
     }
   }
-  for (const key of managedKinds.map((kind) => `${kind}s` as const)) {
+  for (const key of [...managedKinds.map((kind) => `${kind}s` as const), "external" as const]) {
     const hit = Math.max(...drawn.map(({ plan }) => plan.blastRadius[key] ?? 0));
     if (hit > 0) limits[key] = hit;
   }

@@ -82,7 +82,8 @@ function targetOf(involved: Involved, kind: Fault | Probe | undefined, roles: Ro
   return {
     ...involved,
     role,
-    isUnknown: needs.includes("commands") || (!isEtcd && isEmpty),
+    // A kind that isn't built in is a plugin's.
+    isUnknown: kind === undefined || needs.includes("commands") || (!isEtcd && isEmpty),
     isIndirect: isUnbounded || mesh !== undefined,
     mayBeAnyPod: namespace === undefined && role === undefined && mayLeadToPods,
   };
