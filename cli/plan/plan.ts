@@ -367,12 +367,12 @@ function faultLines(
   { id, kind, when, says, targets, verifiedBy, unobservable }: PlannedFault,
   columns: number | undefined,
 ): string[] {
-  const rows = targets.map(({ kind, name, id, zone, namespace, workload, node, etcdMember }) => {
+  const rows = targets.map(({ kind, name, id, zone, namespace, workload, node, etcdMember, external }) => {
     // The id of a process that was found by its port is `<machine>/:<port>`.
     const what =
       kind === "instance" || kind === "process"
         ? id.replace("/:", ", port ")
-        : [namespace, workload].filter(Boolean).join(" ") || kind;
+        : [namespace, workload].filter(Boolean).join(" ") || (external?.noun ?? kind);
     return [
       name,
       what,

@@ -27,7 +27,7 @@ export async function chooseEnvironment(
       variables: process.env,
       mask,
       mayLack: purpose && mayLackFor(purpose),
-      withoutPlugins: purpose !== undefined && purpose !== "plugins",
+      withoutPlugins: purpose !== undefined && purpose !== "plugins" && purpose !== "named undo",
     },
     envCopy,
   );
@@ -43,8 +43,11 @@ export function advising<T>(environment: Environment, work: () => T): T {
   return adviseOn(namedAs.get(environment), work);
 }
 
-/** Stopping and undoing go ahead without secrets that they may not need, and plugins and names need none. */
-export type Purpose = "lock" | "undo" | "watchdog" | "plugins" | "store" | "name";
+/**
+ * Stopping and undoing go ahead without secrets that they may not need, and plugins and names need none. An undo may
+ * only load the plugins of a file that the user has named.
+ */
+export type Purpose = "lock" | "undo" | "named undo" | "watchdog" | "plugins" | "store" | "name";
 
 const warned = new Set<string>();
 
@@ -56,7 +59,7 @@ function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
     // It starts before any fault, so a missing secret can still stop the run.
     if (purpose === "watchdog") return false;
     // Every undo begins by checking the account.
-    if (purpose === "undo" && key.startsWith("aws.")) return false;
+    if ((purpose === "undo" || purpose === "named undo") && key.startsWith("aws.")) return false;
     if (!warned.has(key)) warn(`continuing without ${key}: it ${why}`);
     warned.add(key);
     return true;

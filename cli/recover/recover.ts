@@ -111,7 +111,10 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
     if (run.missing.length > 0) warn(recoverWords.notRecovered(run.missing));
     return exitCodes.held;
   }
-  const chosen = await chooseEnvironment(isNamed ? options : (platformOfCopy(run.folder) ?? platformOf(run)), "undo");
+  const chosen = await chooseEnvironment(
+    isNamed ? options : (platformOfCopy(run.folder) ?? platformOf(run)),
+    isNamed ? "named undo" : "undo",
+  );
   if (!chosen) {
     throw new ExpectedError(
       `run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`,

@@ -45,7 +45,7 @@ import { recordText } from "./undo-run.ts";
  * @returns 0 if nothing is left, 6 if a human is needed
  */
 export async function sweepCommand({ json = false, ...options }: OptionsOf<typeof recover>): Promise<number> {
-  const { environment, file } = await requireEnvironment(options, "to sweep", "undo");
+  const { environment, file } = await requireEnvironment(options, "to sweep", "named undo");
   stepInside(environment, file);
 
   const kinds = await loadKinds();

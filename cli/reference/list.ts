@@ -23,9 +23,7 @@ export async function listCommand(
   const found =
     what === "drills"
       ? await drills()
-      : Object.entries((await knownKinds(platform.env))[what]).map(
-          ([name, { summary }]) => ({ name, summary }),
-        );
+      : Object.entries((await knownKinds(platform.env))[what]).map(([name, { summary }]) => ({ name, summary }));
   if (json) printJson(found);
   else process.stdout.write(listText(found, terminalColumns(process.stdout)));
   return exitCodes.held;

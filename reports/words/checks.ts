@@ -30,6 +30,7 @@ function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): strin
   if (kind === "process")
     return [`${the("process", "processes")} ${evidence === "answered" ? "listening" : "running"}`];
   if (has("machine", "group", "pool", "host")) return [`${the("machine")} running`];
+  if (kind === "external" && !has("undo") && has("fault-check")) return [`${the("target")} reported as back`];
   return has("undo") ? ["the undo was verified"] : [];
 }
 

@@ -135,7 +135,9 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
         : `${called} was ended early by somebody else${because(undone?.hadEnded?.join(", "))}`;
     }
     case "not-confirmed": {
-      const [why] = run.notes.flatMap(({ fact }) => fact.code === "not-watched" && fact.what === "fault" && fact.name === doubt.fault ? fact.why : []);
+      const [why] = run.notes.flatMap(({ fact }) =>
+        fact.code === "not-watched" && fact.what === "fault" && fact.name === doubt.fault ? fact.why : [],
+      );
       return `it couldn't be checked that ${inProse(fault!, run)} stayed in force until its undo${because(why)}`;
     }
     case "unnoticed":

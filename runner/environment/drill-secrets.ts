@@ -1,15 +1,24 @@
 import { isSecretName } from "../../scenarios/passwords.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { pathText } from "../../scenarios/yaml-tree.ts";
+import { pathText, type Path } from "../../scenarios/yaml-tree.ts";
 import { ExpectedError, masked, whyNotMaskable, type Mask } from "../core/index.ts";
 import { maskedNames } from "./declared.ts";
 import { eachValue } from "./environment-values.ts";
 import type { Environment } from "./environment.ts";
 
 /** Only plugins have such settings. The end of the name decides, as `tokenUrl` and `secretName` hold no secret. */
-const secretSetting =
-  /^(?:margin\.)?probes\.[^.]+\.[\w-]*(?:pass(?:word|wd|phrase)|secret|token|(?:api|access|private|secret)[_-]?key)$/i;
+const secretKey = /(?:pass(?:word|wd|phrase)|secret|token|(?:api|access|private|secret)[_-]?key)$/i;
+const secretSetting = new RegExp(
+  String.raw`^(?:(?:margin\.)?probes\.[^.]+|faults\[\d+\])\.[\w-]*${secretKey.source}`,
+  "i",
+);
+
+/** Whether this place in a plugin's settings or state has a name that suggests a secret. */
+export function isSecretKey(path: Path): boolean {
+  const name = String(path.at(-1));
+  return secretKey.test(name) || (path.at(-2) === "headers" && isSecretName(name));
+}
 
 /** The values of the headers and settings whose names suggest a secret, by their place in the drill. */
 function secretValues(scenario: Scenario): Map<string, string> {

@@ -129,7 +129,9 @@ export const environmentSchema = z
     plugins: z
       .array(z.string().regex(/\.m?[jt]s$/, { error: "give the path of a .ts or .js file, such as probes/ldap.ts" }))
       .optional()
-      .describe("Files with probes and faults of your own, relative to this file; each exports one, made with `firedrill/plugin`")
+      .describe(
+        "Files with probes and faults of your own, relative to this file; each exports one, made with `firedrill/plugin`",
+      )
       .register(keys, { is: "modules" }),
     roles: z
       .record(z.string(), tagPatterns)
@@ -291,7 +293,8 @@ export const environmentSchema = z
     error: "windows and blackouts need it: give the name of a time zone, such as Europe/Berlin or UTC",
   })
   .refine(
-    ({ kubernetes, plugins, optIn, deny }) => kubernetes !== undefined || (!deny?.namespaces && (plugins !== undefined || (!optIn?.labels && !deny?.labels))),
+    ({ kubernetes, plugins, optIn, deny }) =>
+      kubernetes !== undefined || (!deny?.namespaces && (plugins !== undefined || (!optIn?.labels && !deny?.labels))),
     {
       path: ["kubernetes"],
       error: "labels and namespaces in optIn and deny refer to Kubernetes: give its kubeconfig and context",

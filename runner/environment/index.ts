@@ -26,7 +26,13 @@ export {
   type Setting,
   keyAt,
 } from "./declared.ts";
-export { hideDrillSecrets, maskDrillSecrets, requireReadableNames, secretParameters } from "./drill-secrets.ts";
+export {
+  hideDrillSecrets,
+  isSecretKey,
+  maskDrillSecrets,
+  requireReadableNames,
+  secretParameters,
+} from "./drill-secrets.ts";
 export {
   credentialsAt,
   hasLogin,
@@ -56,4 +62,4 @@ export { approvalRule, outOfReachSchema, wallsOf, type WallSide } from "./policy
 export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
-export { missingPackages, moduleHashes } from "./module-files.ts";
+export { missingPackages, moduleDigests, moduleHashes, moduleLinks } from "./module-files.ts";

@@ -13,11 +13,16 @@ const importPattern = /\b(?:from|import|require)\s*(?:\(\s*)?["'`]([^"'`\n]+)(?=
 const loadable = /\.(?:[cm]?js|json|node|wasm)$/;
 const limitBytes = 256 * 1024 * 1024;
 
-const found = new WeakMap<readonly string[], Readonly<Record<string, string>>>();
+const found = new WeakMap<readonly string[], Record<"hashes" | "links", Readonly<Record<string, string>>>>();
 
 /** The SHA-256 of each file that these modules may load, by real path, from when the environment was read. */
 export function moduleHashes(modules: readonly string[]): Readonly<Record<string, string>> {
-  return found.get(modules) ?? {};
+  return found.get(modules)?.hashes ?? {};
+}
+
+/** The real folder of each of their packages that is reached through a symlink, as with pnpm. */
+export function moduleLinks(modules: readonly string[]): Readonly<Record<string, string>> {
+  return found.get(modules)?.links ?? {};
 }
 
 /** The packages that these modules seem to import, and that aren't installed. */
@@ -34,6 +39,7 @@ export async function moduleDigests(
 ): Promise<(string | { unhashed: string } | null)[]> {
   const digests: (string | null)[] = [];
   const hashes: Record<string, string> = {};
+  const links: Record<string, string> = {};
   const seen = new Set<string>();
 
   async function read(path: string): Promise<Buffer> {
@@ -67,6 +73,7 @@ export async function moduleDigests(
     const places = createRequire(importer).resolve.paths(`${name}/package.json`) ?? [];
     const installed = places.map((place) => join(place, name, "package.json")).find((one) => existsSync(one));
     if (installed === undefined) onMissing?.(name);
+    else if (realpathSync(installed) !== installed) links[dirname(installed)] = dirname(realpathSync(installed));
     const manifest = visit(installed);
     if (manifest === undefined) return;
     const declared = (jsonOf(String(await read(manifest))) ?? {}) as Record<string, object | undefined>;
@@ -83,7 +90,7 @@ export async function moduleDigests(
   } catch (error) {
     return [{ unhashed: `a file can't be hashed, so changes to it would go unnoticed: ${messageOf(error)}` }];
   }
-  if (!found.has(modules)) found.set(modules, hashes);
+  if (!found.has(modules)) found.set(modules, { hashes, links });
   return digests;
 }
 

@@ -37,7 +37,10 @@ export const targetPolicyShape = {
         .describe("Protects the pods and workloads in them")
         .register(keys, { is: "plain" }),
       tags: denied.optional().describe("Protects instances and groups").register(keys, { is: "plain" }),
-      labels: denied.optional().describe("Protects pods, workloads, nodes and a plugin's targets").register(keys, { is: "plain" }),
+      labels: denied
+        .optional()
+        .describe("Protects pods, workloads, nodes and a plugin's targets")
+        .register(keys, { is: "plain" }),
       names: patterns
         .optional()
         .describe(

@@ -1,6 +1,6 @@
 /** What the engine gives a fault at each step. */
 import type { Scenario } from "../../scenarios/schema.ts";
-import type { Clock, Inventory, Rng, UndoRecord } from "../core/index.ts";
+import type { Clock, Inventory, Rng, Target, UndoRecord } from "../core/index.ts";
 import type { World } from "../platform/index.ts";
 import type { AwsContext, AwsPreflightContext } from "./families/aws.ts";
 import type { MeshContext } from "./families/kubernetes.ts";
@@ -10,6 +10,8 @@ import type { ServicesContext } from "./families/services.ts";
 export interface PlanContext {
   readonly inventory: Inventory;
   readonly rng: Rng;
+  /** Whether `optIn` and `deny` let it be hit, for a target that no inventory has. */
+  isAllowed?(target: Target): boolean;
   readonly world: World;
   /**
    * The longest the fault may last: its `for`, or what the drill and environment allow.

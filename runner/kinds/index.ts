@@ -30,6 +30,8 @@ export { notBegun } from "./fault-adapter/undo.ts";
 export { hasDefaultInterval, keepDefaultInterval, loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";
 export { eksOperator, managedObjections } from "./managed-instances.ts";
 export { builtInKind } from "./plugins/as-kind.ts";
+export { openMarkers } from "./plugins/faults/markers.ts";
+export { leftByPlugin } from "./plugins/faults/undo.ts";
 export {
   clusterOf,
   isNodeOf,

@@ -22,13 +22,13 @@ export interface Kinds {
  * Finds the kinds by the names of their files. Each loads on first use, and none loads an SDK, as clients come
  * from the world.
  *
- * @param environment adds the probes of its `plugins`. That runs their code, so the user must have named or trusted it
+ * @param environment adds those of its `plugins`. That runs their code, so the user must have named or trusted it
  * @throws ExpectedError when a plugin can't be loaded
  */
 export async function loadKinds({ plugins }: Pick<Environment, "plugins"> = {}): Promise<Kinds> {
   const faults = loadFolder("faults", (fault: Fault) => fault);
   const probes = loadFolder("probes", (probe: Probe | ProbePlugin) => ("check" in probe ? builtInKind(probe) : probe));
-  if (plugins) Object.assign(probes, (await import("./plugins/load.ts")).loadPlugins(plugins, Object.keys(probes)));
+  if (plugins) (await import("./plugins/load.ts")).loadPlugins(plugins, { faults, probes });
   return { faults, probes };
 }
 

@@ -233,7 +233,7 @@ export function mostDown(limit: number | string | undefined, desired: number): n
 export function missingTargets(targets: readonly Target[], cluster: Cluster | undefined): string[] {
   const ofCluster = targets.filter(
     ({ kind, etcdMember, managed }) =>
-      !managed && kind !== "instance" && kind !== "process" && kind !== "member" && etcdMember === undefined,
+      !managed && !["instance", "process", "member", "external"].includes(kind) && etcdMember === undefined,
   );
   const unseen = ofCluster.filter((target) => !isKnown(target, cluster)).map(({ name }) => name);
   const places = [...new Set(ofCluster.flatMap(({ namespace }) => namespace ?? []))];

@@ -23,6 +23,14 @@ const maxToOptIn = 20;
 const selectsOptedInMachines = ({ select }: FaultSpec, { selects }: Fault): boolean =>
   select?.optedIn === true && selects.includes("role");
 
+/** Whether `optIn` and `deny` let this target be hit. */
+export function mayHit(target: Target, environment: Environment, inventory: Inventory): boolean {
+  return (
+    targetPolicyRefusals({ ...nothing, targets: [target] }, environment, inventory, "", { withCommands: false })
+      .length === 0
+  );
+}
+
 /** The inventory from which a fault selects. */
 export function selectableBy(spec: FaultSpec, kind: Fault, inventory: Inventory, environment: Environment): Inventory {
   if (!selectsOptedInMachines(spec, kind)) return inventory;
@@ -34,7 +42,7 @@ export function selectableBy(spec: FaultSpec, kind: Fault, inventory: Inventory,
   return {
     ...inventory,
     instances: inventory.instances.filter(
-      (instance) => hasOptedIn(instance) && isAllowed({ targets: [targetOf(instance, inventory)] }),
+      (instance) => hasOptedIn(instance) && mayHit(targetOf(instance, inventory), environment, inventory),
     ),
     groups: inventory.groups.filter((group) => hasOptedIn(group) && isAllowed({ groups: [group.name] })),
   };
@@ -83,7 +91,10 @@ export function droppedSincePlan(
   if (!select?.optedIn || (select.pick ?? "all") !== "all") return [];
   const ids = new Set(hit.map(({ id }) => id));
   const isStillThere = ({ kind, id }: Target): boolean =>
-    kind === "database" || kind === "cache" || instances.some((one) => one.id === id && one.state === "running");
+    kind === "database" ||
+    kind === "cache" ||
+    kind === "external" ||
+    instances.some((one) => one.id === id && one.state === "running");
   const names = planned.filter((one) => !ids.has(one.id) && isStillThere(one)).map(({ name }) => name);
   return names.length === 0
     ? []

@@ -27,7 +27,7 @@ import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
 import { mentioningScope } from "./scope.ts";
 import { placeObservers } from "./observers.ts";
-import { selectableBy, whyLeftOut } from "./opted-in.ts";
+import { mayHit, selectableBy, whyLeftOut } from "./opted-in.ts";
 import { notToChoose } from "./target-policy.ts";
 import { cutOffPods, largestDraw, machineOf, unlistedMachines, zonesLost } from "./blast-radius.ts";
 import { withHolds } from "./fault-duration.ts";
@@ -264,6 +264,7 @@ export async function planFault({
         {
           inventory: selectableBy(spec, kind, some, world.environment),
           rng: seeded(seedFor(seed, drawBy)),
+          isAllowed: (target) => mayHit(target, world.environment, some),
           world,
           lastsMs,
           isResponse,
@@ -310,7 +311,9 @@ export function without(inventory: Inventory, targets: readonly Target[]): Inven
   return {
     ...inventory,
     instances: inventory.instances.filter((instance) => !gone.has(instance.id)),
-    ...(targets.some((one) => isManaged(one) || one.external) && { managedHit: [...(inventory.managedHit ?? []), ...gone] }),
+    ...(targets.some((one) => isManaged(one) || one.external) && {
+      managedHit: [...(inventory.managedHit ?? []), ...gone],
+    }),
     ...(machines && { machines: machines.filter((machine) => !gone.has(machine.id)) }),
     ...(etcd &&
       members.size > 0 && {

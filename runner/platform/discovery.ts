@@ -54,7 +54,8 @@ export async function takeInventory(world: World, needs: Needs, signal?: AbortSi
   const reached = await reachedAmong(machines, world, cluster?.nodes);
   // A command needs no way to the machines that it is given.
   const hasMachines =
-    world.environment.reach ?? ((world.environment.commands ?? world.environment.plugins) && !world.environment.aws && machines.length > 0);
+    world.environment.reach ??
+    ((world.environment.commands ?? world.environment.plugins) && !world.environment.aws && machines.length > 0);
   return {
     ...platform,
     ...(scope !== undefined && { scope }),

@@ -15,7 +15,7 @@ import {
   type JournalOptions,
   type RunNote,
 } from "../journal/index.ts";
-import { needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
+import { leftByPlugin, needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
   awsRefusals,
@@ -363,7 +363,9 @@ async function goingOn(
   try {
     await work(journal, async (of, { id, kind: name, record }, cutShortMs) => {
       const kind =
-        of === "fault" ? kinds.faults[name] : { ...kinds.probes, [observersLeftover.kind]: observersLeftover }[name];
+        of === "fault"
+          ? (leftByPlugin(name, record) ?? kinds.faults[name])
+          : { ...kinds.probes, [observersLeftover.kind]: observersLeftover }[name];
       if (!kind)
         return {
           verified: false,

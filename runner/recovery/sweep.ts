@@ -11,7 +11,7 @@ import {
   type Undone,
 } from "../undoing/index.ts";
 import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
-import type { Fault, Kinds } from "../kinds/index.ts";
+import { leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { expiryOf } from "./marks.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
@@ -252,7 +252,9 @@ async function sortOut(seen: readonly SeenThing[], { world, kinds, clock, expire
       continue;
     }
     const kind = first.note?.kind;
-    const fault = kind !== undefined && Object.hasOwn(kinds.faults, kind) ? kinds.faults[kind] : undefined;
+    const builtIn = kind !== undefined && Object.hasOwn(kinds.faults, kind) ? kinds.faults[kind] : undefined;
+    // Tags on the platform, which others can write, never start a plugin.
+    const fault = things.every(({ type }) => type === "plugin") ? leftByPlugin(kind!, first.note?.left) : builtIn;
     const readable: SeenThing[] = [];
     for (const thing of things) {
       const why = whyNotUnderstood(thing, fault) ?? (await whyDenied(thing, fault!));

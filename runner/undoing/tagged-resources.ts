@@ -1,7 +1,7 @@
 import { quoted } from "../../scenarios/shell.ts";
-import { exitCodes, ExpectedError, messageOf } from "../core/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import type { TaggedResource, Permissions } from "../kinds/index.ts";
+import { openMarkers, type TaggedResource, type Permissions } from "../kinds/index.ts";
 import {
   chaosKinds,
   chaosResource,
@@ -38,7 +38,7 @@ import {
   zonalShift,
 } from "./untaggable.ts";
 import { annotationOf, cameBack, noAnnotations, tagsOf } from "./ownership-annotations.ts";
-import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, type Mark } from "./ownership-tags.ts";
+import { ownershipTagKeys, ownershipOf, ownershipTagsAmong, ownershipTagsFor, type Mark } from "./ownership-tags.ts";
 
 export interface SeenThing extends Omit<TaggedResource, "left"> {
   readonly mark: Mark;
@@ -101,7 +101,7 @@ export async function findTaggedResources(
   sameCluster: () => Promise<void>,
   { maxMachines = Infinity }: SearchOptions = {},
 ): Promise<Look> {
-  const { aws, commands, etcd, kubernetes, reach } = world.environment;
+  const { aws, commands, etcd, kubernetes, plugins, reach } = world.environment;
   // etcd goes first: loading the other clients keeps this process busy for longer than etcd's timeout.
   const inEtcd = etcd ? [await part("etcd alarms", () => seenInEtcd(world))] : [];
   const looks = await Promise.all([
@@ -117,6 +117,7 @@ export async function findTaggedResources(
     ...(kubernetes ? [seenInKubernetes(world, sameCluster).then(asMainApi)] : []),
     ...(reach && maxMachines > 0 ? [part("machines", () => seenOnMachines(world, maxMachines))] : []),
     ...(commands ? [part("commands started on this machine", () => begunHere(world))] : []),
+    ...(plugins ? [part("faults of plugins on this machine", () => injectedByPlugins(world))] : []),
   ]);
   return together([...looks, ...inEtcd]);
 }
@@ -263,6 +264,14 @@ async function begunHere(world: World): Promise<SeenThing[]> {
   );
 }
 
+async function injectedByPlugins(world: World): Promise<SeenThing[]> {
+  return (await openMarkers(world)).flatMap(({ path, record, run, sinceMs, description: { name: kind } }) => {
+    const context = { world, run, kind, clock: { ...realClock, wall: () => sinceMs } };
+    const tags = ownershipTagsFor(String(record["fault"]), Number(record["lastsMs"]), record, context);
+    return seenAs({ type: "plugin", id: path, name: path }, tags);
+  });
+}
+
 async function seenInKubernetes(world: World, sameCluster: () => Promise<void>): Promise<Look> {
   let searched: readonly (typeof kinds)[number][] = kinds;
   const which = await part("Kubernetes", async () => {
@@ -322,7 +331,7 @@ export function nameOf({ type, name, namespace }: Pick<SeenThing, "type" | "name
 export function untagByHand({ type, id, name, namespace, keys }: SeenThing, environment: Environment): string {
   if (type === machine)
     return keys.map((key) => onMachineByHand(environment, { id, name }, restoringCommand(key))).join("; ");
-  if (type === command) return `rm ${quoted(id)}`;
+  if (type === command || type === "plugin") return `rm ${quoted(id)}`;
   if (type === etcdAlarm)
     return etcdctl(environment, ...(keys.length > 0 ? ["del", alarmKey(environment, id)] : ["alarm", "disarm"]));
   if (type === experimentType) return awsCommand(environment, "fis", "stop-experiment", "--id", id);

@@ -71,7 +71,7 @@ const machines = inFolder(
 );
 const workflows = inFolder(
   "e2e",
-  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during gameday margin-runs package plugins survey-page tutorial watch",
+  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during fault-plugins* gameday margin-runs package plugins survey-page tutorial watch",
 );
 const servers = inFolder(
   "e2e",

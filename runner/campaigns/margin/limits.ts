@@ -57,7 +57,16 @@ export function raised(own: Limits, { blastRadius, quorum }: Plan): Limits {
   const { zones: _zones, groupPercent: _share, pods, ...kept } = own;
   const hitsMachines = blastRadius.instances > 0 || (blastRadius.nodes ?? 0) > 0;
   const limits: Limits = { ...kept, ...(!hitsMachines && pods !== undefined && { pods }) };
-  for (const key of ["instances", "etcdMembersDown", "nodes", "pods", "databases", "caches", "tasks", "external"] as const)
+  for (const key of [
+    "instances",
+    "etcdMembersDown",
+    "nodes",
+    "pods",
+    "databases",
+    "caches",
+    "tasks",
+    "external",
+  ] as const)
     if (limits[key] !== undefined) limits[key] = Math.max(limits[key], blastRadius[key] ?? 0);
   if (blastRadius.pods) limits.podsOfWorkload = "all";
   if (blastRadius.tasks) limits.tasksOfService = "all";

@@ -31,8 +31,10 @@ type ListContext = Pick<PlanContext, "world" | "inventory" | "signal">;
 /** Selects among the targets that a fault lists itself. */
 export function ownTargets(
   list: (spec: FaultSpec, context: ListContext) => Promise<readonly OwnTarget[]>,
-  asTarget: (own: FaultTarget) => Target,
+  noun?: string,
 ): TargetSource {
+  // Faults with the same noun mean the same things, and no id is mistaken for a machine's.
+  const idOf = ({ kind }: FaultSpec, id: string): string => `${noun ?? kind}/${id}`;
   async function find(spec: FaultSpec, context: ListContext) {
     const all = (await list(spec, context))
       .map(({ name, id = name, labels = {}, zone = "", address }) => ({ name, id, labels, zone, address }))
@@ -40,19 +42,33 @@ export function ownTargets(
     for (const [id, same] of Map.groupBy(all, (one) => one.id))
       if (same.length > 1)
         throw new ExpectedError(`fault ${spec.id}: ${spec.kind} lists ${id} twice; give each target its own id`);
+    const zones = Map.groupBy(all, ({ zone }) => zone);
+    const asTarget = ({ name, id, labels, zone }: FaultTarget): Target => ({
+      kind: "external",
+      id: idOf(spec, id),
+      name,
+      zone,
+      roles: [],
+      external: { noun: noun ?? "target", id, labels, inZone: zones.get(zone)!.length },
+    });
     const { names, labels = {} } = spec.select ?? {};
-    const isNamed = ({ name, id }: FaultTarget): boolean => names?.some((one) => one === name || one === id) ?? true;
-    return { all, matching: all.filter((one) => isNamed(one) && matchesPatterns(one.labels, labels)) };
+    const isNamed = ({ name, id }: FaultTarget): boolean =>
+      names?.some((one) => [name, id, idOf(spec, id)].includes(one)) ?? true;
+    return { all, asTarget, matching: all.filter((one) => isNamed(one) && matchesPatterns(one.labels, labels)) };
   }
   return {
-    selects: ["names", "labels", "zone", "notZone", "pick"],
+    selects: ["names", "labels", "zone", "notZone", "optedIn", "pick"],
     candidateZones: async (spec, context) => (await find(spec, context)).matching.flatMap(({ zone }) => zone || []),
     async pick(spec, context) {
-      const { zone, notZone, pick = "all" } = spec.select ?? {};
-      const { all, matching } = await find(spec, context);
+      const { zone, notZone, optedIn, pick = "all" } = spec.select ?? {};
+      const { all, asTarget, matching } = await find(spec, context);
       const inZone = matching.filter((one) => (zone === undefined || one.zone === zone) && one.zone !== notZone);
-      const picked = pickFrom(inZone, pick, context.rng);
-      requireTargets(picked, spec.select, spec.id, `target of ${spec.kind}`, all);
+      const left = inZone.filter(({ id }) => !context.inventory.managedHit?.includes(idOf(spec, id)));
+      const allowed = left.filter((one) => context.isAllowed?.(asTarget(one)) ?? true);
+      // With too few to draw from, the guard says why the others can't be hit.
+      const isAmongAllowed = optedIn ?? (typeof pick === "number" && allowed.length >= pick);
+      const picked = pickFrom(isAmongAllowed ? allowed : left, pick, context.rng);
+      requireTargets(picked, spec.select, spec.id, `${noun ?? "target"} of ${spec.kind}`, all);
       const targets = picked.map(asTarget);
       const details = picked.map((own, index) => [targets[index]!.id, own] as const);
       return { targets, details: Object.fromEntries(details) };

@@ -13,7 +13,7 @@ import { defineWritesProbe, writesDefaults } from "../writes/define.ts";
 import { asStore, type OpenPlugin } from "./as-store.ts";
 import { credentialSource, type CredentialSource, type IssuedCredentials } from "./credentials.ts";
 import { askingEachAddress } from "./each-address.ts";
-import type { Description } from "./protocol.ts";
+import { settingsAmong, type Description } from "./protocol.ts";
 import {
   inspect,
   openSession,
@@ -65,8 +65,7 @@ export function builtInKind(probe: ProbePlugin<any>): Probe {
 export function asKind(probe: Implementation): Probe {
   const { shape, summary = "is a probe from a plugin", description, example = {} } = probe;
   const defaults = { everyMs: 200, timeoutMs: 1000, ...probe.defaults };
-  const settingsOf = (spec: object): Settings =>
-    Object.fromEntries(Object.entries(spec).filter(([key]) => Object.hasOwn(shape, key)));
+  const settingsOf = (spec: object): Settings => settingsAmong(spec, shape);
   const inspected = (spec: object): Inspection => {
     const found = probe.inspect(settingsOf(spec), []);
     if (found.problems[0]) throw new ExpectedError(`${probe.name}: ${found.problems[0][2]}`);

@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { z } from "zod";
 import { check } from "../../../scenarios/problem.ts";
 import { branchCopyAround, messageOf } from "../../core/index.ts";
-import type { ProbePlugin } from "../plugin.ts";
+import type { FaultPlugin, ProbePlugin } from "../plugin.ts";
 import type { PluginFile } from "./protocol.ts";
 import type { AnyPlugin } from "./session.ts";
 
@@ -32,9 +32,31 @@ const pluginSchema = z.strictObject({
 const writesPluginSchema = pluginSchema
   .omit({ check: true, writes: true })
   .extend({ write: aFunction, readBack: aFunction, seesDuplicates: z.boolean().optional() });
+const faultPluginSchema = z.strictObject({
+  ...pluginSchema.pick({ name: true, schema: true, summary: true, description: true, example: true }).shape,
+  targets: aFunction.optional(),
+  prepare: aFunction.optional(),
+  inject: aFunction,
+  isActive: aFunction,
+  undo: aFunction.optional(),
+  describe: aFunction.optional(),
+  together: z.boolean().optional(),
+  concurrency: z.int().min(1).optional(),
+  timeouts: z
+    .strictObject({ injectMs: milliseconds, checkMs: milliseconds, effectMs: milliseconds, undoMs: milliseconds })
+    .optional(),
+  noun: phrase.optional(),
+  notes: z.array(z.string()).optional(),
+  undoneBy: phrase.optional(),
+  wording: z
+    .union([z.strictObject({ participle: phrase }), z.strictObject({ clause: phrase })], {
+      error: "give { participle } or { clause }",
+    })
+    .optional(),
+} satisfies Record<keyof FaultPlugin, z.ZodType>);
 
-/** @throws if it isn't a probe, or loads a file that differs from what was trusted */
-export async function importPlugin({ file, hashes }: PluginFile): Promise<AnyPlugin> {
+/** @throws if it is neither a probe nor a fault, or loads a file that differs from what was trusted */
+export async function importPlugin({ file, hashes }: PluginFile): Promise<AnyPlugin | FaultPlugin> {
   const contract = import.meta.resolve("#own/runner/kinds/plugin.ts");
   // Loaded now, as the hook would refuse its imports.
   await import(contract);
@@ -56,10 +78,12 @@ export async function importPlugin({ file, hashes }: PluginFile): Promise<AnyPlu
   const { default: probe } = (await import(pathToFileURL(main).href).catch(withBranchAdvice(main))) as {
     default?: unknown;
   };
-  if (probe === undefined) throw new Error("it has no default export; write export default defineProbe({ … })");
+  if (probe === undefined)
+    throw new Error("it has no default export; write export default defineProbe({ … }) or defineFault({ … })");
   const problems: string[] = [];
   const has = (key: string): boolean => key in Object(probe);
-  const schema: z.ZodType = has("readBack") || (has("write") && !has("check")) ? writesPluginSchema : pluginSchema;
+  const ofProbe = has("readBack") || (has("write") && !has("check")) ? writesPluginSchema : pluginSchema;
+  const schema: z.ZodType = ["inject", "isActive", "undo"].some(has) ? faultPluginSchema : ofProbe;
   check({
     schema,
     value: probe,
@@ -68,7 +92,7 @@ export async function importPlugin({ file, hashes }: PluginFile): Promise<AnyPlu
     report: (_path, _of, text) => problems.push(text),
   });
   if (problems.length > 0) throw new Error(problems.join("\n"));
-  return probe as AnyPlugin;
+  return probe as AnyPlugin | FaultPlugin;
 }
 
 function withBranchAdvice(main: string): (error: unknown) => never {

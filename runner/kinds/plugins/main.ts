@@ -4,12 +4,17 @@ import { json } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { z } from "zod";
+import type { FaultPlugin } from "../plugin.ts";
+import { callFault, describeFault } from "./faults/calls.ts";
 import { importPlugin } from "./import-plugin.ts";
 import {
   replyFd,
   type Description,
+  type FaultCall,
+  type FaultDescription,
   type FromPlugin,
   type PluginFile,
+  type Remote,
   type Reply,
   type Task,
   type ToPlugin,
@@ -65,7 +70,11 @@ function unlessStray(result: OperationResult): OperationResult {
 try {
   const probe = await importPlugin(task);
   if (task.type === "serve")
-    serve(openSession(probe, task.settings, { dnsServer: task.dnsServer, quote: filter, filter }));
+    serve(
+      "inject" in probe
+        ? faultServer(probe)
+        : probeServer(openSession(probe, task.settings, { dnsServer: task.dnsServer, quote: filter, filter })),
+    );
   else reply({ value: task.type === "describe" ? describe(probe) : inspect(probe, task.settings, task.path) });
 } catch (error) {
   fail(error);
@@ -93,15 +102,16 @@ function located(error: unknown): string {
 }
 
 /** Client libraries report outages with errors of their own. */
-function remedyFor(error: unknown, operation: Operation | undefined): string {
+function remedyFor(error: unknown, operation: Request): string {
   const isMistake = error instanceof TypeError || error instanceof ReferenceError;
   const answer = operation ? '{ outcome: "unanswered", why }' : "a bad answer";
   return isMistake ? "" : `; if that means an outage, catch it and return ${answer}`;
 }
 
-function describe(probe: AnyPlugin): Description {
-  const { name, summary, description, example, wording, defaults, schema, addresses } = probe;
-  const written = z.toJSONSchema(schema, { io: "input", unrepresentable: "any" });
+function describe(probe: AnyPlugin | FaultPlugin): Description | FaultDescription {
+  const written = z.toJSONSchema(probe.schema, { io: "input", unrepresentable: "any" });
+  if ("inject" in probe) return describeFault(probe, written);
+  const { name, summary, description, example, wording, defaults, addresses } = probe;
   return {
     name,
     summary,
@@ -115,29 +125,64 @@ function describe(probe: AnyPlugin): Description {
   };
 }
 
-function serve(session: Session): void {
+type Request = Operation | FaultCall | undefined;
+
+interface Server {
+  answer(request: Request, signal: AbortSignal, remote: Remote): Promise<object>;
+  /** Follows the message of an error. */
+  hint(error: unknown, request: Request): string;
+  close(): Promise<void>;
+}
+
+function probeServer(session: Session): Server {
+  return {
+    async answer(request, signal, remote) {
+      const services: Services = {
+        resolve: (host) => remote("resolve", host),
+        credentials: (address, options) => remote("credentials", address, options),
+      };
+      return unlessStray(await session.check(signal, services, request as Operation | undefined));
+    },
+    hint: remedyFor,
+    close: () => session.close(),
+  };
+}
+
+function faultServer(fault: FaultPlugin): Server {
+  // An error that a probe may ignore can be an injection or an undo that didn't happen.
+  process.on("uncaughtException", fail);
+  return {
+    answer: (request, signal, remote) => callFault(fault, request as FaultCall, signal, remote),
+    // "fetch failed" says nothing by itself.
+    hint: (error) =>
+      error instanceof Error && error.cause instanceof Error
+        ? `: ${error.cause.message || serviceFailure(error)?.why}`
+        : "",
+    close: async () => end(),
+  };
+}
+
+function serve(server: Server): void {
   const checks = new Map<number, AbortController>();
   const calls = new Map<number, (reply: Reply) => void>();
   let lastCall = 0;
 
-  function check(id: number, operation: Operation | undefined): void {
-    const remote =
-      <T>(service: keyof Services) =>
-      (argument: string, options?: object) =>
-        new Promise<T>((resolve, reject) => {
-          calls.set(++lastCall, ({ value, error }) =>
-            error === undefined ? resolve(value as T) : reject(new Error(error)),
-          );
-          send({ type: "call", id, call: lastCall, service, argument, options });
-        });
+  function check(id: number, operation: Request): void {
+    const remote: Remote = (service, argument, options) =>
+      new Promise((resolve, reject) => {
+        calls.set(++lastCall, ({ value, error }) =>
+          error === undefined ? resolve(value as never) : reject(new Error(error)),
+        );
+        send({ type: "call", id, call: lastCall, service, argument, options });
+      });
     const controller = new AbortController();
     checks.set(id, controller);
-    session
-      .check(controller.signal, { resolve: remote("resolve"), credentials: remote("credentials") }, operation)
+    server
+      .answer(operation, controller.signal, remote)
       .finally(() => checks.delete(id))
       .then(
-        (result) => send({ type: "result", id, result: unlessStray(result) }),
-        (error: unknown) => send({ type: "error", id, error: located(error) + remedyFor(error, operation) }),
+        (result) => send({ type: "result", id, result }),
+        (error: unknown) => send({ type: "error", id, error: located(error) + server.hint(error, operation) }),
       );
   }
 
@@ -154,7 +199,7 @@ function serve(session: Session): void {
       case "ping":
         return send({ type: "pong" });
       case "close":
-        session.close().then(end, end);
+        server.close().then(end, end);
     }
   });
   send({ type: "ready" });

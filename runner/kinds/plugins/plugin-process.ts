@@ -1,14 +1,27 @@
 /** Starts a plugin's process and talks to it. A thread would not do: one that blocks in a system call can't be ended. */
 import { spawn, spawnSync } from "node:child_process";
+import { setMaxListeners } from "node:events";
+import type { Socket } from "node:net";
 import { getPriority, setPriority } from "node:os";
 import { dirname } from "node:path";
 import type { Readable } from "node:stream";
+import { text as readAll } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { ExpectedError, hasCode, jsonOf, messageOf, scheduleOnceRead, time } from "../../core/index.ts";
 import type { ProbeContext } from "../probe.ts";
 import { onlyOwnWords } from "./own-words.ts";
-import { replyFd, type FromPlugin, type PluginFile, type Reply, type Task, type ToPlugin } from "./protocol.ts";
-import type { OperationResult, Services, Session, Settings } from "./session.ts";
+import {
+  replyFd,
+  type Description,
+  type FaultCall,
+  type FaultDescription,
+  type FromPlugin,
+  type PluginFile,
+  type Reply,
+  type Task,
+  type ToPlugin,
+} from "./protocol.ts";
+import type { Operation, OperationResult, Session, Settings } from "./session.ts";
 
 const loadTimeoutMs = 20_000;
 const closeTimeoutMs = 1000;
@@ -23,7 +36,7 @@ const nodeArguments = (): string[] => [
   fileURLToPath(import.meta.resolve("#own/runner/kinds/plugins/main.ts")),
   String(process.pid),
 ];
-const spawnOptions = ({ file }: PluginFile) => ({ cwd: dirname(file), detached: true });
+const spawnOptions = ({ file, cwd = dirname(file) }: PluginFile) => ({ cwd, detached: true });
 
 /**
  * Asks a short-lived process. This blocks, so it is only for loading a drill.
@@ -45,7 +58,24 @@ export function queryPlugin(plugin: PluginFile, task: Task): unknown {
   throw new ExpectedError(`plugin ${plugin.file}: ${reply?.error ?? why}`);
 }
 
-function killGroup(pid: number | undefined): void {
+/** Like {@link queryPlugin}, for an undo, which must not be blocked. */
+export async function describePlugin(plugin: PluginFile, signal: AbortSignal): Promise<Description | FaultDescription> {
+  const child = spawn(process.execPath, nodeArguments(), {
+    ...spawnOptions(plugin),
+    stdio: ["pipe", "ignore", "ignore", "pipe"],
+    timeout: loadTimeoutMs,
+    killSignal: "SIGKILL",
+    signal,
+  });
+  const kill = (): void => killGroup(child.pid);
+  child.on("exit", kill).on("error", kill);
+  child.stdin!.on("error", kill).end(JSON.stringify({ type: "describe", ...plugin } satisfies Task));
+  const reply = jsonOf(await readAll(child.stdio[replyFd] as Readable)) as Reply | undefined;
+  if (reply?.value !== undefined) return reply.value as Description | FaultDescription;
+  throw new ExpectedError(`plugin ${plugin.file}: ${reply?.error ?? "it did not load"}`);
+}
+
+export function killGroup(pid: number | undefined): void {
   try {
     if (pid) process.kill(-pid, "SIGKILL");
   } catch (error) {
@@ -54,7 +84,15 @@ function killGroup(pid: number | undefined): void {
   }
 }
 
+/** What a plugin may call during a request. */
+type Services = Readonly<Record<string, (argument: never, options: never) => Promise<unknown>>>;
+
 export interface PluginSession extends Session {
+  readonly pid: number;
+  /** A probe's check, or a call of a fault's function. */
+  request(signal: AbortSignal, services: Services, operation?: Operation | FaultCall): Promise<object>;
+  /** Resolves once it has exited. */
+  kill(): Promise<void>;
   /** Resolves once the process has shown that it isn't blocked. */
   ping(): Promise<void>;
 }
@@ -64,6 +102,7 @@ interface PluginInput extends Pick<ProbeContext, "clock" | "name" | "note" | "ti
   readonly dnsServer: string | undefined;
   /** It may see responses that must not be recorded. */
   readonly isPrivate: boolean;
+  readonly isFault?: true;
   /** Called when the process has failed, outside of any check. */
   onFailure(error: Error): void;
 }
@@ -76,7 +115,7 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
     ...spawnOptions(plugin),
     stdio: ["pipe", "pipe", "pipe", "ipc"],
   });
-  const checks = new Map<number, PromiseWithResolvers<OperationResult> & { readonly services: Services }>();
+  const checks = new Map<number, PromiseWithResolvers<object> & { readonly services: Services }>();
   const [ready, exited] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let state: "loading" | "serving" | "ended" = "loading";
   let failure = new Error("it was closed");
@@ -125,7 +164,10 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
           : checks.get(message.id)?.reject(new Error(message.error));
       case "call":
         // A client library may reconnect after the check that created it has ended.
-        (checks.get(message.id)?.services ?? lastServices)[message.service](message.argument, message.options).then(
+        (checks.get(message.id)?.services ?? lastServices)[message.service]!(
+          message.argument as never,
+          message.options as never,
+        ).then(
           (value) => send({ type: "reply", call: message.call, value }),
           (error: unknown) => send({ type: "reply", call: message.call, error: messageOf(error) }),
         );
@@ -135,24 +177,41 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   if (child.pid && getPriority() < 0) setPriority(child.pid, 0);
   const outputs = [child.stdout!, child.stderr!];
   for (const output of outputs)
-    firstLines(output, (line) => input.note(`probe ${input.name} printed: ${filter(line)}`));
+    firstLines(output, (line) =>
+      input.note(`${input.isFault ? "plugin" : "probe"} ${input.name} printed: ${filter(line)}`),
+    );
   child
     .stdin!.on("error", kill)
     .end(JSON.stringify({ type: "serve", settings, dnsServer, isPrivate, ...plugin } satisfies Task));
   await ready.promise;
 
+  // A deadline is pending during each call, and an idle process must not keep firedrill from exiting.
+  if (input.isFault) for (const handle of [child, child.channel, ...(outputs as Socket[])]) handle?.unref();
+
+  const request: PluginSession["request"] = async (signal, services, operation) => {
+    if (state === "ended") throw failure;
+    const [id, result] = [++lastId, Promise.withResolvers<object>()];
+    lastServices = services;
+    checks.set(id, { ...result, services });
+    const onAbort = (): void => {
+      send({ type: "abort", id });
+      result.resolve({ value: "unknown", why: "cancelled" });
+    };
+    setMaxListeners(0, signal);
+    signal.addEventListener("abort", onAbort);
+    send({ type: "check", id, operation });
+    return result.promise.finally(() => checks.delete(id));
+  };
+
   return {
-    async check(signal, services, operation) {
-      if (state === "ended") throw failure;
-      const [id, result] = [++lastId, Promise.withResolvers<OperationResult>()];
-      lastServices = services;
-      checks.set(id, { ...result, services });
-      signal.addEventListener("abort", () => {
-        send({ type: "abort", id });
-        result.resolve({ value: "unknown", why: "cancelled" });
-      });
-      send({ type: "check", id, operation });
-      return result.promise.finally(() => checks.delete(id));
+    pid: child.pid!,
+    request,
+    check: (signal, services, operation) => request(signal, { ...services }, operation) as Promise<OperationResult>,
+    async kill() {
+      child.ref();
+      fail("it was ended, as another call had timed out");
+      await exited.promise;
+      for (const output of outputs) output.destroy();
     },
     async ping() {
       if (!pong && state === "serving") {

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { check, describeOther } from "../../../scenarios/problem.ts";
 import type { Report } from "../../../scenarios/yaml-tree.ts";
 import type { Answer, Quote } from "../../core/index.ts";
-import type { CheckContext, CheckResult, ConnectContext, ProbePlugin, WritesPlugin } from "../plugin.ts";
+import type { CheckContext, CheckResult, ConnectContext, FaultPlugin, ProbePlugin, WritesPlugin } from "../plugin.ts";
 import { serviceFailure } from "./service-errors.ts";
 
 /** A probe's own keys in a drill. */
@@ -42,10 +42,10 @@ export interface Session {
 const requestsSchema = z.array(z.object({ method: z.string(), url: z.url({ protocol: /^https?$/ }) })).optional();
 
 /** @param path where the settings are in the drill, for messages */
-export function inspect(probe: AnyPlugin, settings: Settings, path: Parameters<Report>[0]): Inspection {
+export function inspect(probe: AnyPlugin | FaultPlugin, settings: Settings, path: Parameters<Report>[0]): Inspection {
   const problems: Parameters<Report>[] = [];
   const parsed = check({ schema: probe.schema, value: settings, path, report: (...one) => problems.push(one) });
-  if (problems.length > 0) return { problems, addresses: [], writes: false };
+  if (problems.length > 0 || "inject" in probe) return { problems, addresses: [], writes: false };
   const addresses = z.array(z.string()).safeParse(probe.addresses ? probe.addresses(parsed as Settings) : []).data;
   if (!addresses) throw new TypeError('addresses must return a list of strings, such as ["db.example.com:5432"]');
   const expected = 'a list such as [{ method: "GET", url: "https://api.example.com/health" }]';
@@ -78,7 +78,7 @@ const writeSchema = z.union([
 ]);
 const idsSchema = z.array(z.string());
 
-function parseReturned<T>(name: string, returned: unknown, schema: z.ZodType<T>, expected: string): T {
+export function parseReturned<T>(name: string, returned: unknown, schema: z.ZodType<T>, expected: string): T {
   const { data } = schema.safeParse(returned);
   if (data === undefined) throw new TypeError(`${name} returned ${describeOther(returned)}; return ${expected}`);
   return data;

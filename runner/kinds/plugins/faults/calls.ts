@@ -1,0 +1,83 @@
+/** Calls a fault's own functions, in the plugin's process. */
+import { z } from "zod";
+import { parseReturned } from "../session.ts";
+import type { FaultPlugin } from "../../plugin.ts";
+import { faultMethods, type FaultCall, type FaultDescription, type FaultReply, type Remote } from "../protocol.ts";
+
+const line = z.string().regex(/^\P{C}{1,500}$/u);
+const targetsSchema = z.array(
+  z.object({
+    name: line,
+    id: line.optional(),
+    labels: z.record(z.string(), z.string()).optional(),
+    zone: z.string().optional(),
+    address: z.string().optional(),
+  }),
+);
+
+export function describeFault(fault: FaultPlugin, schema: FaultDescription["schema"]): FaultDescription {
+  // Its functions are left out on the way, as JSON has none.
+  return { ...fault, schema, methods: faultMethods.filter((method) => fault[method] !== undefined) };
+}
+
+export async function callFault(
+  fault: FaultPlugin,
+  { method, settings, context }: FaultCall,
+  signal: AbortSignal,
+  remote: Remote,
+): Promise<FaultReply> {
+  const sent: Promise<unknown>[] = [];
+  const send = (service: string, argument: unknown): Promise<unknown> => {
+    const reply = remote(service, argument);
+    sent.push(reply);
+    return reply;
+  };
+  const tell = (service: string) => (text: unknown) => void send(service, String(text));
+  const services = {
+    ...(method === "prepare" && { refuse: tell("refuse") }),
+    ...(method === "undo" && { note: tell("note") }),
+    ...(method === "inject" && {
+      note: tell("note"),
+      spare: tell("spare"),
+      save: (state: unknown) => send("save", requireJson(state, "what it saved")),
+    }),
+  };
+  const returned: unknown = await fault[method]!(fault.schema.parse(settings), {
+    ...context,
+    ...services,
+    signal,
+  } as never);
+  await Promise.all(sent);
+  switch (method) {
+    case "targets":
+      return {
+        returned: parseReturned(
+          "it",
+          returned,
+          targetsSchema,
+          'a list such as [{ name: "db", labels: { tier: "1" } }], with strings as values',
+        ),
+      };
+    case "describe":
+      return { returned: parseReturned("it", returned, z.string(), "a string") };
+    case "prepare":
+    case "isActive":
+      return { returned: requireJson(returned, "what it returned") };
+    case "inject":
+    case "undo":
+      return typeof returned === "string" ? { returned } : {};
+  }
+}
+
+/** A Map, or a promise that wasn't awaited, would silently reach the undo as `{}`. */
+function requireJson(value: unknown, what: string): unknown {
+  JSON.stringify(value, (_key, part: unknown) => {
+    const type = Object.prototype.toString.call(part).slice("[object ".length, -1);
+    if (["Object", "Array", "String", "Boolean", "Null", "Undefined"].includes(type) || Number.isFinite(part))
+      return part;
+    throw new TypeError(
+      `${what} has ${type === "Number" ? String(part) : `a value of type ${type}`}, which is not JSON`,
+    );
+  });
+  return value;
+}

@@ -1,0 +1,160 @@
+/** A plugin's fault in a run: the adapter's kind, with processes, a marker and a copy of the code around it. */
+import {
+  DeadlineExceeded,
+  messageOf,
+  seesProcesses,
+  startTimeOf,
+  type FaultPlan,
+  type UndoRecord,
+} from "../../../core/index.ts";
+import type { Kind } from "../../../../scenarios/schema.ts";
+import type { World } from "../../../platform/index.ts";
+import type { InjectContext, ObserveContext } from "../../fault-context.ts";
+import { undoMs, type Fault, type MissingTarget } from "../../fault.ts";
+import type { OwnTarget } from "../../plugin.ts";
+import { settingsAmong, type FaultDescription, type PluginFile } from "../protocol.ts";
+import { adapt } from "./adapt.ts";
+import { keepCopy, readTrustedCode, whatChanged, type PluginCode } from "./code.ts";
+import { markerPath, writeMarker, type Marker } from "./markers.ts";
+import { RemoteFault } from "./remote.ts";
+import { Secrets } from "./secrets.ts";
+import { undoAsInjected } from "./undo.ts";
+
+/** One fault of one run. */
+interface Running {
+  readonly remote: RemoteFault;
+  marker?: Marker;
+  /** The ids of all targets before the injection. None of them replaces another. */
+  listedBefore?: ReadonlySet<string>;
+  /** The targets on which it was seen to take effect. */
+  readonly seen: Set<string>;
+  /** How a check first failed. The plugin's other answers can't be believed then. */
+  failure?: string;
+}
+
+const noJob =
+  "the watchdog of this environment is a Job in the cluster and cannot run a plugin's undo; remove watchdog.job";
+
+export function pluginFault(
+  plugin: PluginFile,
+  description: FaultDescription,
+  validate: NonNullable<Kind["validate"]>,
+): Fault & Kind {
+  const { name, methods } = description;
+  const all = new WeakMap<World, Map<string, Running>>();
+  function running(world: World, fault: string): Running {
+    const faults = all.get(world) ?? all.set(world, new Map()).get(world)!;
+    if (!faults.has(fault))
+      faults.set(fault, { remote: new RemoteFault(plugin, description, new Secrets(world)), seen: new Set() });
+    return faults.get(fault)!;
+  }
+  const kind = adapt(description, (world, fault) => running(world, fault).remote);
+  let read: Promise<PluginCode> | undefined;
+  const code = (): Promise<PluginCode> => (read ??= readTrustedCode(plugin));
+
+  async function inject(plan: FaultPlan, context: InjectContext): Promise<void> {
+    const { world, run, clock } = context;
+    const own = running(world, idOf(plan));
+    const { remote } = own;
+    remote.note = context.note;
+    own.listedBefore = remote.listed;
+    try {
+      // Loading must not count as time in which the targets were hit.
+      const [{ pid }, trusted] = await Promise.all([remote.start("inject"), code()]);
+      const injector = { pid, startTime: seesProcesses() ? startTimeOf(pid) : undefined };
+      const about = {
+        run,
+        sinceMs: clock.wall(),
+        code: trusted,
+        description,
+        injector,
+        secrets: remote.secrets.values,
+      };
+      const amend = async (record: UndoRecord): Promise<void> => {
+        context.signal.throwIfAborted();
+        // First, as the journal refers to its secrets.
+        own.marker = { ...about, record };
+        writeMarker(markerPath(record, context), own.marker);
+        await context.amend(record);
+      };
+      await kind.inject(plan, { ...context, amend });
+    } finally {
+      await remote.end("inject");
+    }
+  }
+
+  /** A target is back once it is listed again. After a kill it also has to have a new id, or be seen to have recovered. */
+  async function missing(plan: FaultPlan, context: ObserveContext): Promise<MissingTarget[]> {
+    const { remote, seen, listedBefore } = running(context.world, idOf(plan));
+    const listed = (await remote.call("targets", plan.settings!, {
+      fault: idOf(plan),
+      signal: context.signal,
+    })) as OwnTarget[];
+    const ids = new Set(listed.map((one) => one.id ?? one.name));
+    const same = plan.targets.filter(({ external }) => ids.has(external!.id));
+    const checks = plan.undo || same.length === 0 ? [] : await kind.observe!({ ...plan, targets: same }, context);
+    return plan.targets.map(({ id, name: own, external }) => {
+      const now = listed.find((one) =>
+        ids.has(external!.id)
+          ? (one.id ?? one.name) === external!.id
+          : one.name === own && !listedBefore?.has(one.id ?? own),
+      );
+      if (!now) return { id, says: `plugin ${name} no longer lists ${external!.noun} ${own}` };
+      const pending = checks.find((check) => check.id === id && (check.took || !seen.has(id)));
+      return pending ? { id, says: pending.says } : { id, restartedAs: now.id ?? now.name };
+    });
+  }
+
+  return {
+    ...kind,
+    validate,
+    inject,
+    ...(methods.includes("targets") && { missing }),
+    async plan(spec, context) {
+      const { world } = context;
+      const { digest } = await code();
+      const settings = running(world, spec.id).remote.secrets.sealSettings(settingsAmong(spec, kind.schema.shape));
+      const plan = await kind.plan({ ...spec, ...settings }, context);
+      if (!plan.undo) return plan;
+      return {
+        ...plan,
+        undo: { ...plan.undo, plugin: { digest, undoMs: undoMs(kind), undoneBy: description.undoneBy } },
+        objections: [...plan.objections, ...(world.environment.watchdog?.job ? [noJob] : [])],
+      };
+    },
+    async observe(plan, context) {
+      const { world, signal } = context;
+      const own = running(world, idOf(plan));
+      try {
+        const checks = await kind.observe!(plan, context);
+        for (const { id, took } of checks) if (took) own.seen.add(id);
+        return checks;
+      } catch (error) {
+        if (!signal.aborted) own.failure ??= messageOf(error);
+        else if (signal.reason instanceof DeadlineExceeded)
+          own.failure ??= `isActive of plugin ${name} did not return in time`;
+        throw error;
+      }
+    },
+    ...(kind.undo && {
+      preflight: async (_plan, { world, clock }) => keepCopy(await code(), world, clock),
+      async finalCheck(plan, { world }) {
+        const own = running(world, idOf(plan));
+        const changed = await whatChanged(await code());
+        if (changed !== undefined)
+          own.failure = `plugin ${name} is no longer what was planned: ${changed} during the run`;
+        if (own.failure !== undefined) throw new Error(own.failure);
+        return [];
+      },
+      async undo(record, context) {
+        const { remote, marker } = running(context.world, String(record["fault"]));
+        await remote.end("inject");
+        return marker ? undoAsInjected(remote, { ...marker, record }, context) : kind.undo!(record, context);
+      },
+    }),
+  };
+}
+
+function idOf({ before }: FaultPlan): string {
+  return String(before!["fault"]);
+}

@@ -1,0 +1,131 @@
+import assert from "node:assert/strict";
+import { existsSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { put, textAt } from "../scratch.ts";
+import { env, originals, project, run } from "./fault-plugin-project.ts";
+
+const plan = ["plan", "drill.yaml", ...env];
+
+describe("a fault from a plugin", function () {
+  this.timeout(300_000);
+
+  it("holds in a gate without any other platform, and the report names its targets", async () => {
+    const { exits, switches, runFiles } = project();
+    await exits(0, "gate", "drill.yaml", "--yes", ...env);
+    assert.deepEqual(switches(), originals);
+    const report = textAt(runFiles().find((path) => /own[^/]*\/report\.json$/.test(path))!);
+    assert.match(/"headline": .*/.exec(report)![0], /Held: switches a and b were turned off for/);
+  });
+
+  it("is listed, explained and validated", async () => {
+    const { exits } = project({ fault: "to: 3" });
+    assert.match(await exits(0, "list", "faults", ...env), /off turns switches off/);
+    assert.match(await exits(0, "explain", "off", ...env), /The position.*kind: off/);
+    assert.match(await exits(2, "validate", "drill.yaml", ...env), /drill\.yaml:6.*faults\[0\]\.to is 3/);
+    assert.match(await exits(2, "validate", "drill.yaml"), /name its environment with --env/);
+  });
+
+  const limit = "limits: { external: 2 }\n";
+  const optIn = `${limit}optIn: { labels: { chaos: "yes" } }`;
+  for (const [what, environment, select, exitCode, says] of [
+    ["no limit", "", "names: [a]", 3, /add limits: \{ external: 1 \}/],
+    ["too many targets", limit, "pick: all", 3, /3 external targets would be hit, limits.external is 2/],
+    ["a whole zone", "limits: { external: 2, zones: 0 }", "zone: any", 3, /1 zone would be lost/],
+    ["no opt-in", optIn, "zone: east", 3, /switch b, without the opt-in/],
+    ["a denied name", `${limit}deny: { names: [a] }`, 'labels: { chaos: "y*" }', 3, /switch a, which .* denies/],
+    ["a draw among those that opted in", optIn, "pick: 1", 0, /inject off on a \(/],
+    ["only those that opted in", optIn, "optedIn: true", 0, /inject off on a \(/],
+    ["an unknown name", limit, "names: [d]", 2, /matches no switch of off/],
+    [
+      "a watchdog Job",
+      `${limit}watchdog: { job: { namespace: n, image: i, serviceAccount: s } }`,
+      "pick: 1",
+      3,
+      /cannot run a plugin's undo/,
+    ],
+  ] as const)
+    it(`is planned with ${what}`, async () => {
+      assert.match(await project({ environment, fault: `select: { ${select} }` }).exits(exitCode, ...plan), says);
+    });
+
+  it("is planned on other targets than an earlier fault's, and counted with those", async () => {
+    const { exits } = project({ fault: "select: { zone: east } }, { id: g, kind: off, select: { pick: 1 }" });
+    assert.match(await exits(3, ...plan), /inject off on c .*3 external targets would be hit/);
+  });
+
+  it("hits machines if it lists no targets", async () => {
+    const { exits, switches } = project({
+      members: "targets: undefined",
+      fault: "for: 2s, select: { names: [a] }",
+      environment: "machines: [{ name: a, address: 127.0.0.1 }]\nreach: { local: {} }",
+    });
+    assert.match(await exits(0, ...run), /machine a was turned off/);
+    assert.deepEqual(switches(), originals);
+  });
+
+  it("runs an approved plan only with the code that was planned", async () => {
+    const { cwd, plugin, exits } = project();
+    const [hash] = /\d+-[\da-f]{64}/.exec(await exits(0, ...plan))!;
+    put(cwd, "off.ts", `${plugin} // edited`);
+    assert.match(await exits(3, ...run, "--plan", hash), /was approved, and it is .* now/);
+    put(cwd, "off.ts", plugin);
+    await exits(0, ...run, "--plan", hash);
+  });
+
+  for (const [what, code, exitCode, says] of [
+    ["targets returns nonsense", { targets: "return [1]" }, 2, /targets of plugin off failed: it returned/],
+    [
+      "prepare returns a promise inside",
+      { prepare: "return { was: Promise.resolve() }" },
+      2,
+      /Promise, which is not JSON/,
+    ],
+    ["prepare loops", { prepare: "for (;;);" }, 2, /prepare of plugin off failed: it did not return within 20/],
+    ["inject throws", { injected: 'throw new Error("oops")' }, 5, /inject of plugin off failed: oops \(off\.ts:13\)/],
+    ["inject exits", { injected: "process.exit(7)" }, 5, /inject of plugin off failed: it exited with 7/],
+    ["inject does nothing", { inject: "return" }, 4, /not seen to take effect/],
+    ["isActive returns nonsense", { isActive: 'if (isOff) return "yes"' }, 4, /has to return true, false/],
+    [
+      "isActive exits once",
+      { isActive: 'if (isOff && !has("once")) { write("once", ""); process.exit(7); }' },
+      4,
+      /isActive of plugin off failed: it exited with 7/,
+    ],
+    ["isActive loops", { isActive: "while (isOff && isUndoing);" }, 4, /could not be confirmed/],
+    [
+      "a target disappears",
+      { undo: 'write("gone", "")', targets: 'if (has("gone")) all.shift()' },
+      4,
+      /no longer lists switch a/,
+    ],
+  ] as const)
+    it(`is never held, and leaves nothing, if ${what}`, async () => {
+      const { exits, switches } = project({ code });
+      assert.match(await exits(exitCode, ...run), says);
+      assert.deepEqual(switches(), originals);
+    });
+
+  it("is undone, and not held, if it is deleted during the run", async () => {
+    const { exits, switches } = project({ code: { injected: 'fs.rmSync("off.ts", { force: true })' } });
+    assert.match(await exits(4, ...run), /off\.ts was deleted during the run/);
+    assert.deepEqual(switches(), originals);
+  });
+
+  it("without an undo holds only once its target is back", async () => {
+    const kill = { members: "undo: undefined", fault: "select: { names: [a] }" };
+    const healed = project(kill);
+    const running = await healed.inForce();
+    put(healed.outside, "a", "on-a");
+    assert.equal((await running.ended).code, 0);
+    assert.match(await project(kill).exits(4, ...run), /not everything was back/);
+  });
+
+  it("is not loaded from an environment that nobody named or trusted", async () => {
+    const { cwd, outside, plugin, exits } = project();
+    put(cwd, "environments/off.ts", `${plugin} write("loaded", "");`);
+    put(cwd, "environments/default.yaml", textAt(cwd, "env.yaml"));
+    rmSync(join(cwd, "env.yaml"));
+    assert.match(await exits(2, "run", "drill.yaml", "--yes"), /haven't agreed to/);
+    assert.ok(!existsSync(join(outside, "loaded")));
+  });
+});
