@@ -39,7 +39,7 @@ interface Command<O extends Options = Options> {
   readonly runsDrills?: true;
   /** It only undoes, and must not wait for the packages of plugins. */
   readonly withoutPlugins?: true;
-  /** When it is refused or inconclusive, its output ends with the path of docs/troubleshooting.md. */
+  /** When it is refused or inconclusive, its output ends with the path of docs/reference/troubleshooting.md. */
   readonly troubleshoots?: true;
   readonly options: O;
   /** For a command that works on one platform: it gets the default environment file, and enters a lab before it runs. */

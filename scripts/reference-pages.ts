@@ -28,7 +28,7 @@ function reference(title: "faults" | "probes", pages: readonly Page[]): string {
   return `${[
     "<!-- Generated from the schemas. Don't edit it: run `npm run reference`. -->",
     `# All ${title}`,
-    `\`firedrill explain <kind>\` prints the same in a terminal. For an introduction, see [the guide to ${title}](../${title}.md).`,
+    `\`firedrill explain <kind>\` prints the same in a terminal. For an introduction, see [the guide to ${title}](${title.slice(0, -1)}-behaviour.md).`,
     table(
       ["kind", "what it does"],
       pages.map(({ name, kind }) => [`[\`${name}\`](#${name})`, kind.summary]),

@@ -5,7 +5,7 @@
 #
 #   firedrill permissions <drills> --only kubernetes
 #
-# kubectl apply -k <your folder>; more in docs/gameday.md.
+# kubectl apply -k <your folder>; more in docs/reference/gameday.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 # Nothing can be pulled from registry.invalid. In your own kustomization:

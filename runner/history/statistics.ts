@@ -1,6 +1,6 @@
 import { firstWhere, type Bar } from "../core/index.ts";
 
-/** The highest share of comparisons that may report a slowdown on an unchanged system; promised in docs/gate.md. */
+/** The highest share of comparisons that may report a slowdown on an unchanged system; promised in docs/reference/gate.md. */
 export const promisedErrorRate = 0.01;
 
 /** A fifth is kept in reserve, as no two days are quite alike. */

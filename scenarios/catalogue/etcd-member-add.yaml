@@ -4,7 +4,7 @@ why: >-
   A new voter raises the quorum before it has any data, and the leader has to send it the whole database. Writes must continue
   while it joins, and when it leaves.
 tags: [chore, membership]
-# It runs your own commands: see docs/etcd.md.
+# It runs your own commands: see docs/how-to/etcd-chores.md.
 lab: none
 
 parameters:

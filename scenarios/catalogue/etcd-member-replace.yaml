@@ -4,7 +4,7 @@ why: >-
   A member whose disk is lost has to be removed and added again, and the cluster can afford one failure less until then. Your
   procedure must end with a new member that votes and has caught up, while writes continue.
 tags: [chore, membership]
-# It runs your own commands: see docs/etcd.md.
+# It runs your own commands: see docs/how-to/etcd-chores.md.
 lab: none
 
 parameters:

@@ -4,7 +4,7 @@ why: >-
   A backup is only proven by restoring it. This takes a snapshot, restores the whole cluster from it, and measures how long that
   takes and which writes are gone. Whatever any client writes after the snapshot is lost for good.
 tags: [restore]
-# It runs your own commands: see docs/etcd.md.
+# It runs your own commands: see docs/how-to/etcd-chores.md.
 lab: none
 
 parameters:

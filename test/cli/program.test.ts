@@ -26,8 +26,10 @@ describe("the help", () => {
   it("prints the pages of the manual that it names, and no other file", async () => {
     const pages = firstScreen({ all: false }).match(/(?<=help )[a-z]+/g)!;
     assert.equal(pages.length, 3);
-    for (const page of pages)
-      assert.ok((await firedrill("help", page)).stdout.startsWith(textAt(root, `docs/${page}.md`)), page);
+    for (const page of [...pages, "drills", "faults", "probes", "reference/gate"]) {
+      const { stdout } = await firedrill("help", page);
+      assert.ok(stdout.startsWith(textAt(root, /docs\/[\w-]+\/[\w-]+\.md(?=\n$)/.exec(stdout)![0])), page);
+    }
     assert.equal((await firedrill("help", "../README")).code, 2);
   });
 

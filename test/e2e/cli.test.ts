@@ -150,7 +150,7 @@ describe("the command line", () => {
       () => ["plan", file("suite.yaml", "name: web\ndrills: [pod-kill]")],
       /^\S+ is a suite; name one of its drills, or use firedrill gate\n$/,
     ],
-    ["a term in place of a kind", () => ["explain", "guard"], /other terms are in \S+\/docs\/glossary\.md$/m],
+    ["a term in place of a kind", () => ["explain", "guard"], /other terms are in \S+\/docs\/reference\/glossary\.md$/m],
     [
       "a kind that is mistyped",
       () => ["explain", "pod-kil"],
@@ -283,7 +283,7 @@ describe("the command line", () => {
     for (const command of [["plan"], ["run", "--yes"]]) {
       const { stderr } = await expectExit(3, ...command, drill, "--env", environment(), "--out", folder);
       assert.match(stderr, /^refused: run run-1 died on .* firedrill recover --sweep/m);
-      assert.match(stderr, /\nWhat to do: see \/.*\/docs\/troubleshooting\.md\n$/);
+      assert.match(stderr, /\nWhat to do: see \/.*\/docs\/reference\/troubleshooting\.md\n$/);
     }
     // recover says nothing about its own runs while this one is open.
     const { stdout, stderr: told } = await answers(6, "recover", "--env", environment(), "--out", folder);

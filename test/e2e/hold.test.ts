@@ -81,7 +81,7 @@ describe("an environment on hold", function () {
         env: { ...process.env, KUBECONFIG: server.kubeconfig, USER: "ada" },
       });
     const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m
-      .exec(textAt(root, "docs/teams.md"))!
+      .exec(textAt(root, "docs/reference/teams.md"))!
       .slice(1) as [string, string];
     await shell("kubectl create namespace firedrill");
     service.environment({

@@ -82,7 +82,7 @@ describe("a plugin, on the command line", function () {
       socket.on("error", () => socket.destroy()).end(existsSync(at("broken")) ? "421 busy\r\n" : "220 hello\r\n"),
     );
     afterTest(() => server.close());
-    const example = textAt(root, "docs/plugins.md").split("```ts\n")[1]!.split("```")[0]!;
+    const example = textAt(root, "docs/how-to/plugins.md").split("```ts\n")[1]!.split("```")[0]!;
     const { cwd, at, exits } = project(example, {
       probe: `kind: smtp, address: "127.0.0.1:${await listen(server)}"`,
       lasts: "1s",

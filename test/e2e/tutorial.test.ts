@@ -9,7 +9,7 @@ describe("a reader who has only Node", function () {
 
   it("sees the tutorial's drill break, hold after the fix, and pass as a gate", async () => {
     const [shop, reviews] = await freePorts(2);
-    const home = await followPage("docs/tutorial.md", { replace: { 7080: shop!, 7081: reviews! } });
+    const home = await followPage("docs/start/tutorial.md", { replace: { 7080: shop!, 7081: reviews! } });
     assert.match(textAt(home, "tutorial/junit.xml"), /<testsuite name="reviews-hang" [^>]*failures="0"/);
   });
 

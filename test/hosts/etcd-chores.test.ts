@@ -9,7 +9,9 @@ import { put, textAt } from "../scratch.ts";
 import { addresses, etcdctlVariables, etcdEndpoints, etcdPki, members, newUser, startHosts } from "./platform/index.ts";
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
-const { commands } = parse(/```yaml\n(commands:.*?)```/s.exec(read("docs/etcd.md"))![1]!) as { commands: object };
+const { commands } = parse(/```yaml\n(commands:.*?)```/s.exec(read("docs/how-to/etcd-chores.md"))![1]!) as {
+  commands: object;
+};
 const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
 
 /** Fresh hosts, and a user who has followed the manual. */
@@ -39,7 +41,7 @@ async function setUp({
   };
   const script = Object.entries(own).reduce(
     (text, [key, value]) => text.replace(new RegExp(`^${key}=.*`, "m"), `${key}="${value}"`),
-    read("docs/etcd-chores.sh"),
+    read("docs/how-to/etcd-chores.sh"),
   );
   put(user.home, "environments/etcd-chores.sh", edit(script), 0o755);
   await user.expectExit(0, "trust", "--yes");

@@ -114,7 +114,7 @@ describe("the documents", () => {
     assert.match(blocks("README.md", "sh")[1]!, /^npm install --global .*\nfiredrill run /m);
   });
 
-  it("DESIGN.md names at least one existing test for each promise of docs/safety.md", () => {
+  it("DESIGN.md names at least one existing test for each promise of docs/background/safety.md", () => {
     const [, section = ""] = read("DESIGN.md").split(/^## The tests behind each promise$/m);
     const promises = section
       .split(/^#/m)[0]!
@@ -122,7 +122,7 @@ describe("the documents", () => {
       .filter((line) => line.startsWith("| ") && !line.startsWith("| promise"));
     const tests = promises.map((line) => [...line.matchAll(/`(test\/[^`]+)`/g)].map((match) => match[1]!));
     assert.ok(promises.length > 30);
-    const [, made = ""] = read("docs/safety.md").split(/^## Promises$|^### Not promised$/m);
+    const [, made = ""] = read("docs/background/safety.md").split(/^## Promises$|^### Not promised$/m);
     assert.deepEqual(
       promises.map((line) => line.split("|")[1]!.trim()),
       made.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1").match(/(?<=^- ).*/gm),
@@ -134,7 +134,7 @@ describe("the documents", () => {
     assertEach(tests.flat(), (path) => existsSync(join(root, path)));
   });
 
-  for (const document of ["README.md", "docs/drills.md"]) {
+  for (const document of ["README.md", "docs/reference/drill-files.md"]) {
     it(`${document} shows a drill that loads`, async () => {
       const drills = blocks(document, "yaml").filter(
         (block) => block.startsWith("name: ") && block.includes("faults:"),
@@ -145,17 +145,17 @@ describe("the documents", () => {
     });
   }
 
-  it("docs/gate.md shows a suite that loads, and describes every key", () => {
-    const [suite] = blocks("docs/gate.md", "yaml");
-    assert.equal(loadSuite(suite!, "docs/gate.md").name, "before-infrastructure");
+  it("docs/reference/gate.md shows a suite that loads, and describes every key", () => {
+    const [suite] = blocks("docs/reference/gate.md", "yaml");
+    assert.equal(loadSuite(suite!, "docs/reference/gate.md").name, "before-infrastructure");
     const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter(
       (key) => !["title", "baseline", "whole"].includes(key),
     );
     assertEach(keys, (key) => new RegExp(`^ *(?:- )?${key}:`, "m").test(suite!));
   });
 
-  it("docs/gate.md lists all exit codes, the worst first", () => {
-    const listed = [...read("docs/gate.md").matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
+  it("docs/reference/gate.md lists all exit codes, the worst first", () => {
+    const listed = [...read("docs/reference/gate.md").matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       listed.toSorted((a, b) => a - b),
       Object.values(exitCodes),
@@ -168,21 +168,21 @@ describe("the documents", () => {
     const keysOf = (...schemas: { shape: object }[]): string[] =>
       schemas.flatMap(({ shape }) => Object.keys(shape)).filter((key) => !["kind", "select"].includes(key));
     const pages = {
-      "docs/faults.md": [...Object.keys(faults), ...keysOf(faultBase)],
-      "docs/probes.md": [...Object.keys(probes), ...keysOf(probeBase)],
-      "docs/drills.md": keysOf(selectSchema, limitsSchema),
-      "docs/forecast.md": forecastRights.iam,
+      "docs/reference/fault-behaviour.md": [...Object.keys(faults), ...keysOf(faultBase)],
+      "docs/reference/probe-behaviour.md": [...Object.keys(probes), ...keysOf(probeBase)],
+      "docs/reference/drill-files.md": keysOf(selectSchema, limitsSchema),
+      "docs/reference/forecast.md": forecastRights.iam,
     };
     for (const [page, names] of Object.entries(pages))
       assertEach(names, (name) => read(page).includes(`\`${name}`), page);
   });
 
-  it("docs/drills.md describes every form of SLO", () => {
-    const text = read("docs/drills.md");
+  it("docs/reference/drill-files.md describes every form of SLO", () => {
+    const text = read("docs/reference/drill-files.md");
     assertEach(sloForms, (form) => text.includes(`\`${form}`));
   });
 
-  it("docs/faults.md and docs/probes.md have examples that load", async () => {
+  it("docs/reference/fault-behaviour.md and docs/reference/probe-behaviour.md have examples that load", async () => {
     const vocabulary = await loadKinds();
     const frame = {
       name: "example",
@@ -194,7 +194,7 @@ describe("the documents", () => {
       faults: [{ id: "kill", kind: "etcd-member-kill" }],
       slos: [{ name: "writes go on", probe: "writes", always: true }],
     };
-    for (const document of ["docs/faults.md", "docs/probes.md"]) {
+    for (const document of ["docs/reference/fault-behaviour.md", "docs/reference/probe-behaviour.md"]) {
       for (const block of blocks(document, "yaml")) {
         const example = parse(block) as Partial<typeof frame>;
         const probes = { ...frame.probes, ...example.probes };
@@ -203,54 +203,55 @@ describe("the documents", () => {
     }
   });
 
-  it("docs/lab.md describes every sabotage", () => {
-    const text = read("docs/lab.md");
+  it("docs/reference/lab.md describes every sabotage", () => {
+    const text = read("docs/reference/lab.md");
     assertEach(Object.keys(sabotages), (name) => text.includes(`\`${name}`));
   });
 
-  it("docs/gameday.yaml has every key of a game day, and names drills and parameters that exist", async () => {
-    const example = parse(read("docs/gameday.yaml")) as object;
+  it("docs/how-to/gameday.yaml has every key of a game day, and names drills and parameters that exist", async () => {
+    const example = parse(read("docs/how-to/gameday.yaml")) as object;
     assertEach(Object.keys(gamedaySchema.shape), (key) => key in example);
-    for (const { drill, set = {} } of loadGameday(read("docs/gameday.yaml"), "docs/gameday.yaml").drills!) {
+    for (const { drill, set = {} } of loadGameday(read("docs/how-to/gameday.yaml"), "docs/how-to/gameday.yaml")
+      .drills!) {
       if (drill === undefined) continue;
       const values = Object.fromEntries(Object.entries(set).map(([name, value]) => [name, String(value)]));
       loadScenario((await findDrill(drill)).text, { file: drill, set: values, vocabulary: await loadKinds() });
     }
   });
 
-  it("docs/environments.md shows an environment file that is accepted", () => {
-    const [environment] = blocks("docs/environments.md", "yaml");
+  it("docs/reference/environments.md shows an environment file that is accepted", () => {
+    const [environment] = blocks("docs/reference/environments.md", "yaml");
     assert.equal(environmentSchema.parse(parse(environment!)).name, "staging");
   });
 
-  it("docs/gameday.md shows a schedule that is accepted", () => {
-    const [gameday] = blocks("docs/gameday.md", "yaml");
-    const { schedule } = loadGameday(gameday!, "docs/gameday.md");
+  it("docs/reference/gameday.md shows a schedule that is accepted", () => {
+    const [gameday] = blocks("docs/reference/gameday.md", "yaml");
+    const { schedule } = loadGameday(gameday!, "docs/reference/gameday.md");
     assert.equal(schedule!.length, 2);
   });
 
-  it("docs/environments.md shows a target policy that is accepted", () => {
-    const policy = blocks("docs/environments.md", "yaml").find((block) =>
+  it("docs/reference/environments.md shows a target policy that is accepted", () => {
+    const policy = blocks("docs/reference/environments.md", "yaml").find((block) =>
       block.startsWith("# environments/production.yaml"),
     );
     assert.equal(environmentSchema.parse(parse(policy!)).name, "production");
   });
 
-  it("docs/reports.md shows valid settings, and a signature check that works", async () => {
-    const [settings] = blocks("docs/reports.md", "yaml");
+  it("docs/reference/reports.md shows valid settings, and a signature check that works", async () => {
+    const [settings] = blocks("docs/reference/reports.md", "yaml");
     const variables = { ON_CALL_SECRET: "a-secret-of-those-on-call", SLACK_GAME_DAYS: "T0000/B0000/XXXX" };
     const { notify } = await parseEnvironment(`name: staging\n${settings}`, "staging.yaml", {
       variables,
       mask: createMask(),
     });
     assert.deepEqual(notify?.slack["game-days"]?.on, ["abort", "verdict", "broken"]);
-    const [code] = blocks("docs/reports.md", "js");
+    const [code] = blocks("docs/reference/reports.md", "js");
     const { isFromFiredrill } = (await import(
       `data:text/javascript,${encodeURIComponent(`${code}export { isFromFiredrill };`)}`
     )) as {
       isFromFiredrill(headers: object, body: Buffer, secret: string, nowSeconds?: number): boolean;
     };
-    const notice = JSON.parse(blocks("docs/reports.md", "json")[0]!) as Notice;
+    const notice = JSON.parse(blocks("docs/reference/reports.md", "json")[0]!) as Notice;
     const { headers, body } = webhookMessage(notice, variables.ON_CALL_SECRET, 1_000_000);
     const verify = (text: string, secret: string, nowSeconds: number): boolean =>
       isFromFiredrill(headers, Buffer.from(text), secret, nowSeconds);

@@ -20,7 +20,7 @@ describe("the manual", () => {
 
   it("quotes only messages that firedrill has, on the page for refused and inconclusive runs", () => {
     const source = textOf("{runner,reports}/**/*.ts");
-    const cells = textAt(root, "docs/troubleshooting.md").match(/^\| `[^|]+/gm)!;
+    const cells = textAt(root, "docs/reference/troubleshooting.md").match(/^\| `[^|]+/gm)!;
     const quoted = [...cells.join("").matchAll(/`([^`]+)`/g)].map((match) => match[1]!);
     assert.deepEqual(
       quoted.filter((words) => !source.includes(words)),
@@ -30,7 +30,7 @@ describe("the manual", () => {
 
   it("shows the tutorial's files as they are", () => {
     const files = textOf("examples/tutorial/**/*.{yaml,mjs}");
-    const shown = textAt(root, "docs/tutorial.md").match(/(?<=^```(?:yaml|js)\n).*?(?=^```)/gms)!;
+    const shown = textAt(root, "docs/start/tutorial.md").match(/(?<=^```(?:yaml|js)\n).*?(?=^```)/gms)!;
     assert.deepEqual(
       shown.filter((block) => !files.includes(block)),
       [],

@@ -43,7 +43,7 @@ describe("what templates and manifests fetch", () => {
   it("is never firedrill by a public name, nor is it in generated files or the docs", () => {
     const texts = [
       ...files,
-      ...globSync(["{cli,runner}/**/*.ts", "docs/*.md", "*.md"], { cwd: root, exclude: ["CHANGELOG.md"] }),
+      ...globSync(["{cli,runner}/**/*.ts", "docs/**/*.md", "*.md"], { cwd: root, exclude: ["CHANGELOG.md"] }),
     ];
     for (const path of texts)
       assert.doesNotMatch(

@@ -66,11 +66,11 @@ describe("the JSON Schema of drills", () => {
 });
 
 describe("the JSON Schema of game days", () => {
-  const example = textAt(import.meta.dirname, "../../docs/gameday.yaml");
+  const example = textAt(import.meta.dirname, "../../docs/how-to/gameday.yaml");
 
   it("accepts the example of the guide, as the loader does", () => {
     assert.deepEqual(violations(ofGamedays, parse(example)), []);
-    assert.ok(loadGameday(example, "docs/gameday.yaml").drills!.length > 3);
+    assert.ok(loadGameday(example, "docs/how-to/gameday.yaml").drills!.length > 3);
   });
 
   it("refuses an unknown key, an invalid draw and a missing unit", () => {

@@ -28,7 +28,7 @@ export interface Judged {
 const everySoManyItems = 65_536;
 
 /**
- * Checks whether these operations are linearizable, under the assumptions in docs/consistency.md.
+ * Checks whether these operations are linearizable, under the assumptions in docs/reference/consistency.md.
  *
  * Sort the successes by revision: at each, first the change that made it, then the operations that only saw it, in call
  * order. Without ambiguous operations, the history is linearizable if and only if (1) no two changes share a revision;

@@ -18,7 +18,7 @@ describe("the JSON Schema of environment files", () => {
     );
   });
 
-  const page = readFileSync(join(root, "docs/environments.md"), "utf8");
+  const page = readFileSync(join(root, "docs/reference/environments.md"), "utf8");
   const shown = [...page.matchAll(/^```yaml\n(# environments\/.*?)^```/gms)].map(([, text = ""]) => text);
   const files = globSync(["deploy/kubernetes/config/environment.yaml", "test/released/environments/*.yaml"], {
     cwd: root,

@@ -104,7 +104,7 @@ describe("a slowdown of recovery", () => {
   });
 });
 
-// What docs/gate.md promises. The seeds are fixed; other seeds change the figures by a few tenths of a percent.
+// What docs/reference/gate.md promises. The seeds are fixed; other seeds change the figures by a few tenths of a percent.
 describe("the promises of the gate, by simulation", () => {
   it("assume times that scatter by about 10%", () => {
     assert.ok(Math.abs(noiseOf() - 0.1) < 0.005, `${noiseOf()}`);
@@ -137,7 +137,7 @@ describe("the promises of the gate, by simulation", () => {
     });
   }
 
-  it("find fewer slowdowns when times scatter twice as much, as docs/gate.md says", () => {
+  it("find fewer slowdowns when times scatter twice as much, as docs/reference/gate.md says", () => {
     const gate = { objectives: 8, ...usual, slower: 1.3, wider: 2 };
     const { first } = simulate(gate, { gates: 300, seed: 2 });
     assert.ok(first < 0.5, `${(first * 100).toFixed(2)} %`);

@@ -193,10 +193,13 @@ describe("a plugin", function () {
         [spec.address]: { username: "drills", password: "open:sesame", tls: { ca: join(folder, "ca.pem") } },
       },
     };
-    const { check, failures } = await open(textAt(root, "docs/plugins.md").split("```ts\n")[2]!.split("```")[0]!, {
-      spec,
-      sections,
-    });
+    const { check, failures } = await open(
+      textAt(root, "docs/how-to/plugins.md").split("```ts\n")[2]!.split("```")[0]!,
+      {
+        spec,
+        sections,
+      },
+    );
     assert.deepEqual([await check(), await check()], [{ value: "good" }, { value: "good" }]);
     assert.deepEqual(heard, ["USER drills", "PASS open:sesame", "STAT", "STAT"]);
     server.close();

@@ -94,7 +94,7 @@ function startsNothingWithoutTheStore({ witness, store }: LivedTeam): string[] {
     .map((one) => `${named(one)}, and has never reached the store`);
 }
 
-/** As docs/safety.md promises: the watchdog starts within this time, and an interrupted injection is waited for. */
+/** As docs/background/safety.md promises: the watchdog starts within this time, and an interrupted injection is waited for. */
 const watchdogStartsWithinMs = 10_000;
 const interruptedInjectionMs = 10_000;
 /** The calls of an injection or an undo, on this platform. */

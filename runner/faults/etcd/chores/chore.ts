@@ -53,7 +53,7 @@ export function choreCommand(fault: string, use: EtcdUse, name: string | undefin
   if (fitting.length === 1) return { name: fitting[0]!, command: commands[fitting[0]!]! };
   throw new ExpectedError(
     fitting.length === 0
-      ? `fault ${fault}: the environment file has no command ${name === undefined ? "" : `${name} `}with use: ${use}; docs/etcd.md has an example`
+      ? `fault ${fault}: the environment file has no command ${name === undefined ? "" : `${name} `}with use: ${use}; docs/how-to/etcd-chores.md has an example`
       : `fault ${fault}: commands ${fitting.join(", ")} all have use: ${use}; name one of them in the drill`,
   );
 }

@@ -34,7 +34,7 @@ import { preflightMarks } from "../../kubernetes/objects/dry-runs.ts";
 import { claimsPods } from "../../undo-records.ts";
 
 /**
- * The annotations on a proxy's pod that request a delay and confirm it. There is no standard for this; docs/faults.md
+ * The annotations on a proxy's pod that request a delay and confirm it. There is no standard for this; docs/reference/fault-behaviour.md
  * describes what the proxy, or a sidecar, has to do.
  */
 export const delayKeys = {

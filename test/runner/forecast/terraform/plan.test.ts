@@ -111,7 +111,7 @@ describe("a Terraform plan", () => {
 
   it("has all its understood resources in the manual", () => {
     assert.deepEqual(
-      [...handlers.keys()].filter((type) => !textAt(root, "docs/changes.md").includes(`\`${type}\``)),
+      [...handlers.keys()].filter((type) => !textAt(root, "docs/reference/changes.md").includes(`\`${type}\``)),
       [],
     );
   });
