@@ -4,7 +4,7 @@ import { z } from "zod";
 import { findProgram } from "../../lab/programs.ts";
 import { commandWords } from "../../reports/words/live.ts";
 import { ExpectedError, maskForProgram, messageOf, type Mask } from "../../runner/core/index.ts";
-import { defineFault, type Fault } from "../../runner/kinds/index.ts";
+import { definePlatformFault, type Fault } from "../../runner/kinds/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
 import { startCommand, type CommandProcess } from "./command-process.ts";
@@ -61,7 +61,7 @@ export function followCommand(
     say(isWatching() && !abandoned.aborted ? commandWords.stillWatching(said) : said);
   };
 
-  const fault = defineFault({
+  const fault = definePlatformFault({
     summary: "runs a command",
     example: {},
     schema: z.strictObject({}),

@@ -263,6 +263,6 @@ export function actionsFor(kind: Fault | undefined, spec: FaultSpec): string[] {
 }
 
 /** Checks a fault against the contract while keeping its own parameters typed, and fills in what it leaves out. */
-export function defineFault<P extends object>(fault: FaultDefinition<P>): Fault<P> {
+export function definePlatformFault<P extends object>(fault: FaultDefinition<P>): Fault<P> {
   return { ...fault, permissions: { iam: [], ...fault.permissions } };
 }

@@ -3,7 +3,7 @@ export {
   actionsFor,
   conditionalFor,
   requirementsOf,
-  defineFault,
+  definePlatformFault,
   undoMs,
   type Fault,
   type FaultDefinition,

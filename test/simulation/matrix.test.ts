@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
 import {
-  defineFault,
+  definePlatformFault,
   loadKinds,
   machineSelects,
   pickInstances,
@@ -86,7 +86,7 @@ describe("a drill whose only probe is unrelated to its fault", function () {
     });
 
   describe("with a fault that nobody has listed", () => {
-    const shred = defineFault({
+    const shred = definePlatformFault({
       summary: "shreds machines",
       example: { select: { role: "etcd", pick: 1 } },
       schema: z.strictObject({}),

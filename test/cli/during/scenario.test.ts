@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { z } from "zod";
 import { inPlaceOfFaults, scenarioFor } from "../../../cli/during/scenario.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { defineFault, loadKinds } from "../../../runner/kinds/index.ts";
+import { definePlatformFault, loadKinds } from "../../../runner/kinds/index.ts";
 
 const known = await loadKinds();
-const command = defineFault({
+const command = definePlatformFault({
   summary: "",
   example: {},
   schema: z.strictObject({}),

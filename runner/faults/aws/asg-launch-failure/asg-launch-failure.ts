@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { defineFault, pickGroupNames, type FaultContext, type ObserveContext } from "../../../kinds/index.ts";
+import { definePlatformFault, pickGroupNames, type FaultContext, type ObserveContext } from "../../../kinds/index.ts";
 import { unitsOf, type Activity, type AutoScalingClient } from "../../../platform/index.ts";
 import {
   awsCommand,
@@ -58,7 +58,7 @@ function nested({ marks, ...exclusion }: ExclusionRecord) {
  * instances, and an invalid image is refused when the template is set. It is a separate template, because a new version
  * of the group's own would become `$Latest` for others too.
  */
-export default defineFault({
+export default definePlatformFault({
   summary: "makes launches fail in Auto Scaling Groups",
   description:
     "Gives the groups a launch template whose spot price is too low. With `select.zone`, a group that spans several zones or has mixed instances is kept out of that zone instead.",

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { defineFault, pickGroupNames } from "../../../kinds/index.ts";
+import { definePlatformFault, pickGroupNames } from "../../../kinds/index.ts";
 import { replacingProcesses } from "../../../platform/index.ts";
 import { liveGroups, waitOutStaleTags } from "../../../undoing/index.ts";
 import {
@@ -26,7 +26,7 @@ type Process = (typeof processNames)[number];
 const processesOf = (settings: unknown): readonly string[] =>
   z.object({ processes: z.array(z.string()) }).parse(settings).processes;
 
-export default defineFault<{ processes: readonly Process[] }>({
+export default definePlatformFault<{ processes: readonly Process[] }>({
   summary: "suspends processes of Auto Scaling Groups, such as Launch",
   notes: [
     "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the group's machines are healthy. The undo waits up to 15m for that.",

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { listed, managedTarget, type Target } from "../../../core/index.ts";
-import { defineFault, type ObserveContext } from "../../../kinds/index.ts";
+import { definePlatformFault, type ObserveContext } from "../../../kinds/index.ts";
 import { managedReadActions } from "../../../platform/index.ts";
 import {
   findCandidates,
@@ -18,7 +18,7 @@ const perCallMs = 100;
 /** The states after its containers have exited. */
 const stopped: ReadonlySet<string> = new Set(["DEPROVISIONING", "STOPPED", "DELETED"]);
 
-export default defineFault({
+export default definePlatformFault({
   summary: "stops ECS tasks, which their service has to replace",
   description:
     "ECS drains each task, sends SIGTERM and, after its stop timeout, SIGKILL. `select.names` takes a service, a cluster, `cluster/service` or a task's ARN.",

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { listed, managedTarget, NothingSelected, primaryOf, type ManagedResource } from "../../../core/index.ts";
-import { defineFault, type PlanContext } from "../../../kinds/index.ts";
+import { definePlatformFault, type PlanContext } from "../../../kinds/index.ts";
 import { managedReadActions } from "../../../platform/index.ts";
 import {
   checkFailover,
@@ -20,7 +20,7 @@ import {
 const maxShardsPerDay = 15;
 const failoverWithinMs = 10 * 60_000;
 
-export default defineFault({
+export default definePlatformFault({
   summary: "fails ElastiCache shards over to a replica",
   description:
     "ElastiCache takes a shard's primary down, promotes a replica and replaces the node. With `select.zone`, it hits the shards whose primary is there. `select.names` takes a replication group, or one of its shards as `sessions/0002`.",

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ExpectedError } from "../../../core/index.ts";
-import { defineFault, type FaultContext } from "../../../kinds/index.ts";
+import { definePlatformFault, type FaultContext } from "../../../kinds/index.ts";
 import { codeOf, managedReadActions, type FisTemplate, type World } from "../../../platform/index.ts";
 import {
   awsCommand,
@@ -49,7 +49,7 @@ const readActions: Readonly<Partial<Record<ResourceClass, readonly string[]>>> =
   ],
 };
 
-export default defineFault<FisSettings>({
+export default definePlatformFault<FisSettings>({
   summary: "starts an AWS FIS experiment from a template",
   description:
     "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, deny capacity to groups and roles, pause or slow down volumes, cut off subnets, fail over databases and caches, and shift load balancers. Any other action is refused.",

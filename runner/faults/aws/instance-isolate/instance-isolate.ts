@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { defineFault, machineSelects, pickInstances, targetOf, type FaultContext } from "../../../kinds/index.ts";
+import {
+  definePlatformFault,
+  machineSelects,
+  pickInstances,
+  targetOf,
+  type FaultContext,
+} from "../../../kinds/index.ts";
 import { codeOf, type Ec2Client, type NetworkInterface } from "../../../platform/index.ts";
 import {
   alreadyTagged,
@@ -34,7 +40,7 @@ const record = left.extend({
 type Isolation = z.output<typeof record>;
 type Interface = Isolation["interfaces"][number];
 
-export default defineFault<{ port?: number }>({
+export default definePlatformFault<{ port?: number }>({
   summary: "blocks new connections to and from EC2 instances",
   description: "Replaces their security groups with an empty one. Connections that are already open may survive.",
   undoneBy: "restoring the original security groups",

@@ -1,12 +1,12 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { defineFault, machineSelects, pickInstances, targetOf } from "../../../kinds/index.ts";
+import { definePlatformFault, machineSelects, pickInstances, targetOf } from "../../../kinds/index.ts";
 import { evidenceActions, planVerification, portSchema, seenToRestart, stillSilent } from "../evidence/sightings.ts";
 
 /** EC2 gives the OS a few minutes to shut down, then does a hard reset. */
 const hardAfterMs = 5 * 60_000;
 
-export default defineFault<{ port?: number }>({
+export default definePlatformFault<{ port?: number }>({
   summary: "reboots EC2 instances, as a kernel update does",
   description:
     "Whatever runs on them has to come back up by itself. EC2 reports them as running throughout, so the reboot is detected by their boot ids, or by something on them that stops answering; `plan` says which.",

@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { poolOf, type Instance } from "../../../core/index.ts";
-import { defineFault, machineSelects, pickInstances, targetOf, type PlanContext } from "../../../kinds/index.ts";
+import {
+  definePlatformFault,
+  machineSelects,
+  pickInstances,
+  targetOf,
+  type PlanContext,
+} from "../../../kinds/index.ts";
 import { isDenied } from "../../../platform/index.ts";
 import { notBegun, undoWithinMs } from "../../../undoing/index.ts";
 import { hasNotBegun } from "../../undo-records.ts";
@@ -20,7 +26,7 @@ import {
 } from "../instances/stopped-instances.ts";
 import { observeStates, protectedOnes, volumesLostToo } from "../instances/termination.ts";
 
-export default defineFault<{ how?: "shutdown" | "crash" }>({
+export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
   summary: "stops EC2 instances; their groups may replace them",
   undoneBy: "starting them again",
   triesUndo: true,

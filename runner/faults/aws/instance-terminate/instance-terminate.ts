@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { defineFault, pickInstances, targetOf } from "../../../kinds/index.ts";
+import { definePlatformFault, pickInstances, targetOf } from "../../../kinds/index.ts";
 import { observeInOrder, termination } from "../instances/termination.ts";
 
 type How = "crash" | "shutdown" | "orderly";
@@ -11,7 +11,7 @@ const calls: Readonly<Record<How, string | undefined>> = {
   orderly: "TerminateInstanceInAutoScalingGroup",
 };
 
-export default defineFault<{ how: How }>({
+export default definePlatformFault<{ how: How }>({
   summary: "terminates EC2 instances, abruptly or gracefully",
   example: { how: "shutdown", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { dataVolumes, shortName, type Volume } from "../../../core/index.ts";
 import {
-  defineFault,
+  definePlatformFault,
   machineSelects,
   matchMachines,
   pickFrom,
@@ -46,7 +46,7 @@ const record = z.strictObject({
 });
 type DetachedVolume = z.output<typeof volumeRecord>;
 
-export default defineFault({
+export default definePlatformFault({
   summary: "detaches the data volumes of running EC2 instances",
   description: "The detach is forced: nothing is unmounted first.",
   undoneBy: "attaching them again",

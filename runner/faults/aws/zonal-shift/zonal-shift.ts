@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { advice, ExpectedError, listed } from "../../../core/index.ts";
-import { defineFault, type FaultContext, type InjectContext } from "../../../kinds/index.ts";
+import { definePlatformFault, type FaultContext, type InjectContext } from "../../../kinds/index.ts";
 import { codeOf, type ZonalShift, type ZonalShiftClient } from "../../../platform/index.ts";
 import {
   awsCommand,
@@ -54,7 +54,7 @@ const endsWithinMs = 60_000;
 /** EKS polls for shifts. */
 const nodesReturnWithinMs = 3 * 60_000;
 
-export default defineFault<z.output<typeof schema>>({
+export default definePlatformFault<z.output<typeof schema>>({
   responds: true,
   summary: "moves traffic, or groups' launches, away from a zone",
   description:

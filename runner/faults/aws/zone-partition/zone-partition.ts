@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { ZoneChoice } from "../../../../scenarios/select.ts";
 import { ExpectedError, shortName, subnetsOf, type Inventory } from "../../../core/index.ts";
 import {
-  defineFault,
+  definePlatformFault,
   matchInstances,
   matchMembers,
   requireInstances,
@@ -49,7 +49,7 @@ type Scope = "zone" | "all";
 const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
 
 /** Network ACLs are stateless: open connections break at once, in both directions. */
-export default defineFault<{ scope: Scope; port?: number } & SubnetChoice>({
+export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoice>({
   summary: "cuts the subnets of a zone off with a network ACL",
   undoneBy: "restoring the original ACL",
   triesUndo: true,

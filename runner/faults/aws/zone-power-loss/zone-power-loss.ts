@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { ExpectedError, withDeadline, type Instance, type Inventory } from "../../../core/index.ts";
 import type { Select } from "../../../../scenarios/select.ts";
-import { defineFault, matchGroups, targetOf } from "../../../kinds/index.ts";
+import { definePlatformFault, matchGroups, targetOf } from "../../../kinds/index.ts";
 import { liveGroups, waitOutStaleTags } from "../../../undoing/index.ts";
 import { nodePoolRules, planNodePools } from "./node-pools-plan.ts";
 import { excludeNodePools, observeNodePools, preflightNodePools } from "./node-pools.ts";
@@ -27,7 +27,7 @@ import { startedInZone, surveyZone } from "./zone-starts.ts";
 
 const poolCheckMs = 3_000;
 
-export default defineFault<{ machines?: PowerOff }>({
+export default definePlatformFault<{ machines?: PowerOff }>({
   summary: "cuts the power of a zone's instances, and blocks launches",
   description:
     "Auto Scaling Groups and Karpenter's node pools can't launch in the zone while it lasts. Those that have other zones refill there.",

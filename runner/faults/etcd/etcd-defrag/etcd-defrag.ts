@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { positiveDuration } from "../../../../scenarios/values.ts";
 import { messageOf } from "../../../core/index.ts";
-import { defineFault } from "../../../kinds/index.ts";
+import { definePlatformFault } from "../../../kinds/index.ts";
 import { askMembership, EtcdFailure } from "../../../platform/index.ts";
 import { startWork } from "../chores/chore.ts";
 import { readCluster } from "../chores/cluster-state.ts";
@@ -10,7 +10,7 @@ import { memberSelects, pickVoters, unhealthyVoters } from "../chores/targets.ts
 /** Writes free a few pages again at once, so a file without any is never seen. */
 const maxFree = { share: 0.1, bytes: 256 * 1024 };
 
-export default defineFault<{ timeout: number }>({
+export default definePlatformFault<{ timeout: number }>({
   summary: "defragments etcd members one at a time, the leader last",
   description:
     "Asks each member to rewrite its database file, as `etcdctl defrag` does. The member serves no reads or writes meanwhile. Nothing is compacted.",

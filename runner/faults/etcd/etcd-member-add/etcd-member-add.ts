@@ -1,5 +1,5 @@
 import { quoted } from "../../../../scenarios/shell.ts";
-import { defineFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
+import { definePlatformFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
 import { etcdctl, NeedsHuman } from "../../../undoing/index.ts";
 import { asOwn, textOf } from "../../custom/running/commands.ts";
 import {
@@ -18,7 +18,7 @@ import {
 import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
 import { memberTargets } from "../chores/targets.ts";
 
-export default defineFault<ChoreSettings>({
+export default definePlatformFault<ChoreSettings>({
   summary: "adds an etcd member for a while, by your own command",
   description:
     "Runs the command that has `use: etcd-member-add`. It has worked once one new member votes and has caught up, and `for` counts from then.",

@@ -3,7 +3,7 @@ import type { Select } from "../../../../scenarios/select.ts";
 import { ExpectedError, type Inventory, type Target } from "../../../core/index.ts";
 import {
   byMemberId,
-  defineFault,
+  definePlatformFault,
   leaderOf,
   machineSelects,
   matchesLeadership,
@@ -20,7 +20,7 @@ import { termination } from "../../aws/instances/termination.ts";
 import { preflightDeletions } from "../../kubernetes/objects/dry-runs.ts";
 
 /** For a static pod this kills the node's machine, since deleting its mirror pod does nothing. */
-export default defineFault({
+export default definePlatformFault({
   summary: "kills etcd members with the instances or pods they run on",
   notes: [
     "A static pod can't be killed through the Kubernetes API, so the EC2 instance of its node is terminated. If there is none, the drill is refused.",

@@ -1,5 +1,5 @@
 import type { Target } from "../../../core/index.ts";
-import { defineFault, type EffectCheck } from "../../../kinds/index.ts";
+import { definePlatformFault, type EffectCheck } from "../../../kinds/index.ts";
 import {
   beginChore,
   chore,
@@ -16,7 +16,7 @@ import {
 import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
 import { memberSelects, pickVoters } from "../chores/targets.ts";
 
-export default defineFault<ChoreSettings>({
+export default definePlatformFault<ChoreSettings>({
   summary: "replaces an etcd member, by your own command",
   description:
     "Runs the command that has `use: etcd-member-replace`, with the member's name as `$names` and its id as `$ids`. It has worked once that id is gone, and one new member votes and has caught up.",

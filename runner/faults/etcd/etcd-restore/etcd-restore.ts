@@ -2,7 +2,7 @@ import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { duration } from "../../../../scenarios/schema.ts";
 import { messageOf } from "../../../core/index.ts";
-import { defineFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
+import { definePlatformFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
 import { anyMember, oneMember } from "../../../platform/index.ts";
 import { commandObjections, textOf } from "../../custom/running/commands.ts";
 import {
@@ -38,7 +38,7 @@ type Context = Pick<FaultContext, "world" | "run">;
  * Ids and revisions can't prove a restore: ids may stay the same, and the revision may be bumped. So one key is written
  * before the snapshot, which has to survive, and one after it, which must not.
  */
-export default defineFault<z.output<typeof schema>>({
+export default definePlatformFault<z.output<typeof schema>>({
   summary: "restores etcd from a snapshot, by your own commands",
   description:
     "Runs the command that has `use: etcd-snapshot`, waits, and runs the one that has `use: etcd-restore`. It has worked once every member is healthy and has the data of that snapshot.",

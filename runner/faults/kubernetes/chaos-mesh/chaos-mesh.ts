@@ -3,7 +3,7 @@ import { selectSchema } from "../../../../scenarios/select.ts";
 import { time, type Pod, type Target } from "../../../core/index.ts";
 import {
   clusterOf,
-  defineFault,
+  definePlatformFault,
   inNamespaces,
   inventoryRules,
   matchPods,
@@ -74,7 +74,11 @@ const injectsWithinMs = 60_000;
 const graceMs = 2 * 60_000;
 const lookAgainMs = 500;
 
-export default defineFault<{ chaos: ChaosKind; spec: Record<string, unknown>; peers?: z.output<typeof peerSchema> }>({
+export default definePlatformFault<{
+  chaos: ChaosKind;
+  spec: Record<string, unknown>;
+  peers?: z.output<typeof peerSchema>;
+}>({
   summary: "breaks pods with any kind of Chaos Mesh experiment",
   description:
     "Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after it was due to end.",

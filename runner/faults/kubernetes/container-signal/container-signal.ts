@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ExpectedError } from "../../../core/index.ts";
-import { defineFault, pickPods, pickProxies, podSelects } from "../../../kinds/index.ts";
+import { definePlatformFault, pickPods, pickProxies, podSelects } from "../../../kinds/index.ts";
 import { signalNames, type SignalName } from "../containers/container-processes.ts";
 import { planSignals, signalling, signallingKeys } from "../containers/container-signalling.ts";
 import { pickMemberPods } from "./etcd-pods.ts";
@@ -8,7 +8,7 @@ import type { WayName } from "../containers/signal-way.ts";
 import { withAdvice } from "../../mesh/control-plane/advice.ts";
 import { withCutOff } from "../../mesh/control-plane/blast-radius.ts";
 
-export default defineFault<{ signal: SignalName; container?: string; via?: WayName }>({
+export default definePlatformFault<{ signal: SignalName; container?: string; via?: WayName }>({
   ...signalling,
   summary: "sends a signal to the processes of a container",
   undoneBy: "sending `CONT`, if the signal was `STOP`",

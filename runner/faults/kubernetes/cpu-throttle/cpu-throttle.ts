@@ -1,7 +1,14 @@
 import { z } from "zod";
 import { share } from "../../../../scenarios/select.ts";
 import { messageOf, type Pod } from "../../../core/index.ts";
-import { defineFault, inNamespaces, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
+import {
+  definePlatformFault,
+  inNamespaces,
+  inventoryRules,
+  pickPods,
+  podSelects,
+  podTarget,
+} from "../../../kinds/index.ts";
 import {
   applicationOf,
   isConflict,
@@ -55,7 +62,7 @@ const kubeletMs = 30_000;
  * The pod is resized in place: changing the workload's template would replace it, and the drill would measure a
  * rollout. A running pod's limit can't be removed, so a container without one is refused: there would be no undo.
  */
-export default defineFault<{ to: string; container?: string }>({
+export default definePlatformFault<{ to: string; container?: string }>({
   summary: "lowers a container's CPU limit without a restart",
   undoneBy: "restoring the original limit",
   triesUndo: true,

@@ -1,11 +1,11 @@
 import { z } from "zod";
-import { defineFault, podSelects } from "../../../kinds/index.ts";
+import { definePlatformFault, podSelects } from "../../../kinds/index.ts";
 import { planSignals, signalling, signallingKeys } from "../containers/container-signalling.ts";
 import type { WayName } from "../containers/signal-way.ts";
 import { pickDaemons } from "../objects/pods.ts";
 
 /** A hung daemon accepts connections but never answers. That is worse than a crash, since nothing restarts it. */
-export default defineFault<{ container?: string; via?: WayName }>({
+export default definePlatformFault<{ container?: string; via?: WayName }>({
   ...signalling,
   summary: "freezes the processes of a DaemonSet's pods",
   undoneBy: "sending `CONT`",

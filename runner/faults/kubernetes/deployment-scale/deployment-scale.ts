@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { count, ExpectedError, isAutoscalerManager, type FaultPlan, type Workload } from "../../../core/index.ts";
 import {
-  defineFault,
+  definePlatformFault,
   inCluster,
   inNamespaces,
   inventoryRules,
@@ -97,7 +97,7 @@ function restoredByAutoscaler(live: V1Deployment | undefined, { to, deployments,
 const wasScaled = (ref: string, replicas: number, byAutoscaler: boolean): string =>
   `${ref} was scaled to ${replicas} by ${byAutoscaler ? "its autoscaler" : "someone else"}`;
 
-export default defineFault<{ to: number }>({
+export default definePlatformFault<{ to: number }>({
   summary: "scales Deployments or Argo Rollouts up or down",
   undoneBy: "restoring the original number of replicas",
   triesUndo: true,

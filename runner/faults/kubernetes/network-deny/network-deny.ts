@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { FaultPlan, Pod, Target } from "../../../core/index.ts";
 import {
-  defineFault,
+  definePlatformFault,
   inNamespaces,
   inventoryRules,
   pickPods,
@@ -38,7 +38,7 @@ const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
   egress: ["Egress"],
 };
 
-export default defineFault<{ direction: Direction }>({
+export default definePlatformFault<{ direction: Direction }>({
   summary: "cuts Kubernetes pods off with a NetworkPolicy",
   undoneBy: "deleting the policy",
   notes: [

@@ -5,7 +5,7 @@ import { positiveDuration } from "../../../../scenarios/values.ts";
 import { count, isDaemon, listed, type Pod } from "../../../core/index.ts";
 import {
   clusterOf,
-  defineFault,
+  definePlatformFault,
   inCluster,
   matchNodes,
   matchPods,
@@ -52,7 +52,7 @@ interface Spec {
   kill?: boolean;
 }
 
-export default defineFault<Spec>({
+export default definePlatformFault<Spec>({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [

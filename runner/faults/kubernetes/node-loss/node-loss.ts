@@ -2,7 +2,7 @@ import { z } from "zod";
 import { byName, count, type Instance } from "../../../core/index.ts";
 import {
   clusterOf,
-  defineFault,
+  definePlatformFault,
   eksOperator,
   isOwnPod,
   managedObjections,
@@ -17,7 +17,7 @@ import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import { termination } from "../../aws/instances/termination.ts";
 
 /** The API is not notified: the node just stops renewing its lease. */
-export default defineFault({
+export default definePlatformFault({
   summary: "terminates the EC2 instances of Kubernetes nodes",
   description: "All pods on them are lost. Instances are found by the `spec.providerID` of the nodes.",
   example: { select: { zone: "any", pick: 1 } },

@@ -1,14 +1,14 @@
 import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
-import { defineFault, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
+import { definePlatformFault, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
 import { askBudgets, evict, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, mirrorObjections, podNames, replacedBy, seenToEnd } from "../objects/pods.ts";
 import { preflightEvictions } from "../objects/dry-runs.ts";
 
 const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
 
-export default defineFault<{ graceSeconds?: number; within: number }>({
+export default definePlatformFault<{ graceSeconds?: number; within: number }>({
   summary: "evicts Kubernetes pods, respecting disruption budgets",
   example: { within: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },
   schema: z.strictObject({

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { count, type Target, type Workload } from "../../../core/index.ts";
 import {
-  defineFault,
+  definePlatformFault,
   inNamespaces,
   inventoryRules,
   pickControlPlane,
@@ -31,7 +31,7 @@ type Restartable = keyof typeof resourceOf;
 
 const restartedAt = "kubectl.kubernetes.io/restartedAt";
 
-export default defineFault({
+export default definePlatformFault({
   summary: "restarts the pods of workloads, as a rollout does",
   description:
     "Works like `kubectl rollout restart`, or sets `restartAt` if `select.owner` is an Argo Rollout. Other faults do not wait for the rollout to finish. The recovery does. With `select.mesh`, they wait until the old pods of the control plane are gone.",

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { FaultPlan } from "../../../core/index.ts";
-import { defineFault, machineSelects, type InjectContext } from "../../../kinds/index.ts";
+import { definePlatformFault, machineSelects, type InjectContext } from "../../../kinds/index.ts";
 import { MachineUnreachable } from "../../../platform/index.ts";
 import { changeKey } from "../changes/change.ts";
 import { choosePlaces, placeNames, portsByTarget, refusalsOf } from "../selection/targets.ts";
@@ -28,7 +28,7 @@ const beforeSchema = z.record(
   }),
 );
 
-export default defineFault<{ process?: ProcessRef; restartedBy?: string }>({
+export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string }>({
   summary: "kills processes, for their supervisor to restart",
   description:
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill is refused.",

@@ -3,7 +3,7 @@ import { formatDuration } from "../../../../scenarios/duration.ts";
 import { duration } from "../../../../scenarios/schema.ts";
 import { share } from "../../../../scenarios/select.ts";
 import {
-  defineFault,
+  definePlatformFault,
   inNamespaces,
   inventoryRules,
   podSelects,
@@ -91,7 +91,7 @@ const record = z.strictObject({
 
 const proxyMs = 30_000;
 
-export default defineFault<{ delay: number; of: string[]; share: string }>({
+export default definePlatformFault<{ delay: number; of: string[]; share: string }>({
   summary: "makes node-local proxies delay requests",
   undoneBy: "telling the proxies to stop",
   example: {

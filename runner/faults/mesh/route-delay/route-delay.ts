@@ -1,12 +1,12 @@
 import { z } from "zod";
 import { duration } from "../../../../scenarios/schema.ts";
 import { callFailures } from "../../../core/index.ts";
-import { defineFault, inNamespaces } from "../../../kinds/index.ts";
+import { definePlatformFault, inNamespaces } from "../../../kinds/index.ts";
 import { routeFault, routeShape } from "../routes/route-fault.ts";
 
 const { permissions } = routeFault;
 
-export default defineFault({
+export default definePlatformFault({
   ...routeFault,
   summary: "makes the mesh delay a share of a Service's requests",
   description:

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { defineFault } from "../../../kinds/index.ts";
+import { definePlatformFault } from "../../../kinds/index.ts";
 import { routeFault, routeShape } from "../routes/route-fault.ts";
 import { errorStatus } from "../routes/rules.ts";
 
-export default defineFault({
+export default definePlatformFault({
   ...routeFault,
   summary: "makes the mesh fail a share of a Service's requests",
   description: "They get status 500 without reaching a pod, by the mesh's own HTTPRoute or VirtualService.",

@@ -1,7 +1,7 @@
 import type { Select } from "../../../../scenarios/select.ts";
 import { ExpectedError, type FaultPlan, type UndoRecord } from "../../../core/index.ts";
 import {
-  defineFault,
+  definePlatformFault,
   inNamespaces,
   inventoryRules,
   machineSelects,
@@ -73,7 +73,7 @@ const hasPods = (record: FaultPlan["undo"] | undefined): boolean => record?.["po
 const hasPolicy = (record: FaultPlan["undo"] | undefined): boolean => record?.["types"] !== undefined;
 const wayOf = (record: UndoRecord | null) => (hasPolicy(record) ? byPolicy : hasPods(record) ? inPods : onMachines);
 
-export default defineFault<Failure>({
+export default definePlatformFault<Failure>({
   ...about,
   involves: ({ select = {} }) => [select, { isUnbounded: true }],
   selects: [...new Set([...podSelects, ...machineSelects])],

@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { ExpectedError, matchesPattern, Refused } from "../../../core/index.ts";
-import { defineFault, inventoryRules, pickWorkloads, workloadSelects, workloadTarget } from "../../../kinds/index.ts";
+import {
+  definePlatformFault,
+  inventoryRules,
+  pickWorkloads,
+  workloadSelects,
+  workloadTarget,
+} from "../../../kinds/index.ts";
 import { requireWorkloads } from "../../kubernetes/objects/pods.ts";
 
 interface Settings {
@@ -9,7 +15,7 @@ interface Settings {
   readonly count: number;
 }
 
-export default defineFault<Partial<Settings> & Pick<Settings, "text" | "count">>({
+export default definePlatformFault<Partial<Settings> & Pick<Settings, "text" | "count">>({
   summary: "publishes events that their consumers can't process",
   description: "They stay in the log. The environment has to list the topic in `events.topics`.",
   example: { topic: "orders.placed", select: { namespace: "shop", owner: "deployment/web" } },

@@ -3,7 +3,13 @@ import { formatDuration } from "../../../../scenarios/duration.ts";
 import type { ServiceRef } from "../../../../scenarios/service.ts";
 import { duration, formatRate, identifier, positiveDuration, rate } from "../../../../scenarios/values.ts";
 import { ExpectedError, isOwnedBy, rounded, type Target } from "../../../core/index.ts";
-import { defineFault, inventoryRules, podTarget, serviceAskedBy, type PlanContext } from "../../../kinds/index.ts";
+import {
+  definePlatformFault,
+  inventoryRules,
+  podTarget,
+  serviceAskedBy,
+  type PlanContext,
+} from "../../../kinds/index.ts";
 import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import { resources, type V1Service } from "../../../platform/index.ts";
 
@@ -21,7 +27,7 @@ const schema = z.strictObject({
 });
 const record = z.strictObject({ fault: z.string() });
 
-export default defineFault<z.output<typeof schema>>({
+export default definePlatformFault<z.output<typeof schema>>({
   summary: "raises the request rate of an http probe",
   description:
     "Without `for`, it stays for as long as its SLOs allow an outage to last, and then until every probe is steady at the peak.",
