@@ -24,7 +24,7 @@ const dist = resolve(process.argv[2] ?? join(root, "dist"));
 const byPath = [
   "cli/{main.js,library.ts,*/command.ts}",
   ...[...kindFiles("faults"), ...kindFiles("probes")].map(({ path }) => path),
-  "runner/kinds/{plugin,plugins/main}.ts",
+  "runner/kinds/{plugin,testing,plugins/main}.ts",
   "reports/!(format).ts",
   "lab/world/main.ts",
   "lab/aws/load-balancing/node/main.ts",
@@ -113,7 +113,11 @@ try {
     ],
     { cwd: root, encoding: "utf8" },
   );
-  const seen = declarations(types, ["cli/library.d.ts", "runner/kinds/plugin.d.ts"], join(root, "node_modules/zod"));
+  const seen = declarations(
+    types,
+    ["cli/library.d.ts", "runner/kinds/plugin.d.ts", "runner/kinds/testing.d.ts"],
+    join(root, "node_modules/zod"),
+  );
   // The compiler writes declarations for the whole library: unnameable types only matter if they are visible to users.
   const wrong = stdout.split("\n").filter((line) => seen.has(line.replace(/\.ts\(.*/, ".d.ts")));
   if (wrong.length > 0) throw new Error(`types that the package would lack:\n${wrong.join("\n")}`);

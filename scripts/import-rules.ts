@@ -161,6 +161,7 @@ const ENTRY_POINTS = [
   "@smithy/core/checksum",
   "@smithy/core/config",
   "firedrill/plugin",
+  "firedrill/testing",
 ];
 
 /** The product's files that may load modules in ways that this check can't follow. */

@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
-import { drillWithFault, loadKinds, type Fault } from "../../runner/kinds/index.ts";
+import { assertExampleLoads, assertKeysDescribed } from "../../runner/kinds/contract/definition.ts";
+import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
 import { kindFiles } from "../../runner/kinds/kind-files.ts";
 import { targetPolicyRefusals } from "../../runner/planning/target-policy.ts";
-import { fileJsonSchema } from "../../scenarios/json-schema.ts";
-import { keysOf } from "../../scenarios/keys.ts";
-import { loadScenario } from "../../scenarios/load.ts";
 import { faultBase } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 import { injected, platformFor, underTest } from "../runner/faults/fault-under-test.ts";
@@ -38,10 +36,7 @@ function honours(kind: string, fault: Fault): void {
       Object.keys(fault.schema.shape).filter((key) => key in faultBase.shape),
       [],
     );
-    assert.deepEqual(
-      keysOf(fileJsonSchema(fault.schema, kind)).filter(({ description }) => description.length < 10),
-      [],
-    );
+    assertKeysDescribed(kind, fault);
     assert.doesNotThrow(() => fault.schema.parse(neededKeys(fault)));
     assert.equal(fault.schema.safeParse({ ...neededKeys(fault), nosuchkey: 1 }).success, false);
   });
@@ -65,12 +60,7 @@ function honours(kind: string, fault: Fault): void {
     });
 
   it("has an example that loads and plans", async () => {
-    const drill = loadScenario(drillWithFault({ faults, probes }, kind), {
-      file: kind,
-      vocabulary: { faults, probes },
-    });
-    const [spec] = fault.responds ? drill.respond! : drill.faults;
-    assert.equal(spec!.kind, kind);
+    assertExampleLoads(kind, { faults, probes });
     const { select, ...own } = fault.example;
     const plan = await underTest(fault).plan({
       ...own,

@@ -11,6 +11,12 @@ const answerSchema = z.preprocess(
   z.object({ active: z.boolean(), says: z.string().optional(), partly: z.boolean().optional() }),
 );
 
+export function readAnswer(name: string, given: unknown): z.output<typeof answerSchema> {
+  const answer = answerSchema.safeParse(given).data;
+  if (!answer) throw new ExpectedError(`isActive of ${name} has to return true, false or { active, says }`);
+  return answer;
+}
+
 /**
  * Asks `isActive`.
  *
@@ -33,8 +39,7 @@ export async function check(
   if (answers.length !== ids.length)
     throw new ExpectedError(`isActive of ${name} has to answer for ${ids.length} targets, not for ${answers.length}`);
   return ids.map((id, index) => {
-    const answer = answerSchema.safeParse(answers[index]).data;
-    if (!answer) throw new ExpectedError(`isActive of ${name} has to return true, false or { active, says }`);
+    const answer = readAnswer(name, answers[index]);
     const { active, partly = false } = answer;
     const how = partly ? "partly " : active ? "" : "not ";
     return {
