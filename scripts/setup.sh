@@ -9,6 +9,7 @@
 #   sh scripts/setup.sh kafka   what `npm test -- kafka` needs: systemd, sshd, Java, Kafka's jars and NATS
 #   sh scripts/setup.sh ci      what `npm test -- ci` needs: act and gitlab-ci-local, which run GitHub's and GitLab's jobs
 #   sh scripts/setup.sh kubelets   what `npm test -- kubelets` needs: Java and Maven, to build a Spring Boot service
+#   sh scripts/setup.sh toxiproxy  what `npm test -- toxiproxy` needs: Toxiproxy's server, which Go compiles
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -213,6 +214,18 @@ if [ "$purpose" = ci ]; then
 rsync rsync rsync'
 fi
 
+if [ "$purpose" = toxiproxy ]; then
+  if [ -z "${FIREDRILL_TOXIPROXY:-}" ] && [ ! -e test/programs/toxiproxy/server ]; then
+    if ! command -v go >/dev/null 2>&1; then
+      echo 'setup: install Go, or set FIREDRILL_TOXIPROXY to the path of toxiproxy-server' >&2
+      exit 1
+    fi
+    echo 'setup: compiling Toxiproxy with Go for the tests (a minute)' >&2
+    attempt 'compiling Toxiproxy' env CGO_ENABLED=0 GOBIN="$PWD/test/programs/toxiproxy" go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.11.0
+  fi
+  needs='curl curl curl'
+fi
+
 if [ "$purpose" = test ]; then
   sh scripts/newer-programs.sh
   PATH="$PWD/node_modules/.bin:$PATH" node --disable-warning=ExperimentalWarning scripts/kubernetes-programs.ts
@@ -249,7 +262,7 @@ fi
 
 npm_command='npm start'
 if [ "$purpose" = test ]; then npm_command='npm test'; fi
-case $purpose in hosts | moto | kafka | ci | kubelets) npm_command="npm test -- $purpose" ;; esac
+case $purpose in hosts | moto | kafka | ci | kubelets | toxiproxy) npm_command="npm test -- $purpose" ;; esac
 container="docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian

@@ -21,7 +21,7 @@ function listShards(): string {
 /** Installs the programs that only some folders need. */
 function setUp(names: readonly string[]): boolean {
   const files = names.flatMap((name) => filesOf(shards[name]!));
-  return ["moto", "hosts", "kafka", "ci", "kubelets"]
+  return ["moto", "hosts", "kafka", "ci", "kubelets", "toxiproxy"]
     .filter((folder) => files.some((file) => file.startsWith(`test/${folder}/`)))
     .every((folder) => spawnSync("sh", ["scripts/setup.sh", folder], { cwd: root, stdio: "inherit" }).status === 0);
 }

@@ -59,7 +59,7 @@ const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
 
 const unit = restOf(
   "**",
-  testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka,karpenter,ci}/*"),
+  testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka,karpenter,ci,toxiproxy}/*"),
 );
 
 const kafkaEvents = inFolder("kafka", "events settings settings-nats");
@@ -255,6 +255,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   },
   ci: oneStep("the CI templates, under act and gitlab-ci-local", restOf("ci"), 2),
   moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
+  toxiproxy: oneStep("a fault plugin from the installed package, killed at every step", restOf("toxiproxy")),
   karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),
   "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
   "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { globSync, statSync } from "node:fs";
+import { cpSync, globSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ownFolder } from "../../runner/core/own-folder.js";
 import { eventually } from "../eventually.ts";
@@ -17,6 +17,10 @@ interface Reader {
   readonly programs?: Readonly<Record<string, string>>;
   /** The command that starts bash, if that runs on another machine. */
   readonly shell?: readonly string[];
+  /** The folder of an installed package, to use in place of the checkout. */
+  readonly installed?: string;
+  /** The names under which the reader saves the page's blocks of code and YAML, in their order. */
+  readonly files?: readonly string[];
 }
 
 /**
@@ -26,17 +30,20 @@ interface Reader {
  * @returns the folder in which the shell started
  */
 export async function followPage(page: string, reader: Reader): Promise<string> {
-  const { replace = {}, variables, programs, shell: [program, ...args] = ["bash"] } = reader;
+  const { replace = {}, variables, programs, installed, files = [], shell: [program, ...args] = ["bash"] } = reader;
   const pattern = new RegExp(Object.keys(replace).map(escaped).join("|") || "(?!)", "g");
   const adapted = (path: string): string => textAt(root, path).replaceAll(pattern, (text) => String(replace[text]));
   const home = tempFolder();
+  if (installed) cpSync(installed, join(home, "lib/node_modules/firedrill"), { recursive: true });
   for (const path of globSync("examples/**", { cwd: root }).filter((one) => statSync(join(root, one)).isFile()))
     for (const folder of [home, join(home, "lib/node_modules/firedrill")]) put(folder, path, adapted(path));
-  const firedrill = `node '${process.env["FIREDRILL_TEST_MAIN"] || main}'`;
+  const firedrill = `node '${installed ? join(installed, "dist/cli/main.js") : process.env["FIREDRILL_TEST_MAIN"] || main}'`;
   for (const [name, command] of Object.entries({ firedrill, ...programs }))
     put(home, `bin/${name}`, `#!/bin/sh\nexec ${command} "$@"\n`, 0o755);
 
   const cwd = page.startsWith("examples/") ? join(home, dirname(page)) : home;
+  const sources = adapted(page).match(/(?<=^```(?:ts|js|yaml)\n).*?(?=^```)/gms);
+  for (const [index, name] of files.entries()) put(cwd, name, sources![index]!);
   const env = {
     ...variables,
     PATH: [join(home, "bin"), dirname(process.execPath), variables?.["PATH"] ?? process.env["PATH"]].join(":"),

@@ -9,6 +9,7 @@ import { loadedFiles } from "./loaded-files.ts";
 import { startLocalEtcd } from "./local-etcd.ts";
 import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats } from "./local-nats.ts";
+import { pack } from "./pack.ts";
 
 describe("the built package", function () {
   this.timeout(300_000);
@@ -17,25 +18,9 @@ describe("the built package", function () {
   let installed: string;
   before(() => {
     folder = tempFolder();
-    const [sources, archives] = [join(folder, "sources"), join(folder, "archives")];
     installed = join(folder, "installed");
-    mkdirSync(archives);
     mkdirSync(installed);
-    // Not in the checkout, where `npm pack` would build.
-    for (const part of ["package.json", "scenarios/catalogue", "docs", "CHANGELOG.md", "README.md", "LICENSE"])
-      cpSync(join(root, part), join(sources, part), { recursive: true });
-    succeed(process.execPath, [join(root, "scripts/build.ts"), join(sources, "dist")]);
-    succeed("npm", ["pack", "--ignore-scripts", "--silent", "--pack-destination", archives], { cwd: sources });
-    succeed("tar", [
-      "--extract",
-      "--gzip",
-      "--file",
-      globSync(join(archives, "*.tgz"))[0]!,
-      "--directory",
-      installed,
-      "--strip-components",
-      "1",
-    ]);
+    succeed("tar", ["--extract", "--gzip", "--file", pack(), "--directory", installed, "--strip-components", "1"]);
   });
 
   const firedrill = (...args: string[]): ReturnType<typeof run> =>

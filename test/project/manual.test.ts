@@ -54,7 +54,8 @@ describe("the examples", () => {
           parseAllDocuments(text).flatMap(({ errors }) => errors),
           [],
         );
-      const env = path.startsWith("examples/plugin/") ? ["--env", join(root, "examples/plugin/local.yaml")] : [];
+      const hasPlugin = /^examples\/(plugin|toxiproxy)\//.test(path);
+      const env = hasPlugin ? ["--env", join(root, path, "../local.yaml")] : [];
       await expectAnswer(0, ["validate", path, ...env]);
     });
   }
