@@ -3,9 +3,9 @@ import { recoverWords } from "../../reports/words/cleanup.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { loadKinds } from "../../runner/kinds/index.ts";
+import { loadKinds, targetsForPlugin } from "../../runner/kinds/index.ts";
 import { findCopy, locksOfMachine, type LeftRun } from "../../runner/recovery/index.ts";
-import { whyNotToReach } from "../../runner/undoing/index.ts";
+import { denial, whyNotToReach } from "../../runner/undoing/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import type { ChosenEnvironment } from "../platform/environment-file.ts";
 import { recordsIn } from "../platform/locks.ts";
@@ -52,7 +52,11 @@ export async function refusedFaults(
   return withWorld(environment, async (world) => {
     const refused = new Map<string, string>();
     for (const { id, kind, record } of run.open) {
-      const why = await whyNotToReach(faults[kind]?.reaches?.(record, environment) ?? [], world, isOwn);
+      const [denied] = (isOwn ? [] : targetsForPlugin(record)).flatMap(({ name, labels, namespace, id: own }) => {
+        const rule = denial(environment, { names: [name, own], namespace, tags: labels, labels: [labels] });
+        return rule === undefined ? [] : `${name}, ${rule}`;
+      });
+      const why = denied ?? (await whyNotToReach(faults[kind]?.reaches?.(record, environment) ?? [], world, isOwn));
       if (why !== undefined) refused.set(id, recoverWords.outOfReach(why, run.folder));
     }
     return refused;

@@ -205,6 +205,11 @@ export class Injection {
     const undoneMs = clock.wall();
     strikes.undoing();
     const beganMs = clock.now();
+    let isUnconfirmed = false;
+    const onUnconfirmed = (why: string): void => {
+      isUnconfirmed = true;
+      noteFact(this.#input, { code: "not-watched", what: "fault", name: spec.id, why });
+    };
     const undone = await undoFault({
       id: spec.id,
       fault: this.kind,
@@ -213,7 +218,7 @@ export class Injection {
       clock,
       run,
       timeoutMs: scenario.recovery.undoTimeout,
-      ...(this.inForce && { injection: { beganMs: this.beganMs, isSeen } }),
+      ...(this.inForce && { injection: { beganMs: this.beganMs, isSeen, onUnconfirmed } }),
       cutShortMs: this.#cutShortMs,
       surges: this.#input.surges,
       hitMachines,
@@ -223,7 +228,8 @@ export class Injection {
     await this.#stopFollowing?.();
     // A late check may count what only followed the undo, but that is better than a false held.
     const found = checked ?? (await this.#finalCheck({ undoneMs }));
-    if (!found && !this.#input.stopping.aborted) noteFact(this.#input, { code: "not-confirmed", fault: spec.id });
+    if (isUnconfirmed || (!found && !this.#input.stopping.aborted))
+      noteFact(this.#input, { code: "not-confirmed", fault: spec.id });
     const lapses = found ?? [];
     journal.append("fault.undone", {
       fault: spec.id,

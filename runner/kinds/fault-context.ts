@@ -42,6 +42,8 @@ export interface EarlyEndCaveat {
    * The platform reports it late: an early end only counts if the fault was seen to take effect and has lasted a while.
    */
   readonly reportedLate?: true;
+  /** Nobody saw it end: its last check failed. */
+  readonly isUnconfirmed?: true;
 }
 
 /** The context for injecting and undoing. */

@@ -31,7 +31,7 @@ export { hasDefaultInterval, keepDefaultInterval, loadKinds, needsOf, withDefaul
 export { eksOperator, managedObjections } from "./managed-instances.ts";
 export { builtInKind } from "./plugins/as-kind.ts";
 export { openMarkers } from "./plugins/faults/markers.ts";
-export { leftByPlugin } from "./plugins/faults/undo.ts";
+export { leftByPlugin, targetsForPlugin } from "./plugins/faults/undo.ts";
 export {
   clusterOf,
   isNodeOf,

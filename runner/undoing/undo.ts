@@ -42,7 +42,11 @@ export interface UndoInput {
    * If the run undoes the injection itself: when it began, and whether it was seen to take effect (undefined if that
    * can't be observed).
    */
-  readonly injection?: { readonly beganMs: number; readonly isSeen: boolean | undefined };
+  readonly injection?: {
+    readonly beganMs: number;
+    readonly isSeen: boolean | undefined;
+    onUnconfirmed?(why: string): void;
+  };
   /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
   readonly hitMachines?: readonly HitMachine[] | undefined;
@@ -126,9 +130,13 @@ export async function undoFault({
   let awaited: string | undefined;
   let conflicts = 0;
   const ended = new Set<string>();
-  const hadEnded: FaultContext["hadEnded"] = (what, { endsItselfAfterMs = Infinity, reportedLate } = {}) => {
+  const hadEnded: FaultContext["hadEnded"] = (
+    what,
+    { endsItselfAfterMs = Infinity, reportedLate, isUnconfirmed } = {},
+  ) => {
     // Nobody can have ended a fault that never took effect.
     if (!injection || injection.isSeen === false) return;
+    if (isUnconfirmed && injection.onUnconfirmed) return injection.onUnconfirmed(what);
     const lastedMs = attemptMs - injection.beganMs;
     if (lastedMs < endsItselfAfterMs && (!reportedLate || (injection.isSeen && lastedMs >= toldWithinMs)))
       ended.add(what);

@@ -92,7 +92,7 @@ describe("undoing a plugin's fault", function () {
 
   it("restores the other targets if one hangs, tells a human the state, and accepts a fix that works", async () => {
     const bug = 'while (target.name === "a");';
-    const { cwd, plugin, exits, switches } = project({ code: { undo: bug }, members: "timeouts: { undoMs: 15000 }" });
+    const { cwd, plugin, exits, switches } = project({ code: { undo: bug }, members: "timeouts: { undoMs: 25000 }" });
     assert.match(await exits(6, ...run, alone), /has not returned.*undo off on a \(recorded state: \{"was":"on-a"\}\)/);
     assert.deepEqual(switches(), ["off", "on-b", "on-c"]);
     put(cwd, "off.ts", plugin.replace(bug, "return").replace("return isOff", "return false"));
@@ -105,7 +105,7 @@ describe("undoing a plugin's fault", function () {
   it("from only a journal takes the named environment's plugin, whatever its others do", async () => {
     const { cwd, plugin, variables, inForce, exits, switches } = project({
       fault,
-      members: "timeouts: { undoMs: 15000 }",
+      members: "timeouts: { undoMs: 25000 }",
     });
     await kill(await inForce(alone));
     variables.XDG_STATE_HOME = tempFolder();
@@ -115,6 +115,8 @@ describe("undoing a plugin's fault", function () {
     assert.match(await exits(6, ...recover), /plugin off is not available.*moved\.ts does not exist.*"was":"on-a"/);
     put(cwd, "hangs.ts", "await new Promise(() => {});");
     put(cwd, "moved.ts", plugin);
+    put(cwd, "denies.yaml", `${textAt(cwd, "env.yaml")}deny: { names: [a] }`);
+    assert.match(await exits(6, "recover", "--yes", "--env", "denies.yaml"), /a, which environment .* denies/);
     await exits(0, ...recover);
     assert.deepEqual(switches(), originals);
   });

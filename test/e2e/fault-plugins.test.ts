@@ -74,12 +74,7 @@ describe("a fault from a plugin", function () {
 
   for (const [what, code, exitCode, says] of [
     ["targets returns nonsense", { targets: "return [1]" }, 2, /targets of plugin off failed: it returned/],
-    [
-      "prepare returns a promise inside",
-      { prepare: "return { was: Promise.resolve() }" },
-      2,
-      /Promise, which is not JSON/,
-    ],
+    ["prepare returns a promise inside", { prepare: "return { was: Promise.resolve() }" }, 2, /is not JSON: .*Promise/],
     ["prepare loops", { prepare: "for (;;);" }, 2, /prepare of plugin off failed: it did not return within 20/],
     ["inject throws", { injected: 'throw new Error("oops")' }, 5, /inject of plugin off failed: oops \(off\.ts:13\)/],
     ["inject exits", { injected: "process.exit(7)" }, 5, /inject of plugin off failed: it exited with 7/],
@@ -91,7 +86,12 @@ describe("a fault from a plugin", function () {
       4,
       /isActive of plugin off failed: it exited with 7/,
     ],
-    ["isActive loops", { isActive: "while (isOff && isUndoing);" }, 4, /could not be confirmed/],
+    [
+      "isActive loops",
+      { isActive: "while (isOff && isUndoing);" },
+      4,
+      /couldn't be checked that the fault stayed in force.*isActive/,
+    ],
     [
       "a target disappears",
       { undo: 'write("gone", "")', targets: 'if (has("gone")) all.shift()' },
@@ -118,6 +118,20 @@ describe("a fault from a plugin", function () {
     put(healed.outside, "a", "on-a");
     assert.equal((await running.ended).code, 0);
     assert.match(await project(kill).exits(4, ...run), /not everything was back/);
+  });
+
+  it("without an undo can hit its targets one at a time", async () => {
+    const { outside, start, until, journal, switches } = project({
+      members: "undo: undefined",
+      fault: "rolling: true, select: { zone: east }",
+    });
+    const running = start(...run);
+    for (const [index, name] of ["a", "b"].entries()) {
+      await until(`the effect on ${name}`, () => journal().includes(`off is in effect on ${name}`));
+      assert.deepEqual(switches(), originals.with(index, "off"));
+      put(outside, name, `on-${name}`);
+    }
+    assert.equal((await running.ended).code, 0);
   });
 
   it("is not loaded from an environment that nobody named or trusted", async () => {

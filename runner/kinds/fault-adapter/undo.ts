@@ -114,7 +114,9 @@ async function checkEarlyEnd(adapted: Adapted, work: Work, step: Step, context: 
     for (const { inForce, says } of checks) if (!inForce) hadEnded?.(says);
     return checks.every(({ inForce }) => !inForce);
   } catch (error) {
-    hadEnded?.(`${definition.name} could not be confirmed${on(step.targets)} before its undo: ${messageOf(error)}`);
+    hadEnded?.(`${definition.name} could not be confirmed${on(step.targets)} before its undo: ${messageOf(error)}`, {
+      isUnconfirmed: true,
+    });
     return false;
   }
 }

@@ -90,6 +90,7 @@ describe("the guard, on Kubernetes", () => {
     databases: [99, { limits: { databases: 0 } }, /limits\.databases is 0 in environment/],
     caches: [99, { limits: { caches: 0 } }, /limits\.caches is 0 in environment/],
     tasks: [99, { limits: { tasks: 0 } }, /limits\.tasks is 0 in environment/],
+    external: [99, { limits: { external: 0 } }, /limits\.external is 0 in environment/],
     tasksOfService: ["all", { limits: { tasksOfService: 1 } }, /limits\.tasksOfService is 1 in environment/],
     quorumLoss: ["expected", { limits: { quorumLoss: "never" } }, /says limits\.quorumLoss: never/],
     namespaces: [["shop"], { kubernetes: { ...kubernetes, namespaces: ["bank"] } }, /environment staging allows bank/],
@@ -107,6 +108,14 @@ describe("the guard, on Kubernetes", () => {
         ...inventory.instances.map((instance) => targetOf(instance, inventory)),
         ...inventory.kubernetes.nodes.map(nodeTarget),
         ...managed.flat().map(managedTarget),
+        {
+          kind: "external" as const,
+          id: "proxy/db",
+          name: "db",
+          zone: "",
+          roles: [],
+          external: { noun: "proxy", id: "db", inZone: 1 },
+        },
         ...web(1, 2),
       ];
       assert.match(refusals(everything, { environment, limits: { [key]: loosest } }).join("\n"), refusal);

@@ -1,8 +1,9 @@
 /** Calls a fault's own functions, in the plugin's process. */
 import { z } from "zod";
-import { parseReturned } from "../session.ts";
+import { asJson } from "../../fault-adapter/steps.ts";
 import type { FaultPlugin } from "../../plugin.ts";
 import { faultMethods, type FaultCall, type FaultDescription, type FaultReply, type Remote } from "../protocol.ts";
+import { parseReturned } from "../session.ts";
 
 const line = z.string().regex(/^\P{C}{1,500}$/u);
 const targetsSchema = z.array(
@@ -39,7 +40,7 @@ export async function callFault(
     ...(method === "inject" && {
       note: tell("note"),
       spare: tell("spare"),
-      save: (state: unknown) => send("save", requireJson(state, "what it saved")),
+      save: (state: unknown) => send("save", asJson(state, "what it saved")),
     }),
   };
   const returned: unknown = await fault[method]!(fault.schema.parse(settings), {
@@ -62,22 +63,9 @@ export async function callFault(
       return { returned: parseReturned("it", returned, z.string(), "a string") };
     case "prepare":
     case "isActive":
-      return { returned: requireJson(returned, "what it returned") };
+      return { returned: asJson(returned, "what it returned") };
     case "inject":
     case "undo":
       return typeof returned === "string" ? { returned } : {};
   }
-}
-
-/** A Map, or a promise that wasn't awaited, would silently reach the undo as `{}`. */
-function requireJson(value: unknown, what: string): unknown {
-  JSON.stringify(value, (_key, part: unknown) => {
-    const type = Object.prototype.toString.call(part).slice("[object ".length, -1);
-    if (["Object", "Array", "String", "Boolean", "Null", "Undefined"].includes(type) || Number.isFinite(part))
-      return part;
-    throw new TypeError(
-      `${what} has ${type === "Number" ? String(part) : `a value of type ${type}`}, which is not JSON`,
-    );
-  });
-  return value;
 }

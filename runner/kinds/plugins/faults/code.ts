@@ -75,7 +75,12 @@ export async function keepCopy({ hashes, links }: PluginCode, world: World, cloc
 
 /** It works in the original's folder while that exists. */
 export function copyOf({ file, cwd, hashes }: PluginFile, world: World): PluginFile {
-  const root = realpathSync(keptPath(hashOf(hashes), world));
+  const kept = keptPath(hashOf(hashes), world);
+  if (!existsSync(kept))
+    throw new ExpectedError(
+      `plugin ${file} is no longer as it was, and its copy is gone; put it back, or recover with --env`,
+    );
+  const root = realpathSync(kept);
   return {
     file: join(root, file),
     ...(cwd !== undefined && existsSync(cwd) && { cwd }),

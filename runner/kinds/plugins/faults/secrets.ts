@@ -10,11 +10,11 @@ import type { World } from "../../../platform/index.ts";
 export class Secrets {
   /** As JSON, by reference. */
   readonly values: Record<string, string>;
-  readonly #world: World;
+  readonly #world: Pick<World, "mask">;
   readonly #ofVariables: World["mask"];
   readonly #own = createMask();
 
-  constructor(world: World, known: Readonly<Record<string, string>> = {}) {
+  constructor(world: Pick<World, "mask" | "variables">, known: Readonly<Record<string, string>> = {}) {
     this.#world = world;
     this.#ofVariables = maskForProgram([], world.variables);
     this.values = {};

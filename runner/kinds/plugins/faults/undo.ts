@@ -4,6 +4,7 @@ import { ExpectedError, isProcessAlive, messageOf, type UndoRecord } from "../..
 import { notBegun } from "../../fault-adapter/undo.ts";
 import type { FaultContext } from "../../fault-context.ts";
 import type { Fault } from "../../fault.ts";
+import type { FaultTarget } from "../../plugin.ts";
 import { describePlugin, killGroup } from "../plugin-process.ts";
 import { adapt } from "./adapt.ts";
 import { copyOf, readCode, whatChanged } from "./code.ts";
@@ -18,10 +19,20 @@ const pollMs = 20;
 
 type Attempt = (context: FaultContext) => Promise<string>;
 
+const targetsSchema = recordSchema.extend({
+  begun: z.array(z.object({ targets: z.array(z.looseObject({ id: z.string(), name: z.string() })) })),
+});
+
+/** What a plugin's undo would be given; empty for any other record. */
+export function targetsForPlugin(record: UndoRecord): FaultTarget[] {
+  const steps = targetsSchema.safeParse(record).data?.begun ?? [];
+  return steps.flatMap(({ targets }) => targets.map((one) => ({ labels: {}, zone: "", ...one })));
+}
+
 /** One attempt, with the code that injected the fault: other code may not know what to look for. */
 export async function undoAsInjected(remote: RemoteFault, marker: Marker, context: FaultContext): Promise<string> {
-  const changed = await useInjectedCode(remote, marker, context);
   updateMarker(marker.record, { ...marker, wasUndoTried: true }, context);
+  const changed = await useInjectedCode(remote, marker, context);
   const said = await undoWith(remote, marker.record, context);
   updateMarker(marker.record, undone, context);
   return changed === undefined ? said : `${said}, with the run's copy of the plugin, as ${changed}`;
@@ -40,6 +51,8 @@ async function useInjectedCode(
 async function undoWith(remote: RemoteFault, record: UndoRecord, context: FaultContext): Promise<string> {
   remote.note = context.note;
   try {
+    // Loading must not use up the time of the check before the undo.
+    await remote.start("read");
     return await adapt(remote.description, () => remote).undo!(record, context);
   } finally {
     await remote.end("undo");
@@ -97,8 +110,9 @@ async function chooseCode(name: string, digest: string, record: UndoRecord, cont
   }
   const remote = new RemoteFault(found.code, found.description, secrets);
   const isSame = found.code.digest === digest;
+  let said: string | undefined;
   return async (now) => {
-    const said = await undoWith(remote, marker?.record ?? record, now);
+    said ??= await undoWith(remote, marker?.record ?? record, now);
     if (original && !isSame) await requireEnded(original, marker, now);
     updateMarker(record, undone, now);
     return isSame
@@ -149,6 +163,7 @@ async function requireEnded(original: RemoteFault, marker: Marker, context: Faul
   const checks = await useInjectedCode(original, marker, context)
     .then(() => adapt(marker.description, () => original).observe!(plan, context))
     .catch((error: unknown) => {
+      context.signal.throwIfAborted();
       context.note(`the run's copy of the plugin could not confirm the undo: ${messageOf(error)}`);
       return [];
     });
