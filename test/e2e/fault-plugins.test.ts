@@ -14,7 +14,7 @@ describe("a fault from a plugin", function () {
     await exits(0, "gate", "drill.yaml", "--yes", ...env);
     assert.deepEqual(switches(), originals);
     const report = textAt(runFiles().find((path) => /own[^/]*\/report\.json$/.test(path))!);
-    assert.match(/"headline": .*/.exec(report)![0], /Held: switches a and b were turned off for/);
+    assert.match(/"headline": .*/.exec(report)![0], /Held: Switches a and b were turned off for/);
   });
 
   it("is listed, explained and validated", async () => {
@@ -59,7 +59,7 @@ describe("a fault from a plugin", function () {
       fault: "for: 2s, select: { names: [a] }",
       environment: "machines: [{ name: a, address: 127.0.0.1 }]\nreach: { local: {} }",
     });
-    assert.match(await exits(0, ...run), /machine a was turned off/);
+    assert.match(await exits(0, ...run), /Machine a was turned off/);
     assert.deepEqual(switches(), originals);
   });
 
@@ -117,7 +117,7 @@ describe("a fault from a plugin", function () {
     const running = await healed.inForce();
     put(healed.outside, "a", "on-a");
     assert.equal((await running.ended).code, 0);
-    assert.match(await project(kill).exits(4, ...run), /not everything was back/);
+    assert.match(await project(kill).exits(4, ...run), /a east not seen to come back/);
   });
 
   it("without an undo can hit its targets one at a time", async () => {
