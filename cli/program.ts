@@ -14,7 +14,7 @@ class UsageError extends Error {
   readonly exitCode = 2;
 }
 
-/** Loads only the named command's declaration before parsing. The exit codes are in docs/reference/gate.md. */
+/** Loads only the named command's declaration before parsing. The exit codes are in docs/reference/exit-codes.md. */
 export async function runProgram(args: readonly string[]): Promise<number> {
   const [first, second] = args.filter((word) => !word.startsWith("-"));
   const named = first === "help" ? second : first;

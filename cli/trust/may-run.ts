@@ -21,7 +21,7 @@ export interface Unnamed {
 
 /**
  * Every environment that the user hasn't named passes here before its platform is contacted; see the table in
- * docs/background/safety.md.
+ * docs/reference/trust.md.
  * @throws ExpectedError saying how to allow it
  */
 export async function requireMayRun({

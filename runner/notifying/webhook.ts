@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import type { Message, Notice } from "./notice.ts";
 
-/** Signed JSON; `docs/reference/reports.md` tells receivers how to verify it. `sentMs` is signed too, to prevent replays. */
+/** Signed JSON; `docs/reference/notifications.md` tells receivers how to verify it. `sentMs` is signed too, to prevent replays. */
 export function webhookMessage(notice: Notice, secret: string, sentMs: number): Message {
   const body = JSON.stringify({ version: 1, ...notice });
   const timestamp = String(Math.floor(sentMs / 1_000));

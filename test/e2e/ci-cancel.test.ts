@@ -1,4 +1,4 @@
-// Each system's sequence is that of the table in docs/reference/gate.md. Instead of waiting for a grace period to run out, the
+// Each system's sequence is that of the table in docs/reference/ci.md. Instead of waiting for a grace period to run out, the
 // undo is held up until the system has done its worst.
 import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";

@@ -16,7 +16,7 @@ describe("drills from a test suite", () => {
   eachInLab((test) => ({ lab, runs } = test));
 
   it("run as the documentation shows it", async () => {
-    const [, example] = /```js\n([^]*?)```/.exec(textAt(root, "docs/reference/gate.md"))!;
+    const [, example] = /```js\n([^]*?)```/.exec(textAt(root, "docs/how-to/test-runner.md"))!;
     // Laid out as npm would install it, but with the source instead of the build.
     const library = join(runs.path, "node_modules/firedrill");
     mkdirSync(library, { recursive: true });

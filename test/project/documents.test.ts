@@ -107,9 +107,23 @@ describe("the documents", () => {
     });
   }
 
-  it("the README has a link to each page, and shows how a drill is run", () => {
-    const linked = linksOf("README.md").map(({ path }) => path);
-    assertEach(globSync("docs/*.md", { cwd: root }), (page) => linked.includes(page));
+  it("the index has a link to each page", () => {
+    const linked = linksOf("docs/README.md").map(({ path }) => path);
+    assertEach(globSync("docs/*/*.md", { cwd: root }), (page) => linked.includes(page));
+  });
+
+  it("the how-tos show files that load", async () => {
+    const first = (page: string): string => blocks(`docs/how-to/${page}.md`, "yaml")[0]!;
+    assert.equal(loadSuite(first("gate"), "shop.yaml").name, "shop");
+    assert.equal(loadGameday(first("gameday"), "gameday.yaml").drills!.length, 2);
+    const variables = { LEDGER_PASSWORD: "a-made-up-password", CLIENT_SECRET: "a-made-up-secret" };
+    for (const page of ["failover", "credentials", "teams"]) {
+      const { name } = await parseEnvironment(first(page), "staging.yaml", { variables, mask: createMask() });
+      assert.equal(name, "staging");
+    }
+  });
+
+  it("the README shows how a drill is run", () => {
     assert.match(blocks("README.md", "sh")[0]!, /^npm start .*\nnpm test /);
     assert.match(blocks("README.md", "sh")[1]!, /^npm install --global .*\nfiredrill run /m);
   });
@@ -134,7 +148,7 @@ describe("the documents", () => {
     assertEach(tests.flat(), (path) => existsSync(join(root, path)));
   });
 
-  for (const document of ["README.md", "docs/reference/drill-files.md"]) {
+  for (const document of ["README.md", "docs/how-to/write-a-drill.md", "docs/how-to/failover.md"]) {
     it(`${document} shows a drill that loads`, async () => {
       const drills = blocks(document, "yaml").filter(
         (block) => block.startsWith("name: ") && block.includes("faults:"),
@@ -154,8 +168,9 @@ describe("the documents", () => {
     assertEach(keys, (key) => new RegExp(`^ *(?:- )?${key}:`, "m").test(suite!));
   });
 
-  it("docs/reference/gate.md lists all exit codes, the worst first", () => {
-    const listed = [...read("docs/reference/gate.md").matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
+  it("docs/reference/exit-codes.md lists all exit codes, the worst first", () => {
+    const [common = ""] = read("docs/reference/exit-codes.md").split("\n## ");
+    const listed = [...common.matchAll(/^\| (\d+) \|/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       listed.toSorted((a, b) => a - b),
       Object.values(exitCodes),
@@ -224,9 +239,9 @@ describe("the documents", () => {
     assert.equal(environmentSchema.parse(parse(environment!)).name, "staging");
   });
 
-  it("docs/reference/gameday.md shows a schedule that is accepted", () => {
-    const [gameday] = blocks("docs/reference/gameday.md", "yaml");
-    const { schedule } = loadGameday(gameday!, "docs/reference/gameday.md");
+  it("docs/how-to/gameday.md shows a schedule that is accepted", () => {
+    const [, gameday] = blocks("docs/how-to/gameday.md", "yaml");
+    const { schedule } = loadGameday(gameday!, "docs/how-to/gameday.md");
     assert.equal(schedule!.length, 2);
   });
 
@@ -237,21 +252,21 @@ describe("the documents", () => {
     assert.equal(environmentSchema.parse(parse(policy!)).name, "production");
   });
 
-  it("docs/reference/reports.md shows valid settings, and a signature check that works", async () => {
-    const [settings] = blocks("docs/reference/reports.md", "yaml");
+  it("docs/reference/notifications.md shows valid settings, and a signature check that works", async () => {
+    const [settings] = blocks("docs/reference/notifications.md", "yaml");
     const variables = { ON_CALL_SECRET: "a-secret-of-those-on-call", SLACK_GAME_DAYS: "T0000/B0000/XXXX" };
     const { notify } = await parseEnvironment(`name: staging\n${settings}`, "staging.yaml", {
       variables,
       mask: createMask(),
     });
     assert.deepEqual(notify?.slack["game-days"]?.on, ["abort", "verdict", "broken"]);
-    const [code] = blocks("docs/reference/reports.md", "js");
+    const [code] = blocks("docs/reference/notifications.md", "js");
     const { isFromFiredrill } = (await import(
       `data:text/javascript,${encodeURIComponent(`${code}export { isFromFiredrill };`)}`
     )) as {
       isFromFiredrill(headers: object, body: Buffer, secret: string, nowSeconds?: number): boolean;
     };
-    const notice = JSON.parse(blocks("docs/reference/reports.md", "json")[0]!) as Notice;
+    const notice = JSON.parse(blocks("docs/reference/notifications.md", "json")[0]!) as Notice;
     const { headers, body } = webhookMessage(notice, variables.ON_CALL_SECRET, 1_000_000);
     const verify = (text: string, secret: string, nowSeconds: number): boolean =>
       isFromFiredrill(headers, Buffer.from(text), secret, nowSeconds);

@@ -20,7 +20,7 @@ export const paymentsApi = (mode: "redis" | "redis-wait" | "galera"): Files => (
 
 /** The first drill of the manual's page on failover, for this API, with these keys added or replaced. */
 export function lostPayments(fault: object = {}, recovery: object = {}): object {
-  const [, text] = /```yaml\n([^]*?)```/.exec(textAt(root, "docs/reference/failover.md"))!;
+  const [, text] = /```yaml\n(name: lost-payments[^]*?)```/.exec(textAt(root, "docs/how-to/failover.md"))!;
   const drill = parse(text!.replaceAll("http://api/payments", paymentsUrl)) as {
     probes: { pay: object };
     faults: [object];

@@ -194,7 +194,7 @@ describe("a plugin", function () {
       },
     };
     const { check, failures } = await open(
-      textAt(root, "docs/how-to/plugins.md").split("```ts\n")[2]!.split("```")[0]!,
+      textAt(root, "docs/reference/plugins.md").split("```ts\n")[1]!.split("```")[0]!,
       {
         spec,
         sections,

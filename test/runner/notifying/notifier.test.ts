@@ -173,7 +173,7 @@ describe("notifications", () => {
     );
   });
 
-  it("are signed as docs/reference/reports.md describes", async () => {
+  it("are signed as docs/reference/notifications.md describes", async () => {
     const { sent } = await told(story(), fine);
     const { headers, body } = sent.find(({ url }) => url.includes("ops"))!.message;
     const timestamp = headers["x-firedrill-timestamp"]!;

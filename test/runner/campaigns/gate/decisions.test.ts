@@ -6,7 +6,7 @@ import { calledForBy, checkPaths, parseShard, shardOf, taggedWith } from "../../
 import { gateDrill } from "./sample-gate.ts";
 
 describe("the exit code of a gate", () => {
-  it("is the worst of all, as docs/reference/gate.md orders them", () => {
+  it("is the worst of all, as docs/reference/exit-codes.md orders them", () => {
     const worstFirst = [6, 130, 1, 7, 5, 4, 3, 2, 0];
     assert.deepEqual(
       [...worstFirst].sort((a, b) => a - b),
