@@ -3,6 +3,7 @@ import { sentenceLines } from "../../reports/words/columns.ts";
 import { lineTeller, phaseLine, stamped, turnLine, type Turn } from "../../reports/words/live.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import { hashedLines, type Entry } from "../../runner/journal/index.ts";
+import { loadColours } from "../terminal/colours.ts";
 import { isPlainTerminal } from "../terminal/output.ts";
 import { drawBoard } from "./board.ts";
 import { follow, newProgress, outlookOf, type Progress } from "./progress.ts";
@@ -89,7 +90,7 @@ async function board(
   progress: Progress,
   linesOf: (entry: Entry) => string[],
 ): Promise<LiveOutput> {
-  const [{ createLogUpdate }, { default: chalk }] = await Promise.all([import("log-update"), import("chalk")]);
+  const [{ createLogUpdate }, chalk] = await Promise.all([import("log-update"), loadColours()]);
   const update = createLogUpdate(out);
   let lastEntry = { runMs: 0, heardMs: performance.now() };
   const log: string[] = [];

@@ -5,6 +5,7 @@ import { loadFormats, type Style } from "../../reports/format.ts";
 import { inWords } from "../../reports/words/report.ts";
 import { ExpectedError, hasCode, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import { judgeRun, reportSchema, type JudgedRun } from "../../runner/judging/index.ts";
+import { loadColours } from "../terminal/colours.ts";
 import { terminalColumns } from "../terminal/output.ts";
 
 export async function reportOf(
@@ -91,7 +92,7 @@ export async function fullText(run: JudgedRun, out: NodeJS.WriteStream, paths: r
 export async function styleFor(out: NodeJS.WriteStream): Promise<Style | undefined> {
   if (!out.isTTY) return undefined;
   const columns = terminalColumns(out);
-  const { default: chalk } = await import("chalk");
+  const chalk = await loadColours();
   return {
     held: (text) => chalk.green(text),
     broken: (text) => chalk.red(text),
