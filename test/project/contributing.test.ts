@@ -8,7 +8,8 @@ import { checkoutWithExamples, guide } from "./guide-examples.ts";
 
 describe("the guide in CONTRIBUTING.md", () => {
   it("lists the rooms from the bottom up, as their doors describe them", () => {
-    const rows = [...guide.matchAll(/^\| `([a-z-]+)` \| (.*) \|$/gm)].map(([, room, has]) => [room, has]);
+    const [table] = /^\| room \|.*?\n\n/ms.exec(guide)!;
+    const rows = [...table.matchAll(/^\| `([a-z-]+)` \| (.*) \|$/gm)].map(([, room, has]) => [room, has]);
     const doors = ROOMS.map((room) => {
       const [, comment = ""] = /^\/\*\*(.*?)\*\//s.exec(textAt(root, "runner", room, "index.ts"))!;
       return [room, /^.*?\.(?= |$)/.exec(comment.replaceAll(/\s+(\* )?/g, " ").trim())![0]];
