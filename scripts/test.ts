@@ -8,7 +8,7 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Note } from "../test/notes.ts";
-import { filesOf, root, shards, shardsNamed, type Step } from "./test/shards.ts";
+import { filesOf, root, shards, shardsNamed, stagesOf, type Step } from "./test/shards.ts";
 import { runStep } from "./test/steps.ts";
 import { heading, summary, type FinishedStep } from "./test/summary.ts";
 
@@ -55,13 +55,10 @@ async function runShards(names: readonly string[], folder: string): Promise<bool
   const finished: FinishedStep[] = [];
   const notes: Note[] = [];
   for (const name of names) {
-    const { stages, sampled, untested = [] } = shards[name]!;
+    const { sampled, untested = [] } = shards[name]!;
     const env = { ...process.env, FIREDRILL_TEST_NOTES: notesFile, ...(sampled ? {} : { FIREDRILL_TEST_ALL: "1" }) };
     notes.push(...untested.map((text) => ({ type: "untested" as const, text })));
-    for (const stage of stages) {
-      const steps = [stage].flat().map((step) => ({ ...step, title: `${name}: ${step.title}` }));
-      finished.push(...(await runStage(steps, env, folder)));
-    }
+    for (const steps of stagesOf(name)) finished.push(...(await runStage(steps, env, folder)));
   }
   for (const line of readFileSync(notesFile, "utf8").split("\n")) if (line) notes.push(JSON.parse(line) as Note);
   console.log(summary(finished, notes, performance.now() - startedAt));

@@ -2,26 +2,50 @@ import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 
-/** Polls until there is an answer. The deadline is generous, as nothing is measured here. */
-export async function eventually<T>(
-  what: string,
-  ask: () => Promise<T | undefined | false> | T | undefined | false,
-  withinMs = 20_000,
-): Promise<T> {
-  const deadline = performance.now() + withinMs;
-  for (;;) {
-    const answer = await ask();
-    if (answer !== undefined && answer !== false) return answer;
-    if (performance.now() > deadline) throw new Error(`waited ${withinMs / 1000} s for: ${what}`);
-    await wait(5);
+export type Ask<T> = () => Promise<T | undefined | false> | T | undefined | false;
+
+interface Polling {
+  /** Generous, as nothing is measured here. Keep it below the test's timeout, which says nothing of what was awaited. */
+  readonly withinMs?: number;
+  readonly everyMs?: number;
+  /** Asks again after an error, as while a server starts. */
+  readonly retryErrors?: boolean;
+  /** The state to add to a timeout's message. */
+  readonly show?: () => Promise<string> | string;
+}
+
+/** For real servers and whole runs, on a busy machine. */
+export const patiently = { withinMs: 120_000, everyMs: 50 } satisfies Polling;
+
+/**
+ * Polls until there is an answer.
+ * @param polling a number stands for `withinMs`
+ */
+export async function eventually<T>(what: string, ask: Ask<T>, polling: Polling | number = {}): Promise<T> {
+  const options: Polling = typeof polling === "number" ? { withinMs: polling } : polling;
+  const { withinMs = 20_000, everyMs = 5, retryErrors = false, show } = options;
+  for (const deadline = performance.now() + withinMs; ; await wait(everyMs)) {
+    let lastError = "";
+    try {
+      const answer = await ask();
+      if (answer !== undefined && answer !== false) return answer;
+    } catch (error) {
+      if (!retryErrors) throw error;
+      lastError = String(error);
+    }
+    if (performance.now() > deadline)
+      throw new Error(
+        [`waited ${withinMs / 1000} s for: ${what}`, lastError, await show?.()].filter(Boolean).join("\n"),
+      );
   }
 }
 
 /** Polls a state until it is the expected one, and fails with the difference if it isn't in time. */
 export async function settlesAt(expected: unknown, read: () => Promise<unknown>, withinMs = 20_000): Promise<void> {
-  const deadline = performance.now() + withinMs;
-  for (; ; await wait(200)) {
-    const now = await read();
-    if (isDeepStrictEqual(now, expected) || performance.now() > deadline) return assert.deepEqual(now, expected);
-  }
+  let actual: unknown;
+  await eventually("the expected state", async () => isDeepStrictEqual((actual = await read()), expected), {
+    withinMs,
+    everyMs: 200,
+    show: () => new assert.AssertionError({ actual, expected, operator: "deepStrictEqual" }).message,
+  });
 }

@@ -1,5 +1,7 @@
 // Folders, variables and servers that last as long as a test. What a `before` hook sets up lasts until the tests end.
 import { execFileSync } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
@@ -72,10 +74,28 @@ export async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** A port that was free a moment ago. */
+/** Below the ephemeral range, from which the kernel could give a port to any socket before its server has started. */
+const portRange = { from: 15_000, size: 8_000 };
+
+/**
+ * A loopback port that nothing listens on, and that no other test gets while this process lives. It is reserved by
+ * holding a UDP port above the range.
+ */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  const port = await listen(server);
-  await once(server.close(), "close");
-  return port;
+  for (;;) {
+    const port = portRange.from + randomInt(portRange.size);
+    const reservation = createSocket("udp4").unref();
+    try {
+      await once(reservation.bind(port + portRange.size, "127.0.0.1"), "listening");
+      const server = createServer().listen(port, "127.0.0.1");
+      await once(server, "listening");
+      await once(server.close(), "close");
+      return port;
+    } catch (error) {
+      reservation.close();
+      if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+    }
+  }
 }
+
+export const freePorts = (count: number): Promise<number[]> => Promise.all(Array.from({ length: count }, freePort));

@@ -5,6 +5,13 @@ import { faultCoverage } from "../../test/fault-coverage.ts";
 
 export const root = join(import.meta.dirname, "../..");
 
+/**
+ * Ends the title of a test or a suite.
+ * - `@nightly`: too slow for every change. Sampled shards leave it out.
+ * - `@linux`: a unit test that needs Linux, root, or a program that POSIX doesn't have. `unit` leaves it out.
+ */
+export type Tag = "@nightly" | "@linux";
+
 /** One run of mocha. */
 export interface TestStep {
   readonly title: string;
@@ -13,6 +20,7 @@ export interface TestStep {
   readonly jobs?: number;
   /** Parts of the titles of the tests to run, each of which must pass. Default: all tests. */
   readonly only?: readonly string[];
+  readonly without?: readonly Tag[];
   /** For tests that only need CPU time, and may take what the others leave. */
   readonly lowPriority?: boolean;
   readonly kubernetes?: Release;
@@ -29,7 +37,7 @@ export type Step = TestStep | ScriptStep;
 
 export interface Shard {
   readonly description: string;
-  /** Runs only a sample of each long table: see `test/e2e/sample.ts`. */
+  /** Runs only a sample of each long table (`test/e2e/sample.ts`), and no `@nightly` tests. */
   readonly sampled?: boolean;
   /** These run in turn. The steps of an inner list run at the same time. */
   readonly stages: readonly (Step | readonly Step[])[];
@@ -309,3 +317,15 @@ export function shardsNamed(name: string): string[] {
 
 export const filesOf = ({ stages }: Shard): string[] =>
   stages.flat().flatMap((step) => ("files" in step ? step.files : []));
+
+/** The stages of a shard as they are run. */
+export function stagesOf(name: string): Step[][] {
+  const { stages, sampled } = shards[name]!;
+  return stages.map((stage) =>
+    [stage].flat().map((step) => ({
+      ...step,
+      title: `${name}: ${step.title}`,
+      ...(sampled && "files" in step && { without: ["@nightly" as const, ...(step.without ?? [])] }),
+    })),
+  );
+}

@@ -62,10 +62,11 @@ async function runTests(step: TestStep, options: StepOptions): Promise<Result> {
   if (result.failures.length > 0) return result;
   const missing = (step.only ?? []).filter((part) => !result.passed.some((title) => title.includes(part)));
   if (missing.length > 0) return { ...result, failures: missing.map((part) => `no test is named “${part}”`) };
+  if (result.passed.length === 0) return failure(`${step.title}: no test ran`);
   return ok ? result : { ...result, failures: [`${step.title}: mocha failed outside of any test`] };
 }
 
-function mochaCommand({ files, jobs = 1, only, lowPriority }: TestStep, resultFile: string): string[] {
+function mochaCommand({ files, jobs = 1, only, without = [], lowPriority }: TestStep, resultFile: string): string[] {
   const seconds = Math.max(...files.map((file) => timeoutSeconds[dirname(file)] ?? 0));
   const pattern = only?.map((part) => part.replaceAll(/[$()*+./?[\\\]^{|}]/g, String.raw`\$&`)).join("|");
   return [
@@ -76,8 +77,9 @@ function mochaCommand({ files, jobs = 1, only, lowPriority }: TestStep, resultFi
     // No colours in logs: mocha would turn them on in any CI it knows.
     ...(process.stdout.isTTY ? [] : ["--no-color"]),
     ...(seconds > 0 ? [`--timeout=${seconds}s`, "--slow=20s"] : []),
-    ...(jobs > 1 ? ["--parallel", `--jobs=${jobs}`] : []),
-    ...(pattern === undefined ? [] : [`--grep=/${pattern}/`]),
+    // Each worker would fail a file whose tests are all left out.
+    ...(jobs > 1 ? ["--parallel", "--no-fail-zero", `--jobs=${jobs}`] : []),
+    `--grep=/^${without.map((tag) => `(?![^]*${tag})`).join("")}[^]*(${pattern ?? ""})/`,
     ...files,
   ];
 }

@@ -8,6 +8,7 @@ import { startServer, type TestServer } from "../runner/platform/http/server.ts"
 import { put, tempFolder } from "../scratch.ts";
 import { expectExit, RunsFolder } from "./firedrill.ts";
 import { startLocalPrometheus, type LocalPrometheus } from "./local-prometheus.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 describe("alerts of a real Prometheus", function () {
   this.timeout("3m");
@@ -29,7 +30,11 @@ describe("alerts of a real Prometheus", function () {
       { alert: "ShopDown", expr, for: "2s", labels: { severity: "page" } },
       { alert: "TooPatient", expr, for: "1h" },
     ]);
-    while (!(await curl("query?query=shop_open")).includes("scraped")) await realClock.sleep(200);
+    await eventually(
+      "the first scrape",
+      async () => (await curl("query?query=shop_open")).includes("scraped"),
+      patiently,
+    );
   });
   beforeEach(() => (runs = new RunsFolder()));
   afterEach(() => runs.remove());

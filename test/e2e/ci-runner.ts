@@ -3,7 +3,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
-import { eventually } from "../eventually.ts";
+import { eventually, patiently } from "../eventually.ts";
 import { afterTest, gitIn, listen, put, tempFolder, textAt } from "../scratch.ts";
 import { collect, main, type Running } from "./firedrill.ts";
 
@@ -155,8 +155,10 @@ export async function until(step: Running, what: string, holds: () => boolean): 
     ({ stdout, stderr }) => (output = stdout + stderr),
     (error: unknown) => (output = String(error)),
   );
-  while (!holds()) {
+  const ask = (): boolean => {
+    if (holds()) return true;
     if (output !== undefined) throw new Error(`the step ended before ${what}:\n${output}`);
-    await new Promise((resolve) => void setTimeout(resolve, 100));
-  }
+    return false;
+  };
+  await eventually(what, ask, patiently);
 }

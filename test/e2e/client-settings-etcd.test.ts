@@ -4,12 +4,12 @@ import { realClock } from "../../runner/core/index.ts";
 import { libraryAt } from "../../runner/platform/etcd/library.ts";
 import { encodePut, openGrpcSession } from "../../runner/platform/etcd/session.ts";
 import { eventually, settlesAt } from "../eventually.ts";
-import { afterTest, put, setVariable, tempFolder } from "../scratch.ts";
+import { afterTest, put, setVariable, tempFolder, freePorts } from "../scratch.ts";
 import { worldFor } from "../world.ts";
 import { createAuthority } from "./certificates.ts";
 import { openWire } from "./cut-connections.ts";
 import { someEtcds } from "./etcds.ts";
-import { freePorts, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 const patientMs = 10_000;
 

@@ -5,10 +5,10 @@ import { loadKinds, type ProbeContext } from "../../runner/kinds/index.ts";
 import { connectDns } from "../../runner/platform/dns/client.ts";
 import { eventually, settlesAt } from "../eventually.ts";
 import { openSender, resultOf, withLogin } from "../runner/platform/http/sending.ts";
-import { afterTest, put, root, setVariable, tempFolder, textAt } from "../scratch.ts";
+import { afterTest, put, root, setVariable, tempFolder, textAt, freePorts } from "../scratch.ts";
 import { worldFor } from "../world.ts";
 import { createAuthority } from "./certificates.ts";
-import { freePorts, pauseProcess } from "./local-etcd.ts";
+import { pauseProcess } from "./local-etcd.ts";
 import { serve } from "./store-servers.ts";
 
 const { probes } = await loadKinds();

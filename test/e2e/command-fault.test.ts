@@ -2,12 +2,11 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { exitCodes } from "../../runner/core/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
 import { tempFolder, put, textAt, listen } from "../scratch.ts";
 import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from "./firedrill.ts";
-import { eventually } from "../eventually.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** A service that is down while a file exists, and an environment whose command creates that file. */
 describe("a drill that runs a command from the environment file", function () {
@@ -128,7 +127,7 @@ recovery: { timeout: 1m, stableFor: 1s }
 
   it("undoes a command whose script changed during the fault, and reports the change", async () => {
     const running = start("down");
-    while (!isDown()) await wait(20);
+    await eventually("the outage", () => isDown(), patiently);
     appendFileSync(join(folder, "down.sh"), "# edited\n");
     await running.ended;
     assert.equal(
@@ -140,7 +139,7 @@ recovery: { timeout: 1m, stableFor: 1s }
 
   it("is undone by the watchdog, or by its replacement, when firedrill is killed mid-command", async () => {
     const running = start("slowly-down");
-    while (!isDown()) await wait(50);
+    await eventually("the outage", () => isDown(), patiently);
     const { pid } = running.child;
     const watchdog = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")
       .trim()
@@ -148,9 +147,13 @@ recovery: { timeout: 1m, stableFor: 1s }
       .find((child) => readFileSync(`/proc/${child}/cmdline`, "utf8").includes("\0watchdog\0"));
     process.kill(Number(watchdog), "SIGKILL");
     const journal = join(runs.newest(), "journal.ndjson");
-    while (!/the watchdog is gone: .*; starting a new one/.test(readFileSync(journal, "utf8"))) await wait(100);
+    await eventually(
+      "a new watchdog",
+      () => /the watchdog is gone: .*; starting a new one/.test(readFileSync(journal, "utf8")),
+      patiently,
+    );
     running.child.kill("SIGKILL");
-    while (isDown()) await wait(50);
+    await eventually("the undo", () => !isDown(), patiently);
     await running.ended;
     // The watchdog is still writing the journal, and holds the lock until it is done.
     await eventually(
@@ -161,7 +164,7 @@ recovery: { timeout: 1m, stableFor: 1s }
 
   it("makes a sweep from another machine, which has no check to see it by, call for a human and block the next drill", async () => {
     const running = start("slowly-down", "--no-watchdog");
-    while (!isDown()) await wait(50);
+    await eventually("the outage", () => isDown(), patiently);
     running.child.kill("SIGKILL");
     await running.ended;
     const sweep = ["recover", "--sweep", "--env", join(folder, "environment.yaml"), "--out", join(folder, "others")];

@@ -10,7 +10,6 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { put, setVariable, tempFolder, textAt } from "../scratch.ts";
 import { expectExit, RunsFolder } from "./firedrill.ts";
 import { expectAnswer } from "./in-process.ts";
-import { all } from "./sample.ts";
 
 /** How long the service stays down after its fault, like callers with stale addresses. */
 const lingersMs = 1_500;
@@ -97,8 +96,6 @@ commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e
     );
   });
 
-  if (!all) return;
-
   const listing = (head: string): string =>
     put(folder, "list.yaml", `name: list\ntitle: List\n${head}drills: [{ drill: drill.yaml, undoEarly: false }]`);
   const callers = {
@@ -107,7 +104,7 @@ commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e
     "the library": () => runDrill(join(folder, "drill.yaml"), { environment: env, out: runs.path, undoEarly: false }),
   };
   for (const [who, call] of Object.entries(callers))
-    it(`goes on if ${who} says so`, async () => {
+    it(`goes on if ${who} says so @nightly`, async () => {
       drill("3s");
       await call();
       const [file] = globSync("**/*-outage-*/report.json", { cwd: runs.path });

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
+import { eventually, patiently } from "../eventually.ts";
 
 /** Writes and flushes a file on each HTTP request, and answers with the times in ms, or the error code. */
 const program = `
@@ -54,7 +54,7 @@ export class DiskUser {
   }
 
   async until(isLike: (answer: DiskAnswer) => boolean): Promise<void> {
-    while (!isLike(await this.ask())) await wait(50);
+    await eventually("the disk's expected answer", async () => isLike(await this.ask()), patiently);
   }
 
   /** The tracer of each thread. */

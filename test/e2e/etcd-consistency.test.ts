@@ -16,6 +16,7 @@ import { worldFor } from "../world.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import type { ProbeContext } from "../../runner/kinds/index.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const timeoutMs = 2_000;
 /** For the test's own requests. */
@@ -127,27 +128,22 @@ for (const { name, program } of someEtcds)
 
 /** Waits until the clients of the second member have had this many answers. */
 async function untilAnswered(path: string, count: number): Promise<void> {
-  const deadline = Date.now() + 60_000;
   const answered = (): number =>
     readFileSync(path, "utf8")
       .split("\n")
       .filter((line) => /^\{"c":[14],/.test(line) && !line.includes('"is":')).length;
-  while (answered() < count) {
-    assert.ok(Date.now() < deadline, `${answered()} answers`);
-    await sleep(200);
-  }
+  await eventually(`${count} answers`, () => answered() >= count, { ...patiently, everyMs: 200 });
 }
 
 /** Uses etcd's JSON gateway, and waits for a leader: members were just killed and paused. */
 async function post(endpoint: string, call: string, body: object): Promise<unknown> {
-  const deadline = Date.now() + 60_000;
-  for (;;) {
+  const ask = async (): Promise<unknown> => {
     const answer = await fetch(`${endpoint}/v3/kv/${call}`, { method: "POST", body: JSON.stringify(body) });
     const said = await answer.text();
-    if (answer.status === 200) return JSON.parse(said);
-    assert.ok(Date.now() < deadline, `${answer.status}: ${said}`);
-    await sleep(200);
-  }
+    assert.equal(answer.status, 200, said);
+    return JSON.parse(said);
+  };
+  return eventually(`etcd to accept a ${call}`, ask, { ...patiently, retryErrors: true });
 }
 
 /**

@@ -12,6 +12,7 @@ import { etcds, someEtcds } from "./etcds.ts";
 import { expectEnded, firedrill, RunsFolder, startFiredrill } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { worldOf } from "../runner/platform/worlds.ts";
+import { eventually } from "../eventually.ts";
 
 const password = "correct horse battery staple";
 
@@ -194,15 +195,15 @@ for (const { name, program, etcdctl: client } of someEtcds)
       const fleet = await worldOf({
         etcd: { endpoints: etcd.endpoints, clusterId: "0", username: "root", password },
       }).etcd();
-      const until = async (what: string, holds: (leaders: (string | undefined)[]) => boolean): Promise<void> => {
-        const deadline = Date.now() + 60_000;
-        for (;;) {
-          const answers = await fleet.statuses(1_000, 1_000);
-          if (holds(answers.map((answer) => (answer instanceof EtcdFailure ? "silent" : (answer.leader ?? "none")))))
-            return;
-          assert.ok(Date.now() < deadline, `${what}: ${JSON.stringify(answers)}`);
-        }
-      };
+      const leaderOfEach = async () =>
+        (await fleet.statuses(1_000, 1_000)).map((answer) =>
+          answer instanceof EtcdFailure ? "silent" : (answer.leader ?? "none"),
+        );
+      const until = (what: string, holds: (leaders: (string | undefined)[]) => boolean) =>
+        eventually(what, async () => holds(await leaderOfEach()), {
+          withinMs: 60_000,
+          show: async () => String(await leaderOfEach()),
+        });
       try {
         await until("all answer", (leaders) => leaders.every((leader) => !["silent", "none"].includes(leader!)));
         await Promise.all([etcd.kill(0), etcd.kill(1)]);

@@ -10,11 +10,11 @@ import { createMask, realClock as clock } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { EtcdVoters } from "../../runner/probes/etcd/members/voters.ts";
-import { tempFolder, put } from "../scratch.ts";
+import { tempFolder, put, freePorts } from "../scratch.ts";
 import { writeCertificates } from "./certificates.ts";
 import { someEtcds } from "./etcds.ts";
 import { firedrill } from "./firedrill.ts";
-import { freePorts, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 for (const { name, program, etcdctl } of someEtcds)
   describe(`${name} with TLS, at an IPv6 address`, () => {

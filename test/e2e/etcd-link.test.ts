@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { connectEtcd, type EtcdFleet } from "../../runner/platform/etcd/client.ts";
 import { createMask, realClock as clock } from "../../runner/core/index.ts";
 import { someEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { eventually } from "../eventually.ts";
 
 for (const { name, program } of someEtcds)
   describe(`the connection to a member of ${name}`, () => {
@@ -35,13 +35,11 @@ for (const { name, program } of someEtcds)
     const memberId = async (timeoutMs = 20_000): Promise<string> => (await member().status(timeoutMs)).memberId;
 
     async function untilAnswered(accept: (id: string) => boolean): Promise<void> {
-      const deadline = Date.now() + 40_000;
-      for (;;) {
-        const [answer] = await Promise.allSettled([memberId(1000)]);
-        if (answer.status === "fulfilled" && accept(answer.value)) return;
-        assert.ok(Date.now() < deadline, "no such answer in time");
-        await sleep(20);
-      }
+      await eventually("the expected member to answer", async () => accept(await memberId(1000)), {
+        withinMs: 40_000,
+        everyMs: 20,
+        retryErrors: true,
+      });
     }
 
     it("follows a member to its new address while the old connection hangs", async () => {
@@ -114,24 +112,22 @@ for (const { name, program } of someEtcds)
           () => true,
           () => false,
         );
-      const until = async (is: () => boolean | Promise<boolean>): Promise<void> => {
-        const deadline = Date.now() + 40_000;
-        while (!(await is())) {
-          assert.ok(Date.now() < deadline, JSON.stringify(one!.knocks!()));
-          await answers();
-          await sleep(20);
-        }
-      };
+      const askUntil = (what: string, is: () => boolean | Promise<boolean>) =>
+        eventually(what, async () => (await is()) || answers().then(() => false), {
+          withinMs: 40_000,
+          everyMs: 20,
+          show: () => JSON.stringify(one!.knocks!()),
+        });
       try {
         await one!.status(10_000);
         await Promise.all([0, 1, 2].map((member) => three.kill(member)));
-        await until(() => one!.knocks!().shutMs !== undefined);
+        await askUntil("a closed port", () => one!.knocks!().shutMs !== undefined);
         three.start(0);
-        await until(() => one!.knocks!().openMs !== undefined);
+        await askUntil("an open port", () => one!.knocks!().openMs !== undefined);
         const { shutMs, openMs } = one!.knocks!();
         assert.ok(shutMs! < openMs!);
         three.start(1);
-        await until(answers);
+        await askUntil("an answer", answers);
       } finally {
         await own.close();
         await three.close();

@@ -89,25 +89,28 @@ for (const { name, program } of someEtcds)
     const watchMembers = () =>
       watch("members", (context) => etcdMembers.open({ kind: "etcd-members", behind: 50 }, context), 100);
 
-    const until = (what: string, holds: () => boolean | Promise<boolean>) => eventually(what, holds, waitMs);
-
     /** Waits until each stream's newest answers have this value, and returns the newest reason. */
     async function untilSteadily(answers: readonly Answer[], value: Answer["value"]): Promise<string | undefined> {
       const from = answers.length;
-      await until(
+      await eventually(
         `${value} answers`,
         () => answers.length > from + 5 && answers.slice(-5).every((answer) => answer.value === value),
+        waitMs,
       );
       return answers.at(-1)?.why;
     }
 
     async function leaderIndex(): Promise<number> {
       let found = -1;
-      await until("a leader", async () => {
-        const all = await Promise.allSettled(fleet.members.map((member) => member.status(1000)));
-        found = all.findIndex((one) => one.status === "fulfilled" && one.value.leader === one.value.memberId);
-        return found >= 0;
-      });
+      await eventually(
+        "a leader",
+        async () => {
+          const all = await Promise.allSettled(fleet.members.map((member) => member.status(1000)));
+          found = all.findIndex((one) => one.status === "fulfilled" && one.value.leader === one.value.memberId);
+          return found >= 0;
+        },
+        waitMs,
+      );
       return found;
     }
 
@@ -135,7 +138,7 @@ for (const { name, program } of someEtcds)
       assert.equal(await untilSteadily(members, "bad"), `down: ${name}`);
       await untilSteadily(writes, "good");
       await untilSteadily(quorum, "good");
-      await until("a write at the second try", () => writes.some(({ detail }) => detail?.["tries"] === 2));
+      await eventually("a write at the second try", () => writes.some(({ detail }) => detail?.["tries"] === 2), waitMs);
       etcd.start(follower);
       await untilSteadily(members, "good");
       const states = milestones
@@ -149,7 +152,7 @@ for (const { name, program } of someEtcds)
       await untilSteadily(quorum, "good");
       const leader = await leaderIndex();
       await etcd.kill(leader);
-      await until("no leader", () => milestones.some(({ state }) => state === "none"));
+      await eventually("no leader", () => milestones.some(({ state }) => state === "none"), waitMs);
       await untilSteadily(quorum, "good");
       const told = milestones.filter(({ facet }) => facet === "leader");
       const [first, last] = [told[0]!, told.at(-1)!];
@@ -158,10 +161,13 @@ for (const { name, program } of someEtcds)
       assert.ok(Number(last.detail?.["term"]) > Number(first.detail?.["term"]));
       for (const { notYet, seen } of told.slice(1)) assert.ok(notYet !== null && notYet <= seen);
       etcd.start(leader);
-      await until("the member is back", async () =>
-        (await Promise.allSettled(fleet.members.map((one) => one.status(500)))).every(
-          (one) => one.status === "fulfilled",
-        ),
+      await eventually(
+        "the member is back",
+        async () =>
+          (await Promise.allSettled(fleet.members.map((one) => one.status(500)))).every(
+            (one) => one.status === "fulfilled",
+          ),
+        waitMs,
       );
     });
 

@@ -6,8 +6,9 @@ import { connect, takeInventory } from "../../runner/platform/index.ts";
 import { eventually } from "../eventually.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { outerEtcds } from "./etcds.ts";
-import { freePorts, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { pathWithTools } from "../toolsets.ts";
+import { freePorts } from "../scratch.ts";
 
 const { faults } = await loadKinds();
 

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { realClock } from "../../runner/core/clock.ts";
 import etcdSpace from "../../runner/faults/etcd/etcd-space/etcd-space.ts";
 import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
@@ -15,6 +14,7 @@ import { someEtcds } from "./etcds.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { retryAfterStall } from "./retry.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** Whether a member accepts a write, or why not. */
 async function write(endpoint: string, bytes = 1): Promise<string> {
@@ -59,7 +59,11 @@ for (const { name, program } of someEtcds)
       assert.deepEqual(await writes(), [full, full, full]);
       for (const member of [0, 1, 2]) await etcd.kill(member);
       for (const member of [0, 1, 2]) etcd.start(member);
-      while (!(await seen()).endsWith("at 3 of 3 endpoints")) await wait(100);
+      await eventually(
+        "the alarm on every member",
+        async () => (await seen()).endsWith("at 3 of 3 endpoints"),
+        patiently,
+      );
       await one.undo(plan);
       assert.deepEqual(await writes(), ["taken", "taken", "taken"]);
       assert.match(await one.undo(plan), /^nothing to undo/);
@@ -68,7 +72,11 @@ for (const { name, program } of someEtcds)
     it("keeps and reports the alarm of a member that really runs out of space meanwhile", async () => {
       const fleet = await world.etcd();
       // As before each injection: this detects broken connections to restarted members.
-      while ((await fleet.statuses(10_000, 10_000)).some((status) => status instanceof EtcdFailure)) await wait(50);
+      await eventually(
+        "every member to answer",
+        async () => !(await fleet.statuses(10_000, 10_000)).some((status) => status instanceof EtcdFailure),
+        patiently,
+      );
       const plan = await one.plan();
       await one.inject(plan);
       assert.equal(await write(etcd.endpoints[1]!, quota), full);
@@ -139,7 +147,7 @@ describe("an etcd that firedrill makes refuse writes", function () {
 
   it("is restored by the watchdog when firedrill is killed", async () => {
     await killed();
-    while ((await write(etcd.endpoints[0]!)) !== "taken") await wait(100);
+    await eventually("a successful write", async () => (await write(etcd.endpoints[0]!)) === "taken", patiently);
   });
 
   it("is restored by a sweep when the watchdog and the journal are gone", async () => {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { createHash, createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { JetStreamManager } from "@nats-io/jetstream";
 import { credsAuthenticator, type ConnectionOptions } from "@nats-io/transport-node";
 import { realClock as clock } from "../../runner/core/clock.ts";
@@ -13,6 +12,7 @@ import { writeCertificates } from "./certificates.ts";
 import { startMockKafka } from "./local-kafka.ts";
 import { makeStream, startLocalNats } from "./local-nats.ts";
 import { writeAccounts } from "./nats-accounts.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const folder = tempFolder();
 await writeCertificates(folder, ["127.0.0.1", "localhost"]);
@@ -40,7 +40,7 @@ describe("an event log with authentication", () => {
       texts.map((text, n) => new Promise((resolve) => log.publish({ topic, key: `${n}`, text }, resolve))),
     );
     assert.deepEqual(new Set(answers), new Set([undefined]));
-    while (arrived.length < texts.length) await sleep(20);
+    await eventually("all events", () => arrived.length >= texts.length, patiently);
     assert.deepEqual(arrived.toSorted(), texts.toSorted());
     await reader.stop();
     await world.close();

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { AckPolicy, type JetStreamManager } from "@nats-io/jetstream";
 import { realClock as clock } from "../../runner/core/clock.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
@@ -11,6 +10,7 @@ import { failedIn, type RequestWindow } from "../../runner/platform/http/request
 import events from "../../runner/probes/data/events/events.ts";
 import { worldFor } from "../world.ts";
 import { makeStream, startLocalNats, type LocalNats } from "./local-nats.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const everything = { fromMs: -Infinity, toMs: Infinity };
 
@@ -56,22 +56,28 @@ describe("events on a real three-server NATS cluster", () => {
       record: (window) => void windows.push(window),
       blind: () => {},
     });
-    await until(() => fates.some(({ arrived }) => arrived.length > 0));
+    await eventually("the first event", () => fates.some(({ arrived }) => arrived.length > 0), patiently);
     const { cluster } = await nats.manager.streams.info("drills");
     const leader = Number(cluster!.leader!.slice(1));
     await nats.kill(leader);
     const killedMs = clock.now();
-    await until(
+    await eventually(
+      "the later events",
       () =>
         windows.filter((window) => window.fromMs > killedMs + 1_000 && window.ok > 0 && failedIn(window) === 0).length >
         5,
+      patiently,
     );
     nats.start(leader);
     await loop.stop();
     await probe.close();
     await world.close();
     // This only ends if no consumer is left.
-    while ((await nats.manager.consumers.list("drills").next()).length > 0) await sleep(20);
+    await eventually(
+      "the consumers to be deleted",
+      async () => (await nats.manager.consumers.list("drills").next()).length === 0,
+      patiently,
+    );
 
     const all = new Map<string, EventHistory>();
     for (const { ended, ...one } of fates)
@@ -129,7 +135,7 @@ describe("events on a real three-server NATS cluster", () => {
       arrived: (text) => arrived.push(text),
     });
     await manager.jetstream().publish("drills.three", "late");
-    await until(() => arrived.length > 0);
+    await eventually("the first event", () => arrived.length > 0, patiently);
     assert.equal((await consumers()).length, 3);
     await stop();
     assert.deepEqual(await consumers(), []);
@@ -151,7 +157,11 @@ describe("events on a real three-server NATS cluster", () => {
     );
     assert.deepEqual(answers, [undefined, undefined, undefined]);
     // The group's server may be the restarted one, which catches up a little later.
-    while ((await log.backlog("drills.two", "ledger"))[0]!.waiting !== 3) await sleep(20);
+    await eventually(
+      "a backlog of 3",
+      async () => (await log.backlog("drills.two", "ledger"))[0]!.waiting === 3,
+      patiently,
+    );
     assert.equal(await log.inHand(), 0);
     await (await nats.manager.jetstream().consumers.get("drills", "ledger")).next();
     assert.equal(await log.inHand(), 1, "taken, and not processed yet");
@@ -178,11 +188,3 @@ describe("events on a real three-server NATS cluster", () => {
     );
   });
 });
-
-async function until(holds: () => boolean): Promise<void> {
-  const untilMs = Date.now() + 60_000;
-  while (!holds()) {
-    assert.ok(Date.now() < untilMs, "not seen in time");
-    await sleep(20);
-  }
-}

@@ -12,6 +12,7 @@ import { openShops, smallDisk, type ShopAnswer, type Shops } from "./shops.ts";
 import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { twoMachines, type TwoMachines } from "./two-machines.ts";
 import { noteUntested } from "../notes.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** Long enough for all of them to be seen in force at once on a busy computer. */
 const lastsMs = 35_000;
@@ -52,7 +53,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
       machines.start("here", ...sshServer(folder), "-D");
       shops = await openShops(machines, [...new Set(rows.map(({ port }) => port))]);
       for (const { port } of rows) {
-        while (typeof shops(port) !== "object") await wait(50);
+        await eventually("the shop to start", () => typeof shops(port) === "object", patiently);
         before.set(port, shops(port) as ShopAnswer);
       }
     });
@@ -105,7 +106,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
             assert.ok(Date.now() < since + lastsMs + lateMs, `${key} is restored in time`);
           await wait(50);
         }
-        while (hit().length > 1) await wait(50);
+        await eventually("the marks to be removed", () => hit().length <= 1, patiently);
         assert.deepEqual(hit(), ["process-kill"], "which nobody undoes: its supervisor has started it again");
       });
     }

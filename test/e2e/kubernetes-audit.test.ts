@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Change } from "../../runner/platform/changes.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { eventually } from "../eventually.ts";
 
 /** From audit.k8s.io/v1. */
 interface AuditEvent {
@@ -27,22 +27,14 @@ describe("a real API server's audit log has, under the id in our journal,", () =
   after(() => client.close());
 
   async function lastLogged(): Promise<unknown[]> {
-    for (; ; await sleep(10)) {
-      const events = readFileSync(server.auditLog, "utf8")
+    const { verb, objectRef, responseStatus, userAgent } = await eventually("the call in the audit log", () =>
+      readFileSync(server.auditLog, "utf8")
         .split("\n")
         .slice(0, -1)
-        .map((line) => JSON.parse(line) as AuditEvent);
-      const found = events.findLast(({ auditID }) => auditID === told.at(-1)!.requestId);
-      if (found)
-        return [
-          found.verb,
-          found.objectRef.resource,
-          found.objectRef.subresource,
-          found.objectRef.name,
-          found.responseStatus.code,
-          found.userAgent,
-        ];
-    }
+        .map((line) => JSON.parse(line) as AuditEvent)
+        .findLast(({ auditID }) => auditID === told.at(-1)!.requestId),
+    );
+    return [verb, objectRef.resource, objectRef.subresource, objectRef.name, responseStatus.code, userAgent];
   }
   const make = (name: string) =>
     client.create({ base: "/api/v1", name: "configmaps" }, "default", { metadata: { name } });

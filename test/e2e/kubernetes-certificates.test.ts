@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { whoAreWe } from "../../runner/platform/kubernetes/api.ts";
 import type { KubernetesClient } from "../../runner/platform/kubernetes/client.ts";
 import { tempFolder } from "../scratch.ts";
@@ -9,6 +8,7 @@ import { createAuthority } from "./certificates.ts";
 import { openWire } from "./cut-connections.ts";
 import { connectTo, withClient } from "./kubernetes-clients.ts";
 import { expiredName, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const expired = [-9, -2] as const;
 const base64 = (pem: string): string => Buffer.from(pem).toString("base64");
@@ -75,7 +75,7 @@ describe("logging in to a real API server", () => {
   it("continues without a failure when a certificate expires on an open connection", async () => {
     const second = given(await issue("second"));
     await withClient(await plugin(given(await issue("first", [-1, 2 / 86_400])), second), async (client) => {
-      while ((await who(client)) === "first") await sleep(100);
+      await eventually("the new certificate", async () => (await who(client)) !== "first", patiently);
       assert.deepEqual([await who(client), await runsOfPlugin()], ["second", 2]);
     });
   });

@@ -18,8 +18,8 @@ import { patiently } from "../../runner/undoing/ownership-annotations.ts";
 import { openWire } from "./cut-connections.ts";
 import { connectTo, withClient } from "./kubernetes-clients.ts";
 import { compact, putMany, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
-import { freePorts } from "./local-etcd.ts";
 import { inProtobuf, startStormyApiServer, weathers } from "./stormy-api-server.ts";
+import { freePorts } from "../scratch.ts";
 
 const pods = "/api/v1/namespaces/default/pods";
 const budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";

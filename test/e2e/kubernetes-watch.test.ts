@@ -44,7 +44,6 @@ describe("watches on a real API server", () => {
     return name;
   };
   const names = (): string[] => [...pods.items.values()].map(({ name }) => name);
-  const until = (what: string, isSo: () => boolean) => eventually(what, isSo, patienceMs);
   const settled = (): Promise<void> => pods.settled(AbortSignal.timeout(patienceMs));
   /** Lists of whole objects: those that a watch begins with. */
   const lists = (): number => requests.filter(({ verb, accept }) => verb === "list" && accept === undefined).length;
@@ -82,7 +81,7 @@ describe("watches on a real API server", () => {
 
   it("report a change when it arrives", async () => {
     const name = await create();
-    await until("the pod is told of", () => names().includes(name));
+    await eventually("the pod is told of", () => names().includes(name), patienceMs);
     assert.ok(changes[0]!.live);
     assert.ok(changes[0]!.notYetMs < changes[0]!.seenMs);
   });
@@ -98,7 +97,7 @@ describe("watches on a real API server", () => {
     } finally {
       clearInterval(cutting);
     }
-    await until("all pods are told of", () => expected.every((name) => names().includes(name)));
+    await eventually("all pods are told of", () => expected.every((name) => names().includes(name)), patienceMs);
     assert.deepEqual(
       changes.map(({ after }) => after?.name),
       expected,
@@ -110,7 +109,7 @@ describe("watches on a real API server", () => {
   it("are in doubt while the API is down, and resume where they were", async () => {
     wire.leadTo(null);
     wire.cut();
-    await until("the watch is in doubt", () => /interrupted/.test(pods.doubt() ?? ""));
+    await eventually("the watch is in doubt", () => /interrupted/.test(pods.doubt() ?? ""), patienceMs);
     const name = await create();
     for (let look = 0; look < 20; look += 1) {
       assert.notEqual(pods.doubt(), undefined);
@@ -130,7 +129,7 @@ describe("watches on a real API server", () => {
     const name = await create();
     await server.restart();
     wire.leadTo(proxy.port);
-    await until("the pod is told of", () => names().includes(name));
+    await eventually("the pod is told of", () => names().includes(name), patienceMs);
     await settled();
     assert.equal(lists(), 1);
   });
@@ -144,7 +143,7 @@ describe("watches on a real API server", () => {
     await compact(server);
     requests.length = 0;
     wire.leadTo(proxy.port);
-    await until("the slices are told of", () => slices.items.size === 3);
+    await eventually("the slices are told of", () => slices.items.size === 3, patienceMs);
     assert.deepEqual(
       requests.filter(({ verb, accept }) => verb === "list" && accept === undefined).map(({ resource }) => resource),
       ["endpointslices"],
@@ -156,16 +155,16 @@ describe("watches on a real API server", () => {
     proxy.change(inProtobuf);
     wire.cut();
     const name = await create();
-    await until("it was asked for some times", () => proxy.met >= 6);
+    await eventually("it was asked for some times", () => proxy.met >= 6, patienceMs);
     assert.notEqual(pods.doubt(), undefined);
     proxy.change(undefined);
-    await until("the pod is told of", () => names().includes(name));
+    await eventually("the pod is told of", () => names().includes(name), patienceMs);
   });
 
   it("detect a silent stall, and still report the true state", async () => {
     proxy.mutesWatches = true;
     const name = await create();
-    await until("the pod is told of", () => names().includes(name));
+    await eventually("the pod is told of", () => names().includes(name), patienceMs);
     assert.ok(!changes[0]!.live);
     assert.match(notes.join(), /the watch of pods in namespace default had stalled/);
     proxy.mutesWatches = false;
@@ -175,13 +174,13 @@ describe("watches on a real API server", () => {
   it("are in doubt while etcd is hung, though they stay open, and need no list afterwards", async () => {
     await server.etcd.pause(0);
     try {
-      await until("the watch is in doubt", () => pods.doubt() !== undefined);
+      await eventually("the watch is in doubt", () => pods.doubt() !== undefined, patienceMs);
       assert.match(pods.doubt()!, /is silent, and the list does not answer|interrupted/);
     } finally {
       server.etcd.resume(0);
     }
     const name = await create();
-    await until("the pod is told of", () => names().includes(name));
+    await eventually("the pod is told of", () => names().includes(name), patienceMs);
     await settled();
     assert.equal(lists(), 0);
   });

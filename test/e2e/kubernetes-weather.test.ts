@@ -6,6 +6,7 @@ import { put } from "../scratch.ts";
 import { RunsFolder, startFiredrill } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 import { startStormyApiServer, weathers, type StormyApiServer } from "./stormy-api-server.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const drill = `name: weather
 title: What is undone, in bad weather
@@ -150,7 +151,7 @@ describe("a Kubernetes API in bad weather", () => {
         await run.says(phase === "broken" ? /phase: baseline/ : /fault drain: injected/);
         stormy.change(weather, phase === "broken" ? changes : undefined);
         // An undo reads before it writes; an injection just writes.
-        while (stormy.met < (phase === "broken" ? 3 : 6)) await wait(50);
+        await eventually("calls that meet the bad weather", () => stormy.met >= (phase === "broken" ? 3 : 6), patiently);
         await wait(2_000);
         stormy.change(undefined);
         const { code, stdout, stderr } = await run.ended;

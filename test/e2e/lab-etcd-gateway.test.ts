@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { askEtcd, enableAuth } from "../../lab/health.ts";
 import { outerEtcds } from "./etcds.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { eventually } from "../eventually.ts";
 
 for (const { name, program } of outerEtcds)
   describe(`the lab's requests to ${name}`, () => {
@@ -23,8 +24,7 @@ for (const { name, program } of outerEtcds)
       assert.deepEqual(((await ask("auth/user/list")) as { users: string[] }).users, ["root"]);
       await etcd.kill(0);
       etcd.start(0);
-      const untilMs = Date.now() + 20_000;
-      while (!(await status().catch(() => undefined))) assert.ok(Date.now() < untilMs, "it answers again");
+      await eventually("the member to answer again", async () => Boolean(await status()), { retryErrors: true });
       assert.deepEqual(((await ask("auth/user/list")) as { users: string[] }).users, ["root"]);
     });
   });

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
 import { stringify } from "yaml";
 import { pods, startInformer } from "../../lab/kubernetes/client/index.ts";
 import { realClock, seeded, type UndoRecord } from "../../runner/core/index.ts";
@@ -21,6 +19,7 @@ import { clientOf } from "../runner/faults/kubernetes/fake-kubernetes-client.ts"
 import { collect, expectEnded, expectExit, main } from "./firedrill.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 import { sample } from "./sample.ts";
+import { settlesAt } from "../eventually.ts";
 
 const kinds = await loadKinds();
 const agent = { namespace: "shop", owner: "daemonset/agent", pick: 1 };
@@ -58,13 +57,9 @@ describe("a harness with only the printed roles", function () {
     });
   /** Waits until the doctor misses exactly these: the API server applies a changed role a moment after storing it. */
   const untilMissing = async (rights: ReturnType<typeof rightsOf>, expected: readonly string[]): Promise<void> => {
-    for (const deadlineMs = performance.now() + 60_000; ; await sleep(50)) {
-      const missing = (await examine(rights, world)).missing.map((line) =>
-        line.replace(/^Kubernetes: may not \w+ /, ""),
-      );
-      if (isDeepStrictEqual(missing, expected) || performance.now() > deadlineMs)
-        return assert.deepEqual(missing, expected);
-    }
+    const missing = async () =>
+      (await examine(rights, world)).missing.map((line) => line.replace(/^Kubernetes: may not \w+ /, ""));
+    await settlesAt(expected, missing, 60_000);
   };
   /** Retries on a timeout, as a sweep does. */
   const look = async (): ReturnType<typeof findTaggedResources> => {

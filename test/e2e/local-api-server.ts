@@ -5,13 +5,14 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { Etcd3 } from "etcd3";
 import { findKubeAssets } from "../../lab/host/kube-assets.ts";
 import { minorOf, type KubeAssets, type KubeProgram } from "../../lab/kubernetes/assets/programs.ts";
 import { createAuthority, type Authority } from "./certificates.ts";
 import { send, type ApiAnswer } from "./kubernetes-request.ts";
-import { freePorts, pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
+import { freePorts } from "../scratch.ts";
+import { eventually } from "../eventually.ts";
 
 /** A real kube-apiserver on loopback with its own etcd, and no controllers. */
 export interface LocalApiServer extends Authority {
@@ -193,24 +194,20 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     },
   };
   async function untilReady(): Promise<void> {
-    const deadlineMs = performance.now() + readyWithinMs;
-    for (const path of [
-      "/readyz",
-      "/api/v1/namespaces/default/services/kubernetes",
-      "/api/v1/namespaces/kube-node-lease",
-    ]) {
-      while (
-        !(await server.call("GET", path).then(
-          () => true,
-          () => false,
-        ))
-      ) {
-        if (program.child.exitCode !== null || performance.now() > deadlineMs) {
-          await server.close();
-          throw new Error(`${path} did not answer; ${program.lastWords()}`);
-        }
-        await sleep(100);
-      }
+    const paths = ["/readyz", "/api/v1/namespaces/default/services/kubernetes", "/api/v1/namespaces/kube-node-lease"];
+    const answers = (path: string): Promise<boolean> => {
+      assert.equal(program.child.exitCode, null, program.lastWords());
+      return server.call("GET", path).then(
+        () => true,
+        () => false,
+      );
+    };
+    try {
+      for (const path of paths)
+        await eventually(path, () => answers(path), { withinMs: readyWithinMs, everyMs: 100, show: program.lastWords });
+    } catch (error) {
+      await server.close();
+      throw error;
     }
   }
   await untilReady();

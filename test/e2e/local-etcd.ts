@@ -1,12 +1,11 @@
 import { spawn, type ChildProcess } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { freePorts } from "../scratch.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** A real etcd cluster on loopback ports of its own. */
 export interface LocalEtcd {
@@ -93,43 +92,11 @@ export async function startLocalEtcd(
 }
 
 async function untilHealthy(url: string): Promise<void> {
-  const deadline = Date.now() + 60_000;
-  for (;;) {
-    try {
-      const answer = await fetch(`${url}/health`, { signal: AbortSignal.timeout(2000) });
-      if (answer.ok && ((await answer.json()) as { health: string }).health === "true") return;
-    } catch (error) {
-      if (Date.now() > deadline) throw new Error(`etcd at ${url} did not become healthy`, { cause: error });
-    }
-    if (Date.now() > deadline) throw new Error(`etcd at ${url} did not become healthy`);
-    await sleep(50);
-  }
-}
-
-/** Below the ephemeral range, where an outgoing connection could take a port while its member is down. */
-const portRange = { from: 15_000, to: 32_000 };
-
-/** Ports that were free a moment ago: all are held until the last is found. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers: Server[] = [];
-  while (servers.length < count) {
-    const server = await listening(randomInt(portRange.from, portRange.to));
-    if (server) servers.push(server);
-  }
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
-}
-
-async function listening(port: number): Promise<Server | undefined> {
-  const server = createServer().listen(port, "127.0.0.1");
-  try {
-    await once(server, "listening");
-    return server;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return undefined;
-    throw error;
-  }
+  const isHealthy = async (): Promise<boolean> => {
+    const answer = await fetch(`${url}/health`, { signal: AbortSignal.timeout(2000) });
+    return answer.ok && ((await answer.json()) as { health: string }).health === "true";
+  };
+  await eventually(`a healthy etcd at ${url}`, isHealthy, { ...patiently, retryErrors: true });
 }
 
 /** One thread takes the SIGSTOP and stops the others, which on a busy machine keep answering for a while. */
@@ -137,5 +104,5 @@ export async function pauseProcess(pid: number): Promise<void> {
   process.kill(pid, "SIGSTOP");
   const isStopped = (task: string): boolean =>
     / [tT] /.test(readFileSync(`/proc/${pid}/task/${task}/stat`, "utf8").replace(/^.*\)/, ""));
-  while (!readdirSync(`/proc/${pid}/task`).every(isStopped)) await sleep(5);
+  await eventually("all threads to stop", () => readdirSync(`/proc/${pid}/task`).every(isStopped));
 }

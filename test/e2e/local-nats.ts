@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { jetstreamManager, StorageType, type JetStreamManager } from "@nats-io/jetstream";
 import { connect, type ConnectionOptions } from "@nats-io/transport-node";
-import { freePorts } from "./local-etcd.ts";
+import { freePorts } from "../scratch.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** A real cluster of NATS with JetStream, on loopback ports of its own. */
 export interface LocalNats {
@@ -92,14 +92,6 @@ export async function makeStream(
   name: string,
   replicas: number,
 ): Promise<void> {
-  const untilMs = Date.now() + 30_000;
-  for (;;) {
-    try {
-      await manager.streams.add({ name, subjects: [`${name}.>`], num_replicas: replicas, storage: StorageType.File });
-      return;
-    } catch (error) {
-      if (Date.now() > untilMs) throw error;
-      await sleep(100);
-    }
-  }
+  const stream = { name, subjects: [`${name}.>`], num_replicas: replicas, storage: StorageType.File };
+  await eventually(`the stream ${name}`, () => manager.streams.add(stream), { ...patiently, retryErrors: true });
 }

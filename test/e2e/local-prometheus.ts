@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { labExec } from "../../lab/index.ts";
 import { freePort } from "../scratch.ts";
 import { insideLab } from "./inside-lab.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** A real Prometheus on loopback, which scrapes its targets five times a second. */
 export interface LocalPrometheus {
@@ -57,7 +57,7 @@ export async function startLocalPrometheus(
     child.kill("SIGKILL");
     await gone;
   };
-  while (!(await isReady(url, lab))) await sleep(100);
+  await eventually("Prometheus to be ready", async () => await isReady(url, lab), patiently);
   return {
     url,
     pause: () => void child.kill("SIGSTOP"),

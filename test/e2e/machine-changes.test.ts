@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { setTimeout as wait } from "node:timers/promises";
 import { runThrough } from "../../runner/platform/machines/shell.ts";
 import { clientOf } from "../../runner/platform/machines/client.ts";
 import type { MachineChange } from "../../runner/platform/machines/changes.ts";
 import { thisMachine as machines } from "./fault-here.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const here = { id: "here", name: "here" };
 
@@ -72,14 +72,14 @@ describe("a change on a machine", () => {
   it("is restored by the machine itself if nobody undoes it", async () => {
     const change = stops(child, 500);
     await machines.begin(here, change);
-    while (stateOf(child) === "T") await wait(50);
-    while ((await marksOf(change)).length > 0) await wait(50);
+    await eventually("the process to resume", () => stateOf(child) !== "T", patiently);
+    await eventually("the marks to be removed", async () => (await marksOf(change)).length === 0, patiently);
   });
 
   it("keeps what its timer printed for an undo that comes late, and then leaves nothing", async () => {
     const change = { ...stops(child, 0), restore: `kill -CONT ${child.pid}; echo 7 attempts`, keepsOutput: true };
     await machines.begin(here, change);
-    while ((await marksOf(change)).length > 0) await wait(50);
+    await eventually("the marks to be removed", async () => (await marksOf(change)).length === 0, patiently);
     assert.equal((await machines.restore(here, change)).timerOutput, "7 attempts");
     assert.equal((await machines.restore(here, change)).timerOutput, undefined);
   });
@@ -92,7 +92,7 @@ describe("a change on a machine", () => {
   it("is restored even if making it took longer than its duration", async () => {
     const change = { ...stops(child, 0), begin: `sleep 3; ${stop(child)}` };
     await machines.begin(here, change);
-    while ((await marksOf(change)).length > 0) await wait(50);
+    await eventually("the marks to be removed", async () => (await marksOf(change)).length === 0, patiently);
     assert.notEqual(stateOf(child), "T");
   });
 

@@ -9,10 +9,9 @@ import { parseRange, valuesIn } from "../../runner/campaigns/margin/range.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { predict } from "../../runner/planning/predict.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
-import { waiter } from "./until.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const kinds = await loadKinds();
-const until = waiter(async () => "");
 
 describe("firedrill margin", () => {
   let service: SmallService;
@@ -61,7 +60,7 @@ describe("firedrill margin", () => {
       const words = [...margin("long.json", "faults.away.for=500ms..3m"), "--runs", "2"];
       const running = service.start(words);
       await running.says(/run 2 at/);
-      await until("the second fault", service.isDown);
+      await eventually("the second fault", service.isDown, patiently);
       running.child.kill(signal);
       assert.equal((await running.ended).code, signal === "SIGINT" ? 130 : -1);
       if (signal === "SIGINT") assert.ok(!service.isDown());

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import networkCut from "../../runner/faults/machines/network-cut/network-cut.ts";
 import { addresses, twoMachines, type Machine, type TwoMachines } from "./two-machines.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const port = 7000;
 /** Accepts connections, and prints the datagrams that arrive. */
@@ -26,8 +27,11 @@ describe("network-cut", function () {
   };
   /** Waits for a datagram that comes after all others. */
   const hear = async (last: string): Promise<void> => {
-    while (!heard.here.includes(last) || !heard.there.includes(last))
-      await new Promise((resolve) => void setTimeout(resolve, 20));
+    await eventually(
+      "the last datagram on both sides",
+      () => heard.here.includes(last) && heard.there.includes(last),
+      patiently,
+    );
   };
 
   beforeEach(async () => {

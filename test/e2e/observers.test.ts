@@ -7,11 +7,10 @@ import { keyOf } from "../../runner/platform/observers/way.ts";
 import { setVariable } from "../scratch.ts";
 import { pathWithTools } from "../toolsets.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
-import { waiter } from "./until.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 describe("an observer on a machine", () => {
   let service: SmallService;
-  const until = waiter(async () => "");
   const platform = {
     machines: ["m1", "m2"].map((name) => ({ name, zone: "a" })),
     reach: { local: {} },
@@ -42,7 +41,7 @@ describe("an observer on a machine", () => {
     const failed = observers!.all.map(({ saw }) => saw[0]!.segments.some(({ why }) => why === "5xx"));
     assert.deepEqual(failed, [true, true, true], verdict.headline);
     assert.match(readFileSync(join(folder, "report.html"), "utf8"), /Who could reach whom/);
-    await until("its end", () => running().length === 0);
+    await eventually("its end", () => running().length === 0, patiently);
   });
 
   it("outlives a killed run only until that is recovered", async () => {
@@ -53,7 +52,7 @@ describe("an observer on a machine", () => {
     const home = readlinkSync(`/proc/${running()[0]!}/cwd`);
     assert.doesNotMatch(readFileSync(join(home, "orders.json"), "utf8"), /commands|reach/);
     assert.match((await service.expect(0, "recover")).stdout, /undone: probe all observers: ended them/);
-    await until("its end", () => running().length === 0);
+    await eventually("its end", () => running().length === 0, patiently);
     assert.equal(existsSync(home), false);
   });
 

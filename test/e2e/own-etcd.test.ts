@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import type { Plan } from "../../runner/core/index.ts";
-import { eventually } from "../eventually.ts";
+import { eventually, patiently } from "../eventually.ts";
 import { tempFolder, put, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -189,7 +188,7 @@ describe("an etcd of three plain processes", function () {
     await running.says(/process (?<pid>\d+) is stopped/);
     running.child.kill("SIGKILL");
     const pid = /process (\d+) is stopped/.exec((await running.ended).stdout)![1];
-    while (/\) T /.test(readFileSync(`/proc/${pid}/stat`, "utf8"))) await wait(50);
+    await eventually("the member to resume", () => !/\) T /.test(readFileSync(`/proc/${pid}/stat`, "utf8")), patiently);
     await expect(0, "recover", "--sweep", "--env", "environments/default.yaml");
   });
 

@@ -5,8 +5,8 @@ import processPause from "../../runner/faults/machines/process-pause/process-pau
 import { processLibrary } from "../../runner/faults/machines/selection/processes.ts";
 import { samplePlatform } from "../runner/sample-platform.ts";
 import { faultHere } from "./fault-here.ts";
-import { freePorts } from "./local-etcd.ts";
 import { withTools } from "../toolsets.ts";
+import { freePorts } from "../scratch.ts";
 
 /** Several machines may be one computer, each with its own address and the same port. */
 describe("a process selected by its port", () => {

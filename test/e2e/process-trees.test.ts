@@ -6,8 +6,8 @@ import processKill from "../../runner/faults/machines/process-kill/process-kill.
 import processPause from "../../runner/faults/machines/process-pause/process-pause.ts";
 import { eventually } from "../eventually.ts";
 import { faultHere } from "./fault-here.ts";
-import { freePorts } from "./local-etcd.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
+import { freePorts } from "../scratch.ts";
 
 /** Listens on the ports, hands the first socket to each helper, and starts a `cat` for each connection. */
 const server = `

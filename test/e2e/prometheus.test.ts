@@ -7,6 +7,7 @@ import { simulatedClock } from "../runner/simulated-clock.ts";
 import { worldFor } from "../world.ts";
 import { startLocalPrometheus, type LocalPrometheus } from "./local-prometheus.ts";
 import prometheus from "../../runner/probes/monitoring/prometheus/prometheus.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 describe("probe prometheus, against a real Prometheus", () => {
   let shop: TestServer;
@@ -40,11 +41,11 @@ describe("probe prometheus, against a real Prometheus", () => {
   }
 
   async function until(ask: () => Promise<Answer>, is: (answer: Answer) => boolean): Promise<Answer> {
-    for (;;) {
-      const answer = await ask();
-      if (is(answer)) return answer;
-      await realClock.sleep(50);
-    }
+    let last: Answer;
+    return eventually(`an answer with ${String(is)}`, async () => is((last = await ask())) && last, {
+      ...patiently,
+      show: () => JSON.stringify(last),
+    });
   }
 
   it("is good while every value passes, and otherwise bad with the number that don't", async () => {
@@ -63,7 +64,11 @@ describe("probe prometheus, against a real Prometheus", () => {
 
   it("finds the scrape interval in the samples, and in the settings", async () => {
     const [client, { signal }] = [await world.prometheus(), new AbortController()];
-    while ((await client.sampleIntervalMs("shop_queued", signal)) !== 200) await realClock.sleep(50);
+    await eventually(
+      "a sample interval of 200 ms",
+      async () => (await client.sampleIntervalMs("shop_queued", signal)) === 200,
+      patiently,
+    );
     assert.equal(await client.sampleIntervalMs("nobody_counts_this", signal), undefined);
     assert.equal(await client.scrapeIntervalMs(signal), 200);
   });

@@ -9,11 +9,10 @@ import { loadKinds, type ProbeContext } from "../../runner/kinds/index.ts";
 import { forAllAddresses } from "../../runner/planning/traffic.ts";
 import type { observerKinds } from "../../runner/probes/index.ts";
 import { eventually } from "../eventually.ts";
-import { afterTest, listen, put, root, tempFolder } from "../scratch.ts";
+import { afterTest, listen, put, root, tempFolder, freePorts } from "../scratch.ts";
 import { worldFor } from "../world.ts";
 import { writeCertificates } from "./certificates.ts";
 import { expectExit } from "./firedrill.ts";
-import { freePorts } from "./local-etcd.ts";
 
 const { probes } = await loadKinds();
 const traffic = { hosts: ["127.0.0.1"], maxRate: "100/s", maxRequests: 1_000_000 };

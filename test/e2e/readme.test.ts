@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { tempFolder, textAt } from "../scratch.ts";
 import { main, root, type Ended } from "./firedrill.ts";
 import { letsIn, makeSshKeys, sshServer } from "./ssh-keys.ts";
@@ -9,6 +8,7 @@ import { commandOnTerminal } from "./terminal.ts";
 import { twoMachines, type TwoMachines } from "./two-machines.ts";
 import { retryAfterStall } from "./retry.ts";
 import { noteUntested } from "../notes.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** Verbatim. */
 const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
@@ -65,13 +65,15 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
           peer,
         );
       }
-      while (
-        !machines.can(
-          "here",
-          `etcdctl --endpoints ${addresses.map((address) => `${address}:2379`).join()} endpoint health && ssh ${user}@${addresses[2]} true`,
-        )
-      )
-        await wait(200);
+      await eventually(
+        "etcd and sshd",
+        () =>
+          machines.can(
+            "here",
+            `etcdctl --endpoints ${addresses.map((address) => `${address}:2379`).join()} endpoint health && ssh ${user}@${addresses[2]} true`,
+          ),
+        patiently,
+      );
     });
     after(() => machines.end());
 

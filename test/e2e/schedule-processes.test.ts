@@ -6,6 +6,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { readRecords } from "../../runner/campaigns/schedule/state-file.ts";
 import { tempFolder, textAt } from "../scratch.ts";
 import { collect, type Running } from "./firedrill.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 describe("a scheduler, as a process", function () {
   this.timeout("5m");
@@ -34,7 +35,7 @@ describe("a scheduler, as a process", function () {
     const one = start({ STAND_IN_TAKES_MS: "60000" });
     await one.says(/drill small of slot \S+ begins/);
     // Wait until the drill can receive the signal.
-    while (!existsSync(join(out, "started.log"))) await wait(20);
+    await eventually("the run to start", () => existsSync(join(out, "started.log")), patiently);
     one.child.kill("SIGTERM");
     assert.equal((await one.ended).code, 130);
     const records = await readRecords(state);

@@ -5,6 +5,7 @@ import type { Wrong } from "../../lab/specimen/services/event-settings.ts";
 import { services } from "../../lab/specimen/services/index.ts";
 import type { Asked, Service } from "../../lab/specimen/services/service.ts";
 import { startLocalNats, type LocalNats } from "./local-nats.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const balance = { status: 200, headers: {}, body: Buffer.from('{"balancePence":500}') };
 const cards = { ...balance, body: Buffer.from("[]") };
@@ -58,13 +59,7 @@ describe("the specimen's event services, on a real NATS cluster", function () {
     return bus;
   }
 
-  async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-    const untilMs = Date.now() + 40_000;
-    while (!(await holds())) {
-      assert.ok(Date.now() < untilMs, `not seen in time; sent: ${sent.join(", ")}; ${said.join(", ")}`);
-      await sleep(50);
-    }
-  }
+  const polling = { ...patiently, show: () => `sent: ${sent.join(", ")}; ${said.join(", ")}` };
 
   it("a payment is answered at once, then booked, sent to the customer and added to the feed", async () => {
     const [payments, feed] = await Promise.all(
@@ -73,9 +68,12 @@ describe("the specimen's event services, on a real NATS cluster", function () {
     await hearOf("notifications.sent");
     const { status, body } = await payments!(asked("/payments", '{"account":"acc_1","to":"acc_2","amountPence":7}'));
     assert.equal(status, 201);
-    await until(() => sent.includes((body as { id: string }).id));
-    await until(async () =>
-      JSON.stringify((await feed!(asked("/feed/acc_1"))).body).includes('{"kind":"payment","amountPence":7}'),
+    await eventually("the payment to be sent", () => sent.includes((body as { id: string }).id), polling);
+    await eventually(
+      "the payment to be booked",
+      async () =>
+        JSON.stringify((await feed!(asked("/feed/acc_1"))).body).includes('{"kind":"payment","amountPence":7}'),
+      polling,
     );
   });
 
@@ -84,7 +82,7 @@ describe("the specimen's event services, on a real NATS cluster", function () {
     const bus = await hearOf("ledger.booked");
     await bus.publish("payments.made", "poison", "nonsense");
     await bus.publish("payments.made", "good-1", { id: "good-1", account: "acc_1" });
-    await until(() => sent.includes("good-1"));
+    await eventually("good-1", () => sent.includes("good-1"), polling);
     const { state } = await nats.manager.streams.info("ledger", { subjects_filter: "ledger.refused" });
     assert.deepEqual(state.subjects, { "ledger.refused": 1 });
   });
@@ -94,7 +92,7 @@ describe("the specimen's event services, on a real NATS cluster", function () {
     await bus.publish("payments.made", "poison-2", "nonsense");
     await bus.publish("payments.made", "good-2", { id: "good-2", account: "acc_1" });
     const ledger = await start("ledger", ["retries-forever"]);
-    await until(() => sent.includes("good-2"));
+    await eventually("good-2", () => sent.includes("good-2"), polling);
     await bus.publish("payments.made", "good-3", { id: "good-3", account: "acc_1" });
     await sleep(2_000);
     assert.deepEqual([sent.includes("good-3"), (await ledger(asked("/ledger"))).status], [false, 200]);

@@ -9,8 +9,7 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { fewAtOnce } from "../../runner/core/index.ts";
 import { eventually } from "../eventually.ts";
-import { afterTest, freePort, listen, put, root, tempFolder } from "../scratch.ts";
-import { freePorts } from "./local-etcd.ts";
+import { afterTest, freePort, listen, put, root, tempFolder, freePorts } from "../scratch.ts";
 import { makeSshKeys, sshServer } from "./ssh-keys.ts";
 import { pathWithTools } from "../toolsets.ts";
 

@@ -12,7 +12,6 @@ import { afterTest, freePort, listen, put, tempFolder, textAt } from "../scratch
 import { worldFor } from "../world.ts";
 import { writeCertificates } from "./certificates.ts";
 import { expectEnded, type Running } from "./firedrill.ts";
-import { all } from "./sample.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 import { createLockedBucket, reader, startSeaweed, startSshd, writer } from "./store-servers.ts";
 
@@ -177,15 +176,13 @@ describe("a store in a bucket", function () {
       await assert.rejects(takeIn(lockOf({ store }), "run-1"), /on hold: incident 42/);
     });
 
-    if (all)
-      it("is advised once in CI, by a run or a whole gate", async () => {
-        const runner = await machine({});
-        for (const words of [["run"], ["gate", "--repeat", "2"]]) {
-          const { stdout, stderr } = await runner.start([...words, "short.json", "--yes", ...env], { CI: "true" })
-            .ended;
-          assert.equal((stdout + stderr).match(/warning: the lock of small .* store: s3:/g)?.length, 1, stderr);
-        }
-      });
+    it("is advised once in CI, by a run or a whole gate @nightly", async () => {
+      const runner = await machine({});
+      for (const words of [["run"], ["gate", "--repeat", "2"]]) {
+        const { stdout, stderr } = await runner.start([...words, "short.json", "--yes", ...env], { CI: "true" }).ended;
+        assert.equal((stdout + stderr).match(/warning: the lock of small .* store: s3:/g)?.length, 1, stderr);
+      }
+    });
 
     it("lets nothing start while it is down", async () => {
       const runner = await machine();
@@ -198,9 +195,9 @@ describe("a store in a bucket", function () {
       [0, "stop"],
       [3, "stop", "--hold", "incident 42"],
     ];
-    const stops = [["stop", ...env], ...(all ? [["stop"], ["stop", "--hold", "incident 42", ...env]] : [])];
+    const stops = [["stop", ...env], ["stop"], ["stop", "--hold", "incident 42", ...env]];
     for (const words of stops)
-      it(`doesn't keep ${words.join(" ")} from undoing while it hangs`, async () => {
+      it(`doesn't keep ${words.join(" ")} from undoing while it hangs${words === stops[0] ? "" : " @nightly"}`, async () => {
         const runner = await machine();
         const run = await breaking(runner);
         await Promise.all([hangUntilUndone(runner), runner.expect(0, ...words)]);
@@ -218,8 +215,8 @@ describe("a store in a bucket", function () {
         assert.equal((await run.ended).code, 130);
       });
 
-    for (const by of ["the watchdog", ...(all ? ["recover", "stop"] : [])])
-      it(`doesn't keep ${by} from undoing a killed run while it hangs`, async () => {
+    for (const by of ["the watchdog", "recover", "stop"])
+      it(`doesn't keep ${by} from undoing a killed run while it hangs${by === "the watchdog" ? "" : " @nightly"}`, async () => {
         const runner = await machine();
         const isWatched = by === "the watchdog";
         const { child } = await breaking(runner, ...(isWatched ? [] : ["--no-watchdog"]));
@@ -261,20 +258,19 @@ describe("a store in a bucket", function () {
       assert.deepEqual([...tunnels], [`localhost:${port}`]);
     });
 
-    if (all)
-      it("lets exactly one of 20 runs break something", async () => {
-        const runners = await Promise.all(Array.from({ length: 20 }, () => machine()));
-        const runs = runners.map((one) => one.start(["run", "long.json", "--yes", ...env]));
-        afterTest(() => Promise.all(runs.map(({ child, ended }) => (child.kill(), ended))));
-        const refused = () => runs.filter(({ child }) => child.exitCode === 3);
-        await eventually(
-          "19 refusals and a fault",
-          () => refused().length === 19 && runners.some((one) => one.isDown()),
-          240_000,
-        );
-        for (const { ended } of refused()) assert.match((await ended).stderr, /is in progress/);
-        assert.equal(runners.filter((one) => one.isDown()).length, 1);
-      });
+    it("lets exactly one of 20 runs break something @nightly", async () => {
+      const runners = await Promise.all(Array.from({ length: 20 }, () => machine()));
+      const runs = runners.map((one) => one.start(["run", "long.json", "--yes", ...env]));
+      afterTest(() => Promise.all(runs.map(({ child, ended }) => (child.kill(), ended))));
+      const refused = () => runs.filter(({ child }) => child.exitCode === 3);
+      await eventually(
+        "19 refusals and a fault",
+        () => refused().length === 19 && runners.some((one) => one.isDown()),
+        240_000,
+      );
+      for (const { ended } of refused()) assert.match((await ended).stderr, /is in progress/);
+      assert.equal(runners.filter((one) => one.isDown()).length, 1);
+    });
   });
 });
 

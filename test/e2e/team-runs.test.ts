@@ -9,7 +9,6 @@ import { eventually } from "../eventually.ts";
 import { indexObject, podKill } from "../runner/history/stored-runs.ts";
 import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
 import { dueOnce } from "./due-once.ts";
-import { all } from "./sample.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 import { makeSshKeys } from "./ssh-keys.ts";
 import { putObjects, reader, startFront, startSeaweed, writer } from "./store-servers.ts";
@@ -153,8 +152,6 @@ describe("a team's runs", function () {
     await bob.expect(0, ...update, artifact, "--baseline", "own.json");
     assert.equal(existsSync(elsewhere), false);
   });
-
-  if (!all) return;
 
   for (const ending of ["no answer within 10 s", "interrupted by SIGTERM"])
     it(`keep their verdict when the upload hangs: ${ending}`, async () => {

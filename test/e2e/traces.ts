@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
-import { setTimeout as wait } from "node:timers/promises";
 import { familyOf, isAlive, listProcesses, namespaceOf, processRef, type ProcessRef } from "../../lab/procfs.ts";
+import { settlesAt } from "../eventually.ts";
 
 const kinds = ["net", "mnt", "pid", "user"] as const;
 
@@ -55,17 +55,11 @@ export function ticks(): number {
  * @param endedAt from {@link ticks}, since the kernel reuses namespace numbers
  */
 export async function assertNothingLeft(traces: Traces, endedAt: number, withinMs = 20_000): Promise<void> {
-  const deadline = Date.now() + withinMs;
-  for (;;) {
-    const running = traces.processes.filter(isAlive).map(({ pid }) => pid);
-    const inside = listProcesses()
+  const left = () => ({
+    running: traces.processes.filter(isAlive).map(({ pid }) => pid),
+    inItsNamespaces: listProcesses()
       .filter((pid) => namespacesOf(pid).some((each) => traces.namespaces.has(each)))
-      .filter((pid) => (processRef(pid)?.startTime ?? Infinity) <= endedAt);
-    if (running.length === 0 && inside.length === 0) return;
-    assert.ok(
-      Date.now() < deadline,
-      `still there: processes ${running.join(", ")}; in its namespaces: ${inside.join(", ")}`,
-    );
-    await wait(50);
-  }
+      .filter((pid) => (processRef(pid)?.startTime ?? Infinity) <= endedAt),
+  });
+  await settlesAt({ running: [], inItsNamespaces: [] }, async () => left(), withinMs);
 }

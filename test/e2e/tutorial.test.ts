@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { freePort, textAt } from "../scratch.ts";
+import { freePort, textAt, freePorts } from "../scratch.ts";
 import { followPage } from "./follow-page.ts";
-import { freePorts } from "./local-etcd.ts";
 import { all } from "./sample.ts";
 
 describe("a reader who has only Node", function () {

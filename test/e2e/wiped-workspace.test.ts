@@ -18,7 +18,6 @@ describe("a run whose checkout is deleted", function () {
     service.posted
       .map(({ body }) => JSON.parse(body) as Record<string, string>)
       .flatMap((one) => (one["about"] === about ? one["says"]! : []));
-  const until = (what: string, check: () => boolean) => eventually(what, check, 120_000);
 
   /** Its undo is a script that needs its neighbour, waits while the file `slow` exists, and fails while `stuck` does. */
   const checkOut = (more: object = {}): void => {
@@ -50,14 +49,14 @@ describe("a run whose checkout is deleted", function () {
     checkOut({ store });
     put(service.folder, "stuck", "");
     await kill(await start("--undo-timeout", "5s"));
-    await until("the first notice", () => notices("broken").length > 0);
+    await eventually("the first notice", () => notices("broken").length > 0, 120_000);
     wipe();
     assert.match((await service.expect(6, "status", "--out", "checkout/runs")).stdout, /fault away/);
     assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stdout, /^NOT UNDONE/);
     assert.equal(service.isDown(), true);
 
     wipe("stuck");
-    await until("the end of the cleanup", () => copies().every((name) => name.includes(".job-")));
+    await eventually("the end of the cleanup", () => copies().every((name) => name.includes(".job-")), 120_000);
     assert.deepEqual([service.isDown(), existsSync(at("checkout"))], [false, false]);
     assert.match(notices("abort").join("\n"), /^Run \S+ in small died .* \(by firedrill watchdog\)\.$/);
     assert.match(notices("broken").at(-1)!, /^Undone in small/);
@@ -89,13 +88,17 @@ describe("a run whose checkout is deleted", function () {
     checkOut();
     put(service.folder, "stuck", "");
     await kill(await start("--undo-timeout", "5s"));
-    await until("the first notice", () => notices("broken").length > 0);
+    await eventually("the first notice", () => notices("broken").length > 0, 120_000);
     for (const gone of ["checkout/runs", "state"]) wipe(gone);
-    await until("the rescued journal", () => globSync(at("tmp/firedrill-run-*/*/journal.ndjson")).length > 0);
+    await eventually(
+      "the rescued journal",
+      () => globSync(at("tmp/firedrill-run-*/*/journal.ndjson")).length > 0,
+      120_000,
+    );
     assert.match((await service.expect(6, "recover", "--job", "7", "--yes", ...where)).stderr, /recover/);
     await service.expect(0, "recover", "--job", "8", "--yes", ...where);
     wipe("stuck");
-    await until("the undo", () => notices("abort").length > 0);
+    await eventually("the undo", () => notices("abort").length > 0, 120_000);
     assert.equal(service.isDown(), false);
   });
 
@@ -109,16 +112,16 @@ describe("a run whose checkout is deleted", function () {
         .split(" ")
         .map((child) => spawnSync("ls", ["-l", `/proc/${child}/fd`], { encoding: "utf8" }).stdout)
         .join("");
-    await until("the watchdog to open the journal", () => openInChildren().includes("journal.ndjson"));
+    await eventually("the watchdog to open the journal", () => openInChildren().includes("journal.ndjson"), 120_000);
     for (const gone of ["checkout/runs", "state"]) wipe(gone);
     await kill(run);
-    await until("the undo to begin", () => existsSync(at("slow.seen")));
+    await eventually("the undo to begin", () => existsSync(at("slow.seen")), 120_000);
     const step = service.start(["recover", "--job", "7", "--yes", ...where]);
     await step.says(/waiting for it to end/);
     assert.equal(service.isDown(), true);
     wipe("slow");
     assert.deepEqual([(await step.ended).code, service.isDown()], [0, false]);
-    await until("the notice", () => notices("abort").length > 0);
+    await eventually("the notice", () => notices("abort").length > 0, 120_000);
   });
 
   it("is stopped by the cleanup step if it lives and no record is left, but not by another pipeline's", async () => {

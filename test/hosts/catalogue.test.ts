@@ -3,7 +3,6 @@ import { rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { FittingDrill } from "../../cli/drills/fitting-drills.ts";
 import { etcds } from "../e2e/etcds.ts";
-import { all } from "../e2e/sample.ts";
 import { put, setVariable, textAt } from "../scratch.ts";
 import {
   etcdctlVariables,
@@ -69,8 +68,6 @@ describe("the catalogue on three etcd hosts reached by ssh", () => {
     ]);
     await hosts.sh("laptop", `${etcdctl} endpoint health`);
   });
-
-  if (!all) return;
 
   it("kills the leader, or a follower, and no other member", async () => {
     const { hosts, user } = await afterInit();

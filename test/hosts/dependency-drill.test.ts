@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { addresses, newUser, startHosts } from "./platform/index.ts";
 
 const backend = `http.createServer((_, response) => response.end()).listen(7000)`;
 const app = `http.createServer((request, response) => fetch("http://${addresses.m2}:7000", { signal: AbortSignal.timeout(500) }).then(() => 200, () => request.url === "/soft" ? 200 : 502).then((status) => response.writeHead(status).end())).listen(7001)`;
 
 describe("host-dependency-loss", () => {
-  for (const [path, code] of Object.entries({ soft: 0, ...(all && { hard: 1 }) }))
+  for (const [path, code] of Object.entries({ soft: 0, hard: 1 }))
     it(`exits with ${code} for a ${path} dependency`, async () => {
       const hosts = await startHosts();
       const user = newUser(hosts);

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { addresses, etcdMetricsAddress, newUser, startHosts } from "./platform/index.ts";
 
 const env = ["--env", "environments/default.yaml"];
@@ -47,8 +46,6 @@ describe("a host's dependency", () => {
     assert.deepEqual(user.runs.report().faults[0]!.undone!.dependencyUse, [{ id: "m1", name: "m1", attempts: 1 }]);
     assert.equal(await curl("m1", url), 0);
   });
-
-  if (!all) return;
 
   it("may be a range with firedrill in it, but not one that costs etcd its quorum", async () => {
     const { user, drill, curl, during } = await setUp();

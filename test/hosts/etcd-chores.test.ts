@@ -3,7 +3,6 @@ import { readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { etcds } from "../e2e/etcds.ts";
-import { all } from "../e2e/sample.ts";
 import { eventually } from "../eventually.ts";
 import { put, textAt } from "../scratch.ts";
 import { addresses, etcdctlVariables, etcdEndpoints, etcdPki, members, newUser, startHosts } from "./platform/index.ts";
@@ -107,8 +106,6 @@ describe("etcd's chores, with the manual's script", function () {
     );
     assert.equal(await ownKeys(), "");
   });
-
-  if (!all) return;
 
   it("defragments every member, the leader last", async () => {
     const { hosts, user, ctl, run, drill } = await setUp();

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { followPage } from "../e2e/follow-page.ts";
-import { all } from "../e2e/sample.ts";
 import { addresses, startDatabase, startHosts, startRedis, type Hosts } from "./platform/index.ts";
 import { postgresPassword } from "./platform/layout.ts";
 
@@ -22,23 +21,21 @@ function follow(example: string, hosts: Hosts): Promise<string> {
   });
 }
 
-if (all) {
-  describe("the examples on hosts", function () {
-    this.timeout("15m");
+describe("the examples on hosts", function () {
+  this.timeout("15m");
 
-    it("the systemd service is back in time once it restarts sooner", async () => {
-      await follow("systemd", await startHosts());
-    });
-
-    it("Redis loses payments until the API waits for a replica", async () => {
-      await follow("redis", await startRedis());
-    });
-
-    it("the database loses rows until its replication is synchronous", async () => {
-      // Debian 12 has Patroni 3.0.2, whose `etcd3` the page warns of.
-      const bank = await startDatabase("asynchronous", "etcd");
-      await follow("database", bank);
-      assert.deepEqual(await bank.psql("select tablename from pg_tables where schemaname = 'public'"), ["payments"]);
-    });
+  it("the systemd service is back in time once it restarts sooner", async () => {
+    await follow("systemd", await startHosts());
   });
-}
+
+  it("Redis loses payments until the API waits for a replica", async () => {
+    await follow("redis", await startRedis());
+  });
+
+  it("the database loses rows until its replication is synchronous", async () => {
+    // Debian 12 has Patroni 3.0.2, whose `etcd3` the page warns of.
+    const bank = await startDatabase("asynchronous", "etcd");
+    await follow("database", bank);
+    assert.deepEqual(await bank.psql("select tablename from pg_tables where schemaname = 'public'"), ["payments"]);
+  });
+});

@@ -1,6 +1,5 @@
 // The witnesses are psql and the API's own log.
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import {
   carelessPaymentsUrl,
   lostPayments,
@@ -71,8 +70,6 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
     assert.deepEqual(writes.duplicated.ids.toSorted(), witness.twice);
     assert.equal(verdicts["duplicates"], "broken");
   });
-
-  if (!all) return;
 
   it("is broken with failover disabled, if the cut lasts as long as it does by default", async () => {
     const { verdicts, witness } = await run("nofailover", 1, "primary-cut-off", ["back-within=25s"]);

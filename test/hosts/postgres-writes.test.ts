@@ -3,7 +3,6 @@ import { spawn } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { collect, expectEnded, main, RunsFolder } from "../e2e/firedrill.ts";
-import { all } from "../e2e/sample.ts";
 import { eventually, settlesAt } from "../eventually.ts";
 import { afterTest, put, tempFolder } from "../scratch.ts";
 import { createTemplate, password, startServer, startStandby, type Server } from "./postgres-server.ts";
@@ -110,7 +109,7 @@ describe("the probe postgres-writes", function () {
     assert.match(await expectExit(3, "doctor", drill()), /missing postgres.ledger: drills may not create tables/);
   });
 
-  for (const by of all ? ["a sweep", "recover", "the watchdog"] : ["a sweep"]) {
+  for (const by of ["a sweep", "recover", "the watchdog"]) {
     it(`has its table dropped by ${by} after a SIGKILL`, async () => {
       const server = await startServer(template);
       const { runs, start, drill, expectExit } = newUser([server]);

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import { writeCertificates } from "../e2e/certificates.ts";
 import { expectAnswer } from "../e2e/in-process.ts";
-import { all } from "../e2e/sample.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
 import {
   addresses,
@@ -40,42 +39,40 @@ describe("a database team can write down its question:", () => {
   }
 });
 
-if (all) {
-  describe("a database team gets an answer:", () => {
-    let bank: Database;
-    before(async () => {
-      bank = await startDatabase();
-      await startGateways(bank);
-      await startPrometheus(bank);
-    });
-    after(() => bank.stop());
-
-    for (const [name, question] of Object.entries(questions)) {
-      const { answer, timesOutage, command = (file) => ["run", file] } = question;
-      if (!answer) continue;
-      it(name, async () => {
-        await bank.reset("asynchronous");
-        const user = newUser(bank, environmentOf(bank));
-        const typed = command(fileOf(user.home, question));
-        const args = typed.toSpliced(
-          1,
-          0,
-          ...(typed[0] === "during" ? [] : ["--yes"]),
-          "--env",
-          "environments/default.yaml",
-        );
-        const { stdout, stderr } = await user.expectExit(answer.exit, ...args);
-        assert.match(stdout + stderr, answer.says);
-        if (!timesOutage) return;
-        const times = (await bank.acknowledged()).map(({ atMs }) => atMs);
-        const gapMs = Math.max(...times.slice(1).map((atMs, index) => atMs - times[index]!));
-        const { bestMs } = user.runs.report().slos[0]!.times![0]!;
-        // The API logs when it answers, which is up to the probe's timeout after a request was sent.
-        assert.ok(Math.abs(bestMs - gapMs) < 2_500, `firedrill says ${bestMs} ms, and the API's log ${gapMs} ms`);
-      });
-    }
+describe("a database team gets an answer:", () => {
+  let bank: Database;
+  before(async () => {
+    bank = await startDatabase();
+    await startGateways(bank);
+    await startPrometheus(bank);
   });
-}
+  after(() => bank.stop());
+
+  for (const [name, question] of Object.entries(questions)) {
+    const { answer, timesOutage, command = (file) => ["run", file] } = question;
+    if (!answer) continue;
+    it(name, async () => {
+      await bank.reset("asynchronous");
+      const user = newUser(bank, environmentOf(bank));
+      const typed = command(fileOf(user.home, question));
+      const args = typed.toSpliced(
+        1,
+        0,
+        ...(typed[0] === "during" ? [] : ["--yes"]),
+        "--env",
+        "environments/default.yaml",
+      );
+      const { stdout, stderr } = await user.expectExit(answer.exit, ...args);
+      assert.match(stdout + stderr, answer.says);
+      if (!timesOutage) return;
+      const times = (await bank.acknowledged()).map(({ atMs }) => atMs);
+      const gapMs = Math.max(...times.slice(1).map((atMs, index) => atMs - times[index]!));
+      const { bestMs } = user.runs.report().slos[0]!.times![0]!;
+      // The API logs when it answers, which is up to the probe's timeout after a request was sent.
+      assert.ok(Math.abs(bestMs - gapMs) < 2_500, `firedrill says ${bestMs} ms, and the API's log ${gapMs} ms`);
+    });
+  }
+});
 
 function environmentOf({ folder, environment }: Database): object {
   const power = (action: string): string[] => [`${folder}/power`, action, "$names"];

@@ -40,26 +40,25 @@ describe("a role that is looked up on real hosts", () => {
     assert.match(stderr, /m2 says yes \(output f\), m3 can't be asked \(exit code 1: .*No such file/);
   });
 
-  if (process.env["FIREDRILL_TEST_ALL"])
-    it("follows Patroni's primary through each repeat of a gate", async () => {
-      const bank = await startDatabase();
-      const user = newUser(bank);
-      const stop = { id: "stop", kind: "service-stop", for: "15s", select, process: { unit: "patroni.service" } };
-      const first = await primaryByCurl(bank);
-      const drill = user.drill({ ...watching, faults: [stop] });
-      await user.expectExit(0, "gate", drill, "--repeat", "2", ...env, "--yes");
-      const runs = globSync(`${user.runs.path}/**/report.json`).sort();
-      const [one, two] = runs.map((path) => JSON.parse(textAt(path)) as JudgedRun);
-      const holdersIn = (run = one!) => [...new Set(run.roles![0]!.segments.flatMap(({ holders }) => holders))];
-      const second = holdersIn(one)[1]!;
-      assert.deepEqual(
-        [holdersIn(one), holdersIn(two)],
-        [
-          [first, second],
-          [second, await primaryByCurl(bank)],
-        ],
-      );
-      assert.match(one!.verdict.headline, new RegExp(`the primary \\(${first}\\) was stopped.*${first} could not`));
-      assert.match(two!.verdict.headline, new RegExp(`the primary \\(${second}\\) was stopped`));
-    });
+  it("follows Patroni's primary through each repeat of a gate", async () => {
+    const bank = await startDatabase();
+    const user = newUser(bank);
+    const stop = { id: "stop", kind: "service-stop", for: "15s", select, process: { unit: "patroni.service" } };
+    const first = await primaryByCurl(bank);
+    const drill = user.drill({ ...watching, faults: [stop] });
+    await user.expectExit(0, "gate", drill, "--repeat", "2", ...env, "--yes");
+    const runs = globSync(`${user.runs.path}/**/report.json`).sort();
+    const [one, two] = runs.map((path) => JSON.parse(textAt(path)) as JudgedRun);
+    const holdersIn = (run = one!) => [...new Set(run.roles![0]!.segments.flatMap(({ holders }) => holders))];
+    const second = holdersIn(one)[1]!;
+    assert.deepEqual(
+      [holdersIn(one), holdersIn(two)],
+      [
+        [first, second],
+        [second, await primaryByCurl(bank)],
+      ],
+    );
+    assert.match(one!.verdict.headline, new RegExp(`the primary \\(${first}\\) was stopped.*${first} could not`));
+    assert.match(two!.verdict.headline, new RegExp(`the primary \\(${second}\\) was stopped`));
+  });
 });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { cgroupName, cgroupTrees } from "../../lab/cgroups.ts";
 import { labList } from "../../lab/index.ts";
 import { busyDeployment } from "../e2e/busy-deployment.ts";
@@ -9,6 +8,7 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { textAt } from "../scratch.ts";
 import { noteUntested } from "../notes.ts";
 import { writableTrees } from "./writable-cgroups.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const patienceMs = 60_000;
 
@@ -66,7 +66,10 @@ describe("cpu-throttle, in the lab", function () {
     await running.says(/fault slow: injected/);
     assert.equal(quotaUs(group), 10_000);
     const throttled = throttledIn(group);
-    await until(() => throttledIn(group) > throttled + 10);
+    await eventually("the container to be throttled", () => throttledIn(group) > throttled + 10, {
+      ...patiently,
+      withinMs: patienceMs,
+    });
     assert.equal((await pod()).status.containerStatuses[0]!.resources.limits.cpu, "100m");
     const { code, stdout, stderr } = await running.ended;
     assert.equal(code, 0, `${stdout}\n${stderr}`);
@@ -103,11 +106,3 @@ function quotaUs(group: string): number {
 }
 
 const throttledIn = (group: string): number => Number(/^nr_throttled (\d+)$/m.exec(textAt(group, "cpu.stat"))?.[1]);
-
-async function until(isSo: () => boolean): Promise<void> {
-  const deadline = performance.now() + patienceMs;
-  while (!isSo()) {
-    assert.ok(performance.now() < deadline, `waited ${patienceMs / 1000} s for the container to be throttled`);
-    await wait(100);
-  }
-}

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { clusterOf, expectCluster } from "../e2e/cluster-state.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
-import { eventually } from "../eventually.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const namespace = "gamedays";
 const scale = "id: f, kind: deployment-scale, for: 3s, to: 2, select: { namespace: shop, owner: deployment/web }";
@@ -61,11 +60,8 @@ describe("a schedule emitted for Kubernetes, in the lab", () => {
       /cronjob.batch\/firedrill-weekly-often (unchanged|configured)/,
     );
 
-    const firstJob = async () => (
-      await setTimeout(2_000),
-      (await own("get", "jobs", "-o", "name")).trim() || undefined
-    );
-    const job = await eventually("the CronJob's first Job", firstJob, 120_000);
+    const firstJob = async () => (await own("get", "jobs", "-o", "name")).trim() || undefined;
+    const job = await eventually("the CronJob's first Job", firstJob, { ...patiently, everyMs: 2_000 });
     await own("patch", "cronjob/firedrill-weekly-often", "-p", '{"spec":{"suspend":true}}');
     try {
       await own("wait", "--for=condition=complete", "--timeout=240s", job);

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { labEnvironmentFile } from "../../lab/index.ts";
 import { clusterOf, expectCluster } from "../e2e/cluster-state.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root, startFiredrill, type Running } from "../e2e/firedrill.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const namespace = "ops";
 const scale = "id: f, kind: deployment-scale, for: 5m, to: 2, select: { namespace: shop, owner: deployment/web }";
@@ -75,15 +75,19 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
     assert.match(await own(), /job\S*firedrill-watchdog-[^]*secret\/firedrill-watchdog-/);
     run.child.kill("SIGKILL");
     await run.ended;
-    while ((await cluster.kubectl("-n", "shop", "get", "deployment", "web", "-o", "jsonpath={.spec.replicas}")) === "2")
-      await wait(100);
+    await eventually(
+      "the Job's undo",
+      async () =>
+        (await cluster.kubectl("-n", "shop", "get", "deployment", "web", "-o", "jsonpath={.spec.replicas}")) !== "2",
+      patiently,
+    );
     await cluster.kubectl("-n", namespace, "wait", "--for=condition=complete", "--timeout=60s", "job", "--all");
     const log = await cluster.kubectl("-n", namespace, "logs", "-l", "app.kubernetes.io/component=watchdog");
     assert.match(log, /the harness of run \S+ is gone; undoing f/);
     assert.match(log, /undone: fault f: /);
     await cluster.kubectl("-n", namespace, "delete", "jobs", "--all");
     // It holds the environment, with any credentials.
-    while (/secret\/firedrill/.test(await own())) await wait(100);
+    await eventually("the Secret to be deleted", async () => !/secret\/firedrill/.test(await own()), patiently);
     await expectCluster(cluster.lab, before);
   });
 

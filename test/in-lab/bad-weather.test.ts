@@ -63,8 +63,8 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     await drill.says(/fault cut: cut eu-west-1b off/);
     await weather("api-wrong:20");
     const { code, stdout, stderr } = await drill.ended;
-    assert.ok([0, 1, 4, 5].includes(code), `${stdout}\n${stderr}`);
-    // An injection may have failed because of it; whatever was injected is still undone.
+    // The lab spoils answers at random. If that fails an injection, the run is aborted; otherwise it has to hold.
+    assert.equal(code, /fault \w+: FAILED: /.test(stdout) ? 5 : 0, `${stdout}\n${stderr}`);
     allUndone();
     await weather("api-wrong", false);
     await expectAccount(lab, before);

@@ -10,6 +10,7 @@ import { expectInside } from "../e2e/inside-lab.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { killOverlappingRun } from "../e2e/overlapping-run.ts";
 import { writeQuickDrill, writeSmallDrill } from "../e2e/small-drill.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const suspend = "id: stop, kind: asg-suspend, processes: [Launch], select: { role: etcd, zone: eu-west-1a }";
 const partition = "id: cut, kind: zone-partition, at: 200ms, for: 2m, select: { role: etcd, zone: eu-west-1b }";
@@ -32,10 +33,14 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
    * Output may reach the terminal before the journal, and a run that dies in between has not finished its injection.
    */
   const isInJournal = async (fault: string): Promise<void> => {
-    while (
-      ![...readJournal(runs.newest()).entries].some((entry) => entry.type === "fault.injected" && entry.fault === fault)
-    )
-      await wait(10);
+    await eventually(
+      "the injection in the journal",
+      () =>
+        [...readJournal(runs.newest()).entries].some(
+          (entry) => entry.type === "fault.injected" && entry.fault === fault,
+        ),
+      patiently.withinMs,
+    );
   };
   const again = (exit: number, ...args: string[]) => expectExit(exit, ...args, "--lab", lab, "--out", runs.path);
 

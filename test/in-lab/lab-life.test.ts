@@ -3,7 +3,6 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { checkEtcd } from "../../lab/host/requirements.ts";
 import { childrenOf, processRef } from "../../lab/procfs.ts";
@@ -15,6 +14,7 @@ import { noSharedLab } from "../e2e/shared-lab.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { assertNothingLeft, outside, ticks, tracesOf, type Traces } from "../e2e/traces.ts";
 import { tempFolder, textAt } from "../scratch.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const prefix = `life-${process.pid}`;
 const first = `${prefix}-a`;
@@ -126,7 +126,11 @@ describe("a lab's life", () => {
     run.child.kill("SIGKILL");
     await run.ended;
     const log = join(runs.newest(), "watchdog.log");
-    while (!/has ended, and what was broken on it is gone with it/.test(readFileSync(log, "utf8"))) await wait(100);
+    await eventually(
+      "the watchdog to notice the lab's end",
+      () => /has ended, and what was broken on it is gone with it/.test(readFileSync(log, "utf8")),
+      patiently,
+    );
     await assertGone(first, traces, killedAt);
     runs.remove();
   });
@@ -162,12 +166,15 @@ describe("a lab's life", () => {
   /** Waits until machines are starting. */
   async function tracesHalfway(running: Running): Promise<Traces> {
     await running.says(/EC2, Auto Scaling, STS and CloudTrail/);
-    for (;;) {
-      const traces = tracesOf(processOf(first));
-      if (traces.networks > 1) return traces;
-      assert.ok(processRef(running.child.pid!), "it is still coming up");
-      await wait(20);
-    }
+    return eventually(
+      "the lab's first machine",
+      () => {
+        assert.ok(processRef(running.child.pid!), "it is still coming up");
+        const traces = tracesOf(processOf(first));
+        return traces.networks > 1 && traces;
+      },
+      { ...patiently, everyMs: 20 },
+    );
   }
 
   it("a lab started for one command ends with it, even if the command is killed", async () => {

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { setTimeout as wait } from "node:timers/promises";
 import { labNormalForm, labStatus, type LabStatus } from "../../lab/index.ts";
 import { zones } from "../../lab/names.ts";
 import { expectExit } from "../e2e/firedrill.ts";
@@ -7,6 +6,7 @@ import { addressesOf, canConnect, connect, harnessOf, machineAt, type Place, typ
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 import { untilStatus } from "../e2e/until.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const dns = "10.200.0.2";
 const metadata = "169.254.169.254";
@@ -183,10 +183,12 @@ describe("the lab's network and disks, as AWS changes them", () => {
     const volume = await volumeOf(instance);
     await aws("ec2", "detach-volume", "--volume-id", volume, "--force");
     await until("peer-2 is down", isDown);
-    while (
-      (await aws("ec2", "describe-volumes", "--volume-ids", volume, "--query", "Volumes[0].State")) !== "available"
-    )
-      await wait(100);
+    await eventually(
+      "the volume to be detached",
+      async () =>
+        (await aws("ec2", "describe-volumes", "--volume-ids", volume, "--query", "Volumes[0].State")) === "available",
+      patiently,
+    );
     await aws("ec2", "attach-volume", "--volume-id", volume, "--instance-id", instance, "--device", "/dev/xvdf");
     const after = await until("the lab is whole again", (now) => now.whole);
     assert.equal(after.members.find((each) => each.name === "peer-2")!.instanceId, instance, "on the same machine");
@@ -205,7 +207,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
       (await expectExit(0, "lab", "logs", "peer-2", "--lab", lab)).stdout.slice(0, 500);
     const first = await start();
     await aws("ec2", "reboot-instances", "--instance-ids", instanceOf("peer-2"));
-    while (first.startsWith(await start())) await wait(100);
+    await eventually("the reboot", async () => !first.startsWith(await start()), patiently);
     await until("the lab is whole again", (now) => now.whole);
     await pullDisk();
   });

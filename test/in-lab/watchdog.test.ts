@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { setTimeout as wait } from "node:timers/promises";
 import { labSabotage } from "../../lab/index.ts";
 import { readJournal } from "../../runner/journal/read-journal.ts";
 import { expectAccount } from "../e2e/account.ts";
 import { expectExit, type RunsFolder, startFiredrill, type Running } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
-import { all } from "../e2e/sample.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { textAt } from "../scratch.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 const isolate = (lasts: string) => `id: alone, kind: instance-isolate, for: ${lasts}, select: { names: [peer-9] }`;
 const suspend = "id: stop, kind: asg-suspend, processes: [Launch], for: 5m, select: { role: etcd, zone: eu-west-1a }";
@@ -28,8 +27,12 @@ describe("the watchdog, in the lab", () => {
     entries().flatMap((entry) => (entry.type === "fault.undone" && entry.verified ? [entry] : []));
   /** The probes' leftovers are deleted last; only then is the lock released and the folder safe to remove. */
   const allUndone = async (faults = 2): Promise<void> => {
-    while ((await undone()).length < faults) await wait(100);
-    while (!/^no environment is locked$/m.test((await expectExit(0, "locks", "--lab", lab)).stdout)) await wait(100);
+    await eventually("every undo", async () => (await undone()).length >= faults, patiently);
+    await eventually(
+      "the lock to be released",
+      async () => /^no environment is locked$/m.test((await expectExit(0, "locks", "--lab", lab)).stdout),
+      patiently,
+    );
   };
 
   it("puts everything back by itself when the run is killed with SIGKILL", async () => {
@@ -44,9 +47,6 @@ describe("the watchdog, in the lab", () => {
     await expectExit(0, "recover", "--lab", lab, "--out", runs.path);
     assert.match((await expectExit(0, "locks", "--lab", lab)).stdout, /^no environment is locked$/m);
   });
-
-  // Half a minute each.
-  if (!all) return;
 
   it("kills a hung harness once a fault is overdue, and undoes everything", async () => {
     const run = await start(isolate("3s"), suspend);
@@ -81,7 +81,7 @@ describe("the watchdog, in the lab", () => {
     await expectAccount(lab, before);
   });
 
-  it("leaves a run that ends by itself alone", async () => {
+  it("leaves a run that ends by itself alone @nightly", async () => {
     const run = startFiredrill([
       "run",
       writeSmallDrill(runs, {

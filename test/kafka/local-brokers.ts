@@ -5,9 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Admin } from "@platformatic/kafka";
-import { freePorts } from "../e2e/local-etcd.ts";
 import { settlesAt } from "../eventually.ts";
-import { put } from "../scratch.ts";
+import { put, freePorts } from "../scratch.ts";
 import { programs } from "./platform/index.ts";
 
 const run = promisify(execFile);

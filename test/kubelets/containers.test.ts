@@ -3,7 +3,6 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { V1Pod } from "@kubernetes/client-node";
 import { knockedIn, knockingScript } from "../../runner/platform/machines/knocking.ts";
-import { all } from "../e2e/sample.ts";
 import { clusterAdmin } from "./cluster/layout.ts";
 import {
   createNamespace,
@@ -116,8 +115,6 @@ describe("faults on containers", function () {
     assert.deepEqual([statusOf(after, "app").restartCount, statusOf(after, "side").restartCount], [0, 1]);
     assert.equal(statusOf(after, "side").lastState?.terminated?.exitCode, 137);
   });
-
-  if (!all) return;
 
   it("doctor warns of the right that the admin role lacks, and permissions prints it", async () => {
     const { user, drill } = await setUp({}, { isTeam: true });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { all } from "../e2e/sample.ts";
 import { api, createNamespace, newUser, until, useCluster } from "./cluster/index.ts";
 import type { Namespace } from "./cluster/namespace.ts";
 import { canaryRollout, databaseCluster, searchIndex, type Custom } from "./operators.ts";
@@ -32,8 +31,6 @@ describe("workloads that custom resources own", function () {
     assert.match(verdict.headline, /pods? of canary was killed/);
     assert.equal(slos.length, 5);
   });
-
-  if (!all) return;
 
   it("holds while an operator replaces its pods, and breaks once it doesn't", async () => {
     const team = await createNamespace("catalogue", { labels: { drills: "allowed" } });

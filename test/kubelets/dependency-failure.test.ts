@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { RunsFolder } from "../e2e/firedrill.ts";
-import { all } from "../e2e/sample.ts";
 import {
   createNamespace,
   from,
@@ -112,8 +111,6 @@ describe("a pod's dependency", function () {
     assert.ok(fault().undone!.dependencyUse![0]!.attempts! >= 3);
     await expectNothingLeft();
   });
-
-  if (!all) return;
 
   it("hangs with all of a range, while callers and the kubelet get their answers", async () => {
     const { ask, pod, during, expectNothingLeft } = await setUp();

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { textAt } from "../scratch.ts";
 import { addImages, createNamespace, from, newUser, run, until, useCluster, workload } from "./cluster/index.ts";
 
@@ -56,7 +55,6 @@ async function deployEtcd(team: Awaited<ReturnType<typeof createNamespace>>): Pr
 }
 
 describe("the basic etcd drills on a StatefulSet", () => {
-  if (!all) return;
   useCluster();
 
   it("replace one pod each, and lose quorum as etcdctl confirms", async function () {

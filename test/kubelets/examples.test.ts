@@ -1,5 +1,4 @@
 import { followPage } from "../e2e/follow-page.ts";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, images, useCluster } from "./cluster/index.ts";
 import { clusterAdmin, programPath } from "./cluster/layout.ts";
 import { from } from "./cluster/processes.ts";
@@ -13,20 +12,18 @@ function follow(example: string, kubeconfig: string, names: Record<string, strin
   });
 }
 
-if (all) {
-  describe("the examples on Kubernetes", function () {
-    this.timeout("10m");
-    useCluster();
+describe("the examples on Kubernetes", function () {
+  this.timeout("10m");
+  useCluster();
 
-    it("the web service passes its gate, with the rights of one namespace", async () => {
-      const shop = await createNamespace("shop");
-      await follow("kubernetes", await shop.admin(), { shop: shop.name });
-    });
-
-    it("the mesh passes its gate", async () => {
-      const shop = await createNamespace("standin");
-      const { controlPlane } = await installMesh("linkerd", { namespaces: [shop.name], enrol: false });
-      await follow("mesh", clusterAdmin, { shop: shop.name, "namespace linkerd": `namespace ${controlPlane.name}` });
-    });
+  it("the web service passes its gate, with the rights of one namespace", async () => {
+    const shop = await createNamespace("shop");
+    await follow("kubernetes", await shop.admin(), { shop: shop.name });
   });
-}
+
+  it("the mesh passes its gate", async () => {
+    const shop = await createNamespace("standin");
+    const { controlPlane } = await installMesh("linkerd", { namespaces: [shop.name], enrol: false });
+    await follow("mesh", clusterAdmin, { shop: shop.name, "namespace linkerd": `namespace ${controlPlane.name}` });
+  });
+});

@@ -1,6 +1,5 @@
 // Pods that start without their proxy: after a crash, in other workloads, and under `during`.
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, images, kubectl, newUser, useCluster } from "./cluster/index.ts";
 import { hasProxy, installMesh } from "./mesh/index.ts";
 
@@ -52,19 +51,18 @@ describe("a pod without its proxy", function () {
     await user.expectExit(0, "recover");
   });
 
-  if (all)
-    it("breaks during, whatever that watches", async () => {
-      const { shop, mesh, user, unproxied } = await setUp();
-      const script = `
+  it("breaks during, whatever that watches", async () => {
+    const { shop, mesh, user, unproxied } = await setUp();
+    const script = `
         kubectl -n ${mesh.controlPlane.name} scale deployment ${mesh.deployments.injector} --replicas=0
         kubectl -n ${mesh.controlPlane.name} wait --for=delete pod --all --timeout=2m
         kubectl -n ${shop.name} scale deployment web --replicas=3
         kubectl -n ${shop.name} rollout status deployment/web`;
-      await user.expectExit(1, "during", "--probe=nodes-ready", "--", "sh", "-c", script);
-      const { headline } = user.report().verdict;
-      assert.match(
-        headline,
-        new RegExp(`^Broken: Pod ${(await unproxied()).join()} .* without its proxy.* delete pod web-`),
-      );
-    });
+    await user.expectExit(1, "during", "--probe=nodes-ready", "--", "sh", "-c", script);
+    const { headline } = user.report().verdict;
+    assert.match(
+      headline,
+      new RegExp(`^Broken: Pod ${(await unproxied()).join()} .* without its proxy.* delete pod web-`),
+    );
+  });
 });

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { all } from "../e2e/sample.ts";
 import { textAt } from "../scratch.ts";
 import { until, useCluster } from "./cluster/index.ts";
 import { isRealLinkerd, type Kind } from "./mesh/index.ts";
@@ -21,8 +20,6 @@ interface Row extends Drill, PlatformOptions {
   readonly when: string;
   /** Default: all. */
   readonly kinds?: readonly Kind[];
-  /** Where it runs even without FIREDRILL_TEST_ALL. */
-  readonly always?: Kind;
 }
 
 const kinds = ["linkerd", "istio", "istio-ambient"] as const;
@@ -155,7 +152,6 @@ const rows: Row[] = [
     ...frozen,
     when: "only the proxy's own probe would notice",
     kinds: istio,
-    always: "istio-ambient",
     workload: { readinessProbe: false },
     exitCode: 1,
     check(seen, report) {
@@ -202,7 +198,6 @@ const rows: Row[] = [
     ...discovery,
     when: "callers keep the addresses of old pods",
     kinds: ["linkerd"],
-    always: "linkerd",
     set: { "down-for": "45s" },
     exitCode: 1,
     check(seen, report) {
@@ -232,7 +227,6 @@ const rows: Row[] = [
     ...identity,
     when: "the new pod gets its certificate afterwards",
     kinds: istio,
-    always: "istio",
     exitCode: 0,
     check: keptServing(0.95, 1),
   },
@@ -261,7 +255,6 @@ const rows: Row[] = [
   {
     ...injector,
     when: "a pod comes back without its proxy, although requests succeed",
-    always: "linkerd",
     mesh: { failurePolicy: "Ignore", placement: "first" },
     exitCode: 1,
     check: (seen, { verdict }) =>
@@ -317,7 +310,7 @@ for (const kind of isRealLinkerd ? (["linkerd"] as const) : kinds) {
   describe(`on ${kind},`, function () {
     this.timeout("10m");
     useCluster();
-    for (const row of rows.filter((one) => (all ? (one.kinds ?? kinds).includes(kind) : one.always === kind))) {
+    for (const row of rows.filter((one) => (one.kinds ?? kinds).includes(kind))) {
       it(`${row.drill} ${row.exitCode === 0 ? "holds" : "breaks"} when ${row.when}${row.remedy ? ", and holds with the setting that it names" : ""}`, () =>
         test(kind, row));
     }

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
-import { all } from "../e2e/sample.ts";
 import { noteUntested } from "../notes.ts";
 import {
   account,
@@ -94,7 +93,7 @@ describe("drills under Linkerd's policies", function () {
     ["a Server", onlyFront, "native"],
     ["routes", byRoute, "first"],
   ] as const;
-  for (const [name, objects, placement] of cases.slice(0, all && isRealLinkerd ? 2 : 1))
+  for (const [name, objects, placement] of cases.slice(0, isRealLinkerd ? 2 : 1))
     it(`refuse a delay with policies on ${name}; once allowed, no caller loses or gains access`, async () => {
       const shop = await meshedNamespace("deny", placement);
       await shop.apply(...objects);
@@ -123,8 +122,6 @@ describe("drills under Linkerd's policies", function () {
       await run.ended;
       assert.equal((await client.seen()).failed, 0);
     });
-
-  if (!all) return;
 
   it("work without the right to read policies until there is one, and then break nothing", async () => {
     const shop = await meshedNamespace("all-unauthenticated");

@@ -1,6 +1,5 @@
 // The stand-in meshes without firedrill: the drills' verdicts only mean something if these hurt as the real ones do.
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, images, until, useCluster, type Namespace } from "./cluster/index.ts";
 import { installMesh, meshedClient, waitForZtunnel, type MeshedClient } from "./mesh/index.ts";
 
@@ -46,8 +45,6 @@ describe("the stand-in mesh", function () {
     });
     await sees(client, "200");
   });
-
-  if (!all) return;
 
   it("as Istio, rewrites probes, and injects a VirtualService's fault for meshed callers only", async () => {
     const shop = await createNamespace("standin");

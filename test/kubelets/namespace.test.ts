@@ -46,8 +46,6 @@ describe("a team with the admin role in one namespace, and only the API server i
     assert.match(byZone.stderr, /selects by zone/);
   });
 
-  if (!process.env["FIREDRILL_TEST_ALL"]) return;
-
   it("checks its rights, passes them on, and watches its own work", async () => {
     const { team } = await newTeam();
     assert.match((await team.expectExit(0, "doctor", "pod-kill")).stdout, /^unknown +nodes, zones/m);
@@ -110,37 +108,36 @@ describe("a team with the admin role in one namespace, and only the API server i
   });
 });
 
-if (process.env["FIREDRILL_TEST_ALL"])
-  describe("init, on a cluster with a mesh", function () {
-    this.timeout("10m");
-    useCluster();
+describe("init, on a cluster with a mesh", function () {
+  this.timeout("10m");
+  useCluster();
 
-    for (const [kind, title] of [
-      ["linkerd", "Linkerd"],
-      ["istio", "Istio"],
-      ["istio-ambient", "Istio ambient"],
-    ] as const)
-      it(`finds ${title}, where no drill fits before the opt-in and at least 15 do after it`, async () => {
-        // Ambient has no injector, and only a waypoint lets the drills on routes fit.
-        const labels: Record<string, string> = kind === "istio-ambient" ? { "istio.io/use-waypoint": "waypoint" } : {};
-        const namespace = await createNamespace("namespace", { labels });
-        const mesh = await installMesh(kind, { namespaces: [namespace.name] });
-        await namespace.deploy("checkout", { replicas: 3 });
-        const team = newUser({ kubeconfig: await namespace.admin() });
-        const limited = await team.expectExit(0, "init", "--namespace", namespace.name);
-        assert.ok(limited.stdout.includes(`${title} on 3 of 3 pods; its control plane can't be seen`), limited.stdout);
+  for (const [kind, title] of [
+    ["linkerd", "Linkerd"],
+    ["istio", "Istio"],
+    ["istio-ambient", "Istio ambient"],
+  ] as const)
+    it(`finds ${title}, where no drill fits before the opt-in and at least 15 do after it`, async () => {
+      // Ambient has no injector, and only a waypoint lets the drills on routes fit.
+      const labels: Record<string, string> = kind === "istio-ambient" ? { "istio.io/use-waypoint": "waypoint" } : {};
+      const namespace = await createNamespace("namespace", { labels });
+      const mesh = await installMesh(kind, { namespaces: [namespace.name] });
+      await namespace.deploy("checkout", { replicas: 3 });
+      const team = newUser({ kubeconfig: await namespace.admin() });
+      const limited = await team.expectExit(0, "init", "--namespace", namespace.name);
+      assert.ok(limited.stdout.includes(`${title} on 3 of 3 pods; its control plane can't be seen`), limited.stdout);
 
-        const admin = newUser();
-        const { stdout } = await admin.expectExit(0, "init", "--namespace", namespace.name);
-        assert.ok(stdout.includes(`its control plane is in ${mesh.controlPlane.name}`), stdout);
-        const fitting = async (): Promise<string[]> => {
-          const listed = await admin.expectExit(0, "list", "drills", "--fits", "--json");
-          const drills = JSON.parse(listed.stdout) as { name: string; fits?: true }[];
-          return drills.filter(({ fits }) => fits).map(({ name }) => name);
-        };
-        assert.deepEqual(await fitting(), []);
-        for (const command of printed(stdout, "allow|later")) await kubectl(...command);
-        const names = await fitting();
-        assert.ok(names.length >= 15, names.join(", "));
-      });
-  });
+      const admin = newUser();
+      const { stdout } = await admin.expectExit(0, "init", "--namespace", namespace.name);
+      assert.ok(stdout.includes(`its control plane is in ${mesh.controlPlane.name}`), stdout);
+      const fitting = async (): Promise<string[]> => {
+        const listed = await admin.expectExit(0, "list", "drills", "--fits", "--json");
+        const drills = JSON.parse(listed.stdout) as { name: string; fits?: true }[];
+        return drills.filter(({ fits }) => fits).map(({ name }) => name);
+      };
+      assert.deepEqual(await fitting(), []);
+      for (const command of printed(stdout, "allow|later")) await kubectl(...command);
+      const names = await fitting();
+      assert.ok(names.length >= 15, names.join(", "));
+    });
+});

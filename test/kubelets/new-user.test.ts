@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, newUser, until, useCluster, type WorkloadOptions } from "./cluster/index.ts";
 
 /** Three commands: `init`, the opt-in that it prints, and `run`. @returns the failures that each side counted */
@@ -45,8 +44,6 @@ describe("a new user, with the admin role in one namespace and only the API serv
     // kube-proxy picks a pod at random for each connection.
     assert.ok(reported > seen.failed / 2 && reported < seen.failed * 2, `${reported} against ${seen.failed}`);
   });
-
-  if (!all) return;
 
   it("learns that a rollout of a sound service loses no request", async () => {
     const { reported, seen } = await firstDrill("rollout-under-load", {}, 0);

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { afterTest } from "../scratch.ts";
 import { createNamespace, newUser, useCluster } from "./cluster/index.ts";
 import type { WorkloadOptions } from "./cluster/manifests.ts";
@@ -20,7 +19,6 @@ interface Row {
   readonly flaw: readonly [what: string, options: WorkloadOptions];
   /** The SLO, as the independent client judges it. */
   isMet(seen: Seen): boolean;
-  readonly inCi?: readonly ("held" | "broken")[];
 }
 
 const earlyReady = [
@@ -40,7 +38,7 @@ const rows: readonly Row[] = [
   { drill: "service-pod-kill-under-load", flaw: earlyReady, ...succeeded(0.9) },
   { drill: "pod-crash", flaw: earlyReady, ...succeeded(0.85) },
   { drill: "pod-evict", flaw: earlyReady, ...noneFailed },
-  { drill: "rollout-under-load", flaw: abruptExit, ...noneFailed, inCi: ["held", "broken"] },
+  { drill: "rollout-under-load", flaw: abruptExit, ...noneFailed },
   {
     drill: "pod-frozen",
     set: ["frozen-for=30s", "served-again-within=20s"],
@@ -64,8 +62,8 @@ describe("the catalogue's pod drills, with one namespace's rights and only a wor
     await team.kubectl("create", "rolebinding", "signals", "--role=signals", `--serviceaccount=${team.name}:team`);
   });
 
-  for (const { drill, set = [], slo, flaw, isMet, inCi = [] } of rows) {
-    for (const verdict of all ? ["held", "broken"] : inCi) {
+  for (const { drill, set = [], slo, flaw, isMet } of rows) {
+    for (const verdict of ["held", "broken"]) {
       const isSound = verdict === "held";
       const name = `${drill}-${isSound ? "sound" : "flawed"}`;
       it(`${drill} is ${verdict} if the workload ${isSound ? "is sound" : flaw[0]}`, async () => {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, newUser, until, useCluster, type Namespace, type User } from "./cluster/index.ts";
 import { installMesh } from "./mesh/index.ts";
 
@@ -57,8 +56,6 @@ describe("pod-starts, with one namespace's rights", function () {
     assert.match(verdict.headline, /not pulled: Container image "test\/app:missing" is not present/);
     await nothingLeft(shop);
   });
-
-  if (!all) return;
 
   it("holds while copies start, which get none of the Service's requests, and breaks on a full quota", async () => {
     const shop = await createNamespace("routes", allowed);

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, images, newUser, until, useCluster, type Namespace, type User } from "./cluster/index.ts";
 import { isRealLinkerd } from "./mesh/linkerd.ts";
 import { installMesh, meshedClient, waitForZtunnel, type MeshedClient } from "./mesh/index.ts";
@@ -88,7 +87,7 @@ describe("failing and slow requests in a mesh", function () {
   ] as const;
   // A stand-in would replace real Linkerd's resource definitions.
   const possible = cases.filter(([kind]) => kind === "linkerd" || !isRealLinkerd);
-  for (const [kind, drill, caller] of all ? possible : possible.slice(0, 2))
+  for (const [kind, drill, caller] of possible)
     it(`${drill} ${caller === "sound" ? "holds" : "breaks"} on ${kind} with a ${caller} caller`, async () => {
       const { shop, user, client } = await platform(kind, caller);
       // So short a run needs more room for chance.
@@ -110,8 +109,6 @@ describe("failing and slow requests in a mesh", function () {
       }
       await nothingLeft(shop, kind);
     });
-
-  if (!all) return;
 
   for (const drill of [errors, slow]) {
     it(`${drill} names the retries with which it then holds`, async () => {

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { all } from "../e2e/sample.ts";
 import { createNamespace, newUser, until, useCluster, type Namespace } from "./cluster/index.ts";
 import { dnsAddress } from "./cluster/layout.ts";
 import { installMesh } from "./mesh/index.ts";
@@ -75,8 +74,6 @@ describe("a probe that names a Service", () => {
     assert.equal(slos.find(({ probe }) => probe.startsWith("new-pod"))!.verdict, "held");
     assert.equal(await shop.kubectl("get", "jobs", "--output=name"), "");
   });
-
-  if (!all) return;
 
   it("asks directly where the cluster's names resolve, and a headless Service at its pods' port", async () => {
     const shop = await createNamespace("service");

@@ -3,7 +3,6 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CoreV1EventList } from "@kubernetes/client-node";
 import { createClusterCertificates } from "../../lab/kubernetes/certificates.ts";
-import { all } from "../e2e/sample.ts";
 import { api, createNamespace, images, newUser, until, useCluster, type Namespace } from "./cluster/index.ts";
 import { dnsAddress } from "./cluster/layout.ts";
 import { installMesh } from "./mesh/index.ts";
@@ -102,8 +101,6 @@ describe("the observers of a gate", () => {
     assert.equal(await created(), 1);
     await expectNothingLeft();
   });
-
-  if (!all) return;
 
   it("are replaced when one dies, and the next run uses the replacement", async () => {
     const shop = await createNamespace("overhead");

@@ -1,4 +1,3 @@
-import { all } from "../e2e/sample.ts";
 import { addImages, useCluster } from "./cluster/index.ts";
 import { shop } from "./survey/first-namespace.ts";
 import { expectSurvey, type ExpectedService } from "./survey/harness.ts";
@@ -98,8 +97,6 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
     const web: TestService = { cause: "rollout-stuck", replicas: 3, pod: { affinity } };
     return expectSurvey(namespaceOf({ web }), "--only=rollout", "--set=recovers-within=45s", "--set=rate=20/s");
   });
-
-  if (!all) return;
 
   it("for gunicorn whose threads in one pod can't carry the load of two", async () => {
     // Of over 25 requests a second, which take 150 ms, three threads can serve 20.

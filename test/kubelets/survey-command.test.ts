@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Coverage, SurveyResult } from "../../runner/campaigns/index.ts";
-import { all } from "../e2e/sample.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
 import { createNamespace, newUser, useCluster } from "./cluster/index.ts";
 
@@ -46,8 +45,6 @@ describe("firedrill survey, with the admin role in one namespace", () => {
     assert.match((await user.expectExit(1, "report", result.survey)).stdout, /^reviews /m);
     assert.match((await user.expectExit(0, "history", "--coverage")).stdout, /^cart +✓ (now|\d+ min)( +– never){4}$/m);
   });
-
-  if (!all) return;
 
   it("shows a colleague what is proven, and that a deployment outdates it but a rolling restart doesn't", async () => {
     const { shop, user, survey } = await setUp();

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
-import { all } from "../e2e/sample.ts";
 import { textAt } from "../scratch.ts";
 import { createNamespace, images, newUser, useCluster, workload } from "./cluster/index.ts";
 
@@ -109,8 +108,6 @@ describe("a survey of dependencies on real kubelets", function () {
     const { strength, recovered, waitedMs = 0 } = (await result(0, "without-reviews")).named("reviews");
     assert.deepEqual([strength, recovered, waitedMs > 1_900], ["soft", "by-itself", true]);
   });
-
-  if (!all) return;
 
   it("tells hard from soft from polled, and which one a pod needs to start", async () => {
     const { shop, result } = await setUp(2);

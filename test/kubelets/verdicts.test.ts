@@ -1,7 +1,6 @@
 // Verdicts that depend on how real pods are owned, probed and rolled out.
 import assert from "node:assert/strict";
 import type { KubernetesObject, V1Pod } from "@kubernetes/client-node";
-import { all } from "../e2e/sample.ts";
 import { afterTest } from "../scratch.ts";
 import {
   api,
@@ -153,4 +152,4 @@ async function createDatabase(namespace: Namespace): Promise<object> {
   return { ...type, name: "pg", uid: metadata!.uid, controller: true };
 }
 
-if (all) describe("a drill on real kubelets", verdicts);
+describe("a drill on real kubelets", verdicts);

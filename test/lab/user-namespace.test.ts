@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as wait } from "node:timers/promises";
 import { mapEveryone, onceMapped } from "../../lab/host/up.ts";
 import { childrenOf, isAlive, processRef } from "../../lab/procfs.ts";
 import { noteUntested } from "../notes.ts";
+import { eventually } from "../eventually.ts";
 
 // Only root may give a namespace more than one user.
 if (process.getuid?.() === 0) {
@@ -16,15 +16,15 @@ if (process.getuid?.() === 0) {
         { stdio: ["ignore", "pipe", "inherit"] },
       );
       const ref = processRef(unshare.pid!)!;
-      while (childrenOf(ref.pid).length === 0) await wait(5);
+      await eventually("the program to start", () => childrenOf(ref.pid).length > 0);
       const program = processRef(childrenOf(ref.pid)[0]!)!;
       // By now it is the shell, and has checked its user mapping.
-      while (childrenOf(program.pid).length === 0) await wait(5);
+      await eventually("its child to start", () => childrenOf(program.pid).length > 0);
       await mapEveryone(ref);
       const [user] = (await once(unshare.stdout, "data")) as [Buffer];
       assert.equal(user.toString(), "0\n");
       unshare.kill("SIGKILL");
-      while (isAlive(program)) await wait(5);
+      await eventually("the program to end", () => !isAlive(program));
     });
   });
 } else noteUntested("user namespaces with several users", "needs root");

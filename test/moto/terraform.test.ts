@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { forecastChange } from "../../runner/forecast/change/forecast-change.ts";
 import { overlayPlan } from "../../runner/forecast/change/terraform/index.ts";
 import { forecast, type Forecast } from "../../runner/forecast/index.ts";
-import { all } from "../e2e/sample.ts";
 import { put } from "../scratch.ts";
 import { useMoto } from "./moto.ts";
 import { quickChanges, slowChanges } from "./terraform/changes.ts";
@@ -40,10 +39,10 @@ function partOf(plan: Plan, name: string): Plan {
 
 describe("the forecast of an OpenTofu plan", () => {
   const moto = useMoto();
-  const changes = all ? [...quickChanges, ...slowChanges] : quickChanges;
+  const changes = [...quickChanges, ...slowChanges];
 
   it(`agrees with a forecast made after applying it, for ${changes.length + 1} changes`, async function () {
-    this.timeout(all ? "20m" : "10m");
+    this.timeout("20m");
     const project = await createProject(moto, changes);
     const before = await project.snapshot("before.json");
     const plan = await project.plan({ etcd_zones: ["a", "b", "a"] });

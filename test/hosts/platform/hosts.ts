@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
 import { createAuthority } from "../../e2e/certificates.ts";
 import { makeSshKeys } from "../../e2e/ssh-keys.ts";
@@ -13,6 +12,7 @@ import { writeBootScripts } from "./boot.ts";
 import { etcdFiles } from "./etcd.ts";
 import { addresses, etcdctlVariables, etcdEndpoints, etcdTls, members, type Host, type Member } from "./layout.ts";
 import { appFiles, patroniFiles, sshFiles, targets, type Dcs, type Files } from "./services.ts";
+import { eventually } from "../../eventually.ts";
 
 export interface Hosts {
   /** Has the scripts `on HOST COMMAND…` and, for the laptop, `power on|off|is-off HOST`. */
@@ -84,17 +84,13 @@ export function hostsIn(folder: string, roles: readonly string[], hosts: readonl
     const { stdout } = await promisify(execFile)(join(folder, "on"), [host, "sh", "-ec", script], { env, cwd: "/" });
     return stdout.trim();
   };
-  const until: Hosts["until"] = async (host, script) => {
-    for (const deadline = performance.now() + 180_000; ; await wait(500)) {
-      try {
-        return await sh(host, script);
-      } catch (cause) {
-        if (performance.now() < deadline) continue;
-        const logs = await sh("laptop", "tail /run/disks/*/log/*.log");
-        throw new Error(`never succeeded on ${host}: ${script}\n${logs}`, { cause });
-      }
-    }
-  };
+  const until: Hosts["until"] = (host, script) =>
+    eventually(`success on ${host} of ${script}`, () => sh(host, script), {
+      withinMs: 180_000,
+      everyMs: 500,
+      retryErrors: true,
+      show: () => sh("laptop", "tail /run/disks/*/log/*.log"),
+    });
 
   const tags = { drills: "allowed" };
   const environment = {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readdirSync } from "node:fs";
-import { setTimeout as wait } from "node:timers/promises";
 import { KubeConfig } from "@kubernetes/client-node";
 import {
   apiServerFlags,
@@ -19,6 +18,7 @@ import type { ClusterSecrets } from "../../../lab/kubernetes/secrets.ts";
 import { isAlive, processRef } from "../../../lab/procfs.ts";
 import { saysEnd, startsNow } from "../../../lab/roles/service.ts";
 import { tempFolder, put, textAt } from "../../scratch.ts";
+import { eventually } from "../../eventually.ts";
 
 const facts = {
   minor: 29,
@@ -190,6 +190,6 @@ describe("a program that is kept running", function () {
     assert.match(heard, /^service: restarting=kube-test uptime=\d+\.\ds exit=3$/m);
     assert.ok(program && isAlive(program));
     child.kill("SIGKILL");
-    while (isAlive(program)) await wait(20);
+    await eventually("the program to end", () => !isAlive(program));
   });
 });

@@ -239,8 +239,10 @@ describe("the lab’s linkerd", function () {
       mesh.api.setDown(true);
       const adminPort = Number((await deadAddress()).split(":")[1]);
       const starting = mesh.start({ adminPort });
-      await wait(100);
-      assert.equal((await mesh.ask("/admin/ping", { port: adminPort })).status, 503);
+      const ping = await eventually("the admin port", () => mesh.ask("/admin/ping", { port: adminPort }), {
+        retryErrors: true,
+      });
+      assert.equal(ping.status, 503);
       mesh.api.setDown(false);
       await starting;
       assert.equal((await mesh.admin("/admin/ping")).status, 200);

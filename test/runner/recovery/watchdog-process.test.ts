@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { remarkInWords } from "../../../reports/words/endings.ts";
 import { startWatchdog, untilDone } from "../../../runner/recovery/watchdog/process.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { scratchFolder } from "../scratch.ts";
+import { eventually } from "../../eventually.ts";
 
 describe("a local watchdog", function () {
   this.timeout("2m");
@@ -16,7 +16,7 @@ describe("a local watchdog", function () {
   const program = (text: string): string[] => [process.execPath, "-e", text];
   const log = (): string[] => readFileSync(join(folder, "watchdog.log"), "utf8").split("\n").filter(Boolean);
   const logged = async (count: number): Promise<string[]> => {
-    while (log().length < count) await wait(20);
+    await eventually("the watchdog's log lines", () => log().length >= count);
     return log();
   };
 

@@ -12,6 +12,7 @@ import { judge } from "../../../judged.ts";
 import { drill, JournalBuilder } from "../../journal-builder.ts";
 import { startServer, type TestServer } from "../../platform/http/server.ts";
 import { ownPatterns } from "../../platform/own-patterns.ts";
+import { eventually } from "../../../eventually.ts";
 
 type Answering = Parameters<typeof startServer>[0];
 
@@ -67,7 +68,7 @@ describe("a load with a shadow", () => {
       clock: realClock,
       blind: () => {},
     });
-    while (copy.requests.length < copies) await realClock.sleep(10);
+    await eventually("the copied requests", () => copy.requests.length >= copies);
     // Let requests in flight finish.
     await realClock.sleep(100);
     await stop();

@@ -11,6 +11,7 @@ import { requestSchema } from "../../../../scenarios/traffic.ts";
 import { ownPatterns } from "../../platform/own-patterns.ts";
 import { withLogin } from "../../platform/http/sending.ts";
 import { startServer } from "../../platform/http/server.ts";
+import { eventually } from "../../../eventually.ts";
 
 const spacingMs = 4;
 const downForMs = 300;
@@ -77,19 +78,17 @@ async function live(whenDown: Answer, whenUpAgain: () => void = () => {}): Promi
       settled += 1;
     },
   });
-  const until = async (isSo: () => boolean): Promise<void> => {
-    while (!isSo()) await realClock.sleep(5);
-  };
-  await until(() => truth.up >= fewest);
+
+  await eventually("requests before the outage", () => truth.up >= fewest);
   truth.downMs = realClock.now();
   await realClock.sleep(downForMs);
-  await until(() => truth.down >= fewest);
+  await eventually("requests during the outage", () => truth.down >= fewest);
   truth.upMs = realClock.now();
   whenUpAgain();
   const upBefore = truth.up;
-  await until(() => truth.up >= upBefore + fewest);
+  await eventually("requests after the outage", () => truth.up >= upBefore + fewest);
   isOver = true;
-  await until(() => settled === due);
+  await eventually("every request to end", () => settled === due);
   await loop.stop();
   await server.close();
   return { truth, due, windows: windows.sort((a, b) => a.fromMs - b.fromMs), seenMs: seenMs.sort(ascending) };

@@ -6,6 +6,7 @@ import { startQueryServer, type QueryServer, type Said } from "./query-server.ts
 import { worldAt, worldOf } from "../worlds.ts";
 import { listen, stop } from "../../loopback.ts";
 import type { Ec2Client } from "../../../../runner/platform/aws/ec2.ts";
+import { eventually } from "../../../eventually.ts";
 
 const nothing: Said = { xml: "" };
 const reserved = (instances: string): string =>
@@ -314,7 +315,7 @@ describe("the AWS clients", () => {
     it("without a request id when no answer came", async () => {
       say = () => new Promise<Said>(() => {});
       await assert.rejects(ec2.stop(["i-1"], { signal: AbortSignal.timeout(100) }));
-      while (told.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+      await eventually("the call to be reported", () => told.length > 0);
       assert.deepEqual(inShort(), [["StopInstances", "i-1", null, "no answer (AbortError)"]]);
     });
 

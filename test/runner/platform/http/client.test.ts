@@ -12,6 +12,7 @@ import { ownPatterns } from "../own-patterns.ts";
 import { withLogin } from "./sending.ts";
 import { startServer, type TestServer } from "./server.ts";
 import { listen } from "../../loopback.ts";
+import { eventually } from "../../../eventually.ts";
 
 const dns: DnsClient = {
   async addresses(name) {
@@ -156,7 +157,7 @@ describe("the HTTP sender", () => {
     const server = await serve((_, response) => (held.length === 0 ? held.push(response) : response.end("ok")));
     const sender = senderTo(server);
     const first = told(sender);
-    while (held.length === 0) await realClock.sleep(5);
+    await eventually("a held request", () => held.length > 0);
     assert.equal(await told(sender), "ok");
     assert.equal(server.connections.size, 2);
     held[0]!.end("ok");
@@ -300,7 +301,7 @@ describe("the HTTP sender", () => {
     const sender = senderTo(server);
     const said: (Outcome | Promise<Outcome>)[] = [];
     const cancel = sender.send((outcome) => said.push(outcome));
-    while (server.requests.length === 0) await realClock.sleep(5);
+    await eventually("the first request", () => server.requests.length > 0);
     const [socket] = server.connections;
     const closed = once(socket!, "close");
     cancel();

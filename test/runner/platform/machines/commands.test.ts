@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { connectCommands } from "../../../../runner/platform/machines/commands.ts";
 import { scratchFolder } from "../../scratch.ts";
+import { eventually } from "../../../eventually.ts";
 
 describe("a local command", () => {
   const folder = realpathSync(scratchFolder());
@@ -18,9 +19,6 @@ describe("a local command", () => {
     folder,
     timeoutMs: 20_000,
   });
-  const until = async (isSo: () => boolean): Promise<void> => {
-    while (!isSo()) await realClock.sleep(20);
-  };
 
   it("gets its arguments unchanged, and reports its output and exit code", async () => {
     const lines: string[] = [];
@@ -45,7 +43,7 @@ describe("a local command", () => {
       signal: stop.signal,
       mark: { key: "k", tags: { a: "b" } },
     });
-    await until(() => existsSync(file));
+    await eventually("the command's file", () => existsSync(file));
     assert.deepEqual(
       (await client().marks()).map(({ key, tags }) => ({ key, tags })),
       [{ key: "k", tags: { a: "b" } }],

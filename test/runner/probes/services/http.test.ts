@@ -9,6 +9,7 @@ import { openOnCluster } from "../kubernetes/sample-cluster.ts";
 import { sampleContext } from "../aws/sample-fleet.ts";
 import http from "../../../../runner/probes/services/http/http.ts";
 import { worldOf } from "../../platform/worlds.ts";
+import { eventually } from "../../../eventually.ts";
 
 /** Opens the probe on the sample cluster, and records what it sends through which proxies. */
 async function setUp(spec: object) {
@@ -136,13 +137,8 @@ describe("probe http", () => {
       record: (window) => windows.push(window),
       blind: () => {},
     });
-    const seen = async (is: (window: RequestWindow) => boolean): Promise<RequestWindow> => {
-      for (;;) {
-        const found = windows.find(is);
-        if (found) return found;
-        await realClock.sleep(20);
-      }
-    };
+    const seen = (is: (window: RequestWindow) => boolean): Promise<RequestWindow> =>
+      eventually(`a window with ${String(is)}`, () => windows.find(is));
     const good = await seen(({ ok }) => ok > 0);
     assert.ok(good.latencies !== undefined && good.good);
     answers = "503";

@@ -23,6 +23,7 @@ import {
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { writeDeadRun } from "../dead-run.ts";
 import { scratchFolder } from "../../scratch.ts";
+import { eventually, patiently } from "../../../eventually.ts";
 
 const deadPid = (): number => spawnSync(process.execPath, ["-e", "0"]).pid;
 
@@ -275,7 +276,7 @@ export function describeHolders(current: () => LockStore): void {
       const lock = await take("run-1", { campaign: "gate-1" });
       const stop = async () => (await stopHolder({ store, by: "kim@desk", clock: realClock })).outcome.code;
       const stopping = stop();
-      await until(() => lock.ended.aborted && gate.ended.aborted);
+      await eventually("both locks to end", () => lock.ended.aborted && gate.ended.aborted, patiently);
       assert.match(String(lock.ended.reason), /firedrill stop, by kim@desk/);
       await lock.release();
       await gate.release();
@@ -310,9 +311,5 @@ export function describeHolders(current: () => LockStore): void {
 }
 
 function aborted({ ended }: Lock): Promise<void> {
-  return until(() => ended.aborted);
-}
-
-export async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await realClock.sleep(20);
+  return eventually("the lock to end", () => ended.aborted, patiently);
 }

@@ -14,10 +14,11 @@ import {
 } from "../../../../runner/recovery/index.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
-import { noHold, takeIn, until } from "./any-store.ts";
+import { noHold, takeIn } from "./any-store.ts";
 import { lockOf } from "./contenders.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 import { scratchFolder } from "../../scratch.ts";
+import { eventually } from "../../../eventually.ts";
 
 function memoryStore(): LockStore {
   let record: LockRecord | undefined;
@@ -41,10 +42,13 @@ describe("the lock of an environment", () => {
     const lock = await takeIn(store, "run-1", { clock, note: (fact) => notes.push(remarkInWords(fact)) });
     const first = (await memory.read())!.renewed;
     store.read = gone;
-    await until(() => notes.length === 1);
+    await eventually("the first note", () => notes.length === 1);
     aheadMs = 11_000;
     store.read = memory.read;
-    while (notes.length < 2 || (await memory.read())!.renewed === first) await realClock.sleep(20);
+    await eventually(
+      "a second note, and a renewal",
+      async () => notes.length >= 2 && (await memory.read())!.renewed !== first,
+    );
     assert.deepEqual(notes, ["the lock can't be read (lock x): gone", "the lock can be read again (lock x)"]);
     assert.ok(!lock.ended.aborted);
     await lock.release();
@@ -56,7 +60,7 @@ describe("the lock of an environment", () => {
       const store = memoryStore();
       const lock = await takeIn(store, "run-1", { renewEveryMs: 0 });
       Object.assign(store, { [broken]: gone, hold: { read: async () => ({ reason: "incident 42", by: "ada" }) } });
-      await until(() => lock.ended.aborted);
+      await eventually("the lock to end", () => lock.ended.aborted);
       await lock.release();
       assert.match(String(lock.ended.reason), /on hold: incident 42/);
     });

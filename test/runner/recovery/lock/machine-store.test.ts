@@ -6,8 +6,9 @@ import { fileStore } from "../../../../runner/recovery/lock/file-store.ts";
 import { lockName, locksOfMachine, machineStore } from "../../../../runner/recovery/lock/machine-store.ts";
 import type { LockStore } from "../../../../runner/recovery/lock/record.ts";
 import { handOver, notBelieved } from "./another-user.ts";
-import { takeIn, until } from "./any-store.ts";
+import { takeIn } from "./any-store.ts";
 import { scratchFolder } from "../../scratch.ts";
+import { eventually } from "../../../eventually.ts";
 
 const name = lockName("0123456789abcdef");
 
@@ -83,7 +84,7 @@ describe("the lock of an environment, on a shared machine", () => {
     await assert.rejects(takeIn(here.store, "run-2"), /run run-1 .* is in progress/);
     assert.equal(lock.ended.aborted, false);
     await here.store.change((held) => held && { ...held, stop: { by: "kim@desk", at: "now" } });
-    await until(() => lock.ended.aborted);
+    await eventually("the lock to end", () => lock.ended.aborted);
     assert.match(String(lock.ended.reason), /firedrill stop, by kim@desk/);
     await lock.release();
   });
