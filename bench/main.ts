@@ -36,6 +36,10 @@ const names = [
 const takesWords = ["events", "gate", "busy-gate", "forecast", "error-bar", "observers", "aws"];
 
 const words = process.argv.slice(2);
+if (words[0] === "--list") {
+  process.stdout.write(`${names.join("\n")}\n`);
+  process.exit(0);
+}
 const asked: [name: string, ...words: string[]][] = [];
 for (const word of words.length > 0 ? words : names) {
   const last = asked.at(-1);

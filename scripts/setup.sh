@@ -3,13 +3,8 @@
 #
 #   sh scripts/setup.sh node    what `npm run firedrill` needs: npm packages, and a Node that is new enough
 #   sh scripts/setup.sh         what `npm start` needs besides: the lab's system packages
-#   sh scripts/setup.sh test    what `npm test` needs besides: a browser, the real command line tools, and Kubernetes
-#   sh scripts/setup.sh moto    what `npm test -- moto` needs: all npm packages, Node, moto, OpenTofu and etcd
-#   sh scripts/setup.sh hosts   what `npm test -- hosts` needs: systemd, sshd, PostgreSQL with Patroni, Redis and MariaDB
-#   sh scripts/setup.sh kafka   what `npm test -- kafka` needs: systemd, sshd, Java, Kafka's jars and NATS
-#   sh scripts/setup.sh ci      what `npm test -- ci` needs: act and gitlab-ci-local, which run GitHub's and GitLab's jobs
-#   sh scripts/setup.sh kubelets   what `npm test -- kubelets` needs: Java and Maven, to build a Spring Boot service
-#   sh scripts/setup.sh toxiproxy  what `npm test -- toxiproxy` needs: Toxiproxy's server, which Go compiles
+#   sh scripts/setup.sh dev     what unit tests, types and lint need: all npm packages, and that Node
+#   sh scripts/setup.sh kafka nginx   those, and these programs; scripts/test/programs.ts has the names
 #
 # System packages are installed as root where there is apt; elsewhere two lines say what to install.
 set -eu
@@ -62,70 +57,54 @@ if ! node_is_new_enough; then
   ln -sf ../.node/bin/node node_modules/.bin/node
   attempt 'Node 24 of conda-forge' node_is_new_enough
 fi
-if [ "$purpose" = node ]; then exit 0; fi
+if [ "$purpose" = node ] || [ "$purpose" = dev ]; then exit 0; fi
 
-# One line per system command: command or pattern of paths, Debian package, Fedora package.
-needs='etcd etcd-server etcd
-nft nftables nftables
-ip iproute2 iproute
-unshare util-linux util-linux
-nsenter util-linux util-linux'
-# Debian keeps the server's programs off the PATH.
-postgres="$(command -v initdb || echo '/usr/lib/postgresql/*/bin/initdb') postgresql postgresql-server"
-if [ "$purpose" = test ]; then
-  needs="$needs
-etcdctl etcd-client etcd
-curl curl curl
-chromium chromium chromium
-prometheus prometheus prometheus
-nats-server nats-server nats-server
-kcat kcat kcat
-nginx nginx nginx
-sshd openssh-server openssh-server
-gawk gawk gawk
-mawk mawk mawk
-busybox busybox busybox
-strace strace strace
-xmllint libxml2-utils libxml2
-jq jq jq
-gcc gcc gcc
-aws awscli awscli2
-kubectl kubernetes-client kubernetes-client
-$postgres"
-elif [ "$purpose" = hosts ]; then
-  needs="$needs
-etcdctl etcd-client etcd
-curl curl curl
-jq jq jq
-sshd openssh-server openssh-server
-systemctl systemd systemd
-$postgres
-patroni patroni patroni
-/usr/lib/python3*/*-packages/etcd python3-etcd patroni-etcd
-/usr/lib/python3*/*-packages/idna python3-idna python3-idna
-pgbouncer pgbouncer pgbouncer
-prometheus prometheus prometheus
-haproxy haproxy haproxy
-redis-server redis-server redis
-redis-sentinel redis-sentinel redis
-/usr/lib/python3*/*-packages/redis python3-redis python3-redis
-mariadbd mariadb-server mariadb-server-galera
-/usr/lib/python3*/*-packages/pymysql python3-pymysql python3-PyMySQL"
-elif [ "$purpose" = kafka ]; then
-  needs="$needs
-curl curl curl
-jq jq jq
-sshd openssh-server openssh-server
-systemctl systemd systemd
-javac default-jdk-headless java-devel
-mvn maven maven
-kcat kcat kcat
-nats-server nats-server nats-server"
-elif [ "$purpose" = kubelets ]; then
-  needs="$needs
-javac default-jdk-headless java-devel
-mvn maven maven"
-fi
+programs=${*:-lab}
+wants() { case " $programs " in *" $1 "*) ;; *) return 1 ;; esac; }
+
+# One line per system command: the program that it belongs to, command or pattern of paths, Debian package, Fedora package.
+packages="lab etcd etcd-server etcd
+lab nft nftables nftables
+lab ip iproute2 iproute
+lab unshare util-linux util-linux
+lab nsenter util-linux util-linux
+clients etcdctl etcd-client etcd
+clients curl curl curl
+clients jq jq jq
+clients git git git
+clients ssh openssh-client openssh-clients
+clients ps procps procps-ng
+clients xmllint libxml2-utils libxml2
+aws aws awscli awscli2
+kubernetes kubectl kubernetes-client kubernetes-client
+chromium chromium chromium chromium
+prometheus prometheus prometheus prometheus
+nats nats-server nats-server nats-server
+kcat kcat kcat kcat
+nginx nginx nginx nginx
+sshd sshd openssh-server openssh-server
+systemd systemctl systemd systemd
+tools gawk gawk gawk
+tools mawk mawk mawk
+tools busybox busybox busybox
+tools strace strace strace
+tools gcc gcc gcc
+postgres $(command -v initdb || echo '/usr/lib/postgresql/*/bin/initdb') postgresql postgresql-server
+databases patroni patroni patroni
+databases /usr/lib/python3*/*-packages/etcd python3-etcd patroni-etcd
+databases /usr/lib/python3*/*-packages/idna python3-idna python3-idna
+databases pgbouncer pgbouncer pgbouncer
+databases haproxy haproxy haproxy
+databases redis-server redis-server redis
+databases redis-sentinel redis-sentinel redis
+databases /usr/lib/python3*/*-packages/redis python3-redis python3-redis
+databases mariadbd mariadb-server mariadb-server-galera
+databases /usr/lib/python3*/*-packages/pymysql python3-pymysql python3-PyMySQL
+java javac default-jdk-headless java-devel
+java mvn maven maven
+venv /usr/lib*/python3*/ensurepip/__main__.py python3-venv python3
+ci rsync rsync rsync"
+if wants kafka; then programs="$programs lab clients sshd systemd java kcat nats"; fi
 
 exists() { [ -e "$1" ]; }
 
@@ -137,14 +116,14 @@ is_installed() {
 # Sets $missing, $debian and $fedora: the commands not found, and the packages that bring them.
 look_for_commands() {
   missing='' debian='' fedora=''
-  while read -r name debian_package fedora_package; do
-    if ! is_installed "$name"; then
+  while read -r program name debian_package fedora_package; do
+    if wants "$program" && ! is_installed "$name"; then
       missing="$missing $name"
       case " $debian " in *" $debian_package "*) ;; *) debian="$debian $debian_package" ;; esac
       case " $fedora " in *" $fedora_package "*) ;; *) fedora="$fedora $fedora_package" ;; esac
     fi
   done <<EOF
-$needs
+$packages
 EOF
 }
 
@@ -195,26 +174,21 @@ from_conda_forge() {
   fi
 }
 
-if [ "$purpose" = moto ]; then
-  # An AWS emulator, which brings boto3. FIREDRILL_MOTO names the folder of one that is installed already.
-  if [ -z "${FIREDRILL_MOTO:-}" ]; then from_conda_forge moto moto moto_server AWS '==5.1.22'; fi
-  if [ -z "${FIREDRILL_OPENTOFU:-}" ]; then
-    from_conda_forge 'OpenTofu and its AWS provider' opentofu tofu plans '==1.11.5' 'terraform-provider-aws==6.46.0'
-  fi
-  needs='etcd etcd-server etcd'
+# An AWS emulator, which brings boto3. FIREDRILL_MOTO names the folder of one that is installed already.
+if wants moto && [ -z "${FIREDRILL_MOTO:-}" ]; then from_conda_forge moto moto moto_server AWS '==5.1.22'; fi
+if wants opentofu && [ -z "${FIREDRILL_OPENTOFU:-}" ]; then
+  from_conda_forge 'OpenTofu and its AWS provider' opentofu tofu plans '==1.11.5' 'terraform-provider-aws==6.46.0'
 fi
 
-if [ "$purpose" = ci ]; then
+if wants ci; then
   from_conda_forge act act act "GitHub's templates" '==0.2.87'
   if [ ! -e test/programs/gitlab-ci-local/node_modules/.bin/gitlab-ci-local ]; then
     echo 'setup: fetching gitlab-ci-local with npm for the tests' >&2
     attempt 'fetching gitlab-ci-local' npm install --prefix test/programs/gitlab-ci-local --ignore-scripts --no-audit --loglevel=error gitlab-ci-local@4.75.1
   fi
-  needs='git git git
-rsync rsync rsync'
 fi
 
-if [ "$purpose" = toxiproxy ]; then
+if wants toxiproxy; then
   if [ -z "${FIREDRILL_TOXIPROXY:-}" ] && [ ! -e test/programs/toxiproxy/server ]; then
     if ! command -v go >/dev/null 2>&1; then
       echo 'setup: install Go, or set FIREDRILL_TOXIPROXY to the path of toxiproxy-server' >&2
@@ -223,21 +197,20 @@ if [ "$purpose" = toxiproxy ]; then
     echo 'setup: compiling Toxiproxy with Go for the tests (a minute)' >&2
     attempt 'compiling Toxiproxy' env CGO_ENABLED=0 GOBIN="$PWD/test/programs/toxiproxy" go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.11.0
   fi
-  needs='curl curl curl'
 fi
 
-if [ "$purpose" = test ]; then
-  sh scripts/newer-programs.sh
+if wants newer; then sh scripts/newer-programs.sh; fi
+if wants kubernetes; then
   PATH="$PWD/node_modules/.bin:$PATH" node --disable-warning=ExperimentalWarning scripts/kubernetes-programs.ts
-  # An S3-compatible server whose conditional writes are atomic.
-  from_conda_forge SeaweedFS seaweedfs weed stores '>=4.18'
-  from_conda_forge CoreDNS coredns coredns 'the dns probe'
 fi
+# An S3-compatible server whose conditional writes are atomic.
+if wants seaweedfs; then from_conda_forge SeaweedFS seaweedfs weed stores '>=4.18'; fi
+if wants coredns; then from_conda_forge CoreDNS coredns coredns 'the dns probe'; fi
 
 # Ends with what can only be fetched once the system packages are there.
 finish() {
   pom=test/kafka/platform/pom.xml kafka=$PWD/test/programs/kafka
-  if [ "$purpose" = kafka ] && ! cmp -s $pom "$kafka/fetched.xml"; then
+  if wants kafka && ! cmp -s $pom "$kafka/fetched.xml"; then
     echo 'setup: fetching Kafka with Maven for the tests' >&2
     rm -rf "$kafka"
     mkdir -p "$kafka"
@@ -260,9 +233,8 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
   exit 1
 fi
 
-npm_command='npm start'
-if [ "$purpose" = test ]; then npm_command='npm test'; fi
-case $purpose in hosts | moto | kafka | ci | kubelets | toxiproxy) npm_command="npm test -- $purpose" ;; esac
+npm_command='npm test'
+if [ "$purpose" = start ]; then npm_command='npm start'; fi
 container="docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian

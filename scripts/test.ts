@@ -8,9 +8,11 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Note } from "../test/notes.ts";
-import { filesOf, root, shards, shardsNamed, stagesOf, type Step } from "./test/shards.ts";
+import { root, shards, shardsNamed, stagesOf, type Step } from "./test/shards.ts";
 import { runStep } from "./test/steps.ts";
 import { heading, summary, type FinishedStep } from "./test/summary.ts";
+import { lockMachine } from "./test/machine-lock.ts";
+import { unexpectedGaps } from "./test/left-out.ts";
 
 function listShards(): string {
   return Object.entries(shards)
@@ -18,12 +20,16 @@ function listShards(): string {
     .join("\n");
 }
 
-/** Installs the programs that only some folders need. */
-function setUp(names: readonly string[]): boolean {
-  const files = names.flatMap((name) => filesOf(shards[name]!));
-  return ["moto", "hosts", "kafka", "ci", "kubelets", "toxiproxy"]
-    .filter((folder) => files.some((file) => file.startsWith(`test/${folder}/`)))
-    .every((folder) => spawnSync("sh", ["scripts/setup.sh", folder], { cwd: root, stdio: "inherit" }).status === 0);
+/** Takes the machine and installs the shards' programs, if they have any. */
+async function setUp(names: readonly string[]): Promise<boolean> {
+  const programs = new Set(names.flatMap((name) => shards[name]!.programs));
+  if (programs.size === 0) return true;
+  if (process.platform !== "linux") {
+    console.error("These tests need Linux. On this system, run: npm test -- unit");
+    return false;
+  }
+  await lockMachine(() => console.error("Waiting for the other tests on this machine to end."));
+  return spawnSync("sh", ["scripts/setup.sh", ...programs], { cwd: root, stdio: "inherit" }).status === 0;
 }
 
 /** The first step's output is shown live, the others' once all have ended. */
@@ -61,6 +67,8 @@ async function runShards(names: readonly string[], folder: string): Promise<bool
     for (const steps of stagesOf(name)) finished.push(...(await runStage(steps, env, folder)));
   }
   for (const line of readFileSync(notesFile, "utf8").split("\n")) if (line) notes.push(JSON.parse(line) as Note);
+  const gaps = process.env.CI ? unexpectedGaps(notes) : [];
+  if (gaps.length > 0) finished.push({ title: "Not tested in CI", passed: [], failures: gaps, fileMs: {}, tookMs: 0 });
   console.log(summary(finished, notes, performance.now() - startedAt));
   return finished.every(({ failures }) => failures.length === 0);
 }
@@ -76,7 +84,7 @@ async function main(args: readonly string[]): Promise<number> {
     return 2;
   }
   const names = args.length === 0 ? ["quick"] : [...new Set(args.flatMap(shardsNamed))];
-  if (!setUp(names)) return 1;
+  if (!(await setUp(names))) return 1;
   const folder = mkdtempSync(join(tmpdir(), "firedrill-test-"));
   try {
     return (await runShards(names, folder)) ? 0 : 1;

@@ -6,7 +6,10 @@ export interface Note {
   readonly text: string;
 }
 
-/** Records that this machine lacks what a feature needs. Call it instead of defining that feature's tests. */
+/**
+ * Records that this machine lacks what a feature needs. Call it instead of defining that feature's tests. In CI it
+ * fails the run, unless `scripts/test/left-out.ts` lists it.
+ */
 export function noteUntested(feature: string, reason: string): void {
   record({ type: "untested", text: `${feature}: ${reason}` });
 }

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { adviseWith } from "../runner/core/advice.ts";
 
 /** The checkout. */
@@ -17,6 +17,7 @@ for (const name of ["CI", "GITHUB_ACTIONS", "GITLAB_CI"]) delete process.env[nam
 
 const cleanUps: (() => unknown)[] = [];
 let beforeTest = 0;
+const testsBegun: Mocha.Test[] = [];
 
 /** Runs after the test and its own `afterEach` hooks, in reverse order. */
 export function afterTest(cleanUp: () => unknown): void {
@@ -29,7 +30,8 @@ async function cleanUpTo(length: number): Promise<void> {
 
 /** Loaded by `.mocharc.json`. */
 export const mochaHooks = {
-  beforeEach(): void {
+  beforeEach(this: Mocha.Context): void {
+    testsBegun.push(this.currentTest!);
     beforeTest = cleanUps.length;
     // An earlier test may have run a command in this process.
     adviseWith({});
@@ -38,9 +40,24 @@ export const mochaHooks = {
   afterAll: (): Promise<void> => cleanUpTo(0),
 };
 
+/**
+ * Returns what to call before a folder is removed. If a test has failed by then, that copies the folder's runs to the
+ * one that FIREDRILL_TEST_FAILED names.
+ */
+export function failedRunsKeeper(folder: string): () => void {
+  const first = Math.max(0, testsBegun.length - 1);
+  return () => {
+    const kept = process.env["FIREDRILL_TEST_FAILED"];
+    if (!kept || !testsBegun.slice(first).some((test) => test.isFailed())) return;
+    for (const file of globSync("**/{*.ndjson,report.json,watchdog.log}", { cwd: folder }))
+      cpSync(join(folder, file), join(kept, basename(folder), file));
+  };
+}
+
 export function tempFolder(): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "firedrill-tmp-")));
   afterTest(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+  afterTest(failedRunsKeeper(folder));
   return folder;
 }
 

@@ -30,7 +30,7 @@ function toolFolder(toolset: Toolset): string {
   chmodSync(folder, 0o755);
   for (const [command, program] of Object.entries(programs[toolset]())) {
     const path = [`/usr/bin/${program}`, `/bin/${program}`].find(existsSync);
-    if (!path) throw new Error(`${program} is missing; run scripts/setup.sh`);
+    if (!path) throw new Error(`${program} is missing; run sh scripts/setup.sh tools`);
     symlinkSync(path, join(folder, command));
   }
   folders.set(toolset, folder);

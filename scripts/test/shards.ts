@@ -1,12 +1,13 @@
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { usualRelease, type Release } from "../../lab/host/fetch-kube-assets.ts";
 import { faultCoverage } from "../../test/fault-coverage.ts";
+import { programsFor } from "./programs.ts";
 
 export const root = join(import.meta.dirname, "../..");
 
 /**
- * Ends the title of a test or a suite.
+ * Part of the title of a test or a suite.
  * - `@nightly`: too slow for every change. Sampled shards leave it out.
  * - `@linux`: a unit test that needs Linux, root, or a program that POSIX doesn't have. `unit` leaves it out.
  */
@@ -35,7 +36,7 @@ export interface ScriptStep {
 
 export type Step = TestStep | ScriptStep;
 
-export interface Shard {
+interface ShardTests {
   readonly description: string;
   /** Runs only a sample of each long table (`test/e2e/sample.ts`), and no `@nightly` tests. */
   readonly sampled?: boolean;
@@ -43,6 +44,14 @@ export interface Shard {
   readonly stages: readonly (Step | readonly Step[])[];
   readonly untested?: readonly string[];
 }
+
+export interface Shard extends ShardTests {
+  /** Only these are set up. A shard that has any runs under the machine's lock. */
+  readonly programs: readonly string[];
+}
+
+const needing = (programs: readonly string[], group: Record<string, ShardTests>): Record<string, Shard> =>
+  Object.fromEntries(Object.entries(group).map(([name, tests]) => [name, { ...tests, programs }]));
 
 /** The test files for patterns such as `e2e/etcd-*`. Throws if one matches nothing. */
 export function testFiles(...patterns: string[]): string[] {
@@ -60,7 +69,7 @@ const inFolder = (folder: string, names: string): string[] =>
 const restOf = (folder: string, ...taken: string[][]): string[] =>
   testFiles(`${folder}/*`).filter((file) => !taken.flat().includes(file));
 
-const oneStep = (description: string, files: string[], jobs = 1): Shard => ({
+const oneStep = (description: string, files: string[], jobs = 1): ShardTests => ({
   description,
   stages: [{ title: "Tests", files, jobs }],
 });
@@ -79,12 +88,12 @@ const machines = inFolder(
 );
 const workflows = inFolder(
   "e2e",
-  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during fault-plugins* gameday margin-runs package plugins survey-page tutorial watch",
+  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during fault-plugins* gameday gate-retry init margin-runs package plugins readme survey-page tutorial watch",
 );
 const servers = inFolder(
   "e2e",
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
-  specimen-programs kubernetes-model large-account teardown`,
+  specimen-programs kubernetes-model large-account teardown alerts plan-lists`,
 );
 const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */
@@ -102,6 +111,13 @@ const slowSimulations = inFolder("simulation", "catalogue matrix released-catalo
 const slowEndToEnd = inFolder(
   "e2e",
   "advice hostile-pull-request library lock-released lock-servers schedule-processes store trust unhealthy",
+);
+
+const quickEndToEnd = restOf("e2e", machines, workflows, servers, clients, tables, slowEndToEnd);
+
+/** Of the files that no other shard runs whole. */
+const withNightlyTests = [...unit, ...quickEndToEnd, ...slowEndToEnd, ...restOf("simulation")].filter(
+  (file) => !sampledTables.includes(file) && readFileSync(join(root, file), "utf8").includes(" @nightly"),
 );
 
 /** `faults` and `safety` run these whole. */
@@ -144,12 +160,12 @@ const users = inFolder("kubelets", "examples fitting-drills namespace new-user v
 /** conda-forge's oldest release since 1.26. All other tests use its newest. */
 const oldKubernetes: Release = { version: "1.29.4", condaMegabytes: 73 };
 
-const someTests = (description: string, files: string[], partOfTitle: string): Shard => ({
+const someTests = (description: string, files: string[], partOfTitle: string): ShardTests => ({
   description,
   stages: [{ title: "Tests", files, only: [partOfTitle] }],
 });
 
-const meshShard = (mesh: string): Shard =>
+const meshShard = (mesh: string): ShardTests =>
   someTests(`the mesh drills, on a stand-in for ${mesh}`, meshDrills, `on ${mesh},`);
 
 const scripted = inFolder(
@@ -158,17 +174,28 @@ const scripted = inFolder(
   observers packet-delay pressure process-by-port process-kill process-trees service-stop shared-processes zombies`,
 );
 
-const toolShard = (tool: string): Shard => ({
+const toolShard = (tool: string): ShardTests => ({
   description: `the faults on machines, with ${tool}`,
   stages: [{ title: "Tests", files: scripted, jobs: 2, env: { FIREDRILL_TEST_TOOLS: tool } }],
 });
 
-function faultShard(): Shard {
+/** Whole drills that CI runs on the platforms that the faults' tests start anyway. */
+const verdictTests = [
+  { file: "test/alone/etcd-drills.test.ts", title: "etcd-zone-plus-one is held" },
+  { file: "test/alone/etcd-drills.test.ts", title: "etcd-zone-plus-one is broken" },
+  { file: "test/kubelets/survey-command.test.ts", title: "touches nothing until it is confirmed" },
+  { file: "test/hosts/failover.test.ts", title: "the payments that asynchronous replication loses" },
+  { file: "test/e2e/tutorial.test.ts", title: "tutorial" },
+];
+
+const platformOf = (file: string): string => dirname(file).replace("alone", "in-lab");
+
+function faultShard(): ShardTests {
   const rows = Object.entries(faultCoverage);
-  const tests = rows.flatMap(([, row]) => ("file" in row ? [row] : []));
+  const tests = [...rows.flatMap(([, row]) => ("file" in row ? [row] : [])), ...verdictTests];
   return {
-    description: "one real injection and undo of every fault kind",
-    stages: [...Map.groupBy(tests, ({ file }) => dirname(file))].map(([folder, its]) => ({
+    description: "every fault kind, two witnessed drills, a survey, a failover and the tutorial",
+    stages: [...Map.groupBy(tests, ({ file }) => platformOf(file))].map(([folder, its]) => ({
       title: folder,
       files: [...new Set(its.map(({ file }) => file))].sort(),
       only: its.map(({ title }) => title),
@@ -179,133 +206,171 @@ function faultShard(): Shard {
 
 /** Only one platform runs at a time: on two cores, etcd's members miss their heartbeats beside a second one. */
 export const shards: Readonly<Record<string, Shard>> = {
-  quick: {
-    description: "checks, unit tests, and most simulated and end-to-end tests (the default)",
-    sampled: true,
-    stages: [
-      [
-        { title: "Unit and contract tests", files: unit, jobs: 4 },
-        { title: "Types", script: ["typecheck"] },
-        { title: "Format, lint and imports", script: ["lint"] },
+  ...needing(programsFor.endToEnd, {
+    quick: {
+      description: "checks, unit tests, and most simulated and end-to-end tests (the default)",
+      sampled: true,
+      stages: [
+        [
+          { title: "Unit and contract tests", files: unit, jobs: 4 },
+          { title: "Types", script: ["typecheck"] },
+          { title: "Format, lint and imports", script: ["lint"] },
+        ],
+        [
+          {
+            title: "End-to-end tests",
+            files: quickEndToEnd,
+            jobs: 3,
+          },
+          { title: "Drills in simulated time", files: restOf("simulation", slowSimulations), lowPriority: true },
+          { title: "100 random drills", script: ["simulate", "100"] },
+        ],
       ],
-      [
+    },
+    safety: {
+      description: "refusals, trust, shared locks, stop, killed runs, and the catalogue in simulated time",
+      sampled: true,
+      stages: [
+        { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
+        [
+          { title: "In simulated time", files: slowSimulations, lowPriority: true },
+          { title: "End-to-end tests", files: slowEndToEnd, jobs: 2 },
+        ],
+      ],
+    },
+    slow: someTests("the @nightly tests that quick leaves out", withNightlyTests, "@nightly"),
+    "e2e-machines": oneStep("faults on processes, disks, clocks and packets", machines, 2),
+    "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
+    "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
+    "e2e-clients": oneStep("each client's consistency, retries, timeouts and TLS, against real servers", clients, 2),
+    "e2e-tables": oneStep(
+      "every row of long tables, such as each release of etcd",
+      [...sampledTables, ...tables, ...testFiles("contracts/locks")],
+      2,
+    ),
+  }),
+  ...needing(programsFor.faults, {
+    faults: faultShard(),
+  }),
+  ...needing([], {
+    unit: {
+      description: "the unit and contract tests that need only Node",
+      sampled: true,
+      stages: [{ title: "Tests", files: unit, jobs: 4, without: ["@linux"] }],
+    },
+    simulation: {
+      description: "the whole fault matrix, and 1,000 random drills",
+      stages: [
+        [
+          { title: "Tests", files: inFolder("simulation", "matrix observers") },
+          { title: "1,000 random drills", script: ["simulate", "1000"] },
+        ],
+      ],
+    },
+    mutants: {
+      description: "mistakes planted in the engine, which the simulation must find",
+      stages: [{ title: "Mutants", script: ["simulate", "--mutants"] }],
+    },
+  }),
+  ...needing(programsFor.machines, {
+    "tools-gawk": toolShard("gawk"),
+    "tools-mawk": toolShard("mawk"),
+    "tools-busybox": toolShard("busybox"),
+  }),
+  ...needing(programsFor.lab, {
+    "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
+    "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
+    "lab-commands": oneStep(
+      "the other tests in the lab without Kubernetes",
+      restOf("in-lab", inCi, labRuns, labRecovery),
+    ),
+  }),
+  ...needing(programsFor.cluster, {
+    "lab-drills": oneStep("catalogue drills beside a witness", restOf("alone")),
+    "cluster-faults": oneStep("faults in the lab with Kubernetes", clusterFaults),
+    "cluster-nodes": oneStep("nodes, limits and observers, in that lab", clusterNodes),
+    "cluster-secrets": oneStep("secrets in output, and audit logs, in that lab", clusterSecrets),
+    "cluster-commands": oneStep(
+      "the other tests in the lab with Kubernetes",
+      restOf("in-cluster", inCi, clusterFaults, clusterNodes, clusterSecrets),
+    ),
+    "cluster-old": {
+      description: `the client and drills on Kubernetes ${oldKubernetes.version}, where the others use ${usualRelease.version}`,
+      stages: [
         {
-          title: "End-to-end tests",
-          files: restOf("e2e", machines, workflows, servers, clients, tables, slowEndToEnd),
-          jobs: 3,
+          title: "Tests",
+          files: testFiles("e2e/kubernetes-!(resize|weather)", "e2e/lock-lease", "alone/kubernetes-drills"),
+          kubernetes: oldKubernetes,
         },
-        { title: "Drills in simulated time", files: restOf("simulation", slowSimulations), lowPriority: true },
-        { title: "100 random drills", script: ["simulate", "100"] },
       ],
-    ],
-  },
-  unit: { ...oneStep("only the unit and contract tests of quick", unit, 4), sampled: true },
-  faults: faultShard(),
-  safety: {
-    description: "refusals, trust, shared locks, stop, killed runs, and the catalogue in simulated time",
-    sampled: true,
-    stages: [
-      { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
-      [
-        { title: "In simulated time", files: slowSimulations, lowPriority: true },
-        { title: "End-to-end tests", files: slowEndToEnd, jobs: 2 },
-      ],
-    ],
-  },
-  simulation: {
-    description: "the whole fault matrix, and 1,000 random drills",
-    stages: [
-      [
-        { title: "Tests", files: inFolder("simulation", "matrix observers") },
-        { title: "1,000 random drills", script: ["simulate", "1000"] },
-      ],
-    ],
-  },
-  mutants: {
-    description: "mistakes planted in the engine, which the simulation must find",
-    stages: [{ title: "Mutants", script: ["simulate", "--mutants"] }],
-  },
-  "e2e-machines": oneStep("faults on processes, disks, clocks and packets", machines, 2),
-  "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
-  "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
-  "e2e-clients": oneStep("each client's consistency, retries, timeouts and TLS, against real servers", clients, 2),
-  "e2e-tables": oneStep(
-    "every row of long tables, such as each release of etcd",
-    [...sampledTables, ...tables, ...testFiles("contracts/locks")],
-    2,
-  ),
-  "tools-gawk": toolShard("gawk"),
-  "tools-mawk": toolShard("mawk"),
-  "tools-busybox": toolShard("busybox"),
-  "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
-  "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
-  "lab-commands": oneStep(
-    "the other tests in the lab without Kubernetes",
-    restOf("in-lab", inCi, labRuns, labRecovery),
-  ),
-  "lab-drills": oneStep("catalogue drills beside a witness", restOf("alone")),
-  "cluster-faults": oneStep("faults in the lab with Kubernetes", clusterFaults),
-  "cluster-nodes": oneStep("nodes, limits and observers, in that lab", clusterNodes),
-  "cluster-secrets": oneStep("secrets in output, and audit logs, in that lab", clusterSecrets),
-  "cluster-commands": oneStep(
-    "the other tests in the lab with Kubernetes",
-    restOf("in-cluster", inCi, clusterFaults, clusterNodes, clusterSecrets),
-  ),
-  "cluster-old": {
-    description: `the client and drills on Kubernetes ${oldKubernetes.version}, where the others use ${usualRelease.version}`,
-    stages: [
-      {
-        title: "Tests",
-        files: testFiles("e2e/kubernetes-!(resize|weather)", "e2e/lock-lease", "alone/kubernetes-drills"),
-        kubernetes: oldKubernetes,
-      },
-    ],
-  },
-  ci: oneStep("the CI templates, under act and gitlab-ci-local", restOf("ci"), 2),
-  moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
-  toxiproxy: oneStep("a fault plugin from the installed package, killed at every step", restOf("toxiproxy")),
-  karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),
-  "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
-  "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),
-  "hosts-galera": oneStep("MariaDB with Galera, on those hosts", hostsGalera),
-  "hosts-examples": oneStep("the examples that run on hosts", hostsExamples),
-  "hosts-etcd": oneStep(
-    "etcd and services, on those hosts",
-    restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples),
-  ),
-  "kafka-events": oneStep("lost events, outages and logins, on real Kafka and NATS", kafkaEvents),
-  "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka", kafkaEvents)),
-  "kubelets-pods": oneStep(
-    "pods and containers, on real kubelets",
-    restOf("kubelets", inCi, podDrills, dependencies, traffic, users, autoscaling, ...meshes, ...surveys),
-  ),
-  "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
-  "kubelets-users": oneStep("a new user's first drills, and the examples", users),
-  "kubelets-cut-off": oneStep("pods that lose a dependency or their proxy", dependencies),
-  "kubelets-traffic": oneStep("Services and observers", traffic),
-  "kubelets-istio": meshShard("istio"),
-  "kubelets-ambient": meshShard("istio-ambient"),
-  "kubelets-survey": oneStep("the survey's command and its cells", survey),
-  "kubelets-changes": oneStep("surveys of dependencies, and forecasts of changes", surveyChanges),
-  "kubelets-restricted": oneStep("a survey's plan and dependencies under Pod Security", surveyRestricted),
-  "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
-  "kubelets-sound": someTests("surveys of sound workloads that look suspicious", surveyNamespaces, "accuses none"),
-  "kubelets-shop": someTests("a survey of a shop with 8 weaknesses", surveyNamespaces, "weaknesses of the shop"),
-  "kubelets-servers-proxies": someTests("surveys of Traefik, nginx and Spring Boot", surveyServers, "among proxies"),
-  "kubelets-servers-express": someTests("surveys of Express, beside a witness", surveyServers, "among Express"),
-  "kubelets-servers-gunicorn": someTests("the same of gunicorn", surveyServers, "among gunicorn"),
-  "kubelets-servers-data": someTests("the same of PgBouncer, PostgreSQL and Redis", surveyServers, "among databases"),
-  "autoscaling-drills": oneStep(
-    "surges and what stops an autoscaler, with metrics-server",
-    autoscaling.filter((file) => ![...autoscalingLoad, ...autoscalingSurvey].includes(file)),
-  ),
-  "autoscaling-load": oneStep("scaling back, and capacity that is lost under load", autoscalingLoad),
-  "autoscaling-survey": oneStep("autoscalers in forecasts and surveys, and a loss of their metrics", autoscalingSurvey),
-  "mesh-drills": someTests("the mesh drills and their remedies, on Linkerd or its stand-in", meshDrills, "on linkerd,"),
-  "mesh-production": oneStep("those drills and the survey, as production runs that mesh", meshProduction),
-  "mesh-routes": oneStep("failing and slow requests, in that mesh", meshRoutes),
-  "mesh-callers": oneStep("real callers and authorization policies, in that mesh", meshCallers),
-  "mesh-killed": oneStep("SIGKILL in each drill, in that mesh", meshKilled),
+    },
+  }),
+  ...needing(programsFor.ci, {
+    ci: oneStep("the CI templates, under act and gitlab-ci-local", restOf("ci"), 2),
+  }),
+  ...needing(programsFor.moto, {
+    moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
+  }),
+  ...needing(programsFor.toxiproxy, {
+    toxiproxy: oneStep("a fault plugin from the installed package, killed at every step", restOf("toxiproxy")),
+  }),
+  ...needing(programsFor.karpenter, {
+    karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),
+  }),
+  ...needing(programsFor.hosts, {
+    "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
+    "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),
+    "hosts-galera": oneStep("MariaDB with Galera, on those hosts", hostsGalera),
+    "hosts-examples": oneStep("the examples that run on hosts", hostsExamples),
+    "hosts-etcd": oneStep(
+      "etcd and services, on those hosts",
+      restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples),
+    ),
+  }),
+  ...needing(programsFor.kafka, {
+    "kafka-events": oneStep("lost events, outages and logins, on real Kafka and NATS", kafkaEvents),
+    "kafka-brokers": oneStep("drills on three Kafka brokers, on those hosts", restOf("kafka", kafkaEvents)),
+  }),
+  ...needing(programsFor.kubelets, {
+    "kubelets-pods": oneStep(
+      "pods and containers, on real kubelets",
+      restOf("kubelets", inCi, podDrills, dependencies, traffic, users, autoscaling, ...meshes, ...surveys),
+    ),
+    "kubelets-drills": oneStep("the catalogue's pod drills, held and broken", podDrills),
+    "kubelets-users": oneStep("a new user's first drills, and the examples", users),
+    "kubelets-cut-off": oneStep("pods that lose a dependency or their proxy", dependencies),
+    "kubelets-traffic": oneStep("Services and observers", traffic),
+    "kubelets-istio": meshShard("istio"),
+    "kubelets-ambient": meshShard("istio-ambient"),
+    "kubelets-survey": oneStep("the survey's command and its cells", survey),
+    "kubelets-changes": oneStep("surveys of dependencies, and forecasts of changes", surveyChanges),
+    "kubelets-restricted": oneStep("a survey's plan and dependencies under Pod Security", surveyRestricted),
+    "kubelets-causes": oneStep("the causes that a survey names, and their fixes", surveyCauses),
+    "kubelets-sound": someTests("surveys of sound workloads that look suspicious", surveyNamespaces, "accuses none"),
+    "kubelets-shop": someTests("a survey of a shop with 8 weaknesses", surveyNamespaces, "weaknesses of the shop"),
+    "kubelets-servers-proxies": someTests("surveys of Traefik, nginx and Spring Boot", surveyServers, "among proxies"),
+    "kubelets-servers-express": someTests("surveys of Express, beside a witness", surveyServers, "among Express"),
+    "kubelets-servers-gunicorn": someTests("the same of gunicorn", surveyServers, "among gunicorn"),
+    "kubelets-servers-data": someTests("the same of PgBouncer, PostgreSQL and Redis", surveyServers, "among databases"),
+    "autoscaling-drills": oneStep(
+      "surges and what stops an autoscaler, with metrics-server",
+      autoscaling.filter((file) => ![...autoscalingLoad, ...autoscalingSurvey].includes(file)),
+    ),
+    "autoscaling-load": oneStep("scaling back, and capacity that is lost under load", autoscalingLoad),
+    "autoscaling-survey": oneStep(
+      "autoscalers in forecasts and surveys, and a loss of their metrics",
+      autoscalingSurvey,
+    ),
+    "mesh-drills": someTests(
+      "the mesh drills and their remedies, on Linkerd or its stand-in",
+      meshDrills,
+      "on linkerd,",
+    ),
+    "mesh-production": oneStep("those drills and the survey, as production runs that mesh", meshProduction),
+    "mesh-routes": oneStep("failing and slow requests, in that mesh", meshRoutes),
+    "mesh-callers": oneStep("real callers and authorization policies, in that mesh", meshCallers),
+    "mesh-killed": oneStep("SIGKILL in each drill, in that mesh", meshKilled),
+  }),
 };
 
 /** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out `unit`, a part of `quick`. */

@@ -161,7 +161,7 @@ describe("an environment that nobody has named", () => {
     }
   });
 
-  it("can't pass for a lab by naming some live process", async () => {
+  it("can't pass for a lab by naming some live process @linux", async () => {
     setVariable("FIREDRILL_RUNTIME_DIR", join(folder, "runtime"));
     const enter = { pid: process.pid, startTime: startTimeOf(process.pid) };
     await assert.rejects(chosen({ enter }), /enter names process \d+, which is not a lab that you have started/);

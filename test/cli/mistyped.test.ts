@@ -76,7 +76,7 @@ const mistakes = [
   ["completion bsh", "bash"],
 ] as const;
 
-describe("a mistyped name is answered with the nearest one, and nothing else:", () => {
+describe("a mistyped name is answered with the nearest one, and nothing else: @linux", () => {
   const [cwd, variables] = [process.cwd(), { ...process.env }];
   const answers: Record<string, object> = {
     "/status": { members: [{ name: "peer-3" }] },

@@ -137,7 +137,7 @@ recovery: { timeout: 1m, stableFor: 1s }
     assert.equal(isDown(), false);
   });
 
-  it("is undone by the watchdog, or by its replacement, when firedrill is killed mid-command", async () => {
+  it("is undone by the watchdog, or by its replacement, when firedrill is killed mid-command @nightly", async () => {
     const running = start("slowly-down");
     await eventually("the outage", () => isDown(), patiently);
     const { pid } = running.child;

@@ -87,7 +87,7 @@ describe("credentials", function () {
     await assert.rejects(query("mistyped"), /401 \(Unauthorized\); check credentials.*password/);
   });
 
-  it("sign requests that SeaweedFS accepts", async () => {
+  it("sign requests that SeaweedFS accepts @nightly", async () => {
     const bucket = `${await startSeaweed()}/team`;
     const by = (credentials: object) => ({ sigv4: { service: "s3", region: "eu-west-1", credentials } });
     const upload = { method: "PUT", body: "größe {{n}}", headers: { "X-Amz-Meta-Id": "{{uuid}}" } };

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
-import { root } from "../scratch.ts";
+import { root, failedRunsKeeper } from "../scratch.ts";
 
 export { root };
 export const main = join(root, "cli/main.js");
@@ -97,10 +97,12 @@ export function expectEnded(code: number, args: readonly string[], ended: Ended)
 /** A temporary folder for a test's runs. */
 export class RunsFolder {
   readonly path: string;
+  readonly #keepFailed: () => void;
   #drills: string | undefined;
 
   constructor(path = mkdtempSync(join(tmpdir(), "firedrill-runs-"))) {
     this.path = path;
+    this.#keepFailed = failedRunsKeeper(path);
   }
 
   /** A temporary folder for the drills that a test writes. */
@@ -127,6 +129,7 @@ export class RunsFolder {
   }
 
   remove(): void {
+    this.#keepFailed();
     rmSync(this.path, { recursive: true });
     if (this.#drills !== undefined) rmSync(this.#drills, { recursive: true });
   }

@@ -74,7 +74,7 @@ describe("an environment on hold", function () {
     await service.expect(0, "plan", "short.json", ...env);
   });
 
-  it("is held and released by the kubectl commands in the docs", async () => {
+  it("is held and released by the kubectl commands in the docs @nightly", async () => {
     const server = await sharedApiServer();
     const shell = (line: string) =>
       promisify(execFile)("sh", ["-c", line], {

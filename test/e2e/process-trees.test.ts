@@ -118,7 +118,7 @@ describe("a tree of processes, selected by its port", function () {
 });
 
 if (ownKernelFor("process trees of systemd units")) {
-  describe("a unit whose supervisor comes back without its child", function () {
+  describe("a unit whose supervisor comes back without its child @nightly", function () {
     this.timeout("5m");
     const unit = (child: string): string =>
       `[Unit]\nDefaultDependencies=no\n[Service]\nRestart=always\nRestartSec=100ms\nExecStart=/bin/sh -c 'if [ ! -e /run/maintenance ]; then ${child} & fi; exec sleep 1000'\n`;

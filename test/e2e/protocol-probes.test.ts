@@ -245,7 +245,7 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", function () {
     for (const host of [plain, secure, server]) assert.ok(stderr.includes(`to ${host}, which is not among`), stderr);
   });
 
-  it("run in observers like all other kinds that can, with the host's certificates, and each observer counts towards traffic.maxRate", async () => {
+  it("run in observers like all other kinds that can, with the host's certificates, and each observer counts towards traffic.maxRate @nightly", async () => {
     const common = { observers: ["here", { machines: { names: ["m1"] } }], timeout: "5s" };
     const everyKind = {
       tcp: { kind: "tcp", address: secure, tls: true, ...common },

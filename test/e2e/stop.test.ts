@@ -69,7 +69,7 @@ describe("ending a series of runs", function () {
     assert.equal(service.runs().length, 1);
   });
 
-  it("stop ends a slot and the one queued behind it, but not from a machine that doesn't share the lock", async () => {
+  it("stop ends a slot and the one queued behind it, but not from a machine that doesn't share the lock @nightly", async () => {
     const slot = { cron: dueOnce(), drills: [{ drill: "./long.json" }, { drill: "./long.json" }] };
     write("day.json", {
       name: "day",
@@ -91,7 +91,7 @@ describe("ending a series of runs", function () {
     assertOneRunUndone();
   });
 
-  it("betweenKills holds on a fresh runner that only has the schedule's state", async () => {
+  it("betweenKills holds on a fresh runner that only has the schedule's state @nightly", async () => {
     const down = { run: ["touch", "down"], undo: ["rm", "-f", "down"], hits: { role: "web" } };
     service.environment({
       reach: { local: {} },

@@ -44,7 +44,7 @@ describe("a surge, as its server sees it,", function () {
     return service.start(["run", "surge.json", "--env", "env.json", "--yes", "--no-watchdog"]);
   }
 
-  it("triples the rate, here and in an observer, until it is undone", async () => {
+  it("triples the rate, here and in an observer, until it is undone @nightly", async () => {
     const ended = await retryAfterStall(join(service.folder, "runs"), async () => {
       const run = start({});
       await untilRate(60);
@@ -61,7 +61,7 @@ describe("a surge, as its server sees it,", function () {
     assert.deepEqual(arrivals, []);
   });
 
-  it("ends with firedrill stop", async () => {
+  it("ends with firedrill stop @nightly", async () => {
     const run = start({ for: "2m" });
     await untilRate(60);
     await service.expect(0, "stop", "--env", "env.json");

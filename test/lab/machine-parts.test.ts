@@ -94,7 +94,7 @@ describe("progress", () => {
   });
 });
 
-describe("processes", () => {
+describe("processes @linux", () => {
   it("are identified by pid and start time, so a reused pid is another process", () => {
     const own = processRef(process.pid)!;
     assert.equal(isAlive(own), true);

@@ -15,7 +15,7 @@ import {
 import { processRef } from "../../lab/procfs.ts";
 import { tempFolder, put, setVariable } from "../scratch.ts";
 
-describe("the list of labs", () => {
+describe("the list of labs @linux", () => {
   let folder: string;
   beforeEach(() => {
     folder = tempFolder();

@@ -55,7 +55,7 @@ describe("the container image", () => {
     assert.ok(rest("COPY").some((copy) => copy === "--from=build /usr/bin/tini-static /usr/bin/tini"));
   });
 
-  it("has git (for --changed and --baseline main) and ssh-keygen, with the libraries that the base lacks", () => {
+  it("has git (for --changed and --baseline main) and ssh-keygen, with the libraries that the base lacks @linux", () => {
     assert.ok(
       rest("COPY").includes("--from=build /usr/bin/git /usr/bin/ssh-keygen /usr/bin/") &&
         rest("COPY").includes("--from=build /libraries /usr/lib"),

@@ -38,7 +38,7 @@ describe("the guide in CONTRIBUTING.md", () => {
     );
   });
 
-  it("has examples that type-check", function () {
+  it("has examples that type-check @nightly", function () {
     this.timeout(180_000);
     const { checkout, added } = checkoutWithExamples(["scenarios", "runner", "reports"]);
     // With all that they import, which is a third of the work of checking everything.

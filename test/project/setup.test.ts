@@ -15,27 +15,10 @@ import { root, tempFolder, put, textAt } from "../scratch.ts";
 
 const labCommands = ["etcd", "nft", "ip", "unshare", "nsenter"];
 const newerSuites = ["bookworm", "trixie", "sid"];
-const testCommands = [
-  "etcdctl",
-  "curl",
-  "chromium",
-  "prometheus",
-  "nats-server",
-  "nginx",
-  "kcat",
-  "sshd",
-  "gawk",
-  "mawk",
-  "busybox",
-  "strace",
-  "xmllint",
-  "jq",
-  "gcc",
-  "aws",
-  "kubectl",
-];
+const testPrograms = ["lab", "chromium", "aws", "newer", "seaweedfs", "coredns"];
+const testCommands = ["chromium", "aws"];
 
-describe("the set-up script", () => {
+describe("the set-up script @linux", () => {
   let machine: ReturnType<typeof makeMachine>;
   beforeEach(() => {
     machine = makeMachine();
@@ -44,7 +27,14 @@ describe("the set-up script", () => {
   it("says and does nothing when nothing is missing", () => {
     machine.hasAll(...labCommands, ...testCommands);
     assert.deepEqual(machine.setUp(), { status: 0, said: "" });
-    assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
+    assert.deepEqual(machine.setUp(...testPrograms), { status: 0, said: "" });
+    assert.deepEqual(machine.calls(), []);
+  });
+
+  it("needs no program for unit tests, and only the named ones for others", () => {
+    machine.has("id", "echo 1000");
+    assert.deepEqual(machine.setUp("dev"), { status: 0, said: "" });
+    assert.match(machine.setUp("kcat").said, /^setup: missing: kcat\. /);
     assert.deepEqual(machine.calls(), []);
   });
 
@@ -65,12 +55,9 @@ describe("the set-up script", () => {
 
   it("tells root the same where there is no apt", () => {
     machine.has("id", "echo 0");
-    const { status, said } = machine.setUp("test");
+    const { status, said } = machine.setUp(...testPrograms);
     assert.equal(status, 1);
-    assert.match(
-      said,
-      /missing:.* etcd.* chromium prometheus.* strace xmllint jq gcc aws kubectl\. Debian.*chromium prometheus.* strace libxml2-utils jq gcc awscli kubernetes-client\n.*npm test\n$/,
-    );
+    assert.match(said, /missing:.* etcd.* aws chromium\. Debian.*awscli chromium\n.*npm test\n$/);
   });
 
   it("installs only what is missing with apt, as root", () => {
@@ -122,7 +109,7 @@ describe("the set-up script", () => {
     it("unpacks what is missing into its own folder, from apt's mirror, and installs nothing", () => {
       machine.has("apt-get", apt);
       machine.has("dpkg-deb", 'touch "$3/${2##*/}"');
-      assert.deepEqual(machine.setUp("test"), {
+      assert.deepEqual(machine.setUp(...testPrograms), {
         status: 0,
         said: "setup: fetching newer versions of etcd, kubectl and nats-server, and user-mode-linux, for the tests: sid\n",
       });
@@ -137,11 +124,11 @@ describe("the set-up script", () => {
       for (const own of ["Dir::State::lists", "Dir::Cache", "Dir::Etc::sourcelist"])
         assert.match(told, new RegExp(`^${own} "/tmp/`, "m"));
       assert.equal(machine.calls().filter((call) => / install /.test(call)).length, 0);
-      assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
+      assert.deepEqual(machine.setUp(...testPrograms), { status: 0, said: "" });
     });
 
     it("says what goes untested without Debian's apt", () => {
-      const without = machine.setUp("test");
+      const without = machine.setUp(...testPrograms);
       assert.equal(without.status, 0);
       assert.match(
         without.said,
@@ -149,7 +136,7 @@ describe("the set-up script", () => {
       );
       machine.has("apt-get", `echo 'noble main http://other.test/ubuntu/'`);
       machine.has("dpkg-deb");
-      assert.match(machine.setUp("test").said, /^setup: apt's sources name no mirror of Debian: /);
+      assert.match(machine.setUp(...testPrograms).said, /^setup: apt's sources name no mirror of Debian: /);
     });
 
     it("shows apt's output if the download fails, and leaves no partial files", () => {
@@ -158,7 +145,7 @@ describe("the set-up script", () => {
         `case "$*" in indextargets*) echo 'bookworm main http://mirror.test/debian/' ;; *update*) ;; *) echo 'E: no such package'; exit 100 ;; esac`,
       );
       machine.has("dpkg-deb");
-      const { status, said } = machine.setUp("test");
+      const { status, said } = machine.setUp(...testPrograms);
       assert.equal(status, 1);
       assert.match(said, /fetching etcd-server of sid failed:\nE: no such package/);
       assert.deepEqual(readdirSync(join(machine.checkout, "test/programs")), [
@@ -192,12 +179,12 @@ describe("the set-up script", () => {
     machine.makePackagesOlder();
     assert.equal(machine.setUp().status, 0);
     assert.deepEqual(machine.setUp(), { status: 0, said: "" });
-    assert.equal(machine.setUp("test").status, 0);
+    assert.equal(machine.setUp(...testPrograms).status, 0);
     assert.deepEqual(
       machine.calls().map((call) => call.includes("--omit=dev")),
       [true, false],
     );
-    assert.deepEqual(machine.setUp("test"), { status: 0, said: "" });
+    assert.deepEqual(machine.setUp(...testPrograms), { status: 0, said: "" });
   });
 
   describe("where the system's Node is too old", () => {
@@ -310,8 +297,8 @@ function makeMachine() {
     checkout,
     has,
     hasAll: (...commands: string[]) => commands.forEach((command) => has(command)),
-    setUp(purpose?: string) {
-      const args = ["scripts/setup.sh", ...(purpose === undefined ? [] : [purpose])];
+    setUp(...programs: string[]) {
+      const args = ["scripts/setup.sh", ...programs];
       const { status, stdout, stderr } = spawnSync("/bin/sh", args, {
         cwd: checkout,
         env: { PATH: bin },

@@ -93,7 +93,7 @@ function fullOf(hostile: string): GateResult {
 }
 
 describe("JUnit files", () => {
-  it("match the common schema, for any run or gate, whatever their texts", () => {
+  it("match the common schema, for any run or gate, whatever their texts @linux", () => {
     const runs = [
       ...Object.values(sampleRuns),
       ...hostileTexts.map((text) => runFullOf(text)),
@@ -107,7 +107,7 @@ describe("JUnit files", () => {
     ]);
   });
 
-  it("are rejected by that schema if malformed", () => {
+  it("are rejected by that schema if malformed @linux", () => {
     assert.throws(() => assertValid([junit.render(heldRun).replace('hostname="localhost" ', "")]), /hostname/);
     assert.throws(() => assertValid([junit.render(heldRun).replace("</testsuites>", "")]), /parser error/);
   });

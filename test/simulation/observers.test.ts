@@ -16,7 +16,7 @@ describe("observers in simulated time", function () {
 
   const causes = [/aren't the true ones/, /held, though an observer was/, /more answers than requests/];
   for (const [index, { name }] of mergingMutants.entries())
-    it(`reveal the planted mistake: ${name}`, async () => {
+    it(`reveal the planted mistake: ${name} @nightly`, async () => {
       const worker = new Worker(new URL("observers-worker.ts", import.meta.url), { workerData: name });
       assert.match(String((await once(worker, "message"))[0]), causes[index]!);
     });

@@ -46,7 +46,7 @@ describe("a drill with a response", () => {
     );
   });
 
-  it("leaves no shift behind, whatever happens to the harness, AWS or the platform", async () => {
+  it("leaves no shift behind, whatever happens to the harness, AWS or the platform @nightly", async () => {
     const impatient: DrawnDrill = { ...drill, recovery: { timeout: "60s", stableFor: "2s" } };
     const drawn = Array.from({ length: 20 }, (_, seed) => drawLife(seed, kinds)).filter(
       (life) => life.platform.cluster,

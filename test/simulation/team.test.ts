@@ -11,7 +11,7 @@ describe("several firedrills on separate machines, in simulated time", () => {
   before(async () => void (thread = await startTeamThread()));
   after(() => thread.close());
 
-  it("do the same for the same seed", async () => {
+  it("do the same for the same seed @nightly", async () => {
     for (const life of [0, 1].map(drawTeamLife)) assert.deepEqual(await thread.live(life), await thread.live(life));
   });
 

@@ -22,7 +22,7 @@ const words = { approves: `plan ${plan}`, drill: "quick", environment: "staging"
 const hourMs = 3_600_000;
 const scenario = sampleScenario();
 
-describe("an approval", () => {
+describe("an approval @linux", () => {
   let folder: string;
   let second: SshKey;
   let signers: string;

@@ -4,7 +4,7 @@ import { readBaseline } from "../../../cli/gate/baseline-file.ts";
 import { changedPaths, commitOfBranch, fileOn } from "../../../cli/git.ts";
 import { tempFolder, put, gitIn } from "../../scratch.ts";
 
-describe("a tag with the name of the protected branch", () => {
+describe("a tag with the name of the protected branch @linux", () => {
   const before = process.cwd();
   let folder: string;
   let reviewed: string;

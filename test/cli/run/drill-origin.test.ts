@@ -7,7 +7,7 @@ import { version } from "../../../cli/version.js";
 import { findDrill } from "../../../scenarios/find.ts";
 import { tempFolder, put, gitIn } from "../../scratch.ts";
 
-describe("where a drill is from", () => {
+describe("where a drill is from @linux", () => {
   let folder: string;
   let drill: string;
   beforeEach(() => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { ownFolder } from "../../../runner/core/own-folder.js";
 import { collect, expectEnded, main, RunsFolder, type Ended, type Running } from "../../e2e/firedrill.ts";
-import { put, textAt } from "../../scratch.ts";
+import { put, textAt, afterTest, failedRunsKeeper } from "../../scratch.ts";
 import type { Hosts } from "./hosts.ts";
 
 export interface User {
@@ -26,6 +26,7 @@ export interface User {
  */
 export function newUser(hosts: Hosts, environment: object = {}, exported: Record<string, string> = {}): User {
   const home = mkdtempSync(join(hosts.folder, "user-"));
+  afterTest(failedRunsKeeper(home));
   const keys = { ...hosts.environment, ...environment };
   put(home, "environments/default.yaml", stringify(keys, { aliasDuplicateObjects: false }));
   // All platforms have the same cluster id, so they must not share a folder for locks.

@@ -141,7 +141,7 @@ describe("the limits of a container", () => {
     assert.deepEqual(cgroupTrees(""), { memory: undefined, cpu: undefined, unified: undefined });
   });
 
-  it("are cleaned up only for labs that have ended", () => {
+  it("are cleaned up only for labs that have ended @linux", () => {
     const own = processRef(process.pid)!;
     const alive = cgroupName("alive", own);
     const dead = cgroupName("dead-2", { ...own, startTime: own.startTime + 1 });

@@ -77,7 +77,7 @@ export async function createProject(moto: Moto, changes: readonly Change[]) {
 
 function initialize(folder: string, { aws }: Moto): (...args: string[]) => Promise<string> {
   const program = join(programs, "bin/tofu");
-  assert.ok(existsSync(program), `${program} is missing: run sh scripts/setup.sh moto, or set FIREDRILL_OPENTOFU`);
+  assert.ok(existsSync(program), `${program} is missing: run sh scripts/setup.sh opentofu, or set FIREDRILL_OPENTOFU`);
   for (const name of ["modules", "etcd.tf"])
     cpSync(join(import.meta.dirname, name), join(folder, name), { recursive: true });
   // conda-forge's provider goes by its address in Terraform's registry, which every module has to give.

@@ -141,7 +141,7 @@ describe("a survey in every format", () => {
     { code: "refused", detail: "it is Friday" },
   ];
   for (const skipped of reasons)
-    it(`is never green if nothing ran, and says why once: ${skipped.code}`, () => {
+    it(`is never green if nothing ran, and says why once: ${skipped.code} @linux`, () => {
       const result = surveyOf([row("a", { "*": { skipped } }), row("b", { "*": { skipped } })], { exitCode: 0 });
       const text = surveyText(result, { ...plainStyle, held: (green) => assert.fail(green) });
       assert.deepEqual(text.match(/\d+ cells? didn't run/g), ["10 cells didn't run"]);
@@ -167,12 +167,12 @@ describe("a survey in every format", () => {
       assert.match(format(result), /No requests are sent to db.*--set db\.path=/);
   });
 
-  it("fails a JUnit test for each weakness, and none if all held", () => {
+  it("fails a JUnit test for each weakness, and none if all held @linux", () => {
     assert.equal(xmllint(smallSurvey, "--xpath", "count(//failure[contains(., 'kubectl')])"), "6");
     assert.equal(xmllint(surveyOf([row("web")], { exitCode: 0 }), "--xpath", "count(//testcase/*)"), "0");
   });
 
-  it("passes in JUnit, as its exit code does, if only a Secret wasn't searched for dependencies", () => {
+  it("passes in JUnit, as its exit code does, if only a Secret wasn't searched for dependencies @linux", () => {
     const unread = [{ service: "web", source: "configuration", code: "secret" }] as const;
     const result = surveyOf([row("web")], { exitCode: 0, dependencySearch: { candidates: [], unread } });
     assert.equal(xmllint(result, "--xpath", "count(//testcase/*)"), "0");
@@ -194,7 +194,7 @@ describe("a survey in every format", () => {
     assert.doesNotMatch(page, /NaN/);
   });
 
-  it("escapes hostile names, and copes with no services", () => {
+  it("escapes hostile names, and copes with no services @linux", () => {
     for (const result of [...hostileTexts.map(surveyFullOf), surveyOf([])]) {
       for (const format of [...formats, surveyPlanText])
         assert.doesNotMatch(format(result), /(?!\n)[\p{Cc}\u202e\p{Surrogate}]/u);

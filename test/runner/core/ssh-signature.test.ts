@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { checkSshSignature, signWithSsh } from "../../../runner/core/ssh-signature.ts";
 import { scratchFolder } from "../scratch.ts";
 
-describe("an SSH signature", () => {
+describe("an SSH signature @linux", () => {
   const folder = scratchFolder();
   const signed = "what is signed\n";
   before(() => {

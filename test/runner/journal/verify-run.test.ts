@@ -127,7 +127,7 @@ describe("verifying a run", () => {
     assert.match((await changes()).join(), /^line 3 /, "the first hash covers what is before it");
   });
 
-  describe("with a key", () => {
+  describe("with a key @linux", () => {
     let keys: string;
     before(() => {
       keys = scratchFolder();

@@ -306,7 +306,7 @@ describe("the causes of losses while pods are replaced", () => {
 });
 
 describe("the list of a container's processes", () => {
-  it("tells a shell with a handler for SIGTERM from one without", () => {
+  it("tells a shell with a handler for SIGTERM from one without @linux", () => {
     const takesSigterm = (start: string) => {
       const output = execFileSync("sh", ["-c", `${start}; echo $$; ${listProcesses}`], { encoding: "utf8" });
       const { all, hasSleep } = parseProcesses(output);
@@ -317,7 +317,7 @@ describe("the list of a container's processes", () => {
     assert.deepEqual([takesSigterm("trap : TERM"), takesSigterm(":")], [true, false]);
   });
 
-  it("calls Node by its name, whatever it calls its first thread", () => {
+  it("calls Node by its name, whatever it calls its first thread @linux", () => {
     const { all } = parseProcesses(execFileSync("sh", ["-c", listProcesses], { encoding: "utf8" }));
     assert.equal(all.find(({ pid }) => pid === process.pid)!.name, "node");
   });

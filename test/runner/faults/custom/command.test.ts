@@ -175,7 +175,7 @@ describe("command", () => {
 
   const unreadable: [what: string, file: string, spoil: (path: string) => void, why: string][] = [
     ["has become a pipe", "helper.sh", (path) => execFileSync("mkfifo", [path]), "helper.sh can't be hashed"],
-    ["fails with an I/O error", "helper", (path) => symlinkSync("/proc/self/mem", path), "EIO"],
+    ["fails with an I/O error @linux", "helper", (path) => symlinkSync("/proc/self/mem", path), "EIO"],
   ];
   for (const [what, file, spoil, why] of unreadable)
     it(`runs the undo when a script ${what}, and says what it couldn't check`, async () => {

@@ -20,7 +20,7 @@ describe("etcd's endpoints", () => {
     );
   });
 
-  it("are reachable only if every address of one IP family is", async () => {
+  it("are reachable only if every address of one IP family is @linux", async () => {
     const server = await startServer(() => {});
     const found: boolean[] = [];
     for (const other of ["127.0.0.2", "::1"]) {

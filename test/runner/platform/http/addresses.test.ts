@@ -10,7 +10,7 @@ import { ownPatterns } from "../own-patterns.ts";
 import { withLogin } from "./sending.ts";
 import { startServer, type TestServer } from "./server.ts";
 
-describe("requests to a name with several addresses", () => {
+describe("requests to a name with several addresses @linux", () => {
   const [alive, dead] = ["127.0.0.1", "127.0.0.2"];
   const patterns = ownPatterns();
   let server: TestServer;

@@ -106,7 +106,7 @@ describe("requests over HTTP/2", () => {
   });
 
   for (const connection of ["mixed", "keep-alive", "close"]) {
-    it(`fail at a dead address among several, with connection: ${connection}`, async () => {
+    it(`fail at a dead address among several, with connection: ${connection} @linux`, async () => {
       const lookup = lookupBy({ addresses: async () => ["127.0.0.1", "127.0.0.2"] }, realClock);
       const sender = openSender({ ...(await serve()).spec, connection }, { lookup });
       for (let turn = 0; turn < 5; turn += 1) {

@@ -21,7 +21,7 @@ function folderWith(programs: readonly string[]): string {
   return folder;
 }
 
-describe("the script that tries connections", () => {
+describe("the script that tries connections @linux", () => {
   const servers: Server[] = [];
 
   let ends: FarEnd[];

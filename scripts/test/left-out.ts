@@ -1,0 +1,22 @@
+// What CI doesn't test, not even at night, and why.
+import type { Note } from "../../test/notes.ts";
+import { shards } from "./shards.ts";
+
+export const shardsLeftOut: Readonly<Record<string, string>> = {
+  karpenter: "it needs a build of Karpenter's kwok provider in FIREDRILL_KARPENTER",
+};
+
+export const leftOut: readonly string[] = [
+  ...Object.entries(shardsLeftOut).map(([name, reason]) => `the shard ${name}: ${reason}`),
+  ...Object.values(shards).flatMap(({ untested = [] }) => untested),
+  "dependencies by NetworkPolicy: FIREDRILL_NETWORK_POLICIES names no enforcer",
+  "real AWS: moto and the lab emulate it",
+  "real Istio: its shards use a stand-in",
+  "npm run soak, and a build of the image: they are steps of a release",
+];
+
+/** What the tests noted as untested, though CI should have what it needs. */
+export function unexpectedGaps(notes: readonly Note[]): string[] {
+  const untested = new Set(notes.filter(({ type }) => type === "untested").map(({ text }) => text));
+  return [...untested].filter((text) => !leftOut.includes(text));
+}

@@ -1,0 +1,26 @@
+// What each family of shards needs besides Node, by the names that scripts/setup.sh takes. `clients` are small command
+// line tools such as curl, `tools` are what faults on machines run, and `newer` is scripts/newer-programs.sh.
+const basic = ["lab", "clients"];
+const machines = [...basic, "tools", "sshd", "systemd", "newer"];
+const lab = [...machines, "aws", "prometheus"];
+const cluster = [...lab, "kubernetes", "nats"];
+const endToEnd = [...cluster, "chromium", "kcat", "nginx", "postgres", "seaweedfs", "coredns"];
+const hosts = [...machines, "postgres", "databases", "prometheus"];
+/** That cluster fetches its own Kubernetes: test/kubelets/cluster/install.ts. */
+const kubelets = [...basic, "kubernetes", "nginx", "postgres", "java"];
+
+export const programsFor = {
+  machines,
+  lab,
+  cluster,
+  endToEnd,
+  hosts,
+  kubelets,
+  faults: [...cluster, ...hosts, "nginx", "moto"],
+  ci: [...basic, "ci"],
+  moto: [...basic, "aws", "moto", "opentofu"],
+  toxiproxy: ["clients", "toxiproxy"],
+  karpenter: [...basic, "kubernetes", "newer", "moto"],
+  kafka: [...machines, "kafka"],
+  benchmarks: [...endToEnd, "venv"],
+};
