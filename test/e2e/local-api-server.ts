@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,6 +12,7 @@ import { send, type ApiAnswer } from "./kubernetes-request.ts";
 import { pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { freePorts } from "../scratch.ts";
 import { eventually } from "../eventually.ts";
+import { asArguments, configureApiServer, type Flags } from "../control-plane.ts";
 
 /** A real kube-apiserver on loopback with its own etcd, and no controllers. */
 export interface LocalApiServer extends Authority {
@@ -52,14 +52,11 @@ const readyWithinMs = 150_000;
 let assets: Promise<KubeAssets> | undefined;
 const kubeAssets = (): Promise<KubeAssets> => (assets ??= findKubeAssets({ say: (line) => console.error(line) }));
 
-export type Flags = Readonly<Record<string, string | number | boolean>>;
-
 /** Starts a program of the lab's Kubernetes release, which ends with this process at the latest. */
 export async function startKubeProgram(program: KubeProgram, flags: Flags) {
-  const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
   const path = join((await kubeAssets()).folder, program);
   // Garbage collection is a third of the start-up work.
-  const child = spawn("setpriv", ["--pdeathsig", "KILL", path, ...args], {
+  const child = spawn("setpriv", ["--pdeathsig", "KILL", path, ...asArguments(flags)], {
     stdio: ["ignore", "ignore", "pipe"],
     env: { GOGC: "400", PATH: process.env.PATH },
   });
@@ -95,31 +92,28 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
   const [port] = await freePorts(1);
   const own = await authority.issue("CN=kube-apiserver", ["127.0.0.1", "::1", "localhost", "kubernetes.default.svc"]);
   const expired = await authority.issue("CN=kube-apiserver", [expiredName], [-9, -2]);
-  const signingKey = file(
-    generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "sec1", format: "pem" }).toString(),
-  );
   const auditLog = join(folder, "audit.log");
   const logged = [
     { level: "None", verbs: ["list", "watch"] },
     { level: "Metadata", users: ["admin", "nobody"] },
   ];
   const flags = {
-    "etcd-servers": etcd.endpoints.join(","),
+    ...configureApiServer(folder, {
+      etcd: etcd.endpoints,
+      address: "127.0.0.1",
+      port: port!,
+      serviceRange: "10.96.0.0/16",
+      tls: own,
+      users: [
+        { token: adminToken, user: "admin", group: "system:masters" },
+        { token: "token-of-nobody", user: "nobody" },
+      ],
+    }),
     "bind-address": "127.0.0.1",
-    "advertise-address": "127.0.0.1",
     "endpoint-reconciler-type": "none",
-    "secure-port": port!,
-    "tls-cert-file": file(own.cert),
-    "tls-private-key-file": file(own.key),
     "tls-sni-cert-key": `${file(expired.cert)},${file(expired.key)}`,
     "client-ca-file": file(authority.ca),
-    "token-auth-file": file(`${adminToken},admin,admin,system:masters\ntoken-of-nobody,nobody,nobody\n`),
     "authorization-mode": "RBAC",
-    "service-account-issuer": "https://kubernetes.default.svc",
-    "service-account-key-file": signingKey,
-    "service-account-signing-key-file": signingKey,
-    "service-cluster-ip-range": "10.96.0.0/16",
-    "kubelet-preferred-address-types": "InternalIP",
     // Both need a controller: one to create a namespace's service account, one to remove a new node's taint.
     "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition",
     "audit-log-path": auditLog,

@@ -2,7 +2,8 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { createClient, nodes, pods, startInformer, type Client } from "../../lab/kubernetes/client/index.ts";
 import type { Pod } from "../../lab/kubernetes/objects.ts";
-import { sharedApiServer, startKubeProgram, type Flags, type LocalApiServer } from "./local-api-server.ts";
+import { sharedApiServer, startKubeProgram, type LocalApiServer } from "./local-api-server.ts";
+import { singleController, type Flags } from "../control-plane.ts";
 
 /** A real control plane with fake kubelets: pods are ready once scheduled, and gone once deleted. */
 export interface LocalCluster {
@@ -29,7 +30,7 @@ export async function startLocalCluster(
   options: Options = {},
 ): Promise<LocalCluster> {
   const api = options.api ?? (await sharedApiServer());
-  const flags = { kubeconfig: api.kubeconfig, "leader-elect": false, "secure-port": 0 };
+  const flags = { kubeconfig: api.kubeconfig, ...singleController };
   const programs = await Promise.all([
     startKubeProgram("kube-controller-manager", { ...flags, controllers, ...options.controllerManager }),
     startKubeProgram("kube-scheduler", { ...flags, ...options.scheduler }),

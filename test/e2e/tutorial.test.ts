@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { freePort, textAt, freePorts } from "../scratch.ts";
 import { followPage } from "./follow-page.ts";
-import { all } from "./sample.ts";
 
 describe("a reader who has only Node", function () {
   this.timeout("10m");
@@ -11,8 +10,6 @@ describe("a reader who has only Node", function () {
     const home = await followPage("docs/start/tutorial.md", { replace: { 7080: shop!, 7081: reviews! } });
     assert.match(textAt(home, "tutorial/junit.xml"), /<testsuite name="reviews-hang" [^>]*failures="0"/);
   });
-
-  if (!all) return;
 
   it("finds lost payments with the example plugin", async () => {
     await followPage("examples/plugin/README.md", { replace: { 7082: await freePort() } });

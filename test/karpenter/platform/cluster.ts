@@ -13,6 +13,7 @@ import type { Raw } from "../../raw.ts";
 import { afterTest, put, tempFolder } from "../../scratch.ts";
 import { instanceType, startCloud, zoneIdKey, zoneIds } from "./cloud.ts";
 import { relayTo } from "./isolated.ts";
+import { singleController } from "../../control-plane.ts";
 
 export const poolPath = "/apis/karpenter.sh/v1/nodepools/default";
 export const bootMs = 5_000;
@@ -62,7 +63,7 @@ function web(replicas: number, spread: object | undefined): object {
 }
 
 async function startControllers({ kubeconfig, port }: LocalApiServer, home: string): Promise<void> {
-  const flags = { kubeconfig, "leader-elect": false, "secure-port": 0 };
+  const flags = { kubeconfig, ...singleController };
   for (const program of [
     await startKubeProgram("kube-scheduler", flags),
     await startKubeProgram("kube-controller-manager", {

@@ -1,5 +1,5 @@
 // What runs on the control plane and on each node, with its configuration.
-import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 import { createClusterCertificates } from "../../../lab/kubernetes/certificates.ts";
 import { put } from "../../scratch.ts";
 import { kubeconfigWith } from "./api.ts";
@@ -20,28 +20,27 @@ import {
   type ClusterNode,
 } from "./layout.ts";
 import type { Command } from "./processes.ts";
+import { asArguments, configureApiServer, singleController, type Flags } from "../../control-plane.ts";
+
+const etcd = "http://127.0.0.1:2379";
 
 const kubeconfigFlag = (name: string): string => `--kubeconfig=${inState(`${name}.kubeconfig`)}`;
 
 /** Writes the credentials and the configuration files. */
 export async function configureMachines(): Promise<Machine[]> {
-  await writeCredentials();
-  return [controlPlane(), ...nodes.map(worker)];
+  return [controlPlane(await writeCredentials()), ...nodes.map(worker)];
 }
 
-async function writeCredentials(): Promise<void> {
+/** @returns the API server's flags */
+async function writeCredentials(): Promise<Flags> {
   const certificates = await createClusterCertificates([
     controlPlaneAddress,
     apiServiceAddress,
     "kubernetes.default.svc",
   ]);
   const frontProxy = await createClusterCertificates(["front-proxy"]);
-  for (const part of ["ca", "cert", "key"] as const) {
-    put(inState(), `${part}.pem`, certificates[part]);
-    put(inState(), `front-proxy-${part}.pem`, frontProxy[part]);
-  }
-  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  put(inState(), "service-accounts.pem", privateKey.export({ type: "sec1", format: "pem" }));
+  put(inState(), "ca.pem", certificates.ca);
+  for (const part of ["ca", "cert", "key"] as const) put(inState(), `front-proxy-${part}.pem`, frontProxy[part]);
   const users = [
     { file: "admin", user: "admin", group: "system:masters" },
     ...["kube-controller-manager", "kube-scheduler", "kube-proxy"].map((file) => ({
@@ -52,29 +51,25 @@ async function writeCredentials(): Promise<void> {
     ...nodes.map(({ name }) => ({ file: name, user: `system:node:${name}`, group: "system:nodes" })),
   ].map((user) => ({ ...user, token: randomUUID() }));
   for (const { file, token } of users) put(inState(), `${file}.kubeconfig`, kubeconfigWith(token), 0o600);
-  put(inState(), "tokens.csv", users.map(({ token, user, group }) => `${token},${user},${user},${group}\n`).join(""));
+  return configureApiServer(inState(), {
+    etcd: [etcd],
+    address: controlPlaneAddress,
+    port: apiPort,
+    serviceRange,
+    tls: certificates,
+    users,
+  });
 }
 
-function controlPlane(): Machine {
-  const etcd = "http://127.0.0.1:2379";
-  const single = ["--leader-elect=false", "--secure-port=0", "--kube-api-qps=200", "--kube-api-burst=400"];
+function controlPlane(apiServer: Flags): Machine {
+  const single = [...asArguments(singleController), "--kube-api-qps=200", "--kube-api-burst=400"];
   const daemons: Command[] = [
     ["etcd", "--data-dir=/run/etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`],
     [
       "kube-apiserver",
-      `--etcd-servers=${etcd}`,
-      `--advertise-address=${controlPlaneAddress}`,
-      `--secure-port=${apiPort}`,
-      `--tls-cert-file=${inState("cert.pem")}`,
-      `--tls-private-key-file=${inState("key.pem")}`,
-      `--token-auth-file=${inState("tokens.csv")}`,
+      ...asArguments(apiServer),
       "--authorization-mode=Node,RBAC",
       "--enable-admission-plugins=NodeRestriction",
-      "--service-account-issuer=https://kubernetes.default.svc",
-      `--service-account-key-file=${inState("service-accounts.pem")}`,
-      `--service-account-signing-key-file=${inState("service-accounts.pem")}`,
-      `--service-cluster-ip-range=${serviceRange}`,
-      "--kubelet-preferred-address-types=InternalIP",
       "--allow-privileged",
       // API aggregation, for metrics-server.
       `--proxy-client-cert-file=${inState("front-proxy-cert.pem")}`,
