@@ -310,6 +310,6 @@ export function describeHolders(current: () => LockStore): void {
   });
 }
 
-function aborted({ ended }: Lock): Promise<void> {
-  return eventually("the lock to end", () => ended.aborted, patiently);
+async function aborted({ ended }: Lock): Promise<void> {
+  await eventually("the lock to end", () => ended.aborted, patiently);
 }
