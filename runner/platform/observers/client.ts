@@ -106,7 +106,7 @@ async function readProgram(): Promise<Buffer> {
   try {
     return gzipSync((await promisify(execFile)(process.execPath, [bundler], { maxBuffer: 2 ** 23 })).stdout);
   } catch (error) {
-    throw new ExpectedError(`a checkout needs its development packages to bundle the observer; run npm ci`, undefined, {
+    throw new ExpectedError(`a checkout needs esbuild to bundle the observer; run npm ci`, undefined, {
       cause: error,
     });
   }
