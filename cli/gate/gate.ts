@@ -13,6 +13,7 @@ import {
 } from "../../runner/campaigns/index.ts";
 import { exitCodes, realClock, writeNamedFile } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
+import { environmentNameOf } from "../../runner/history/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { inOwnLab, labFor, type LabParts } from "../platform/own-lab.ts";
@@ -87,6 +88,7 @@ export async function gateCommand(what: readonly string[], options: OptionsOf<ty
       schemaVersion: 1,
       gate: id,
       suite: suite.name,
+      environments: [...new Set([...platforms.values()].map(environmentNameOf))],
       firedrillVersion: version(),
       startedAt,
       tookMs: realClock.now() - startMs,

@@ -25,7 +25,8 @@ import { seriesOf, timesMarkup } from "./times.ts";
 
 /** A gate as one page. It belongs in the gate's folder, since it links to its runs' reports. */
 export function gatePage(result: GateResult): string {
-  const { exitCode, notWhole, retried, comparison } = result;
+  const { exitCode, notWhole, retried, comparison, environments = [] } = result;
+  const where = environments.map((one) => `environment ${one} · `).join("");
   const drills = [...new Set([...result.runs, ...result.notRun].map(({ drill }) => drill))];
   const byId = new Map(drills.map((drill) => [drill.id, drill]));
   const keywords = (id: string): string[] => [byId.get(id)?.title ?? "", ...(byId.get(id)?.tags ?? [])];
@@ -41,7 +42,7 @@ export function gatePage(result: GateResult): string {
   return framedPage({
     kind: "gate",
     title: result.suite,
-    subtitle: `${count(drills.length, "drill")} · ${utcOf(result.startedAt).replace(/:\d\d\.\d+/, "")} · ${roughTime(result.tookMs)}`,
+    subtitle: `${where}${count(drills.length, "drill")} · ${utcOf(result.startedAt).replace(/:\d\d\.\d+/, "")} · ${roughTime(result.tookMs)}`,
     alarm: notWhole.length > 0 ? { title: plainWords.unhealthy, lines: notWhole } : undefined,
     verdict: toneOf(exitCode),
     headline: result.headline,

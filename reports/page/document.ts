@@ -185,7 +185,7 @@ rect.hatch-off { fill: var(--off); } line.hatch-off { stroke: var(--off-deep); s
 .mark { overflow: visible; }
 .block.work { fill: var(--accent-soft); stroke: var(--accent); stroke-opacity: 0.4; } .block.work.failed { stroke: var(--bad); stroke-opacity: 1; } .output line { stroke: var(--accent); }
 .fault .mark line { stroke: var(--off-deep); stroke-width: 2.5; stroke-linecap: round; }
-.block.fault-span { fill: var(--bad); fill-opacity: 0.22; }
+.block.fault-span { fill: var(--bad); fill-opacity: 0.7; }
 .block.fault-span.open { fill: url(#hatch-bad); fill-opacity: 1; }
 .undo { stroke: var(--good-deep); stroke-width: 3; }
 .fault.open .note { fill: var(--bad-text); font-weight: 700; }

@@ -18,7 +18,7 @@ import { hasLatencyLane, inTimes, slowdowns, usualGapMs } from "./latency.ts";
 import { andMore, cell, html, Markup, name, rowHead, tableHead } from "./markup.ts";
 import { answeredIn, dueIn, spanOf } from "./requests.ts";
 import { pageScript } from "./script.ts";
-import { drawnStreams, withoutPrefix } from "./timeline.ts";
+import { drawnStreams, withoutPrefix, faultEndMs } from "./timeline.ts";
 import { holderLanes } from "../words/roles.ts";
 
 /** Implemented in `browser/controls.ts`. */
@@ -151,10 +151,10 @@ function whileAtWork(run: JudgedRun, { says, fromMs, toMs }: MeasuredWork): Said
   }));
 }
 
-/** A kill is over in an instant; other faults last until they are undone. */
-function whileInPlace(run: JudgedRun, { kind, injectedMs, open, undone }: JudgedRun["faults"][number]): Said[] {
+function whileInPlace(run: JudgedRun, fault: JudgedRun["faults"][number]): Said[] {
+  const { kind, injectedMs } = fault;
   if (injectedMs === null) return [];
-  return [{ fromMs: injectedMs, toMs: open ? run.run.endMs : (undone?.atMs ?? injectedMs), text: kind }];
+  return [{ fromMs: injectedMs, toMs: faultEndMs(run, fault), text: kind }];
 }
 
 function ofProbe(run: JudgedRun, probe: JudgedProbe): Spoken[] {

@@ -162,7 +162,7 @@ function phaseLane(run: JudgedRun, view: View): Markup {
   });
 }
 
-const faultRowPx = 22;
+const faultRowPx = 32;
 
 function faultLane(run: JudgedRun, view: View, called: "faults" | "responses", faults: readonly JudgedFault[]): Markup {
   const { shown, more } = cut(faults, most.faults);
@@ -171,7 +171,7 @@ function faultLane(run: JudgedRun, view: View, called: "faults" | "responses", f
     detail: more > 0 && `and ${more} more`,
     label: `${called}: ${shown.map((fault) => `${fault.id}, ${faultInWords(fault)}`).join("; ")}`,
     heightPx: shown.length * faultRowPx + 6,
-    drawing: shown.map((fault, row) => faultMarks(run, view, fault, row * faultRowPx + 14)),
+    drawing: shown.map((fault, row) => faultMarks(run, view, fault, row * faultRowPx + 26)),
   });
 }
 
@@ -194,13 +194,26 @@ const mostOpen = 2;
 const cross = html`<line x1="-5" y1="-5" x2="5" y2="5"/><line x1="-5" y1="5" x2="5" y2="-5"/>`;
 const bull = html`<circle r="6"/><circle class="core" r="2"/>`;
 
-/** From intent through injection to the undo, or to the end of the run if it is still open. A kill is just a mark. */
+/** When a fault stopped being in force: others or the platform may have ended it before its undo. A kill takes no time. */
+export function faultEndMs(run: JudgedRun, fault: JudgedFault): number {
+  if (fault.open) return run.run.endMs;
+  const startMs = fault.injectedMs ?? fault.intentMs;
+  const lastedMs = fault.healedWithinMs ?? (fault.undone ? undefined : fault.tookMs);
+  const ends = [
+    fault.undone?.atMs,
+    fault.effect?.over?.at.max,
+    lastedMs === undefined ? undefined : startMs + lastedMs,
+  ].filter((atMs) => atMs !== undefined);
+  return ends.length > 0 ? Math.max(startMs, Math.min(...ends)) : startMs;
+}
+
+/** A bar as long as the fault was in force. Its label is above it, where it can't hide a short one. */
 function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): Markup {
   const { axis } = view;
   const startMs = fault.injectedMs ?? fault.intentMs;
-  const endMs = fault.open ? run.run.endMs : (fault.undone?.atMs ?? startMs);
+  const endMs = faultEndMs(run, fault);
   const x = axis.at(startMs);
-  const side = x > 62 ? { anchor: "end", dx: -12 } : { anchor: "start", dx: 12 };
+  const side = x > 62 ? { anchor: "end", dx: -6 } : { anchor: "start", dx: 6 };
   const look = fault.injectedMs === null ? "failed" : fault.open ? "open" : "done";
   const hint = `${fault.id}: ${faultInWords(fault)}`;
   const words = [
@@ -209,10 +222,10 @@ function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): 
     fault.open && plainWords.stillInPlace,
   ];
   return html`<g class="fault ${look}"><title>${hint}</title>
-${endMs > startMs && block(axis, { fromMs: startMs, toMs: endMs, look: `fault-span ${look}`, hint }, y - 8, 16)}
+${endMs > startMs && block(axis, { fromMs: startMs, toMs: endMs, look: `fault-span ${look}`, hint }, y - 5, 10)}
 ${fault.undone && upright(axis, fault.undone.atMs, y - 8, y + 8, "undo")}
 <svg class="mark" x="${percent(x)}" y="${y}">${fault.injectedMs === null ? cross : bull}</svg>
-<text class="note" x="${percent(x)}" y="${y}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}">${words.filter(Boolean).join(", ")}</text></g>`;
+<text class="note" x="${percent(x)}" y="${y - 16}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}">${words.filter(Boolean).join(", ")}</text></g>`;
 }
 
 function probeLanes(run: JudgedRun, view: View, probe: JudgedProbe): Markup {

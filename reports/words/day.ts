@@ -29,10 +29,12 @@ export function dayHeadline(day: JudgedDay): string {
   const parts = (["held", "broken", "inconclusive"] as const)
     .filter((value) => howMany(value) > 0)
     .map((value) => `${howMany(value)} ${value}`);
-  const notRun = day.drills.length - ran.length;
+  const cutShort = day.drills.filter(({ state }) => state === "died").length;
+  const notRun = day.drills.length - ran.length - cutShort;
   const told = [
     `${ran.length} of ${count(day.drills.length, "drill")} run${parts.length > 0 ? `: ${parts.join(", ")}` : ""}`,
-    ...(notRun > 0 ? [`${notRun} not run to the end`] : []),
+    ...(cutShort > 0 ? [`${cutShort} not run to the end`] : []),
+    ...(notRun > 0 ? [`${notRun} not run`] : []),
   ];
   return `${told.join("; ")}.`;
 }
@@ -108,9 +110,8 @@ export function momentText({ kind, who, text, tMs }: DayMoment): string {
   return who === null ? `${text.slice(0, 1).toUpperCase()}${text.slice(1)}` : `${who}: ${text}`;
 }
 
-/** `go: Kim, Sam (all green)`; null if nobody was asked, or if the answers are why the drill was skipped. */
-export function answersText({ answers, skippedFor }: DayDrill): string | null {
-  if (skippedFor === "no-go") return null;
+/** `go: Kim, Sam (all green)`; null if nobody was asked. */
+export function answersText({ answers }: DayDrill): string | null {
   const said = (word: string, isGo: boolean): string[] => {
     const people = answers
       .filter(({ go }) => go === isGo)

@@ -68,6 +68,8 @@ export interface GateResult {
   /** The name of its folder. */
   readonly gate: string;
   readonly suite: string;
+  /** The names of those that it ran in. */
+  readonly environments?: readonly string[];
   readonly firedrillVersion: string;
   /** UTC. */
   readonly startedAt: string;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { answersText } from "../../../reports/words/day.ts";
 import { readDay } from "../../../runner/campaigns/gameday/day.ts";
 import { brokenAs, ranAs, ScriptedDay } from "./scripted-day.ts";
 
@@ -66,6 +67,7 @@ describe("a game day", () => {
       ],
     );
     assert.equal(exitCode, 4, "what was not run is not a pass");
+    assert.equal(answersText(drills[0]!), "no-go: Sam (the dashboards are red); go: kim (all green)");
     assert.equal(drills[0]!.why, "no-go by Sam: the dashboards are red");
     assert.match(day.text(), /Somebody has to answer: type a key or a name[\s\S]*Type go or no-go/);
   });

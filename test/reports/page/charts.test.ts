@@ -66,6 +66,12 @@ describe("the timeline of the page", () => {
     ["a phase", () => writes("b"), block("phase-recover"), [[1, 10]]],
     ["the injection", () => writes("b"), line("injection"), [[0, 0]]],
     ["a fault until its undo", undone, block("fault-span done"), [[0, 3]]],
+    [
+      "a fault that the platform ended before its undo",
+      () => ({ ...undone(), faults: undone().faults.map((one) => ({ ...one, healedWithinMs: 2_000 })) }),
+      block("fault-span done"),
+      [[0, 2]],
+    ],
     ["the undo", undone, line("undo"), [[3, 3]]],
     ["a fault that is still in place", () => judged(cutOff()), block("fault-span open"), [[0, 10]]],
     [
