@@ -4,6 +4,7 @@ export const init = command({
   takes: "[file]",
   help: `read a platform, and write its environment file: ${usualEnvironmentFile}, which is used when no other is named; touches nothing else`,
   options: {
+    url: { value: "<url>", help: "a web service for firedrill during to watch", repeats: true },
     etcd: { value: "<address>", help: "any member of an etcd cluster", repeats: true },
     kafka: { value: "<address>", help: "any broker of a Kafka cluster", repeats: true },
     nats: { value: "<address>", help: "each server of a NATS cluster", repeats: true },

@@ -18,6 +18,7 @@ import { etcdPart } from "./etcd.ts";
 import { eventsPart } from "./events.ts";
 import { kubernetesPart } from "./kubernetes.ts";
 import { together, type Part, type WrittenEnvironment } from "./part.ts";
+import { urlsPart } from "./urls.ts";
 
 type InitOptions = OptionsOf<typeof init>;
 
@@ -42,9 +43,10 @@ export async function initCommand(named: string | undefined, given: InitOptions)
     ...(hasCluster ? [kubernetesPart(options.kubeconfig ?? true, options)] : []),
     ...(options.aws === undefined ? [] : [awsPart(options.aws, options)]),
   ];
-  if (looks.length === 0 && options.etcd === undefined && !hasBrokers)
+  const hasTargets = looks.length > 0 || options.etcd !== undefined || hasBrokers;
+  if (!hasTargets && !options.url)
     throw new ExpectedError(
-      "specify what to inspect: --etcd <address>, --kafka <address>, --nats <address>, --kubeconfig <file> or --aws <profile>, or several of them",
+      "specify what to inspect: --url <url>, --etcd <address>, --kafka <address>, --nats <address>, --kubeconfig <file> or --aws <profile>, or several of them",
     );
   const others = await Promise.all(looks);
   const etcd =
@@ -53,6 +55,7 @@ export async function initCommand(named: string | undefined, given: InitOptions)
       : [await etcdPart(options.etcd, options, Object.assign({}, ...others.map(({ says }) => says)) as Part["says"])];
   const parts = [...etcd, ...others];
   if (hasBrokers) parts.push(await eventsPart(options, together("", parts)));
+  if (options.url) parts.push(urlsPart(options.url, together("", parts).traffic));
   const environment = together(options.name ?? parts[0]!.name, parts);
   mkdirSync(dirname(path), privateFolder);
   writeFileSync(path, environmentText(environment), { ...privateFile, flag: "wx" });
@@ -64,7 +67,11 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   const written = await readEnvironment(path, { variables: process.env, mask });
   // The user named the kubeconfig, and its plugin has just been run.
   agree(path, [...(await programsOf(written)), ...(await secretsSentBy({ environment: written, file: path }))]);
-  process.stdout.write(visibleLines(nextText(await fittingDrills(written), path)));
+  if (hasTargets) process.stdout.write(visibleLines(nextText(await fittingDrills(written), path)));
+  if (options.url) {
+    const during = shellWords(["firedrill", "during", ...envWords(path)]);
+    print(`watch    ${during} --for 10s\nmeasure  ${during} -- <your deploy or restart command>`);
+  }
   return exitCodes.held;
 }
 
