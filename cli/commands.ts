@@ -10,13 +10,13 @@ const groups: readonly { readonly title: string; readonly first: readonly Line[]
     first: [
       ["init", "init", "inspect your platform and write its environment file"],
       ["survey", "survey", "find out what each service survives, and how to fix the rest"],
+      ["list", "reference", "find a drill by a word: firedrill list drills postgres"],
+      ["explain", "reference", "explain a drill, a fault, a probe, or the keys of a file"],
       ["plan", "plan", "show what a drill would hit; touches nothing"],
       ["run", "run", "run a drill, on your platform or in a temporary lab"],
       ["lab", "lab", "manage a small platform on this machine, for practice"],
     ],
     more: [
-      ["list", "reference", "list the drills, faults or probes"],
-      ["explain", "reference", "explain a fault, a probe, or the keys of a file"],
       ["validate", "validate", "check drills, suites and game days for mistakes"],
       ["import", "import", "convert other chaos tools' experiments into drills"],
       ["forecast", "forecast", "show what would break, without breaking anything"],
@@ -92,7 +92,7 @@ Usage: firedrill <command> [options]
 
 ${lists.join("\n")}
 ${all ? "Version: firedrill --version [--json]" : "More commands: firedrill help --all"}    Options: firedrill <command> --help
-Manual: firedrill help tutorial, help troubleshooting or help glossary
+Manual: firedrill help tutorial, help ci, help troubleshooting or help glossary
 
 Examples:
   firedrill survey                   # try it, in a lab on this machine

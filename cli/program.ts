@@ -1,8 +1,9 @@
-import { Argument, Command as Parser, CommanderError, Option as ParsedOption } from "commander";
+import { Command as Parser, CommanderError, Option as ParsedOption } from "commander";
 import { nearest, suggestOne } from "../scenarios/nearest.ts";
 import { commands, declarationOf, firstScreen, renamed } from "./commands.ts";
 import { flagOf, type AnyCommand, type Group, type Option } from "./options.ts";
 import { uploadQueued } from "./store/upload-queued.ts";
+import { findPage, manualPage } from "./terminal/manual.ts";
 import { version } from "./version.js";
 
 interface Work {
@@ -21,7 +22,7 @@ export async function runProgram(args: readonly string[]): Promise<number> {
   let work: Work;
   try {
     if (named !== undefined && named !== "help" && !commands.some(({ name }) => name === named)) {
-      const page = first === "help" ? (await import("./terminal/manual.ts")).manualPage(named) : undefined;
+      const page = first === "help" ? manualPage(named) : undefined;
       if (page === undefined) throw unknown(named);
       await new Promise((written) => void process.stdout.on("error", written).write(page, written));
       return 0;
@@ -52,8 +53,17 @@ export function makeProgram(choose: (work: Work) => void, only?: readonly string
   // Without any command of its own, the parser would not show the help.
   if (only?.length === 0) program.command("run");
   for (const listed of commands.filter(({ name }) => only?.includes(name) ?? true))
-    declare(program.command(listed.name), declarationOf(listed), choose);
+    declare(
+      program.command(listed.name).addHelpText("after", () => manualLine(listed.name)),
+      declarationOf(listed),
+      choose,
+    );
   return throwing(program);
+}
+
+function manualLine(command: string): string {
+  const path = findPage(command);
+  return path === undefined ? "" : `\nManual: ${path}`;
 }
 
 /** Help is printed before the guards are loaded, and its reader may be gone. */
@@ -69,8 +79,8 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
   }
   const { takes, usage, choices, options } = declared;
   if (usage) parser.usage(usage);
-  if (takes && choices) parser.addArgument(new Argument(takes).argParser(oneOf("the argument", choices)));
-  else if (takes) parser.arguments(takes);
+  if (takes) parser.arguments(takes);
+  if (choices) parser.registeredArguments[0]!.argParser(oneOf("the argument", choices));
   for (const [name, option] of Object.entries(options)) {
     parser.addOption(optionOf(name, option));
     if (option.repeats && option.default) parser.setOptionValueWithSource(name, [], "default");

@@ -1,6 +1,10 @@
-// What `firedrill explain` says about each kind, as the Markdown pages of docs/reference/.
+// What `firedrill explain` says about each kind and drill, as the Markdown pages of docs/reference/.
+import { dirname, relative } from "node:path";
+import { byGroup, catalogueEntries, type CatalogueEntry } from "../cli/reference/catalogue.ts";
+import { usageOf } from "../cli/reference/drill-usage.ts";
 import { faultPage, groupKeys, permissionRows, probePage, type Page } from "../cli/reference/explanation.ts";
-import { loadKinds, type Permissions } from "../runner/kinds/index.ts";
+import { manualPath } from "../cli/terminal/manual.ts";
+import { loadKinds, type Kinds, type Permissions } from "../runner/kinds/index.ts";
 import type { Key } from "../scenarios/keys.ts";
 
 /** The text of each page, by its path from the root. */
@@ -13,9 +17,37 @@ export async function referencePages(): Promise<Record<string, string>> {
     .sort()
     .map((name) => probePage(kinds, name));
   return {
+    "docs/reference/drills.md": await cataloguePage(kinds),
     "docs/reference/faults.md": reference("faults", faults),
     "docs/reference/probes.md": reference("probes", probes),
   };
+}
+
+async function cataloguePage(kinds: Kinds): Promise<string> {
+  const row = async ({ name, title, tags, lab }: CatalogueEntry): Promise<string[]> => {
+    const { needs, set } = await usageOf(name, kinds);
+    const parameters = set.map((one) => `\`${one.split("=")[0]}\``).join(", ");
+    return [
+      `[\`${name}\`](../../scenarios/catalogue/${name}.yaml)`,
+      title,
+      needs,
+      parameters,
+      lab === "none" ? "no" : "yes",
+      tags.join(", "),
+    ];
+  };
+  const groups = byGroup(await catalogueEntries()).map(async ([{ title, page }, entries]) => [
+    `## ${title}`,
+    `See [the guide](${relative(`${dirname(import.meta.dirname)}/docs/reference`, manualPath(page))}).`,
+    table(["drill", "what it does", "needs", "set", "lab", "tags"], await Promise.all(entries.map(row))),
+  ]);
+  return `${[
+    "<!-- Generated from the catalogue. Don't edit it: run `npm run reference`. -->",
+    "# All drills",
+    "`firedrill list drills postgres` searches the built-in drills by a word, `--tag` by a tag, and `--fits` shows which ones your platform can run. The last two groups are listed with `--all`, or if nothing else matches. `firedrill explain <drill>` prints a drill's parameters, faults and SLOs, and the command that runs it.",
+    "*Needs* names sections of the environment file, *set* the parameters to give with `--set`, and *lab* says whether the lab can run the drill.",
+    ...(await Promise.all(groups)).flat(),
+  ].join("\n\n")}\n`;
 }
 
 function reference(title: "faults" | "probes", pages: readonly Page[]): string {

@@ -15,7 +15,7 @@ import { catalogue } from "../../scenarios/find.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseDrill, declaredIn, drillIn, requireParameters } from "./drill.ts";
-import { parameterFor, workloadTypes } from "../../scenarios/parameters.ts";
+import { missingParameters, parameterFor, workloadTypes } from "../../scenarios/parameters.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { candidateWorkloads, valuesToTry } from "./candidates.ts";
 import { completeParameters, lookupIn, type Lookup } from "./parameters.ts";
@@ -33,6 +33,8 @@ export type FittingDrill = {
       readonly reason: string;
       /** The commands that would let it hit its targets, if nothing else is in the way. */
       readonly allow?: readonly string[];
+      /** The parameters without which it can't be planned. The platform has every part that it needs. */
+      readonly missingParameters?: readonly string[];
     }
 );
 
@@ -49,10 +51,12 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
       (await catalogue()).map((name) => chooseDrill(name, kinds, { variantFor: environment })),
     );
     const sets = new Map<Scenario, readonly string[]>();
+    const unset = new Map<Scenario, readonly string[]>();
     const variantsOf = (written: Scenario): Variant[] => {
       const { read, source } = drills.find(({ scenario }) => scenario === written)!;
-      requireParameters(read, []);
       const declared = declaredIn(read);
+      unset.set(written, missingParameters(declared, {}));
+      requireParameters(read, []);
       const key = parameterFor(declared, ...workloadTypes);
       const tried = valuesToTry(declared, candidates, lookup, input.inventory);
       if (tried.length === 0)
@@ -77,7 +81,9 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
     return fits.map(({ scenario, reason, allow }) => {
       const set = sets.get(scenario) ?? [];
       const drill = { name: scenario.name, title: scenario.title, tags: scenario.tags, ...(set.length > 0 && { set }) };
-      return reason === undefined ? { ...drill, fits: true } : { ...drill, reason, ...(allow && { allow }) };
+      if (reason === undefined) return { ...drill, fits: true };
+      const missing = unset.get(scenario) ?? [];
+      return { ...drill, reason, ...(allow && { allow }), ...(missing.length > 0 && { missingParameters: missing }) };
     });
   });
 }

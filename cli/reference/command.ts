@@ -4,10 +4,12 @@ export const schemaKinds = ["drill", "environment", "gameday", "suite", "report"
 export type SchemaKind = (typeof schemaKinds)[number];
 
 export const list = command({
-  takes: "<faults|probes|drills>",
+  takes: "<faults|probes|drills> [words...]",
   choices: ["faults", "probes", "drills"],
-  help: "list all faults, probes or drills, with a line on each",
+  help: "list faults, probes or drills, with a line on each; words narrow the list: firedrill list drills etcd leader",
   options: {
+    tag: { value: "<tag>", help: "for drills: only those with this tag", repeats: true },
+    all: { help: "for drills: include the lab's and the survey's own, as --json does" },
     fits: {
       help: "for drills: show which ones the platform can run, and why it can't run the others; plans each one and touches nothing",
     },
@@ -16,13 +18,13 @@ export const list = command({
     json,
   },
   platform: ({ fits }) => (fits ? {} : undefined),
-  action: async (options, what: "faults" | "probes" | "drills"): Promise<number> =>
-    (await import("./list.ts")).listCommand(what, options),
+  action: async (options, what: "faults" | "probes" | "drills", words: string[]): Promise<number> =>
+    (await import("./list.ts")).listCommand(what, words, options),
 });
 
 export const explain = command({
   takes: "<name>",
-  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; a drill: its parameters, faults and SLOs; or the keys of a file: ${schemaKinds.join(", ")}`,
+  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; a drill: what it does and needs, and how to run it; or the keys of a file: ${schemaKinds.join(", ")}`,
   completes: "kinds",
   options: {
     schema: { help: "print the file's JSON Schema, with which editors check and complete it" },

@@ -1,11 +1,16 @@
 import { Document } from "yaml";
 import { z } from "zod";
 import { ExpectedError } from "../../runner/core/index.ts";
+import type { Kinds } from "../../runner/kinds/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { declarationsOf } from "../../scenarios/parameters.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { readYaml } from "../../scenarios/yaml-tree.ts";
+import { optionWords, shellWords } from "../terminal/arguments.ts";
+import { manualPath } from "../terminal/manual.ts";
 import { visibleLines } from "../terminal/output.ts";
+import { entryOf } from "./catalogue.ts";
+import { usageOf } from "./drill-usage.ts";
 import { fitted, keyLines, sections } from "./explanation.ts";
 
 const steps = z.array(z.looseObject({ id: z.string(), kind: z.string() })).default([]);
@@ -22,7 +27,8 @@ const outlineSchema = z.object({
 });
 
 /** @throws ExpectedError if the file isn't a drill */
-export function explainDrill({ file, text, catalogueName }: DrillFile, columns: number): string {
+export async function explainDrill(read: DrillFile, kinds: Kinds, columns: number): Promise<string> {
+  const { file, text, catalogueName } = read;
   const { value } = readYaml(text);
   const drill = outlineSchema.safeParse(value).data;
   if (!drill) throw new ExpectedError(`${file} is not a valid drill; see why: firedrill validate ${quoted(file)}`);
@@ -42,6 +48,7 @@ export function explainDrill({ file, text, catalogueName }: DrillFile, columns: 
       `${drill.name} (drill)`,
       [drill.title, drill.why].flatMap((one) => fitted([[one.replaceAll(/\s+/g, " ")]], columns)),
     ],
+    ...(catalogueName === undefined ? [runSection(file, [])] : await usageSections(read, kinds, columns)),
     ["Parameters (--set <name>=<value>)", parameters],
     ["Faults", drill.faults.flatMap(stepLines)],
     ["Responses", drill.respond.flatMap(stepLines)],
@@ -57,7 +64,29 @@ export function explainDrill({ file, text, catalogueName }: DrillFile, columns: 
       drill.slos.flatMap(({ name, formerly: _, ...keys }) => keyLines({ name, description: inline(keys) }, columns)),
     ],
   ]);
-  return visibleLines(`${page}What it would do: firedrill plan ${quoted(catalogueName ?? file)}\n`);
+  return visibleLines(`${page.trimEnd()}\n`);
+}
+
+type Section = readonly [title: string, lines: readonly string[]];
+
+async function usageSections(read: DrillFile, kinds: Kinds, columns: number): Promise<Section[]> {
+  const { name, group, lab } = entryOf(read);
+  const { needs, takes, set } = await usageOf(name, kinds);
+  const inLab = lab === "none" ? "The lab can't run it." : "Without one, it runs in a temporary lab.";
+  return [
+    ["Needs", fitted([[`An environment file (firedrill init) with ${needs}. ${inLab}`]], columns)],
+    ["Takes", fitted([[takes]], columns)],
+    runSection(name, set),
+    ["Manual", [manualPath(group.page)]],
+  ];
+}
+
+/** Commands are never wrapped, so that they can be copied. */
+function runSection(drill: string, set: readonly string[]): Section {
+  return [
+    `See what it would hit, then run it${set.length > 0 ? " (with your own values)" : ""}`,
+    ["plan", "run"].map((command) => shellWords(["firedrill", command, drill, ...optionWords("--set", ...set)])),
+  ];
 }
 
 /** YAML on one line, without the outer braces. */

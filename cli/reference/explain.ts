@@ -2,9 +2,10 @@ import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { nearest, suggestOne } from "../../scenarios/nearest.ts";
+import { quoted } from "../../scenarios/shell.ts";
 import { environmentWithPlugins } from "../drills/known-kinds.ts";
 import { manualPath } from "../terminal/manual.ts";
-import { explainDrill } from "./drill-explanation.ts";
+import { catalogueEntries, search } from "./catalogue.ts";
 import { explanationsOf } from "./explanation.ts";
 import type { SchemaKind } from "./command.ts";
 
@@ -33,14 +34,18 @@ export async function explainCommand(
   const kinds = await loadKinds(environment);
   // A kind comes last, so that the output ends with its example.
   const pages = [
-    ...(isDrill ? [explainDrill(await findDrill(name), columns)] : []),
+    ...(isDrill
+      ? [await (await import("./drill-explanation.ts")).explainDrill(await findDrill(name), kinds, columns)]
+      : []),
     ...explanationsOf(kinds, name, columns, environment),
   ];
   if (pages.length === 0) {
     const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files, ...drills]);
     const all = `see firedrill list faults, firedrill list probes and firedrill list drills, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;
+    const hasMatches = search(await catalogueEntries(), name).length > 0;
+    const matches = hasMatches ? `\nDrills that match it: firedrill list drills ${quoted(name)}` : "";
     throw new ExpectedError(
-      `there is no fault, probe or drill "${name}"; ${near === undefined ? all : `did you mean ${near}?`}`,
+      `there is no fault, probe or drill "${name}"; ${near === undefined ? all : `did you mean ${near}?`}${matches}`,
     );
   }
   process.stdout.write(pages.join("\n"));

@@ -6,7 +6,7 @@ import { optionWords, shellWords } from "../terminal/arguments.ts";
 const maxNamed = 2;
 
 /**
- * What fits, with the command that runs it; then what only lacks an opt-in; then the rest, one row for each reason.
+ * What fits, with the command that runs it; then what only lacks an opt-in or a parameter; then the rest, one row for each reason.
  *
  * @param platform the words that name the environment in a command
  */
@@ -18,9 +18,17 @@ export function fittingText(
 ): string {
   // Commands are never wrapped, so that they can be copied.
   const commands = (drills: readonly FittingDrill[]): string[] => {
-    const lines = drills.map(({ name, set = [] }) =>
-      shellWords(["firedrill", "run", name, ...optionWords("--set", ...set), ...platform]),
-    );
+    const lines = drills.map((drill) => {
+      const words = shellWords([
+        "firedrill",
+        "run",
+        drill.name,
+        ...optionWords("--set", ...(drill.set ?? [])),
+        ...platform,
+      ]);
+      const missing = drill.fits ? [] : (drill.missingParameters ?? []);
+      return [words, ...missing.map((name) => `--set ${name}=…`)].join(" ");
+    });
     const width = Math.max(...lines.map(({ length }) => length));
     const beside = drills.map(({ title }, index) => `${lines[index]!.padEnd(width)}  # ${title}`);
     return beside.every(({ length }) => length <= (columns ?? Infinity))
@@ -30,7 +38,8 @@ export function fittingText(
   const fitting = all.filter((one) => one.fits);
   const others = all.flatMap((one) => (one.fits ? [] : one));
   const allowable = others.filter(({ allow }) => allow?.length);
-  const unfit = others.filter(({ allow }) => !allow?.length);
+  const unset = others.filter((one) => one.missingParameters);
+  const unfit = others.filter((one) => !allowable.includes(one) && !unset.includes(one));
   const rows = [...Map.groupBy(unfit, ({ reason }) => gistOf(reason))]
     .sort(([, a], [, b]) => a.length - b.length)
     .map(([reason, some]) => [
@@ -46,6 +55,7 @@ export function fittingText(
       `${environment} can run these once their targets have opted in:`,
       [...new Set(allowable.flatMap(({ allow }) => allow!)), ...commands(allowable)],
     ],
+    ["These need values from you before they can be planned (firedrill explain <drill>):", commands(unset)],
     [
       `${environment} can't run ${count(unfit.length, "drill")} (--json has each, with its whole reason):`,
       rows.length > 0 ? tableLines({ rows }, columns).flat() : [],

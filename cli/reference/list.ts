@@ -1,32 +1,68 @@
 import { tableLines } from "../../reports/words/columns.ts";
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
-import { catalogue, findDrill } from "../../scenarios/find.ts";
-import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
+import { suggestOne } from "../../scenarios/nearest.ts";
 import { kindsIn } from "../drills/known-kinds.ts";
 import { platformWords } from "../terminal/arguments.ts";
 import { printJson, terminalColumns, visibleLines, warn } from "../terminal/output.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
+import { manualPage } from "../terminal/manual.ts";
+import { byGroup, catalogueEntries, search, type CatalogueEntry } from "./catalogue.ts";
 import type { list } from "./command.ts";
 import { fittingText } from "./fitting-text.ts";
 
 type Listable = "faults" | "probes" | "drills";
 type ListOptions = OptionsOf<typeof list>;
 
-export async function listCommand(
-  what: Listable,
-  { json = false, fits = false, ...platform }: ListOptions,
-): Promise<ExitCode> {
-  if (fits) return listFitting(what, json, platform);
-  if (platform.env !== undefined && what === "drills")
-    throw new ExpectedError("--env needs --fits, except for firedrill list probes and firedrill list faults");
-  const found =
-    what === "drills"
-      ? await drills()
-      : Object.entries((await knownKinds(platform.env))[what]).map(([name, { summary }]) => ({ name, summary }));
-  if (json) printJson(found);
-  else process.stdout.write(listText(found, terminalColumns(process.stdout)));
+export async function listCommand(what: Listable, words: readonly string[], options: ListOptions): Promise<ExitCode> {
+  await (what === "drills" ? listDrills(words.join(" "), options) : listKinds(what, words, options));
   return exitCodes.held;
+}
+
+async function listKinds(what: "faults" | "probes", words: readonly string[], options: ListOptions): Promise<void> {
+  const misplaced = (["fits", "tag", "all"] as const).find((flag) => options[flag]);
+  if (misplaced) throw new ExpectedError(`--${misplaced} only applies to drills: firedrill list drills --${misplaced}`);
+  const found = Object.entries((await knownKinds(options.env))[what])
+    .map(([name, { summary }]) => ({ name, summary }))
+    .filter(({ name, summary }) =>
+      words.every((word) => `${name} ${summary}`.toLowerCase().includes(word.toLowerCase())),
+    );
+  if (options.json) return printJson(found);
+  if (found.length === 0) throw new ExpectedError(`no ${what} match "${words.join(" ")}"; see firedrill list ${what}`);
+  process.stdout.write(listText(found, terminalColumns(process.stdout)));
+}
+
+async function listDrills(query: string, options: ListOptions): Promise<void> {
+  const { tag: tags = [], all, fits, json, env } = options;
+  if (env !== undefined && !fits)
+    throw new ExpectedError("--env needs --fits, except for firedrill list probes and firedrill list faults");
+  const found = search(withTags(await catalogueEntries(), tags), query);
+  const manual = query !== "" && manualPage(query) ? [`The manual has a page on it: firedrill help ${query}`] : [];
+  if (found.length === 0 && !json)
+    throw new ExpectedError(
+      [`no drills match "${[query, ...tags].join(" ").trim()}"; see firedrill list drills`, ...manual].join("\n"),
+    );
+  const usual = found.filter(({ group }) => !group.isHidden);
+  const shown = all || json || usual.length === 0 ? found : usual;
+  if (fits) return listFitting(found, shown, options);
+  if (json) return printJson(found.map(asListed));
+  const hidden = found.length - shown.length;
+  const lines = [
+    ...byGroup(shown).map(
+      ([{ title }, some]) => `# ${title}\n${listText(some.map(asListed), terminalColumns(process.stdout))}`,
+    ),
+    "What one needs, how to run it, and its manual page: firedrill explain <drill>",
+    ...(query === "" ? ["To narrow the list, add a word, --tag <tag>, or --fits for your platform."] : manual),
+    ...(hidden > 0 ? [`--all adds ${hidden} of the lab's and the survey's own.`] : []),
+  ];
+  process.stdout.write(`${lines.join("\n")}\n`);
+}
+
+function withTags(entries: readonly CatalogueEntry[], wanted: readonly string[]): CatalogueEntry[] {
+  const known = [...new Set(entries.flatMap(({ tags }) => tags))].sort();
+  const unknown = wanted.find((tag) => !known.includes(tag));
+  if (unknown !== undefined) throw new ExpectedError(`--tag is "${unknown}"; ${suggestOne(unknown, known)}`);
+  return entries.filter(({ tags }) => wanted.every((tag) => tags.includes(tag)));
 }
 
 /** A default environment that is broken or not trusted doesn't hide the built-in kinds. */
@@ -41,18 +77,24 @@ async function knownKinds(env: string | undefined): Promise<Kinds> {
 }
 
 async function listFitting(
-  what: Listable,
-  json: boolean,
-  platform: Pick<ListOptions, "env" | "lab">,
-): Promise<ExitCode> {
-  if (what !== "drills") throw new ExpectedError("--fits only applies to drills: firedrill list drills --fits");
+  found: readonly CatalogueEntry[],
+  shown: readonly CatalogueEntry[],
+  { json, ...platform }: ListOptions,
+): Promise<void> {
   // The plain lists load nothing that reaches a platform.
   const { requireEnvironment } = await import("../platform/environment-file.ts");
   const { fittingDrills } = await import("../drills/fitting-drills.ts");
   const { withHowToGrant } = await import("../platform/granting.ts");
   const chosen = await requireEnvironment(platform, "to check the drills against");
-  const all = await fittingDrills(chosen.environment).catch((error: unknown) =>
+  const planned = await fittingDrills(chosen.environment).catch((error: unknown) =>
     withHowToGrant(error, chosen.environment),
+  );
+  // One of the lab's drills is worth showing wherever it fits, as in the lab.
+  const all = planned.filter((drill) =>
+    found.some(
+      (one) =>
+        one.name === drill.name && (shown.includes(one) || (one.lab === "specimen" && (drill.fits ?? drill.allow))),
+    ),
   );
   const words = platform.env === usualEnvironmentFile ? [] : platformWords(platform);
   if (json) printJson(all);
@@ -60,7 +102,6 @@ async function listFitting(
     process.stdout.write(
       visibleLines(fittingText(all, chosen.environment.name, words, terminalColumns(process.stdout))),
     );
-  return exitCodes.held;
 }
 
 interface Listed {
@@ -75,13 +116,4 @@ export function listText(found: readonly Listed[], columns: number | undefined):
     .join("");
 }
 
-/** Titles only, so the kinds need not be loaded. */
-async function drills(): Promise<Listed[]> {
-  const names = await catalogue();
-  return Promise.all(
-    names.map(async (name) => {
-      const { value } = readYaml((await findDrill(name)).text);
-      return { name, summary: isMapping(value) ? String(value["title"]) : "" };
-    }),
-  );
-}
+const asListed = ({ name, title }: CatalogueEntry): Listed => ({ name, summary: title });

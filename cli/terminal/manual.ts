@@ -7,6 +7,7 @@ const folders = ["", "start/", "how-to/", "reference/", "background/"];
 
 const aliases = new Map([
   ["manual", "README"],
+  ["ci", "gate"],
   ["drills", "drill-files"],
   ["faults", "fault-behaviour"],
   ["probes", "probe-behaviour"],
@@ -18,7 +19,7 @@ function pathOf(page: string): string {
   return fileURLToPath(new URL(`${top}/docs/${page}.md`, import.meta.resolve("#own/cli/version.js")));
 }
 
-function findPage(topic: string): string | undefined {
+export function findPage(topic: string): string | undefined {
   if (!/^(?:[a-z-]+\/)?[a-z-]+$/.test(topic)) return undefined;
   return folders.map((folder) => pathOf(folder + (aliases.get(topic) ?? topic))).find((path) => existsSync(path));
 }

@@ -12,7 +12,7 @@ describe("the help", () => {
     const screen = firstScreen({ all: false });
     assert.equal(
       listed(screen).join(" "),
-      "init survey plan run lab gate during gameday history report status stop recover",
+      "init survey list explain plan run lab gate during gameday history report status stop recover",
     );
   });
 
@@ -25,7 +25,7 @@ describe("the help", () => {
 
   it("prints the pages of the manual that it names, and no other file", async () => {
     const pages = firstScreen({ all: false }).match(/(?<=help )[a-z]+/g)!;
-    assert.equal(pages.length, 3);
+    assert.equal(pages.length, 4);
     for (const page of [...pages, "drills", "faults", "probes", "reference/gate"]) {
       const { stdout } = await firedrill("help", page);
       assert.ok(stdout.startsWith(textAt(root, /docs\/[\w-]+\/[\w-]+\.md(?=\n$)/.exec(stdout)![0])), page);

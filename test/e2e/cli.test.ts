@@ -60,11 +60,10 @@ describe("the command line", () => {
     assert.deepEqual(completed("comp"), ["completion"]);
   });
 
-  it("lists faults, probes and drills, sorted, in 80 columns", async () => {
+  it("lists faults and probes, sorted, in 80 columns", async () => {
     for (const [what, name] of [
       ["faults", "pod-kill"],
       ["probes", "etcd-write"],
-      ["drills", "etcd-zone-plus-one"],
     ] as const) {
       const lines = (await answers(0, "list", what)).stdout.trimEnd().split("\n");
       const names = lines.map((line) => line.split(" ")[0]!);
@@ -75,11 +74,10 @@ describe("the command line", () => {
         1,
         "summaries are aligned",
       );
-      if (what !== "drills")
-        assert.deepEqual(
-          lines.filter((line) => line.length > 80),
-          [],
-        );
+      assert.deepEqual(
+        lines.filter((line) => line.length > 80),
+        [],
+      );
       const listed = JSON.parse((await answers(0, "list", what, "--json")).stdout) as {
         name: string;
         summary: string;
@@ -150,7 +148,11 @@ describe("the command line", () => {
       () => ["plan", file("suite.yaml", "name: web\ndrills: [pod-kill]")],
       /^\S+ is a suite; name one of its drills, or use firedrill gate\n$/,
     ],
-    ["a term in place of a kind", () => ["explain", "guard"], /other terms are in \S+\/docs\/reference\/glossary\.md$/m],
+    [
+      "a term in place of a kind",
+      () => ["explain", "guard"],
+      /other terms are in \S+\/docs\/reference\/glossary\.md$/m,
+    ],
     [
       "a kind that is mistyped",
       () => ["explain", "pod-kil"],

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { explainDrill } from "../../../cli/reference/drill-explanation.ts";
+import { loadKinds } from "../../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../../scenarios/find.ts";
 import { put, tempFolder } from "../../scratch.ts";
 
-const explained = async (name: string): Promise<string> => explainDrill(await findDrill(name), 80);
+const explained = async (name: string): Promise<string> => explainDrill(await findDrill(name), await loadKinds(), 80);
 
 describe("the explanation of a drill", () => {
   it("has its title, reason, parameters with defaults, faults and SLOs", async () => {
@@ -14,8 +15,9 @@ describe("the explanation of a drill", () => {
     assert.match(text, /^ {2}requests keep succeeding\n {6}probe: requests, availability: \$availability$/m);
   });
 
-  it("fits 80 columns for the whole catalogue", async () => {
-    for (const name of await catalogue()) assert.doesNotMatch(await explained(name), /.{81}|undefined|\[object/);
+  it("fits 80 columns for the whole catalogue, apart from commands and paths to copy", async () => {
+    for (const name of await catalogue())
+      assert.doesNotMatch(await explained(name), /^(?! {2}(?:firedrill |\/)).{81}|undefined|\[object/m);
   });
 
   it("points to validate if the file is no drill", async () => {

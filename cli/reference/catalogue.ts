@@ -1,0 +1,113 @@
+// The built-in drills as people look for them. None of this is in their files, since approvals are hashes of those.
+import { z } from "zod";
+import { catalogue, findDrill, type DrillFile } from "../../scenarios/find.ts";
+import { readYaml } from "../../scenarios/yaml-tree.ts";
+
+export interface DrillGroup {
+  /** Searched too, so it names the products. */
+  readonly title: string;
+  /** Its page of the manual. */
+  readonly page: string;
+  /** Listed only on request. */
+  readonly isHidden?: true;
+}
+
+/** In the order of the list. */
+const groups = {
+  kubernetes: { title: "Kubernetes", page: "pods" },
+  autoscaling: { title: "Kubernetes autoscaling (HPA)", page: "autoscaling" },
+  mesh: { title: "Service meshes: Linkerd 2 and Istio", page: "meshes" },
+  etcd: { title: "etcd", page: "etcd" },
+  chores: { title: "etcd maintenance", page: "etcd-chores" },
+  databases: { title: "Databases: PostgreSQL, Redis, MariaDB and others", page: "failover" },
+  events: { title: "Kafka and NATS", page: "events" },
+  aws: { title: "AWS", page: "aws" },
+  hosts: { title: "Linux hosts", page: "machines" },
+  dependencies: { title: "Dependencies of a service", page: "dependencies" },
+  lab: { title: "The lab's own", page: "lab", isHidden: true },
+  survey: { title: "The survey's own", page: "survey", isHidden: true },
+} satisfies Record<string, DrillGroup>;
+
+const headSchema = z.object({
+  name: z.string(),
+  title: z.string(),
+  why: z.string(),
+  tags: z.array(z.string()).default([]),
+  lab: z.string().optional(),
+});
+type Head = z.output<typeof headSchema>;
+
+export interface CatalogueEntry extends Head {
+  readonly group: DrillGroup;
+}
+
+function groupOf({ name, tags, lab }: Head): DrillGroup {
+  const has = (...some: string[]): boolean => some.some((tag) => tags.includes(tag));
+  if (lab === "specimen") return groups.lab;
+  if (has("survey")) return groups.survey;
+  if (has("chore", "restore")) return groups.chores;
+  if (has("etcd") || name.startsWith("etcd-")) return groups.etcd;
+  if (has("events")) return groups.events;
+  if (has("failover")) return groups.databases;
+  if (has("mesh")) return groups.mesh;
+  if (has("autoscaling")) return groups.autoscaling;
+  if (has("dependency")) return groups.dependencies;
+  if (has("aws", "managed-services")) return groups.aws;
+  return has("kubernetes") ? groups.kubernetes : groups.hosts;
+}
+
+export function entryOf({ text }: DrillFile): CatalogueEntry {
+  const head = headSchema.parse(readYaml(text).value);
+  return { ...head, group: groupOf(head) };
+}
+
+/** Sorted by name. Loads no kinds. */
+export async function catalogueEntries(): Promise<CatalogueEntry[]> {
+  return Promise.all((await catalogue()).map(async (name) => entryOf(await findDrill(name))));
+}
+
+export function byGroup(entries: readonly CatalogueEntry[]): [DrillGroup, CatalogueEntry[]][] {
+  const order: readonly DrillGroup[] = Object.values(groups);
+  return [...Map.groupBy(entries, ({ group }) => group)].sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
+}
+
+/** A word of the catalogue, and what else people call it. */
+const synonyms: Readonly<Record<string, readonly string[]>> = {
+  kubernetes: ["k8s", "eks"],
+  database: ["db", "postgres", "postgresql", "mysql", "mariadb"],
+  primary: ["patroni", "galera", "sentinel", "master"],
+  rds: ["aurora"],
+  cache: ["redis"],
+  proxy: ["sidecar", "envoy", "proxies"],
+  leader: ["election"],
+  leading: ["leader"],
+  freeze: ["pause", "paused", "hang"],
+  pause: ["freeze", "frozen", "hang"],
+  lose: ["kill", "crash"],
+  kill: ["crash", "delete"],
+  off: ["partition"],
+  slow: ["latency"],
+  zone: ["az"],
+};
+
+const wordsOf = (text: string): string[] =>
+  text
+    .toLowerCase()
+    .replaceAll(/['’]s\b/g, "")
+    .split(/[^\p{L}\d]+/u)
+    .filter((word) => !["", "a", "an", "the", "of", "in"].includes(word));
+
+/** The drills that have every word in their name, title, tags or group; if there are none, `why` counts too. */
+export function search(entries: readonly CatalogueEntry[], query: string): CatalogueEntry[] {
+  const wanted = wordsOf(query).map((word) => [
+    word.replace(/(?<=...)s$/, ""),
+    ...Object.keys(synonyms).filter((known) => synonyms[known]!.includes(word)),
+  ]);
+  const matching = (withWhy: boolean): CatalogueEntry[] =>
+    entries.filter(({ name, title, tags, group, why }) => {
+      const words = wordsOf([name, title, ...tags, group.title, withWhy ? why : ""].join(" "));
+      return wanted.every((forms) => forms.some((form) => words.some((word) => word.startsWith(form))));
+    });
+  const found = matching(false);
+  return found.length > 0 ? found : matching(true);
+}
