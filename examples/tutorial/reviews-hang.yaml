@@ -5,7 +5,7 @@ probes:                  # what to watch
   page: { kind: http, url: "http://127.0.0.1:7080/", rate: 5/s, timeout: 3s }
 baseline: { for: 2s }    # how long it must be good before the fault
 faults:                  # what to break
-  - { id: hang, kind: process-pause, for: 15s, process: { port: 7081 }, select: { names: [laptop] } }
+  - { id: hang, kind: command, run: freeze-reviews, for: 15s }
 slos:                    # what must stay true
   - { name: the page stays up, probe: page, longestOutage: 6s }
 recovery: { timeout: 1m, stableFor: 2s }

@@ -129,6 +129,7 @@ export async function choosePlaces(
       const addressOf = (member: EtcdMember): Instance =>
         known.find((instance) => instance.id === member.instanceId) ?? one.instance;
       const script = [
+        requiresLinux,
         tellsItself,
         identifiesMembers(one, machines),
         ...there.flatMap((member) =>
@@ -188,6 +189,8 @@ export async function choosePlaces(
   });
   return { drawn: looks.map(({ target }) => target), targets: [...hit.values()], places };
 }
+
+const requiresLinux = `[ -d /proc/sys ] || { echo 'refused: it has no /proc, and this fault needs Linux; a command fault works on any system'; exit 0; }`;
 
 /** Prints the name and the addresses of a computer. */
 const tellsItself = `sed 's/^/own: /' /proc/sys/kernel/hostname
