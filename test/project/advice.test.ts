@@ -30,7 +30,7 @@ const exceptions: readonly (readonly [files: RegExp, line: RegExp, why: string])
   [/^cli\/(?:approval|platform\/granting|recover\/)/, /"firedrill",/, "the caller chooses drill and file"],
   [/^cli\/plan\/plan\.ts/, /"firedrill",/, "it has no platform"],
   [/^cli\/approve\//, /\$\{what\} <drill>/, "it shows the order of the arguments"],
-  [/^runner\/faults\/ecs-task-stop\.ts/, /firedrill run/, "a reason for AWS, not a command"],
+  [/^runner\/faults\/aws\/ecs-task-stop\//, /firedrill run/, "a reason for AWS, not a command"],
   [/^(?:cli\/schedule|runner\/campaigns\/gameday)\//, /: firedrill gameday \w+`/, "it names the other subcommand"],
   [/^reports\/words\/coverage\.ts/, /<run>/, "a page's legend"],
 ];
