@@ -3,10 +3,11 @@ import type { Cluster, Namespace, Node, Pod, Workload } from "../../core/index.t
 import type { ExecResult, ExecTarget } from "./exec.ts";
 import { isForbidden, unlessGone } from "./failure.ts";
 import type { KubernetesEnvironment } from "./config.ts";
-import { openKubernetes, type CallOptions, type KubernetesConnection, type KubernetesOptions } from "./connection.ts";
+import { openKubernetes, type CallOptions, type KubernetesOptions } from "./connection.ts";
 import { listAll, type ListOptions } from "./list.ts";
 import { beyondNamespaces, namespaceLimit } from "./namespaced.ts";
 import { daemonSetOf, deploymentOf, namespaceOf, nodeOf, podOf, replicaSetOf, statefulSetOf } from "./objects.ts";
+import type { ListingConnection } from "./pod-lists.ts";
 import { requestFor, resources, type ObjectRef, type Resource, type Scope } from "./api.ts";
 import { mergeReplicaSets } from "./owners.ts";
 import { ownerReader } from "./custom-resources.ts";
@@ -45,7 +46,7 @@ interface ClusterOptions extends ListingOptions {
 
 export interface KubernetesClient {
   /** For code that reads and watches directly. */
-  readonly connection: KubernetesConnection;
+  readonly connection: ListingConnection;
   /** What identifies the cluster: see {@link Cluster.uid}. */
   clusterUid(options?: CallOptions): Promise<string>;
   /**
@@ -134,7 +135,7 @@ export async function connectKubernetes(
 /** Containers are a list: only this kind of patch leaves the others, and a container's other fields, unchanged. */
 const strategicPatch = "application/strategic-merge-patch+json";
 
-export function clientOn(connection: KubernetesConnection): KubernetesClient {
+export function clientOn(connection: ListingConnection): KubernetesClient {
   const uidOf = async (ref: ObjectRef, options?: CallOptions): Promise<string> =>
     (await connection.request<KubernetesObject>(requestFor("get", ref), options)).metadata?.uid ?? "";
   const all = async <Raw, T>(

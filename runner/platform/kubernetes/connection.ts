@@ -18,7 +18,6 @@ import {
   type KubernetesCall,
 } from "./failure.ts";
 import { readItems, type ItemsOptions } from "./items.ts";
-import type { PodLists } from "./pod-lists.ts";
 import { getForwarded, type PodUrl } from "./port-forward.ts";
 import { pacedFetch } from "./transport.ts";
 
@@ -55,8 +54,6 @@ export interface KubernetesConnection {
    * verified.
    */
   readonly unverified?: string;
-  /** Only for a plan that is not run: see `listingPodsOnce`. */
-  readonly podLists?: PodLists;
   /** The environment's namespaces, if nothing outside them is visible; undefined if the whole cluster is. */
   limitedTo?(options?: CallOptions): Promise<readonly string[] | undefined>;
   /**

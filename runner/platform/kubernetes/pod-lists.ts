@@ -6,6 +6,11 @@ import { listAll } from "./list.ts";
 import { podOf } from "./objects.ts";
 import { watchedPod } from "./watched.ts";
 
+export interface ListingConnection extends KubernetesConnection {
+  /** Only for a plan that is not run: see `listingPodsOnce`. */
+  readonly podLists?: PodLists;
+}
+
 type PodList = readonly { readonly pod: Pod; readonly watched: WatchedPod }[];
 
 /** `key` or `key=value`. Other selectors are left to the server. */

@@ -7,15 +7,15 @@ import type {
   WatchedObjects,
   WatchScope,
 } from "../../core/index.ts";
-import type { KubernetesConnection } from "./connection.ts";
 import { skewInWords } from "./failure.ts";
 import { listAll } from "./list.ts";
+import type { ListingConnection } from "./pod-lists.ts";
 import { resources, whereToList } from "./api.ts";
 import { watchCollection, type OpenCollection } from "./watch.ts";
 import { shrinkers } from "./watched.ts";
 
 export interface WatchesInput {
-  api(): Promise<Pick<KubernetesConnection, "request" | "stream" | "clockAheadMs" | "limitedTo" | "podLists">>;
+  api(): Promise<Pick<ListingConnection, "request" | "stream" | "clockAheadMs" | "limitedTo" | "podLists">>;
   readonly clock: Clock;
   /**
    * The namespaces that the environment allows: watched for a scope without a namespace, if these credentials can't
