@@ -164,9 +164,12 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
   };
 }
 
+/** Shared, as an hour of a large fleet has hundreds of thousands of windows. */
+const noFailures = Object.freeze({});
+
 /** `at` converts journal time to the reader's. */
 export function readWindow(start: number, end: number, raw: RawRequests, at: (ms: number) => number): RequestWindow {
-  const { to, ok, failed = {}, unknown = 0, late = 0, hdr, good, bad, unsure, byAddress, resent, errors } = raw;
+  const { to, ok, failed = noFailures, unknown = 0, late = 0, hdr, good, bad, unsure, byAddress, resent, errors } = raw;
   return {
     fromMs: at(start),
     toMs: at(to),
