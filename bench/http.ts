@@ -21,7 +21,7 @@ const { values: only } = parseArgs({
     ramp: { type: "boolean" },
     token: { type: "boolean" },
     against: { type: "string" },
-    rounds: { type: "string", default: "2" },
+    rounds: { type: "string" },
   },
 });
 const settleSeconds = 3;
@@ -89,7 +89,7 @@ function answeredShare(perSecond: number, rate: number): Figure {
 
 /** By CPU time per answered request, so that a sender gains nothing by falling behind. */
 async function beside(what: string, ours: Candidate, name: string, peer: Candidate, share: number): Promise<Figure[]> {
-  const of = await byTurns(Number(only.rounds), { ours, peer }, { warmUp: false });
+  const of = await byTurns(Number(only.rounds ?? 2), { ours, peer }, { warmUp: false });
   return [
     {
       what: `${what}, CPU`,
@@ -111,9 +111,29 @@ function withToken(): Promise<Figure[]> {
   return beside("5,000 a second with a token and a unique id", ours, "k6", k6(5_000, params), 1 / 3);
 }
 
-function against(checkout: string): Promise<Figure[]> {
+/**
+ * Of two equal checkouts, either has the higher median half of the time. So ours is slower only if each of its rounds
+ * is slower than all of the other's, which for five rounds happens by chance once in 252 times.
+ */
+async function against(checkout: string): Promise<Figure[]> {
   const [ours, peer] = [sender(root, "firedrill", 5_000), sender(checkout, "firedrill", 5_000)];
-  return beside("5,000 plain requests a second", ours, checkout, peer, 1);
+  const of = await byTurns(Number(only.rounds ?? 5), { ours, peer }, { warmUp: false });
+  return [
+    {
+      what: "5,000 plain requests a second, CPU",
+      measured: of("ours", "cpuMicros"),
+      unit: "µs each",
+      beside: { what: checkout, measured: of("peer", "cpuMicros") },
+    },
+    {
+      what: "… our best round",
+      measured: of("ours", "cpuMicros", (all) => Math.min(...all)),
+      unit: "µs each",
+      beside: { what: "its worst", measured: of("peer", "cpuMicros", (all) => Math.max(...all)) },
+      maxRatio: 1,
+    },
+    answeredShare(of("ours", "perSecond"), 5_000),
+  ];
 }
 
 /** What the server gets in each second of a ramp, which is timed from its first request. */

@@ -83,20 +83,20 @@ export async function fetchPods(kubeconfig: string): Promise<Omit<Taken, "cpuSec
  * Runs the candidates in turn, so that other load on the machine hits them alike. `warmUp` adds a first round that
  * fills caches, and doesn't count.
  *
- * @returns a function that gives the median of a candidate's figure
+ * @returns a function that gives a candidate's figure, by default the median of its rounds
  */
 export async function byTurns<Name extends string, Key extends string>(
   rounds: number,
   candidates: Record<Name, (round: number) => Promise<Record<Key, number>>>,
   { warmUp = true } = {},
-): Promise<(name: Name, key: Key) => number> {
+): Promise<(name: Name, key: Key, summarize?: (all: number[]) => number) => number> {
   const taken: [Name, Record<Key, number>][] = [];
   for (let round = warmUp ? -1 : 0; round < rounds; round += 1)
     for (const name of Object.keys(candidates) as Name[]) {
       const one = await candidates[name](Math.max(0, round));
       if (round >= 0) taken.push([name, one]);
     }
-  return (name, key) => median(taken.flatMap(([own, one]) => (own === name ? [one[key]] : [])));
+  return (name, key, summarize = median) => summarize(taken.flatMap(([own, one]) => (own === name ? [one[key]] : [])));
 }
 
 export type Cost = Readonly<Record<"cpuPercent" | "megabytes", number>>;
