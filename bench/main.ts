@@ -17,6 +17,7 @@ const names = [
   "judge",
   "writes",
   "error-bar",
+  "chaos-toolkit",
   "etcd-writes",
   "ssh",
   "http",
@@ -33,7 +34,7 @@ const names = [
   "lab",
   "aws",
 ];
-const takesWords = ["events", "gate", "busy-gate", "forecast", "error-bar", "observers", "aws"];
+const takesWords = ["events", "gate", "busy-gate", "forecast", "error-bar", "chaos-toolkit", "observers", "aws"];
 
 const words = process.argv.slice(2);
 if (words[0] === "--list") {
@@ -56,11 +57,13 @@ const crashed: string[] = [];
 for (const [name, ...rest] of asked) {
   process.stdout.write(`\n== ${[name, ...rest].join(" ")}\n`);
   const file = scratchFile(name, "");
+  const startMs = performance.now();
   const { status } = spawnSync(
     process.execPath,
     ["--disable-warning=ExperimentalWarning", join(import.meta.dirname, `${name}.ts`), ...rest],
     { stdio: "inherit", env: { ...process.env, [tableVariable]: file } },
   );
+  process.stdout.write(`${name} took ${((performance.now() - startMs) / 1e3).toFixed(0)} s\n`);
   const own = readFigures(file);
   figures.push(...own.map((figure) => ({ ...figure, what: `${name}: ${figure.what}` })));
   // Otherwise it has reported the limit that it missed.
