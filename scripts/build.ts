@@ -17,6 +17,7 @@ import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
 import { bundleObserver } from "./build/observer.ts";
 import { packages } from "./build/packages.ts";
 import { writeSchemas } from "./build/schemas.ts";
+import { withoutUnusedImports } from "./build/unused-imports.ts";
 
 const root = join(import.meta.dirname, "..");
 const dist = resolve(process.argv[2] ?? join(root, "dist"));
@@ -81,7 +82,8 @@ const write = (place: string, text: string): void => {
   mkdirSync(dirname(join(dist, place)), { recursive: true });
   writeFileSync(join(dist, place), text);
 };
-for (const { path, text } of together.outputFiles) write(relative(dist, path), text);
+for (const { path, text } of together.outputFiles)
+  write(relative(dist, path), withoutUnusedImports(text, relative(root, path), together.metafile));
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // Bundled code can be in any file, so the source names its own files as `#own/<path in the checkout>`.
