@@ -66,7 +66,7 @@ export async function chaosToolkit({ url, command }: Task, everyMs: number): Pro
 export async function firedrill({ url, command }: Task, everyMs: number): Promise<Watched> {
   const rate = `${1e3 / everyMs}/s`;
   const environment = scratchFile(`environment-${everyMs}.yaml`, {
-    name: `bench-${everyMs}`,
+    name: `bench-${process.pid}-${everyMs}`,
     traffic: { hosts: ["127.0.0.1"], maxRate: rate, maxRequests: 1e7 },
   });
   const { folder, cpuSeconds } = await run([
