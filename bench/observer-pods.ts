@@ -118,7 +118,8 @@ try {
       limit: 90,
       atLeast: true,
     },
-    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "%", maxRatio: 1.25 },
+    // Against the schedule: one observer has a core to itself when the machine is quiet, and four never do.
+    { what: "… mean deviation of a tenth of a second", ...beside("offPercent"), unit: "% of requests", limit: 15 },
   ]);
 } finally {
   await lab("down");
