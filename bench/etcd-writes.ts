@@ -18,7 +18,7 @@ try {
     return Promise.race([costOf(child.pid!, seconds), ended as Promise<never>]).finally(() => child.kill());
   };
   const of = await byTurns<"run" | "bare", "cpuPercent" | "megabytes">(
-    2,
+    5,
     { run: () => probing({ etcd }, probe, seconds), bare },
     { warmUp: false },
   );
