@@ -39,7 +39,7 @@ async function watchOutages(): Promise<{ watched: Watched[]; truth: Watched["out
       // At a random point of every tool's interval.
       await sleep(2_000 + 1_000 * Math.random());
       // An exact multiple of its interval would let firedrill hit the length to the millisecond.
-      await nginx.failFor(ms + 100 * (Math.random() - 0.5));
+      await nginx.failFor(ms + 100 * Math.random());
     }
     await sleep(3_000);
     for (const response of waiting) response.end();
