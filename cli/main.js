@@ -39,7 +39,10 @@ async function atOnce() {
  */
 async function answer(command, words) {
   if (command === "check") return (await import("./check/check-at-once.ts")).checkAtOnce(words);
-  return command === "validate" ? (await import("./validate/validate-at-once.ts")).validateAtOnce(words) : undefined;
+  if (command !== "validate") return undefined;
+  // Building the schemas would grow V8's young generation by 10 MB. The rest of `keepHeapSmall` would only cost time.
+  process.getBuiltinModule("node:v8").setFlagsFromString("--semi-space-growth-factor=1");
+  return (await import("./validate/validate-at-once.ts")).validateAtOnce(words);
 }
 
 /**

@@ -10,7 +10,7 @@ import { chmodSync, cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSy
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
-import { build, type BuildOptions, type Plugin } from "esbuild";
+import { build, transform, type BuildOptions, type Plugin } from "esbuild";
 import { kindFiles } from "../runner/kinds/kind-files.ts";
 import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
@@ -82,8 +82,15 @@ const write = (place: string, text: string): void => {
   mkdirSync(dirname(join(dist, place)), { recursive: true });
   writeFileSync(join(dist, place), text);
 };
-for (const { path, text } of together.outputFiles)
-  write(relative(dist, path), withoutUnusedImports(text, relative(root, path), together.metafile));
+for (const { path, text } of together.outputFiles) {
+  const output = relative(root, path);
+  const code = withoutUnusedImports(text, output, together.metafile);
+  // Nearly every command loads these two. V8 keeps their source, at twice the size if a comment isn't ASCII.
+  const inputs = Object.keys(together.metafile.outputs[output]!.inputs);
+  const isCompact = inputs.length > 0 && inputs.every((input) => /^node_modules\/(zod|yaml)\//.test(input));
+  const compact = isCompact ? await transform(code, { minify: true, lineLimit: 200 }) : undefined;
+  write(relative(dist, path), compact?.code ?? code);
+}
 for (const { path, text } of pages.outputFiles)
   write(relative(dist, path), text.replaceAll(/(?<= from "\.[^"]+)\.ts(?=";$)/gm, ".js"));
 // Bundled code can be in any file, so the source names its own files as `#own/<path in the checkout>`.

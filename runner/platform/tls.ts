@@ -1,13 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import {
-  connect,
-  createSecureContext,
-  type ConnectionOptions,
-  type DetailedPeerCertificate,
-  type PeerCertificate,
-  type TLSSocket,
-} from "node:tls";
+import type { ConnectionOptions, DetailedPeerCertificate, PeerCertificate, TLSSocket } from "node:tls";
 import { readWhole } from "../../scenarios/read-file.ts";
 import { asBadFile, ExpectedError, messageOf } from "../core/index.ts";
 
@@ -33,6 +26,9 @@ export function isOfTls(error: unknown): boolean {
 /** A certificate or key is a few kilobytes; a bundle of every CA a few hundred. */
 export const pemLimitBytes = 4 * 1024 * 1024;
 
+/** Loaded on first use: nearly every command imports this file, and few need the 2 MB. */
+const nodeTls = () => process.getBuiltinModule("node:tls");
+
 export async function readPem(path: string, setting: string, remedy = ""): Promise<Buffer> {
   return readWhole(path, pemLimitBytes).catch(asBadFile(`${setting} is ${path}, which`, remedy));
 }
@@ -45,7 +41,7 @@ export function whyUnusable({
 }: Readonly<Partial<Record<"ca" | "cert" | "key", Buffer | string | undefined>>>): string | undefined {
   if (ca !== undefined && !ca.includes("-----BEGIN ")) return "the CA file is not in PEM";
   try {
-    createSecureContext({ ca, cert, key });
+    nodeTls().createSecureContext({ ca, cert, key });
     return undefined;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -76,7 +72,7 @@ export async function whyTlsFails(
 ): Promise<string | undefined> {
   if (signal.aborted) return undefined;
   const { promise, resolve } = Promise.withResolvers<string | undefined>();
-  const socket = connect({ ...(dial as ConnectionOptions), rejectUnauthorized: false });
+  const socket = nodeTls().connect({ ...(dial as ConnectionOptions), rejectUnauthorized: false });
   const end = (): void => void socket.destroy();
   signal.addEventListener("abort", end, { once: true });
   socket
