@@ -44,7 +44,8 @@ if (words[0] === "--list") {
 const asked: [name: string, ...words: string[]][] = [];
 for (const word of words.length > 0 ? words : names) {
   const last = asked.at(-1);
-  if (names.includes(word)) asked.push([word]);
+  const isPart = word === "plan" && last?.join() === "forecast";
+  if (names.includes(word) && !isPart) asked.push([word]);
   else if (last && takesWords.includes(last[0])) last.push(word);
   else {
     process.stderr.write(`there is no benchmark ${word}; choose from ${names.join(", ")}\n`);
