@@ -3,12 +3,12 @@ import { readFileSync, rmSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePorts } from "../../test/e2e/local-etcd.ts";
+import { freePort } from "../../test/scratch.ts";
 import { scratch, scratchFile, start } from "../measure.ts";
 import type { Check } from "./tools.ts";
 
 export async function startNginx() {
-  const [port] = await freePorts(1);
+  const port = await freePort();
   const url = `http://127.0.0.1:${port}/`;
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
   const config = scratchFile(
