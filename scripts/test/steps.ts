@@ -62,6 +62,7 @@ async function runTests(step: TestStep, options: StepOptions): Promise<Result> {
   if (result.failures.length > 0) return result;
   const missing = (step.only ?? []).filter((part) => !result.passed.some((title) => title.includes(part)));
   if (missing.length > 0) return { ...result, failures: missing.map((part) => `no test is named “${part}”`) };
+  // Not with --fail-zero: in parallel, that fails each file whose tests are all left out.
   if (result.passed.length === 0) return failure(`${step.title}: no test ran`);
   return ok ? result : { ...result, failures: [`${step.title}: mocha failed outside of any test`] };
 }
@@ -77,8 +78,7 @@ function mochaCommand({ files, jobs = 1, only, without = [], lowPriority }: Test
     // No colours in logs: mocha would turn them on in any CI it knows.
     ...(process.stdout.isTTY ? [] : ["--no-color"]),
     ...(seconds > 0 ? [`--timeout=${seconds}s`, "--slow=20s"] : []),
-    // Each worker would fail a file whose tests are all left out.
-    ...(jobs > 1 ? ["--parallel", "--no-fail-zero", `--jobs=${jobs}`] : []),
+    ...(jobs > 1 ? ["--parallel", `--jobs=${jobs}`] : []),
     `--grep=/^${without.map((tag) => `(?![^]*${tag})`).join("")}[^]*(${pattern ?? ""})/`,
     ...files,
   ];
