@@ -46,6 +46,11 @@ export function blocksEvictions(budget: SeenBudget): boolean {
   return pods > 0 && allowed === 0 && (healthy >= pods || minHealthy(budget) >= pods);
 }
 
+/** Whether the controller can't count its pods, such as a DaemonSet's under `maxUnavailable`, and so allows no eviction. */
+export function lacksScale(budget: SeenBudget, cluster: Cluster): boolean {
+  return expectedPods(budget, podsUnder(budget, cluster), cluster) === undefined;
+}
+
 /** With the status that the disruption controller would give it. */
 export function withStatus(budget: SeenBudget, cluster: Cluster): SeenBudget {
   const own = podsUnder(budget, cluster);

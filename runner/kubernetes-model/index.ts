@@ -1,5 +1,5 @@
 /** Kubernetes' own rules, as pure functions: readiness, rollouts, budgets, placement, and the links between objects. */
-export { blocksEvictions, budgetOf, budgetSelects, minHealthy, podsUnder, withStatus } from "./budgets.ts";
+export { blocksEvictions, budgetOf, budgetSelects, lacksScale, minHealthy, podsUnder, withStatus } from "./budgets.ts";
 export {
   addAmounts,
   capacityOf,

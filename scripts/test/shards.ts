@@ -93,7 +93,7 @@ const workflows = inFolder(
 const servers = inFolder(
   "e2e",
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
-  specimen-programs kubernetes-model large-account teardown alerts plan-lists`,
+  specimen-programs kubernetes-model change-rules large-account teardown alerts plan-lists`,
 );
 const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */

@@ -1,4 +1,4 @@
-import { blocksEvictions, stopsAllPods, strategyOf } from "../../kubernetes-model/index.ts";
+import { blocksEvictions, lacksScale, stopsAllPods, strategyOf } from "../../kubernetes-model/index.ts";
 import type { Finding, Seen } from "../risk.ts";
 import { objectOf } from "./workloads.ts";
 import { isDaemon } from "../../core/index.ts";
@@ -7,7 +7,8 @@ export function budgets({ snapshot }: Seen): Finding[] {
   return snapshot.budgets.flatMap((budget): Finding[] => {
     const { namespace, name, says, pods, healthy } = budget;
     const object = `PodDisruptionBudget ${namespace}/${name}`;
-    if (pods === 0) {
+    const isUncounted = pods === 0 && lacksScale(budget, snapshot);
+    if (pods === 0 && !isUncounted) {
       return [
         {
           id: `budget-empty ${namespace}/${name}`,
@@ -19,6 +20,19 @@ export function budgets({ snapshot }: Seen): Finding[] {
         },
       ];
     }
+    if (isUncounted)
+      return [
+        {
+          id: `budget-blocks ${namespace}/${name}`,
+          severity: "low",
+          says: `the disruption budget ${namespace}/${name} allows no eviction`,
+          evidence: [
+            { object, field: "spec", value: `${says}, which needs replicas, and a DaemonSet or Job has none` },
+          ],
+          leads: "Every eviction of its pods is refused. Drains skip a DaemonSet's pods, but wait for any others.",
+          fix: "Set minAvailable to a number of pods.",
+        },
+      ];
     if (!blocksEvictions(budget)) return [];
     return [
       {

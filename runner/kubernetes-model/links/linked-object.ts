@@ -50,8 +50,14 @@ const pods = z.object({
 
 const use = z.object({ kind: text, name: text, key: text.optional(), optional: z.boolean().optional() });
 
-/** `entry` is the host and path that lead there. */
-const backend = z.object({ namespace: text, name: text, port: portSchema.optional(), entry: text.optional() });
+/** `entry` is the host and path that lead there. `conditions` are digests of what else a request has to match. */
+const backend = z.object({
+  namespace: text,
+  name: text,
+  port: portSchema.optional(),
+  entry: text.optional(),
+  conditions: z.array(text).optional(),
+});
 
 export const linkedObjectSchema = z.object({
   kind: text,

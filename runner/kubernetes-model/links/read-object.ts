@@ -1,5 +1,6 @@
 /** Reduces a manifest, or a live object, to what links it to others. */
 import { z } from "zod";
+import { hashOf } from "../../core/index.ts";
 import { listOf, policySchema, serviceSchema, type LinkedObject } from "./linked-object.ts";
 import { readTemplate, templateSchema } from "./read-template.ts";
 import { ingressBackends, serviceBackends } from "./routes.ts";
@@ -64,12 +65,27 @@ const ingress = reader(
   }),
 );
 
+const exact = text.default("Exact");
+const valueMatches = listOf(z.object({ type: exact, name: text, value: text }));
+const match = z.object({
+  path: z.object({ type: maybe, value: maybe }).optional(),
+  method: z.union([text, z.object({ type: exact, service: maybe, method: maybe })]).optional(),
+  headers: valueMatches,
+  queryParams: valueMatches,
+});
+
+/** Digests, since a header's value may be a secret. */
+function conditionsOf({ method, headers, queryParams }: z.output<typeof match>): { conditions?: string[] } {
+  const all = [...(method ? [{ method }] : []), ...headers.map((header) => ({ header })), ...queryParams];
+  return all.length > 0 ? { conditions: all.map((one) => hashOf(one).slice(0, 8)) } : {};
+}
+
 const route = reader(
   withSpec({
     hostnames: listOf(text),
     rules: listOf(
       z.object({
-        matches: listOf(z.object({ path: z.object({ type: maybe, value: maybe }).optional() })),
+        matches: listOf(match),
         backendRefs: listOf(z.object({ kind: maybe, namespace: maybe, name: text, port: number, weight: number })),
       }),
     ),
@@ -77,10 +93,13 @@ const route = reader(
   ({ spec: { hostnames, rules } }, own) => ({
     backends: rules.flatMap(({ matches, backendRefs }) => {
       const entries = (hostnames.length > 0 ? hostnames : [undefined]).flatMap((host) =>
-        (matches.length > 0 ? matches : [{}]).map(({ path }) => entryOf(host, path?.value ?? "/", path?.type)),
+        (matches.length > 0 ? matches : [match.parse({})]).map((one) => ({
+          entry: entryOf(host, one.path?.value ?? "/", one.path?.type),
+          ...conditionsOf(one),
+        })),
       );
       return serviceBackends(backendRefs).flatMap(({ namespace = own.namespace, name, port }) =>
-        entries.map((entry) => ({ namespace, name, port, entry })),
+        entries.map((entry) => ({ namespace, name, port, ...entry })),
       );
     }),
   }),

@@ -49,8 +49,7 @@ export function noteFields(
     notes.refused("spec.selector", "its selector doesn't match the labels of its template");
   const { type, rollingUpdate } = change.next!.spec!.strategy ?? {};
   if (type === "Recreate" && rollingUpdate) notes.refused("spec.strategy", "Recreate takes no rollingUpdate");
-  if ([rollingUpdate?.maxSurge, rollingUpdate?.maxUnavailable].every((one) => Number.parseInt(String(one)) === 0))
-    notes.refused("spec.strategy", "maxSurge and maxUnavailable are both 0");
+  noteRollingUpdate(change.kind, next, notes);
   notes.notUnderstood(
     fields
       .filter((path) => !understood.has(path) && !immutable.has(path) && !(previous && identity.has(path)))
@@ -72,6 +71,14 @@ export function noteFields(
       [`${pod}.containers`],
       "without its preStop hook, it may drop requests whenever a pod stops",
     );
+}
+
+function noteRollingUpdate(kind: string, { spec: { strategy } }: Workload, notes: Notes): void {
+  if (!["RollingUpdate", "Paused"].includes(strategy.type) || kind === "StatefulSet") return;
+  const path = kind === "Deployment" ? "spec.strategy" : "spec.updateStrategy";
+  const zeros = [strategy.maxSurge, strategy.maxUnavailable].filter((one) => Number.parseInt(one) === 0).length;
+  if (zeros === 2) notes.refused(path, "maxSurge and maxUnavailable are both 0");
+  if (zeros === 0 && kind === "DaemonSet") notes.refused(path, "a DaemonSet with maxSurge needs maxUnavailable: 0");
 }
 
 /** One edit for each thing that a forecast rests on, or else one for the whole template. */

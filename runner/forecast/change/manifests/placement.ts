@@ -89,12 +89,23 @@ export function place(update: Update, scheduler: Scheduler, draft: Draft, notes:
       severity: "low",
       isOld,
     });
-  const reason = (needsRoom ? unevaluated(update, draft) : undefined) ?? (isOld ? undefined : conflict);
+  const mayNotFit = needsRoom && !onlyIdleTolerationsChange(update, before);
+  const reason = (mayNotFit ? unevaluated(update, draft) : undefined) ?? (isOld ? undefined : conflict);
   const isStandalone = !live && draft.edits.some((edit) => edit.isStandalone && edit.services.includes(idOf(next)));
   if (reason !== undefined) doubt(reason);
   else if (!pending && !isStandalone && !isDaemon(next) && reliesOnLuck(next, old, pods, scheduler))
     doubt("nothing keeps its pods apart, so they may end up in one zone or on one node; add topologySpreadConstraints");
   return true;
+}
+
+/** Tolerations that open or close no node leave its pods the room that they had. */
+function onlyIdleTolerationsChange({ live, next }: Update, snapshot: Snapshot): boolean {
+  if (!live || next.wants > live.wants) return false;
+  const needs = { ...next.spec.needs, tolerations: live.spec.needs.tolerations };
+  return (
+    !needsOtherPlaces({ live, next: { ...next, spec: { ...next.spec, needs } } }) &&
+    snapshot.nodes.every((node) => belongsOn(needs, node) === belongsOn(next.spec.needs, node))
+  );
 }
 
 /** A node may have got a taint or lost a label since a pod was scheduled on it. */

@@ -34,10 +34,21 @@ function isRoutine({ previous, next }: Change, path: string): boolean {
   return from.split(".")[0] === to.split(".")[0] && from.localeCompare(to, "en", { numeric: true }) <= 0;
 }
 
+/** Spelling out a default, or leaving it out, changes nothing. */
+const defaults = new Map([
+  ["spec.completionMode", "NonIndexed"],
+  ["reclaimPolicy", "Delete"],
+  ["volumeBindingMode", "Immediate"],
+  ["preemptionPolicy", "PreemptLowerPriority"],
+]);
+
+const differs = ({ previous, next }: Change, path: string): boolean =>
+  !defaults.has(path) || [previous, next].some((one) => !["", defaults.get(path)].includes(textAt(one, path)));
+
 const immutable =
   (fields: RegExp, others?: RegExp): Rule =>
-  ({ paths }, notes) => {
-    const path = paths.find((one) => fields.test(one));
+  (change, notes) => {
+    const path = change.paths.find((one) => fields.test(one) && differs(change, one));
     if (path !== undefined) notes.refused(path, `${fields.exec(path)![0]} is immutable`);
     return others ? new RegExp(`${fields.source}|${others.source}`) : fields;
   };
@@ -67,22 +78,52 @@ const configuration: Rule = (change, notes, draft) => {
 /** A Job that is deleted this soon after it ends is gone by the next release. */
 const shortTtlSeconds = 3_600;
 
+/** What may change in the template of a suspended Job. */
+const scheduling = /^spec\.template\.(metadata|spec\.(nodeSelector|tolerations|affinity|schedulingGates))/;
+
 const job: Rule = (change, notes, draft) => {
   const { annotations = {}, generateName } = change.next!.metadata;
   const isRecreated =
     generateName !== undefined ||
     Number(valueAt(change.previous, "spec.ttlSecondsAfterFinished")) <= shortTtlSeconds ||
     Object.entries(annotations).some(([key, value]) => /\/(hook|force)=|Force=true/.test(`${key}=${value}`));
-  return isRecreated
-    ? /^spec\./
-    : immutable(/^spec\.(template|selector|completionMode)/, /^spec\./)(change, notes, draft);
+  if (isRecreated) return /^spec\./;
+  const moved = valueAt(change.previous, "spec.suspend") ? change.paths.filter((path) => scheduling.test(path)) : [];
+  if (moved.length > 0)
+    notes.unknown("undetermined", ["spec.template"], "it may be refused if the Job has ever started");
+  const isIndexed = textAt(change.previous, "spec.completionMode") === "Indexed";
+  const [was, is] = [change.previous, change.next].map((one) => valueAt(one, "spec.completions") ?? 1);
+  if (was !== is && !isIndexed) notes.refused("spec.completions", "spec.completions is immutable");
+  const paths = change.paths.filter((path) => !moved.includes(path));
+  return immutable(/^spec\.(template|selector|completionMode)/, /^spec\./)({ ...change, paths }, notes, draft);
 };
+
+const cronRanges = [
+  [0, 59],
+  [0, 23],
+  [1, 31],
+  [1, 12],
+  [0, 6],
+] as const;
+
+function isSchedule(schedule: string): boolean {
+  if (schedule.startsWith("@"))
+    return /^@(yearly|annually|monthly|weekly|daily|midnight|hourly|every .+)$/.test(schedule);
+  const fields = schedule
+    .replaceAll(/\/\d+/g, "")
+    .split(/\s+/)
+    .map((field) => (field.match(/\d+/g) ?? []).map(Number));
+  return (
+    fields.length === 5 &&
+    cronRanges.every(([min, max], index) => fields[index]!.every((one) => one >= min && one <= max))
+  );
+}
 
 const cronJob: Rule = ({ next, paths }, notes) => {
   if (paths.includes("spec.suspend") && valueAt(next, "spec.suspend"))
     notes.unknown("not-understood", ["spec.suspend"], "it no longer runs");
-  if (!/^(@.+|\S+(\s+\S+){4})$/.test(textAt(next, "spec.schedule").trim()) && paths.includes("spec.schedule"))
-    notes.refused("spec.schedule", "a schedule has five fields");
+  if (!isSchedule(textAt(next, "spec.schedule").trim()) && paths.includes("spec.schedule"))
+    notes.refused("spec.schedule", "a schedule has five fields, each within its range, or a name such as @daily");
   return /^spec\./;
 };
 
@@ -171,6 +212,9 @@ const rules: Readonly<Record<string, Rule>> = {
   "networking.k8s.io/IngressClass": immutable(/^spec\.controller/),
   "gateway.networking.k8s.io/HTTPRoute": route,
   "gateway.networking.k8s.io/GRPCRoute": route,
-  "scheduling.k8s.io/PriorityClass": immutable(/^value/, /^description/),
-  "storage.k8s.io/StorageClass": immutable(/^(provisioner|parameters)/, /^allowVolumeExpansion/),
+  "scheduling.k8s.io/PriorityClass": immutable(/^(value|preemptionPolicy)/, /^description/),
+  "storage.k8s.io/StorageClass": immutable(
+    /^(provisioner|parameters|reclaimPolicy|volumeBindingMode)/,
+    /^allowVolumeExpansion/,
+  ),
 };

@@ -29,6 +29,11 @@ const route = (name: string) =>
   object("gateway.networking.k8s.io/v1", "HTTPRoute", "shop", {
     spec: { rules: [{ backendRefs: [{ name, port: 80 }] }] },
   });
+const matching = (...matches: object[]) =>
+  object("gateway.networking.k8s.io/v1", "HTTPRoute", "shop", {
+    spec: { rules: [{ matches, backendRefs: [{ name: "web", port: 80 }] }] },
+  });
+const [get, beta] = [{ method: "GET" }, { headers: [{ name: "beta", value: "1" }] }];
 const role = (...verbs: string[]) =>
   object("rbac.authorization.k8s.io/v1", "Role", "web", { rules: [{ apiGroups: [""], resources: ["pods"], verbs }] });
 const binding = (name = "web") =>
@@ -104,6 +109,9 @@ const rows: Record<string, readonly [from: Side, to: Side, expected: string | Re
   "an Ingress that was broken before": [[{}, ingress("wbe")], [newImage, ingress("wbe")], ""],
   "deleting an Ingress": [[{}, ingress("web")], [{}], "route-dropped"],
   "a misspelt Service in an HTTPRoute": [[{}, route("web")], [{}, route("wbe")], "route-broken"],
+  "one match fewer on a path": [[{}, matching(get, beta)], [{}, matching(get)], "route-dropped"],
+  "a match left to a broader one": [[{}, matching(get, { ...get, ...beta })], [{}, matching(get)], /a broader one/],
+  "one more match on a path": [[{}, matching(get)], [{}, matching(get, beta)], ""],
   "a malformed policy": [[{}], [{}, policy("a", { ingress: "all" })], /wrong type/],
   "more rights": [[{}, role("get"), binding()], [{}, role("list", "get"), binding()], ""],
   "fewer rights": [[{}, role("list", "get"), binding()], [{}, role("get"), binding()], /may no longer list pods/],

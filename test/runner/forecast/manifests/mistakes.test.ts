@@ -21,6 +21,8 @@ const noGrace = { pod: { terminationGracePeriodSeconds: 0 } };
 const probe = { tcpSocket: { port: 9999 } };
 const onLoopback = { container: { startupProbe: { tcpSocket: { host: "127.0.0.1", port: 8080 } } } };
 const hostNetwork = { pod: { hostNetwork: true } };
+const newPort = { ports: [{ name: "http", containerPort: 8080 }, { containerPort: 9999 }], startupProbe: probe };
+const scratch = { container: { resources: { requests: { "ephemeral-storage": "1Gi" } } } };
 const none = /^$/;
 
 async function objections(text: string, from: Release = {}): Promise<string> {
@@ -54,6 +56,14 @@ describe("mistakes in a pod template", () => {
     "both probes moving to another port": [
       { container: { livenessProbe: probe, readinessProbe: probe } },
       /changed probe/,
+    ],
+    "another program in the same image": [{ container: { command: ["serve"] } }, /may not have the new command/],
+    "a probed new port in the same image": [{ container: newPort }, /the new port 9999/],
+    "both with a new image": [{ container: { ...newPort, command: ["serve"], image: "web:3" } }, none],
+    "a toleration of a taint that no node has": [
+      { ...scratch, pod: { tolerations: [{ key: "arm", operator: "Exists" }] } },
+      none,
+      scratch,
     ],
     "a probe of loopback": [onLoopback, /the node and not the pod/],
     "a probe of loopback in the node's network": [{ ...onLoopback, ...hostNetwork }, none, hostNetwork],

@@ -46,6 +46,13 @@ function entriesIn({ objects }: Graph) {
 const covers = (entry: string, other: string): boolean =>
   other === entry || other.replace(/\$?$/, "/").startsWith(entry.replace(/\/?$/, "/"));
 
+/** Whether it asks for no method, header or query parameter that the other doesn't. */
+const isAsBroad = ({ conditions = [] }: Backend, other: Backend): boolean =>
+  conditions.every((one) => other.conditions?.includes(one));
+
+const requestsOf = ({ entry = "", conditions }: Backend): string =>
+  `${conditions ? "some requests for " : ""}${entry.replace(/\$$/, "")}`;
+
 /** The workloads and ports in which a backend's requests end. */
 function endsOf(backend: Backend, graph: Graph) {
   const port = graph.objects.get(serviceOf(backend))?.service?.ports.find((one) => routeReachesPort(backend.port, one));
@@ -63,10 +70,12 @@ function checkEntries(draft: Draft, broken: ReadonlySet<string>): void {
   const isTouched = ({ route }: { route: string }): boolean => changes.has(route) && !broken.has(route);
   for (const [route, own] of Map.groupBy(old.filter(isTouched), (one) => one.route)) {
     const heirsOf = (was: (typeof own)[0]) =>
-      now.filter(
-        (is) => (is.entry === was.entry && is.route === route) || (covers(is.entry, was.entry) && isSame(was, is)),
-      );
-    const lost = new Set(own.filter((was) => heirsOf(was).length === 0).map(({ entry }) => entry.replace(/\$$/, "")));
+      now
+        .filter((is) => isAsBroad(is, was))
+        .filter(
+          (is) => (is.entry === was.entry && is.route === route) || (covers(is.entry, was.entry) && isSame(was, is)),
+        );
+    const lost = new Set(own.filter((was) => heirsOf(was).length === 0).map(requestsOf));
     const report = blame(draft, [route], fields);
     if (lost.size > 0)
       report.worse(`route-dropped ${route}`, `${route} no longer routes ${listed([...lost], 3)}`, {
@@ -75,10 +84,15 @@ function checkEntries(draft: Draft, broken: ReadonlySet<string>): void {
       });
     else if (own.some((was) => heirsOf(was).every((is) => is.route !== route)))
       report.unknown("its requests are left to another route, which may have another address or other settings");
+    else if (own.some((was) => !heirsOf(was).some((is) => isAsBroad(was, is))))
+      report.unknown(
+        "a match is removed, and its requests are left to a broader one, which may treat them differently",
+      );
   }
   for (const is of now.filter(isTouched)) {
     const rivals = old.filter(({ entry }) => entry === is.entry);
-    if (rivals.some((was) => isSame(was, is))) continue;
+    const twins = rivals.filter((was) => isAsBroad(was, is) && isAsBroad(is, was));
+    if ((twins.length > 0 ? twins : rivals).some((was) => isSame(was, is))) continue;
     const report = blame(draft, [is.route], fields);
     if (rivals.length > 0)
       report.unknown(`requests for ${is.entry} go to port ${is.port} of ${serviceOf(is)}, which may not serve them`);
