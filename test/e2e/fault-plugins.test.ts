@@ -35,6 +35,13 @@ describe("a fault from a plugin", function () {
     ["a denied name", `${limit}deny: { names: [a] }`, 'labels: { chaos: "y*" }', 3, /switch a, which .* denies/],
     ["a draw among those that opted in", optIn, "pick: 1", 0, /inject off on a \(/],
     ["only those that opted in", optIn, "optedIn: true", 0, /inject off on a \(/],
+    [
+      "a misspelt name among others",
+      limit,
+      "names: [a, bb]",
+      2,
+      /\["bb"\] \} matches no switch of off; there are a, b/,
+    ],
     ["an unknown name", limit, "names: [d]", 2, /matches no switch of off/],
     [
       "a watchdog Job",
@@ -119,6 +126,24 @@ describe("a fault from a plugin", function () {
     assert.equal((await running.ended).code, 0);
     assert.match(await project(kill).exits(4, ...run), /a east not seen to come back/);
   });
+
+  for (const [what, id, isDead, exitCode] of [
+    ["no id", "undefined", 'target.id === "41"', 4],
+    ["the pid 0", '"0"', 'target.id === "41"', 4],
+    ["a new id, but dead", '"42"', "true", 4],
+    ["a new id, and alive", '"42"', 'state.pid === "41"', 0],
+  ] as const)
+    it(`without an undo exits with ${exitCode} if its target is then listed with ${what}`, async () => {
+      const { exits } = project({
+        code: { targets: `all[0].id = read("a") === "off" ? ${id} : "41"`, prepare: "return { pid: target.id }" },
+        members: `undo: undefined, isActive: (_, { target, state }) => read("a") === "off" && ${isDead}`,
+        fault: "select: { names: [a] }",
+      });
+      assert.match(
+        await exits(exitCode, ...run),
+        exitCode === 0 ? /HELD/ : /without a new id|off is still in effect on a/,
+      );
+    });
 
   it("without an undo can hit its targets one at a time", async () => {
     const { outside, start, until, journal, switches } = project({

@@ -35,6 +35,8 @@ export function ownTargets(
 ): TargetSource {
   // Faults with the same noun mean the same things, and no id is mistaken for a machine's.
   const idOf = ({ kind }: FaultSpec, id: string): string => `${noun ?? kind}/${id}`;
+  const hasName = (spec: FaultSpec, { name, id }: FaultTarget, wanted: string): boolean =>
+    [name, id, idOf(spec, id)].includes(wanted);
   async function find(spec: FaultSpec, context: ListContext) {
     const all = (await list(spec, context))
       .map(({ name, id = name, labels = {}, zone = "", address }) => ({ name, id, labels, zone, address }))
@@ -52,15 +54,14 @@ export function ownTargets(
       external: { noun: noun ?? "target", id, labels, inZone: zones.get(zone)!.length },
     });
     const { names, labels = {} } = spec.select ?? {};
-    const isNamed = ({ name, id }: FaultTarget): boolean =>
-      names?.some((one) => [name, id, idOf(spec, id)].includes(one)) ?? true;
+    const isNamed = (target: FaultTarget): boolean => names?.some((one) => hasName(spec, target, one)) ?? true;
     return { all, asTarget, matching: all.filter((one) => isNamed(one) && matchesPatterns(one.labels, labels)) };
   }
   return {
     selects: ["names", "labels", "zone", "notZone", "optedIn", "pick"],
     candidateZones: async (spec, context) => (await find(spec, context)).matching.flatMap(({ zone }) => zone || []),
     async pick(spec, context) {
-      const { zone, notZone, optedIn, pick = "all" } = spec.select ?? {};
+      const { names = [], zone, notZone, optedIn, pick = "all" } = spec.select ?? {};
       const { all, asTarget, matching } = await find(spec, context);
       const inZone = matching.filter((one) => (zone === undefined || one.zone === zone) && one.zone !== notZone);
       const left = inZone.filter(({ id }) => !context.inventory.managedHit?.includes(idOf(spec, id)));
@@ -68,7 +69,11 @@ export function ownTargets(
       // With too few to draw from, the guard says why the others can't be hit.
       const isAmongAllowed = optedIn ?? (typeof pick === "number" && allowed.length >= pick);
       const picked = pickFrom(isAmongAllowed ? allowed : left, pick, context.rng);
-      requireTargets(picked, spec.select, spec.id, `${noun ?? "target"} of ${spec.kind}`, all);
+      const what = `${noun ?? "target"} of ${spec.kind}`;
+      requireTargets(picked, spec.select, spec.id, what, all);
+      // With a misspelt name, the drill would hold against less than it says.
+      const unknown = names.filter((name) => !all.some((one) => hasName(spec, one, name)));
+      if (pick === "all" && unknown.length > 0) requireTargets([], { names: unknown }, spec.id, what, all);
       const targets = picked.map(asTarget);
       const details = picked.map((own, index) => [targets[index]!.id, own] as const);
       return { targets, details: Object.fromEntries(details) };

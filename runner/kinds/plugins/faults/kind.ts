@@ -9,6 +9,7 @@ import {
 } from "../../../core/index.ts";
 import type { Kind } from "../../../../scenarios/schema.ts";
 import type { World } from "../../../platform/index.ts";
+import { readAnswer } from "../../fault-adapter/check.ts";
 import type { InjectContext, ObserveContext } from "../../fault-context.ts";
 import { undoMs, type Fault, type MissingTarget } from "../../fault.ts";
 import type { OwnTarget } from "../../plugin.ts";
@@ -31,6 +32,9 @@ interface Running {
   /** How a check first failed. The plugin's other answers can't be believed then. */
   failure?: string;
 }
+
+/** A missing pid as a string. systemd, supervisord and Docker report 0. */
+const noPid = /^(?:0|-1|undefined|null|NaN)$/;
 
 const noJob =
   "the watchdog of this environment is a Job in the cluster and cannot run a plugin's undo; remove watchdog.job";
@@ -93,16 +97,21 @@ export function pluginFault(
     const ids = new Set(listed.map((one) => one.id ?? one.name));
     const same = plan.targets.filter(({ external }) => ids.has(external!.id));
     const checks = plan.undo || same.length === 0 ? [] : await kind.observe!({ ...plan, targets: same }, context);
-    return plan.targets.map(({ id, name: own, external }) => {
+    const found = plan.targets.map(async ({ id, name: own, external }): Promise<MissingTarget> => {
       const now = listed.find((one) =>
         ids.has(external!.id)
           ? (one.id ?? one.name) === external!.id
           : one.name === own && !listedBefore?.has(one.id ?? own),
       );
       if (!now) return { id, says: `plugin ${name} no longer lists ${external!.noun} ${own}` };
+      if (!ids.has(external!.id)) {
+        const says = await whyNoReplacement(remote, now, plan, context);
+        if (says !== undefined) return { id, says };
+      }
       const pending = checks.find((check) => check.id === id && (check.took || !seen.has(id)));
       return pending ? { id, says: pending.says } : { id, restartedAs: now.id ?? now.name };
     });
+    return Promise.all(found);
   }
 
   return {
@@ -153,6 +162,27 @@ export function pluginFault(
       },
     }),
   };
+}
+
+/** A supervisor goes on listing what is dead, so another id alone doesn't prove that a target is back. */
+async function whyNoReplacement(
+  remote: RemoteFault,
+  { id, ...listed }: OwnTarget,
+  plan: FaultPlan,
+  { run, signal }: ObserveContext,
+): Promise<string | undefined> {
+  const { name, methods, together } = remote.description;
+  if (id === undefined || noPid.test(id)) return `plugin ${name} lists ${listed.name} without a new id`;
+  if (plan.undo) return undefined;
+  const target = { labels: {}, zone: "", ...listed, id };
+  const about = { fault: idOf(plan), signal, target, targets: [target] };
+  // The old state may name the old process. A refusal only says that this one shouldn't be hit.
+  const state = methods.includes("prepare")
+    ? await remote.call("prepare", plan.settings!, { ...about, refuse: () => {} })
+    : undefined;
+  const given = await remote.call("isActive", plan.settings!, { ...about, run, state, isUndoing: false });
+  const { active, partly, says } = readAnswer(name, together && Array.isArray(given) ? given[0] : given);
+  return active || partly ? (says ?? `${name} is still in effect on ${listed.name}`) : undefined;
 }
 
 function idOf({ before }: FaultPlan): string {
