@@ -151,7 +151,11 @@ describe("a Kubernetes API in bad weather", () => {
         await run.says(phase === "broken" ? /phase: baseline/ : /fault drain: injected/);
         stormy.change(weather, phase === "broken" ? changes : undefined);
         // An undo reads before it writes; an injection just writes.
-        await eventually("calls that meet the bad weather", () => stormy.met >= (phase === "broken" ? 3 : 6), patiently);
+        await eventually(
+          "calls that meet the bad weather",
+          () => stormy.met >= (phase === "broken" ? 3 : 6),
+          patiently,
+        );
         await wait(2_000);
         stormy.change(undefined);
         const { code, stdout, stderr } = await run.ended;

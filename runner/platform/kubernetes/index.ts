@@ -1,6 +1,6 @@
 /** Kubernetes: calls, lists and watches, all over one connection. */
 import type { ClusterWatch } from "../../core/index.ts";
-import type { KubernetesConnection } from "./connection.ts";
+import type { ListingConnection } from "./pod-lists.ts";
 import type * as kubeconfig from "./kubeconfig.ts";
 import type * as plugin from "./plugin.ts";
 import type * as list from "./list.ts";
@@ -87,7 +87,7 @@ export const loginProgram: typeof plugin.loginProgram = async (...args) =>
   (await import("./plugin.ts")).loginProgram(...args);
 export const sentTokenFile: typeof plugin.sentTokenFile = async (...args) =>
   (await import("./plugin.ts")).sentTokenFile(...args);
-export const clientOn = async (connection: KubernetesConnection) => (await import("./client.ts")).clientOn(connection);
+export const clientOn = async (connection: ListingConnection) => (await import("./client.ts")).clientOn(connection);
 export const listAll: typeof list.listAll = async (...args) => (await import("./list.ts")).listAll(...args);
 
 /** Loads the library for commands in containers now, so that the first command doesn't stall running probes. */
