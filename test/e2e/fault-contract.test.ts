@@ -52,7 +52,13 @@ const flaws: [flaw: string, members: string, test: string, message: RegExp, left
   ["a refused target", `prepare: (_, { refuse }) => refuse("busy")`, "only on", /prepare refused a: busy/],
   ["an isActive that is always true", `isActive: () => true`, "inactive before", /true for a before inject/],
   ["an isActive without an answer", `isActive() {}`, "inactive before", /has to return true, false/],
-  ["an isActive that writes", `isActive: () => (write("a", "x"), false)`, "inactive before", /isActive, a is 'x'/],
+  [
+    "an isActive that writes",
+    `isActive: () => (write("a", "x"), false)`,
+    "inactive before",
+    /isActive, a is 'x'/,
+    "x up",
+  ],
   ["an isActive that is never true", `isActive: () => false`, "only on", /not true for a after inject/],
   ["an isActive that ignores its target", `isActive: () => read("a") === "down"`, "only on", /true for b/],
   [
@@ -71,7 +77,13 @@ const flaws: [flaw: string, members: string, test: string, message: RegExp, left
   ],
   ["an undo to a default", `undo: () => write("a", "on")`, "new process", /a is 'on', but was 'up'/, "on up"],
   ["an undo that hits all", `undo() { write("a", "up"); write("b", "x"); }`, "new process", /b is 'x'/, "up x"],
-  ["an undo that hangs", `undo() { for (;;); }, timeouts: { undoMs: 1000 }`, "new process", /undo .*1 s/, "down up"],
+  [
+    "an undo that hangs",
+    `undo() { for (;;); }, timeouts: { undoMs: 1000 }`,
+    "new process",
+    /undo: no answer within/,
+    "down up",
+  ],
   [
     "state in a variable",
     `prepare() { remembered = read("a"); }, undo: () => remembered && write("a", remembered)`,

@@ -136,9 +136,9 @@ export class Trial {
     await this.#endProcesses();
     await this.#call("undo", { ...this.#about(this.target), ...more });
     await this.eventually("undoMs", async () => {
-      const changes = await this.changes();
-      assert.ok(changes.length === 0, `after undo, ${changes.join("; ")}`);
       const status = await this.status(this.target, { ...more, isUndoing: true });
+      // Last, as a faulty isActive may change something too.
+      await this.assertUnchanged("undo");
       assert.ok(status === "inactive", `isActive is still true for ${this.target.name} after undo`);
     });
     this.#phase = "restored";
@@ -180,7 +180,7 @@ export class Trial {
       if (!this.#has("undo") || !this.#states.has(this.target) || this.#phase === "restored") return;
       if (this.#phase === "planning" && (await this.changes([this.target])).length === 0) return;
       await this.undo().catch(async (error: unknown) => {
-        const isRestored = (await this.changes()).length === 0 && (await this.status()) === "inactive";
+        const isRestored = (await this.status()) === "inactive" && (await this.changes()).length === 0;
         if (!isRestored) throw error;
       });
     } finally {

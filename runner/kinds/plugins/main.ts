@@ -155,7 +155,7 @@ function faultServer(fault: FaultPlugin): Server {
     answer: (request, signal, remote) => callFault(fault, request as FaultCall, signal, remote),
     // "fetch failed" says nothing by itself.
     hint: (error) =>
-      error instanceof Error && error.cause instanceof Error
+      error instanceof Error && error.cause instanceof Error && !error.message.endsWith(`: ${error.cause.message}`)
         ? `: ${error.cause.message || serviceFailure(error)?.why}`
         : "",
     close: async () => end(),
