@@ -42,7 +42,7 @@ export async function explainCommand(
   if (pages.length === 0) {
     const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files, ...drills]);
     const all = `see firedrill list faults, firedrill list probes and firedrill list drills, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;
-    const hasMatches = search(await catalogueEntries(), name).length > 0;
+    const hasMatches = near === undefined && search(await catalogueEntries(), name).length > 0;
     const matches = hasMatches ? `\nDrills that match it: firedrill list drills ${quoted(name)}` : "";
     throw new ExpectedError(
       `there is no fault, probe or drill "${name}"; ${near === undefined ? all : `did you mean ${near}?`}${matches}`,
