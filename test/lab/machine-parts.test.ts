@@ -155,7 +155,7 @@ function machineThatRuns(service: string): ChildProcess {
   });
 }
 
-describe("the shutdown of a machine", () => {
+describe("the shutdown of a machine @linux", () => {
   let shepherd: ChildProcess;
   let family: ProcessRef[];
   afterEach(() => {

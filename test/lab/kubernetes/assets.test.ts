@@ -126,7 +126,7 @@ describe("a master", () => {
     assert.equal(failureIn(ended("kube-scheduler", "1", "14.9").repeat(3))?.program, "kube-scheduler");
   });
 
-  it("names a lab program that never starts, with its console output", () => {
+  it("names a lab program that never starts, with its console output @linux", () => {
     const once = `${startsNow}\necho "Error: Cannot find package"\n(exit 3)\n${saysEnd("control-plane")}\n`;
     const { stdout } = spawnSync("sh", ["-c", once.repeat(3)], { encoding: "utf8" });
     assert.deepEqual(failureIn(stdout), {

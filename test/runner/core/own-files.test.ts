@@ -37,7 +37,7 @@ describe("writing a file where a symlink is", () => {
     assert.deepEqual([mine(), readFileSync(link, "utf8")], ["mine", "a report"]);
   });
 
-  it("writes to a descriptor that the user named", () => {
+  it("writes to a descriptor that the user named @linux", () => {
     const descriptor = openSync(join(folder, "mine"), "w");
     writeNamedFile(`/dev/fd/${descriptor}`, "meant");
     closeSync(descriptor);

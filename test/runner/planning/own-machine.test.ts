@@ -82,7 +82,7 @@ describe("the guard, on the machine that firedrill runs on,", () => {
   });
 });
 
-describe("a fault on a whole host that is reached as localhost", () => {
+describe("a fault on a whole host that is reached as localhost @linux", () => {
   const fault = changesMachines<{ peer: string }>({
     summary: "cuts off",
     example: { peer: "localhost" },

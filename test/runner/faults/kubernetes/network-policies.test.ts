@@ -10,7 +10,7 @@ import { listen } from "../../loopback.ts";
 
 const uid = "0a1b2c3d-1111-2222-3333-444455556666";
 
-describe("a connection that a node makes for a pod", () => {
+describe("a connection that a node makes for a pod @linux", () => {
   let folder: string;
   let server: Server;
   let port: number;

@@ -84,7 +84,7 @@ describe("the input of --change", () => {
     assert.equal((await read(json.padEnd(51 * 2 ** 20))).plans.length, 1);
   }).timeout(120_000);
 
-  it("is refused if standard input never ends", () => {
+  it("is refused if standard input never ends @linux", () => {
     const { status, stderr } = spawnSync("sh", [
       "-c",
       'yes "a: b" | "$0" cli/main.js forecast --change -',

@@ -80,7 +80,7 @@ describe("the command probe", function () {
     await assert.rejects(async () => command.preflight!(spec, context as never), /there is no script smoek.js/);
   });
 
-  it("keeps only the end of a flood", async () => {
+  it("keeps only the end of a flood @linux", async () => {
     const { output } = await once("seq 1000000");
     assert.deepEqual([output.length, output.at(-1)], [30, "1000000"]);
   });

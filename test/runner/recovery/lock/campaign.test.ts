@@ -81,7 +81,7 @@ describe("a gate's lock", () => {
   });
 
   for (const machine of [{ bootId: "another" }, { pidNamespace: "pid:[1]" }])
-    it(`on a runner of the same name with another ${Object.keys(machine)[0]} is respected, until a minute after it is lost`, async () => {
+    it(`on a runner of the same name with another ${Object.keys(machine)[0]} is respected, until a minute after it is lost @linux`, async () => {
       const { clock, gate, run, cutOff } = team();
       await gate("g", { process: { host: hostname(), pid: deadPid, machine } });
       await assert.rejects(run("other"), /is in progress/);

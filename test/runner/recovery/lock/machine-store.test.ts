@@ -114,7 +114,7 @@ describe("the lock of an environment, on a shared machine", () => {
     assert.ok(existsSync(path));
   });
 
-  it("of a dead run is free even if its pid was reused", async () => {
+  it("of a dead run is free even if its pid was reused @linux", async () => {
     const lock = await takeIn(here.store, "run-1");
     await here.store.change((held) => held && { ...held, startTime: held.startTime! - 1 });
     await assert.rejects(takeIn(here.store, "run-2"), /run run-1 died holding the lock/);
