@@ -18,7 +18,7 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: firedrill
-          image: registry.invalid/firedrill:0.3.0
+          image: registry.invalid/firedrill:0.4.0
           args: [gameday, schedule, /etc/firedrill/gameday.yaml, --env, /etc/firedrill/environment.yaml, --state, /var/lib/firedrill/state, --out, /var/lib/firedrill/runs]
           # These tell it where it runs, so that it refuses to hit its own pod, node and zone.
           env:
