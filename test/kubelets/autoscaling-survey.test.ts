@@ -99,6 +99,8 @@ describe("Kubernetes' own autoscaler:", function () {
       ["capped broken stopped", "fixed not-run not-applicable", "idle held not-needed", "sound held scaled"],
     );
     assert.partialDeepStrictEqual(cells[0]!.causes, [{ code: "scaling-stopped", obstacle: { code: "at-maximum" } }]);
+    assert.match(cells[0]!.headline!, /its maximum of 1/);
+    assert.match(cells[2]!.headline!, /Autoscaling wasn't tested/);
     assert.match((await user.expectExit(1, "report", survey)).stdout, /^idle +○ no scaling/m);
     const rescaled = await shop.kubectl("get", "events", "--field-selector=reason=SuccessfulRescale");
     assert.deepEqual(new Set(rescaled.match(/(?<=horizontalpodautoscaler\/)\w+/g)), new Set(["sound"]));

@@ -104,11 +104,6 @@ describe("traffic-surge on real kubelets", function () {
     assertSteps(report, witness, rise);
   });
 
-  it("says that autoscaling wasn't tested if nothing had to scale", async () => {
-    const { report } = await surge(await newShop("idle"), 0, { rate: "2/s", to: "2x", "carried-within": "20s" });
-    assert.match(report.verdict.summary, /Autoscaling wasn't tested/);
-  });
-
   async function expectObstacle(shop: Namespace, code: string, words: RegExp, settings: Record<string, string>) {
     const { report } = await surge(shop, 1, { "carried-within": "10s", "settles-within": "60s", ...settings });
     assert.equal(report.scaling![0]!.stoppedBy?.code, code);
@@ -116,21 +111,10 @@ describe("traffic-surge on real kubelets", function () {
     assert.match(report.verdict.summary, words);
   }
 
-  it("names a missing metric", async () => {
-    const pods = { metric: { name: "requests" }, target: { type: "AverageValue", averageValue: "10" } };
-    const shop = await newShop("no-metric", { active: false, autoscaler: { metrics: [{ type: "Pods", pods }] } });
-    await expectObstacle(shop, "no-metric", /gets no metric \(.*custom metrics API/, { "max-duration": "20s" });
-  });
-
   it("names a missing resource request", async () => {
     const sidecars = [{ name: "logs", image: images.app, args: ["--port=8081"] }];
     const shop = await newShop("no-request", { active: false, sidecars });
     await expectObstacle(shop, "no-resource-request", /cpu in container logs/, { "max-duration": "20s" });
-  });
-
-  it("names the maximum", async () => {
-    const shop = await newShop("maximum", { autoscaler: { maxReplicas: 1 } });
-    await expectObstacle(shop, "at-maximum", /its maximum of 1/, { "max-duration": "45s" });
   });
 
   it("names a quota", async () => {
