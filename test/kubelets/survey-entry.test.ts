@@ -67,7 +67,7 @@ describe("what a survey asks", function () {
 
   it("shows a row of 404s for what it is, and follows an Ingress once there is one", async () => {
     const { shop, survey } = await setUp();
-    const args = ["--only", "edge/pod-killed"];
+    const args = ["--only", "edge/evicted"];
     assert.match((await survey(0, ...args)).table, /^edge +○ .*\n +GET \/ → 404/m);
 
     const backend = { service: { name: "edge", port: { name: "http" } } };
