@@ -1,8 +1,7 @@
 import { addImages, useCluster } from "./cluster/index.ts";
-import { shop } from "./survey/first-namespace.ts";
 import { expectSurvey, type ExpectedService } from "./survey/harness.ts";
 import { namespaceOf, zoneLabel, type TestService } from "./survey/services.ts";
-import { servers, workloadObjects, type Server, type ServerName } from "./survey/shop/index.ts";
+import { servers, workloadObjects } from "./survey/shop/index.ts";
 import { sharedObjects } from "./survey/shop/manifests.ts";
 
 const nodeSelectorTerms = [{ matchExpressions: [{ key: zoneLabel, operator: "In", values: ["zone-a"] }] }];
@@ -39,47 +38,14 @@ const variants: readonly [what: string, failure: string, TestService][] = [
   ["the strategy Recreate", "rollout", { cause: "rollout-stops-all", spec: { strategy: { type: "Recreate" } } }],
 ];
 
-const { front, search, reviews, catalog, cart } = servers;
+const { front, catalog } = servers;
 const shortGrace = { terminationGracePeriodSeconds: 5 };
 const idle = "import time; time.sleep(3600)";
 const slow = "import time; time.sleep(15)";
 
-/** Servers that others wrote. */
-const shutdowns: readonly [what: string, ServerName, Server, ExpectedService][] = [
-  [
-    "nginx in an image that stops it with SIGTERM",
-    "front",
-    {
-      ...front,
-      image: {
-        ...front.image,
-        name: "docker.io/test/nginx-sigterm:1",
-        config: { ...front.image.config, StopSignal: "SIGTERM" },
-      },
-      container: {},
-    },
-    { cause: "exits-with-requests", also: ["no-prestop"] },
-  ],
-  [
-    "Express under npm start",
-    "cart",
-    { ...cart, container: { lifecycle: cart.container!.lifecycle! } },
-    { cause: "no-sigterm", also: ["exits-with-requests"], onlyAdvice: true },
-  ],
-  ["Express behind a shell", "search", search, { cause: "no-sigterm", onlyAdvice: true }],
-  ["a preStop sleep that takes all of the grace period", "reviews", reviews, { cause: "killed-after-grace" }],
-  ["gunicorn behind a TCP probe", "catalog", catalog, { cause: "slow-start-tcp-probe" }],
-];
-
 describe("a survey names the cause, and its printed fix turns the cell green", function () {
   this.timeout("10m");
   useCluster();
-
-  it("for a missing preStop and a blocking budget, and accuses no service that drains by itself", () => {
-    const { checkout, orders, payments } = shop;
-    const only = ["checkout/rollout", "orders/evicted", "payments/evicted"].map((cell) => `--only=${cell}`);
-    return expectSurvey(namespaceOf({ checkout, orders, payments }), ...only);
-  });
 
   it("or advises, for a Python worker without a Service that is killed", async () => {
     const container = {
@@ -109,13 +75,14 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
     await expectSurvey({ objects, expected: { catalog: { cause: "overloaded" } } }, "--only=pod-killed", ...settings);
   });
 
-  for (const [what, name, server, expected] of shutdowns) {
-    it(`${expected.onlyAdvice ? "or advises, " : ""}for ${what}`, async () => {
-      await addImages(server.image);
-      const objects = () => [...sharedObjects(), ...workloadObjects(name, server)];
-      await expectSurvey({ objects, expected: { [name]: expected } }, "--only=evicted", "--set=rate=20/s");
-    });
-  }
+  it("for nginx in an image that stops it with SIGTERM", async () => {
+    const config = { ...front.image.config, StopSignal: "SIGTERM" };
+    const image = { ...front.image, name: "docker.io/test/nginx-sigterm:1", config };
+    await addImages(image);
+    const objects = () => [...sharedObjects(), ...workloadObjects("front", { ...front, image, container: {} })];
+    const expected: ExpectedService = { cause: "exits-with-requests", also: ["no-prestop"] };
+    await expectSurvey({ objects, expected: { front: expected } }, "--only=evicted", "--set=rate=20/s");
+  });
 
   for (const [what, failure, web] of variants)
     it(`for ${what}`, () => expectSurvey(namespaceOf({ web }), `--only=${failure}`));

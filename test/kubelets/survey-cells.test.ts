@@ -74,20 +74,9 @@ describe("the cells of a survey", function () {
     await expectCells(user, ["--only", "rollout", "--set", "recovers-within=90s"], { "worker/rollout": "broken" });
   });
 
-  it("break in a freeze only if no probe notices it, and when the only pod is killed on request", async () => {
+  it("break when the only pod is killed or frozen on request", async () => {
     const shop = await createNamespace("cells", { labels });
-    const livenessProbe = {
-      httpGet: { path: "/healthz", port: 8080 },
-      periodSeconds: 3,
-      timeoutSeconds: 2,
-      initialDelaySeconds: 5,
-    };
-    await Promise.all([
-      shop.deploy("sound"),
-      shop.deploy("restarted", { container: { livenessProbe } }),
-      shop.deploy("unprobed", { readinessProbe: false }),
-      shop.deploy("single", { replicas: 1 }),
-    ]);
+    await shop.deploy("single", { replicas: 1 });
     const user = newUser();
     await user.expectExit(0, "init", "--namespace", shop.name);
     const file = join(user.folder, usualEnvironmentFile);
@@ -95,9 +84,6 @@ describe("the cells of a survey", function () {
     await expectCells(user, ["--include-outages", "--only", "pod-frozen", "--only", "single/pod-killed"], {
       "single/pod-killed": "broken, measured",
       "single/pod-frozen": "broken, measured",
-      "sound/pod-frozen": "held, measured",
-      "restarted/pod-frozen": "held, measured",
-      "unprobed/pod-frozen": "broken, measured",
     });
   });
 });

@@ -87,27 +87,21 @@ describe("firedrill survey, with the admin role in one namespace", () => {
     assert.deepEqual(statesOf({ ...result, cells: kept }), ["cart/rollout held"]);
   });
 
-  it("saves a suite of which a gate runs only what a change concerns", async () => {
+  it("saves a suite of which the printed gate runs only what a change concerns", async () => {
     const { shop, user } = await setUp();
-    await user.expectExit(0, "survey", "--only", "rollout", "--save", "shop.yaml");
+    const saved = await user.expectExit(0, "survey", "--only", "rollout", "--save", "shop.yaml");
     const manifest = await shop.kubectl("get", "deployment/cart", "--output=yaml");
     const withReplicas = (count: number) =>
       put(user.folder, "cart.yaml", manifest.replace(/^  replicas: \d+/m, `  replicas: ${count}`));
     await user.expectExit(1, "forecast", "--change", withReplicas(1), "--fail-on", "worse");
     await shop.kubectl("apply", "--filename", withReplicas(3));
     await shop.rolledOut("cart");
-    const gate = ["gate", "shop.yaml", "--env", "environments/default.yaml", "--yes"];
+    const gate = [.../firedrill (gate .*)/.exec(saved.stdout)![1]!.split(" "), "--yes"];
     const { stdout, stderr } = await user.expectExit(0, ...gate, "--change", "cart.yaml");
     assert.match(stdout + stderr, /--change selects 1 of 2 drills/);
     const generation = (name: string) =>
       shop.kubectl("get", "deployment", name, "--output=jsonpath={.metadata.generation}");
     assert.equal(await generation("reviews"), "1");
     assert.match(await shop.kubectl("get", "deployment/cart", "--output=yaml"), /restartedAt/);
-  });
-
-  it("saves a suite that the printed command runs", async () => {
-    const { user } = await setUp();
-    const { stdout } = await user.expectExit(0, "survey", "--only", "cart/evicted", "--save", "shop.yaml");
-    await user.expectExit(0, .../firedrill (gate .*)/.exec(stdout)![1]!.split(" "), "--yes");
   });
 });

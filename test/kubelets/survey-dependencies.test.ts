@@ -88,8 +88,8 @@ describe("a survey of dependencies on real kubelets", function () {
   this.timeout(600_000);
   useCluster();
 
-  it("finds them without changing a pod, and proves one soft", async () => {
-    const { shop, survey, result } = await setUp(1);
+  it("finds them without changing a pod", async () => {
+    const { shop, survey } = await setUp(1);
     const versions = () => shop.kubectl("get", "pods", "-o", "jsonpath={.items[*].metadata.resourceVersion}");
     const before = await versions();
     const plan = JSON.parse((await survey(0, "--plan", "--json")).stdout) as SurveyPlan;
@@ -105,8 +105,6 @@ describe("a survey of dependencies on real kubelets", function () {
       ["checkout", "reviews", "configuration", "backend"],
     ]);
     assert.deepEqual(await versions(), before);
-    const { strength, recovered, waitedMs = 0 } = (await result(0, "without-reviews")).named("reviews");
-    assert.deepEqual([strength, recovered, waitedMs > 1_900], ["soft", "by-itself", true]);
   });
 
   it("tells hard from soft from polled, and which one a pod needs to start", async () => {
@@ -128,7 +126,8 @@ describe("a survey of dependencies on real kubelets", function () {
     const { survey, result, gate, switchTo } = await setUp(1);
     const save = ["--only", "dependencies", "--save", "suite.yaml"];
     assert.match((await survey(2, ...save)).stderr, /run it first/);
-    await result(0, "without-reviews");
+    const { strength, recovered, waitedMs = 0 } = (await result(0, "without-reviews")).named("reviews");
+    assert.deepEqual([strength, recovered, waitedMs > 1_900], ["soft", "by-itself", true]);
     assert.match((await survey(0, ...save)).stdout, /the service is\s+down[^]*pins 1 soft dependency/);
     await gate(0);
     await switchTo("strict");

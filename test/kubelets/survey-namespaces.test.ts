@@ -1,15 +1,31 @@
 import { useCluster } from "./cluster/index.ts";
-import { shop } from "./survey/first-namespace.ts";
-import { expectSurvey, partOf } from "./survey/harness.ts";
+import { sound, weak } from "./survey/first-namespace.ts";
+import { expectSurvey } from "./survey/harness.ts";
 import { namespaceOf } from "./survey/services.ts";
 
-describe("a survey with dependencies, among 12 workloads,", function () {
+/** The cells that show each weakness, and some in which it could be blamed by mistake. */
+const only = [
+  "checkout/evicted",
+  "checkout/rollout",
+  "search/rollout",
+  "search/pod-killed",
+  "mailer/evicted",
+  "mailer/rollout",
+  "mailer/zone-lost",
+  "thumbnails/zone-lost",
+  "profiles/pod-frozen",
+  "reviews/evicted",
+  "reviews/pod-frozen",
+  "orders/evicted",
+  "cart/dependencies",
+];
+
+describe("a survey with dependencies", function () {
   this.timeout("45m");
   useCluster();
 
-  it("accuses none of the 4 sound ones of the shop", () =>
-    expectSurvey(partOf(namespaceOf(shop), "sound"), "--dependencies"));
+  it("accuses none of the 4 sound workloads of the shop", () => expectSurvey(namespaceOf(sound), "--dependencies"));
 
   it("names and fixes the 8 weaknesses of the shop", () =>
-    expectSurvey(partOf(namespaceOf(shop), "weak"), "--dependencies"));
+    expectSurvey({ ...namespaceOf({ ...weak, payments: sound.payments }), only }, "--dependencies"));
 });

@@ -12,16 +12,22 @@ const pgIsReady = {
   failureThreshold: 2,
 };
 
+/** With two replicas in two zones, `zone-lost` kills one pod, as `pod-killed` does. */
+const podFailures = ["evicted", "rollout", "pod-killed", "pod-frozen"] as const;
+/** For a server that only stops differently from another trial's. */
+const stops = ["evicted", "rollout"] as const;
+
 const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
   "proxies and Spring Boot": [
-    ["edge", "Traefik without a preStop hook", { through: "orders", causes: ["no-prestop"] }],
-    ["front", "a sound nginx", { through: "orders" }],
+    ["edge", "Traefik without a preStop hook", { through: "orders", causes: ["no-prestop"], failures: podFailures }],
+    ["front", "a sound nginx", { through: "orders", failures: podFailures }],
     [
       "payments",
       "Spring Boot with kept connections",
       {
         causes: ["exits-with-requests"],
         set: ["path=/payments"],
+        failures: podFailures,
         rate: "50/s",
         byHand: { payments: { env: env("SERVER_TOMCAT_MAXKEEPALIVEREQUESTS", "1") } },
       },
@@ -34,19 +40,28 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
       {
         causes: ["no-sigterm", "exits-with-requests"],
         set: ["path=/cart"],
+        failures: podFailures,
         byHand: { cart: { command, env: env("GRACEFUL_SHUTDOWN", "true") } },
       },
     ],
     [
       "search",
       "a shell as its first process",
-      { causes: ["no-sigterm"], set: ["path=/search"], byHand: { search: { command } } },
+      { causes: ["no-sigterm"], set: ["path=/search"], failures: stops, byHand: { search: { command } } },
     ],
-    ["reviews", "too short a grace period", { causes: ["killed-after-grace"], set: ["path=/reviews"] }],
+    [
+      "reviews",
+      "too short a grace period",
+      { causes: ["killed-after-grace"], set: ["path=/reviews"], failures: stops },
+    ],
   ],
   gunicorn: [
     ["orders", "a sound gunicorn", {}],
-    ["catalog", "a slow start behind a TCP probe", { causes: ["slow-start-tcp-probe", "no-readiness"] }],
+    [
+      "catalog",
+      "a slow start behind a TCP probe",
+      { causes: ["slow-start-tcp-probe", "no-readiness"], failures: podFailures },
+    ],
   ],
   databases: [
     [
@@ -55,14 +70,15 @@ const trials: Record<string, readonly [ServerName, what: string, Trial][]> = {
       {
         through: "orders",
         causes: ["exits-with-requests", "no-readiness"],
+        failures: podFailures,
         byHand: {
           pgbouncer: { readinessProbe: pgIsReady },
           orders: { env: [...env("POOL_RECYCLE_SECONDS", "1"), ...env("QUERY_TIMEOUT_SECONDS", "1")] },
         },
       },
     ],
-    ["postgres", "a lone PostgreSQL", { through: "orders", causes: ["one-replica"] }],
-    ["redis", "a lone Redis", { through: "cart", causes: ["one-replica"] }],
+    ["postgres", "a lone PostgreSQL", { through: "orders", causes: ["one-replica"], failures: podFailures }],
+    ["redis", "a lone Redis", { through: "cart", causes: ["one-replica"], failures: ["evicted", "zone-lost"] }],
   ],
 };
 

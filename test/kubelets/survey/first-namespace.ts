@@ -1,7 +1,7 @@
 import { healthz, sidecar, zoneLabel, type TestService } from "./services.ts";
 
-/** Four sound workloads that look suspicious, and eight with one weakness each. */
-export const shop = {
+/** They look suspicious. */
+export const sound = {
   storefront: {
     args: ["--upstream=http://payments/", "--optional-upstream=http://catalog/"],
     container: {
@@ -17,7 +17,10 @@ export const shop = {
     args: ["--drain-ms=0"],
     container: { lifecycle: { preStop: { sleep: { seconds: 4 } } } },
   },
+} satisfies Record<string, TestService>;
 
+/** Each has one weakness, and is otherwise like the sound ones. `cart` needs `payments`. */
+export const weak = {
   checkout: { cause: "no-prestop", args: ["--drain-ms=0"], sidecars: [sidecar] },
   search: { cause: "ready-before-listening", args: ["--warm-up-ms=6000"] },
   mailer: {

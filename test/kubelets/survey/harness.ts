@@ -25,14 +25,8 @@ export interface NamespaceDescription {
   objects(namespace: string): readonly object[];
   /** By the name of each workload. */
   readonly expected: Readonly<Record<string, ExpectedService>>;
-  /** The workloads to survey. Default: all. */
+  /** The workloads or cells to survey. Default: all. */
   readonly only?: readonly string[];
-}
-
-/** The same namespace, in which only the sound workloads are surveyed, or only those with a weakness. */
-export function partOf({ objects, expected }: NamespaceDescription, part: "sound" | "weak"): NamespaceDescription {
-  const only = Object.keys(expected).filter((name) => (expected[name]!.cause === undefined) === (part === "sound"));
-  return { objects, expected, only };
 }
 
 /**
@@ -60,7 +54,7 @@ export async function expectSurvey(
   const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, namespace.name);
   const words = ["firedrill", "survey", "--namespace", namespace.name, "--out", out, ...args];
   words.push(...(only ?? []).map((name) => `--only=${name}`));
-  const surveyed = Object.entries(expected).filter(([name]) => only?.includes(name) ?? true);
+  const surveyed = Object.entries(expected).filter(([name]) => only?.some((one) => one.split("/")[0] === name) ?? true);
   const { result, output } = await survey(user, out, words.map(quoted).join(" "));
   const mismatches = [
     ...(result.exitCode === exitCodeFor(surveyed.map(([, service]) => service))

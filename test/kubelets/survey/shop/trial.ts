@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { parse, stringify } from "yaml";
 import { usualEnvironmentFile } from "../../../../cli/options.ts";
-import type { Cause, SurveyCell } from "../../../../runner/campaigns/index.ts";
+import type { Cause, FailureId, SurveyCell } from "../../../../runner/campaigns/index.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { put, textAt } from "../../../scratch.ts";
@@ -19,6 +19,8 @@ export interface Trial {
   readonly through?: ServerName;
   /** The true names of its weakness, of which the first has to be found. Absent if it is sound. */
   readonly causes?: readonly Cause["code"][];
+  /** Default: all. */
+  readonly failures?: readonly FailureId[];
   /** Default: less than the survey's own, to spare a small machine. */
   readonly rate?: string;
   /** More settings for the survey, such as `path=/cart`. */
@@ -27,12 +29,10 @@ export interface Trial {
   readonly byHand?: Partial<Record<ServerName, object>>;
 }
 
-/** Narrows each survey to these failures, such as `evicted,rollout`. */
-const failures = process.env["FIREDRILL_TEST_FAILURES"]?.split(",");
-
 /** Prints a table for each survey. With FIREDRILL_TEST_KEEP=<folder>, the runs and all output are kept there. */
 export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial: Trial): Promise<void> {
   const { through = name, causes = [], set = [], rate = "20/s", byHand } = trial;
+  const failures = process.env["FIREDRILL_TEST_FAILURES"]?.split(",") ?? trial.failures;
   const { isDatabase } = servers[name];
   const path = servers[through].path!;
   await shop.start(through, "edge");
@@ -40,12 +40,13 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
   const out = resolve(process.env["FIREDRILL_TEST_KEEP"] ?? user.folder, shop.name, name);
   const words = ["firedrill", "survey", "--namespace", shop.name, "--out", out];
   words.push(...[`rate=${rate}`, ...set].map((setting) => `--set=${name}.${setting}`));
-  words.push(...(failures?.map((failure) => `--only=${name}/${failure}`) ?? [`--only=${name}`]));
+  const chosen = failures?.map((failure) => `${name}/${failure}`) ?? [name];
   if (isDatabase) words.push("--include-outages");
 
-  async function witnessedSurvey(title: string) {
+  async function witnessedSurvey(title: string, only: readonly string[]) {
+    const line = [...words, ...only.map((one) => `--only=${one}`)].map(quoted).join(" ");
     const witness = await startWitness(shop, path);
-    const { result, output } = await survey(user, out, words.map(quoted).join(" "));
+    const { result, output } = await survey(user, out, line);
     const testimony = await witness.stop();
     const folder = resolve(out, result.survey);
     put(folder, "witness.json", JSON.stringify(testimony));
@@ -60,7 +61,7 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
     return { cells: ran, mismatches, output };
   }
 
-  const { cells, mismatches, output } = await witnessedSurvey(name);
+  const { cells, mismatches, output } = await witnessedSurvey(name, chosen);
   const red = cells.filter(({ state }) => state !== "held");
   const named = (cell: SurveyCell) => cell.causes.map(({ code }) => code);
   // Where the evidence is split, a second suspect is named beside the true cause.
@@ -71,6 +72,7 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
   if (causes[0] && !red.flatMap(named).includes(causes[0])) mismatches.push(`${causes[0]} was not found`);
 
   const commands = printedFixes(output).flatMap((fix) => fix.commands);
+  if (causes[0] === "no-sigterm" && commands.length > 0) mismatches.push("a command was printed, but none can fix it");
   for (const command of commands) await user.shell(`timeout 300 sh -c ${quoted(command)}`);
   if (isDatabase) {
     // No command can give it replication, and a second pod would be a second database.
@@ -82,7 +84,9 @@ export async function expectWitnessedSurvey(shop: Shop, name: ServerName, trial:
       await shop.kubectl("patch", `deployment/${changed}`, "--patch", JSON.stringify(patch));
       await shop.rolledOut(changed);
     }
-    const after = await witnessedSurvey(`${name}, after its fix`);
+    // A printed command must also break no other cell.
+    const again = commands.length > 0 ? chosen : red.map(({ id }) => id);
+    const after = await witnessedSurvey(`${name}, after its fix`, again);
     const uncured = after.cells.filter(isUncured).map((cell) => `${describeCell(cell)} (${cell.lost.length} lost)`);
     mismatches.push(...[...after.mismatches, ...uncured].map((mismatch) => `after its fix, ${mismatch}`));
   } else if (red.length > 0) mismatches.push("there is no fix to apply");
