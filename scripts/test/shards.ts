@@ -125,6 +125,7 @@ const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/kill
 
 const labRuns = inFolder("in-lab", "approval bad-weather disk-full during etcd-* init");
 const labRecovery = inFolder("in-lab", "killed-* sweep watchdog machine-ways");
+const labCampaigns = inFolder("in-lab", "gameday gate margin schedule");
 const clusterFaults = inFolder("in-cluster", "kubernetes-* killed-midway");
 const clusterNodes = inFolder(
   "in-cluster",
@@ -280,9 +281,10 @@ export const shards: Readonly<Record<string, Shard>> = {
   ...needing(programsFor.lab, {
     "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
     "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
+    "lab-campaigns": oneStep("gates, game days, schedules and margins, in the lab", labCampaigns),
     "lab-commands": oneStep(
       "the other tests in the lab without Kubernetes",
-      restOf("in-lab", inCi, labRuns, labRecovery),
+      restOf("in-lab", inCi, labRuns, labRecovery, labCampaigns),
     ),
   }),
   ...needing(programsFor.cluster, {

@@ -5,7 +5,6 @@ import { readDay, type JudgedDay } from "../../runner/campaigns/index.ts";
 import { expectAccount } from "../e2e/account.ts";
 import { expectExit, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
-import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { onTerminal, type OnTerminal } from "../e2e/terminal.ts";
 import { judgeDay } from "../judged.ts";
@@ -19,7 +18,7 @@ describe("a game day, in the lab", () => {
   let runs: RunsFolder;
   let before: unknown;
   let terminal: OnTerminal | undefined;
-  eachInLab((test) => ({ lab, runs, before } = test), sharedKubernetesLab);
+  eachInLab((test) => ({ lab, runs, before } = test));
   afterEach(() => {
     terminal?.end();
     terminal = undefined;

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import type { Baseline } from "../../runner/history/baseline.ts";
 import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
-import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
 import { put, textAt } from "../scratch.ts";
 
@@ -29,7 +28,7 @@ describe("a gate in the lab", function () {
   this.timeout("10m");
   let lab: string;
   let runs: RunsFolder;
-  eachInLab((test) => ({ lab, runs } = test), sharedKubernetesLab);
+  eachInLab((test) => ({ lab, runs } = test));
 
   /** A suite of two quick drills, one of the leader and one of a follower. */
   function writeSuite(more = ""): string {

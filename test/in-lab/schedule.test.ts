@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readRecords } from "../../runner/campaigns/schedule/state-file.ts";
 import { expectExit, RunsFolder, startFiredrill } from "../e2e/firedrill.ts";
-import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
+import { sharedLab } from "../e2e/shared-lab.ts";
 
 describe("a schedule in the lab", function () {
   this.timeout("5m");
@@ -12,17 +12,14 @@ describe("a schedule in the lab", function () {
   let gameday: string;
   let state: string;
   beforeEach(async () => {
-    lab = await sharedKubernetesLab();
+    lab = await sharedLab();
     runs = new RunsFolder();
     state = join(runs.drills(), "state");
     gameday = join(runs.drills(), "gameday.yaml");
     // Every minute has a slot; a group is left alone for a day.
     writeFileSync(
       gameday,
-      "name: often\ntitle: Often\ntimeZone: Europe/London\nbetweenKills: 1d\nschedule: [ { name: leader, cron: '* * * * *', drills: [ { drill: etcd-leader-loss } ] } ]\n".replace(
-        "1d",
-        "24h",
-      ),
+      "name: often\ntitle: Often\ntimeZone: Europe/London\nbetweenKills: 24h\nschedule: [ { name: leader, cron: '* * * * *', drills: [ { drill: etcd-leader-loss } ] } ]\n",
     );
   });
   afterEach(() => runs.remove());
