@@ -9,6 +9,8 @@ import { expectExit, root, startFiredrill, type Running } from "../e2e/firedrill
 import { writeQuickDrill } from "../e2e/small-drill.ts";
 import { eventually, patiently } from "../eventually.ts";
 
+/** Each look starts kubectl. */
+const slowly = { ...patiently, everyMs: 1_000 };
 const namespace = "ops";
 const scale = "id: f, kind: deployment-scale, for: 5m, to: 2, select: { namespace: shop, owner: deployment/web }";
 
@@ -79,7 +81,7 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
       "the Job's undo",
       async () =>
         (await cluster.kubectl("-n", "shop", "get", "deployment", "web", "-o", "jsonpath={.spec.replicas}")) !== "2",
-      patiently,
+      slowly,
     );
     await cluster.kubectl("-n", namespace, "wait", "--for=condition=complete", "--timeout=60s", "job", "--all");
     const log = await cluster.kubectl("-n", namespace, "logs", "-l", "app.kubernetes.io/component=watchdog");
@@ -87,7 +89,7 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
     assert.match(log, /undone: fault f: /);
     await cluster.kubectl("-n", namespace, "delete", "jobs", "--all");
     // It holds the environment, with any credentials.
-    await eventually("the Secret to be deleted", async () => !/secret\/firedrill/.test(await own()), patiently);
+    await eventually("the Secret to be deleted", async () => !/secret\/firedrill/.test(await own()), slowly);
     await expectCluster(cluster.lab, before);
   });
 

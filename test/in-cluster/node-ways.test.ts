@@ -6,6 +6,7 @@ import { expectExit, startFiredrill, type RunsFolder } from "../e2e/firedrill.ts
 import { expectInside } from "../e2e/inside-lab.ts";
 import { eachInLab } from "../e2e/lab-under-test.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
+import { eventually, patiently } from "../eventually.ts";
 import { put } from "../scratch.ts";
 
 describe("a fault on nodes that are only reachable through Kubernetes", function () {
@@ -88,7 +89,8 @@ describe("a fault on nodes that are only reachable through Kubernetes", function
     await running.says(/process \d+ is stopped/);
     running.child.kill("SIGKILL");
     await running.ended;
-    while (!(await stateOfProcess()).includes("sleeping"));
+    const isResumed = async () => (await stateOfProcess()).includes("sleeping");
+    await eventually("the pause to expire", isResumed, { ...patiently, everyMs: 1_000 });
     const { stdout } = await expectExit(0, "recover", "--sweep", "--env", environment);
     assert.match(stdout, /nothing in environment/);
     assert.equal(await podsOfOurs(), "");

@@ -5,14 +5,19 @@ import { parse, stringify } from "yaml";
 import { labEnvironmentFile, labSabotage } from "../../lab/index.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root, startFiredrill } from "../e2e/firedrill.ts";
-import { waiter } from "../e2e/until.ts";
+import { eventually, patiently } from "../eventually.ts";
 import { put } from "../scratch.ts";
 
 describe("observers in pods, in the lab", () => {
   const cluster = clusterUnderTest();
   const left = (): Promise<string> =>
     cluster.kubectl("get", "jobs,pods,secrets", "-A", "-l", "app.kubernetes.io/component=observer", "-o", "name");
-  const until = waiter(left);
+  const allGone = () =>
+    eventually("the observers to be gone", async () => (await left()) === "", {
+      ...patiently,
+      everyMs: 1_000,
+      show: left,
+    });
   const drill = (observers = "each-zone", lasts = "2s"): string =>
     cluster.write({
       probes: [`writes: { kind: etcd-write, every: 250ms, observers: ${observers} }`],
@@ -25,7 +30,7 @@ describe("observers in pods, in the lab", () => {
     writeFileSync(file, stringify({ ...environment, observers, ...more }));
     return ["--env", file, "--out", cluster.runs.path, "--yes"];
   };
-  afterEach(() => until("nothing of them", async () => (await left()) === ""));
+  afterEach(allGone);
 
   it("find a split that goes unnoticed without them", async () => {
     await labSabotage(cluster.lab, "one-zone-endpoint", true);
@@ -149,7 +154,7 @@ describe("observers in pods, in the lab", () => {
     it(`are known to status and recover after a kill while ${phase}`, async () => {
       const flags = ["--lab", cluster.lab, "--out", cluster.runs.path];
       const run = startFiredrill(["run", drill(), ...flags, "--no-watchdog"]);
-      if (phase === "starting") await until("a Job", async () => (await left()).includes("job"));
+      if (phase === "starting") await eventually("a Job", async () => (await left()).includes("job"), patiently);
       else await run.says(new RegExp(`phase: ${phase}`));
       run.child.kill("SIGKILL");
       await run.ended;
@@ -168,7 +173,7 @@ describe("observers in pods, in the lab", () => {
     const run = startFiredrill(["run", short, ...(await withObservers({ startWithin: "20s" })), "--no-watchdog"]);
     await run.says(/phase: baseline/);
     run.child.kill("SIGKILL");
-    await until("their end", async () => (await left()) === "");
+    await allGone();
     await expectExit(0, "recover", cluster.runs.newest(), "--lab", cluster.lab);
   });
 });

@@ -60,7 +60,7 @@ describe("a lab's life", () => {
     assert.equal(isListed(name), false);
   }
 
-  it("a lab runs the given etcd, and uses less than 700 MB in all", async () => {
+  it("a lab runs the given etcd, uses less than 700 MB in all, and is listed", async () => {
     const etcd = join(folder, "etcd");
     copyFileSync(findProgram("etcd")!, etcd);
     await expectExit(0, "lab", "up", "--lab", first, "--etcd", etcd);
@@ -87,6 +87,12 @@ describe("a lab's life", () => {
     const { totalBytes, processes } = await labFootprint(first);
     assert.ok(processes > 9 && totalBytes > 100e6, "all of it was measured");
     assert.ok(totalBytes < 700e6, `${totalBytes} bytes`);
+
+    assert.match((await expectExit(0, "lab", "list")).stdout, new RegExp(`^${first} `, "m"));
+    // Others may come and go meanwhile.
+    const listed = JSON.parse((await expectExit(0, "lab", "list", "--json")).stdout) as unknown[];
+    const ours = labList().find(({ name }) => name === first);
+    assert.ok(ours && listed.some((each) => isDeepStrictEqual(each, ours)));
   });
 
   it('two labs at once have the same addresses, and neither sees the other; "lab down" leaves nothing of one and all of the other', async () => {
@@ -217,14 +223,5 @@ describe("a lab's life", () => {
     } finally {
       user.remove();
     }
-  });
-
-  it('"lab list" names those that are up', async () => {
-    await expectExit(0, "lab", "up", "--lab", first);
-    assert.match((await expectExit(0, "lab", "list")).stdout, new RegExp(`^${first} `, "m"));
-    // Others may come and go meanwhile.
-    const listed = JSON.parse((await expectExit(0, "lab", "list", "--json")).stdout) as unknown[];
-    const ours = labList().find(({ name }) => name === first);
-    assert.ok(ours && listed.some((each) => isDeepStrictEqual(each, ours)));
   });
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { labList, labSabotage, labStatus, type LabStatus } from "../../lab/index.ts";
 import { familyOf, readProc } from "../../lab/procfs.ts";
 import { expectExit, firedrill, main } from "../e2e/firedrill.ts";
+import { expectInside } from "../e2e/inside-lab.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { untilStatus } from "../e2e/until.ts";
 
@@ -11,8 +12,7 @@ describe("the lab", () => {
     lab = await sharedLab();
   });
 
-  const inside = async (...command: string[]): Promise<string> =>
-    (await expectExit(0, "lab", "exec", "--lab", lab, "--", ...command)).stdout;
+  const inside = async (...command: string[]): Promise<string> => (await expectInside(lab, ...command)).stdout;
   const etcdctl = (...args: string[]): Promise<string> => inside("etcdctl", "--command-timeout=10s", ...args);
   const terminate = (...ids: string[]): Promise<string> =>
     inside("aws", "ec2", "terminate-instances", "--instance-ids", ...ids);

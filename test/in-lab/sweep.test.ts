@@ -9,6 +9,7 @@ import { eachInLab } from "../e2e/lab-under-test.ts";
 import { killOverlappingRun } from "../e2e/overlapping-run.ts";
 import { writeSmallDrill } from "../e2e/small-drill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
+import { eventually } from "../eventually.ts";
 
 /** One of each fault that changes one or two machines; three members are down at once, which nine can bear. */
 const five = [
@@ -23,8 +24,6 @@ const partition = "id: cut, kind: zone-partition, select: { role: etcd, zone: eu
 const suspend = "id: hold, kind: asg-suspend, select: { role: etcd, zone: eu-west-1a }";
 const power = "id: power, kind: zone-power-loss, select: { role: etcd, zone: eu-west-1c }";
 
-const changesWithinMs = 60_000;
-
 describe("recover --sweep, in the lab", () => {
   let lab: string;
   let runs: RunsFolder;
@@ -36,8 +35,7 @@ describe("recover --sweep, in the lab", () => {
     const out = join(runs.path, "lost");
     const run = startFiredrill(["run", writeSmallDrill(runs, { faults }), "--lab", lab, "--out", out, "--no-watchdog"]);
     await run.says(at);
-    const deadline = Date.now() + changesWithinMs;
-    while (isDeepStrictEqual(await accountOf(lab), before)) assert.ok(Date.now() < deadline, "nothing was broken");
+    await eventually("a change", async () => !isDeepStrictEqual(await accountOf(lab), before), 60_000);
     run.child.kill("SIGKILL");
     await run.ended;
     await expectExit(0, "locks", "--lab", lab, "--break", readdirSync(out).at(-1)!);
