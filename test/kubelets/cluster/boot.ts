@@ -57,6 +57,8 @@ function machineScript({ name, daemons }: Machine): string {
     ),
     "mount --make-rshared /",
     "set +e",
+    // Mostly idle Go programs spend much of their time on waking threads and collecting small heaps.
+    "export GOMAXPROCS=1 GOGC=300",
     // With nice, starting a container takes less from those that run, which have control groups of their own.
     ...daemons.map((command) => `while :; do nice '${command.join("' '")}'; sleep 1; done >>${command[0]}.log 2>&1 &`),
   ]);
