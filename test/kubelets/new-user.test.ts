@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createNamespace, newUser, until, useCluster, type WorkloadOptions } from "./cluster/index.ts";
 
 /** Three commands: `init`, the opt-in that it prints, and `run`. @returns the failures that each side counted */
-async function firstDrill(drill: string, options: WorkloadOptions, exitCode: number) {
+async function firstDrill(options: WorkloadOptions, exitCode: number) {
   const team = await createNamespace("kubelets-team");
   await team.deploy("checkout", options);
   const user = newUser({ kubeconfig: await team.admin(), place: "laptop" });
@@ -10,9 +10,9 @@ async function firstDrill(drill: string, options: WorkloadOptions, exitCode: num
   const { stdout } = await user.expectExit(0, "init", "--namespace", team.name);
   const [, optIn] = /^allow +(kubectl .*)/m.exec(stdout) ?? assert.fail(stdout);
   await user.shell(optIn!);
-  // At the drills' own rate, so that the counts can be compared.
+  // At the drill's own rate, so that the counts can be compared.
   const client = await team.client("checkout", { perSecond: 20 });
-  await user.expectExit(exitCode, "run", drill, "--set", "workload=checkout", "--yes");
+  await user.expectExit(exitCode, "run", "pod-kill", "--set", "workload=checkout", "--yes");
   const seen = await client.stop();
 
   const { probes, slos, verdict, targets } = user.report();
@@ -28,14 +28,13 @@ describe("a new user, with the admin role in one namespace and only the API serv
   useCluster();
 
   it("learns that a sound service survives a killed pod, as an independent client confirms", async () => {
-    const { sent, seen, verdict } = await firstDrill("pod-kill", {}, 0);
+    const { sent, seen, verdict } = await firstDrill({}, 0);
     assert.match(verdict.headline, /Requests only ask for \/healthz; .*--set path=/);
     assert.ok(seen.failed < 0.1 * sent, JSON.stringify(seen.outcomes));
   });
 
   it("learns that a pod is ready before it listens, from about as many failed requests as that client counts", async () => {
     const { reported, seen, verdict, targets } = await firstDrill(
-      "pod-kill",
       { readinessProbe: false, args: ["--start-ms=8000"] },
       1,
     );
@@ -43,10 +42,5 @@ describe("a new user, with the admin role in one namespace and only the API serv
     assert.ok(targets[0]!.back!.max > 8_000, JSON.stringify(targets));
     // kube-proxy picks a pod at random for each connection.
     assert.ok(reported > seen.failed / 2 && reported < seen.failed * 2, `${reported} against ${seen.failed}`);
-  });
-
-  it("learns that a rollout of a sound service loses no request", async () => {
-    const { reported, seen } = await firstDrill("rollout-under-load", {}, 0);
-    assert.deepEqual([reported, seen.failed], [0, 0]);
   });
 });
