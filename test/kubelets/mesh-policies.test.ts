@@ -110,7 +110,7 @@ describe("drills under Linkerd's policies", function () {
       // A run of its own, as a caller that gets 403 rules out held.
       const run = user.start("run", "--yes", ...drill("mesh-slow-requests", "for=5m", "rate=5/s"));
       const isDelayed = async () =>
-        /^firedrill-\w{16} /m.test(await shop.kubectl("get", "httproutes.policy.linkerd.io")) &&
+        (await shop.names("policy.linkerd.io/v1beta3/httproutes")).some((route) => /^firedrill-\w{16}$/.test(route)) &&
         (await client.seen(Date.now() - 5_000)).answers.some(({ tookMs }) => tookMs >= 2_000);
       await until("delayed requests", isDelayed, 300_000);
       const statuses = await denied(await addressOf(shop), [

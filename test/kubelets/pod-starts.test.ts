@@ -34,8 +34,7 @@ function during(user: User, { name: namespace }: Namespace, probes: Record<strin
 
 const once = { once: "after-recovery" };
 const repeated = { every: "4s", timeout: "40s" };
-const jobsIn = async (shop: Namespace) =>
-  (await shop.kubectl("get", "jobs,pods", "--output=name")).includes("firedrill");
+const jobsIn = async (shop: Namespace) => (await shop.names("batch/v1/jobs", "pods")).join().includes("firedrill");
 const nothingLeft = (shop: Namespace) => until("firedrill's pods to be gone", async () => !(await jobsIn(shop)));
 
 describe("pod-starts, with one namespace's rights", function () {

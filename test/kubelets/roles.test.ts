@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { eventually } from "../eventually.ts";
-import { createNamespace, newUser, useCluster } from "./cluster/index.ts";
+import { createNamespace, newUser, until, useCluster } from "./cluster/index.ts";
 
 describe("a killed pod that was the primary", () => {
   useCluster();
@@ -40,10 +39,7 @@ describe("a killed pod that was the primary", () => {
     });
 
     const running = user.expectExit(4, "run", drill, "--yes");
-    await Promise.race([
-      running,
-      eventually("the primary is gone", async () => !(await listPods()).includes(first), 90_000),
-    ]);
+    await Promise.race([running, until("the primary to go", async () => !(await listPods()).includes(first))]);
     await bank.kubectl("label", "pod", second, "role=primary");
     await running;
     const replacement = (await listPods()).find((name) => name !== second)!;

@@ -51,10 +51,11 @@ async function harmSeenBy(client: MeshedClient, sinceMs?: number, untilMs = Infi
   };
 }
 
-function nothingLeft(shop: Namespace, kind = "linkerd") {
+async function nothingLeft(shop: Namespace, kind = "linkerd") {
+  await until("firedrill's pods to be gone", async () => !(await shop.names("pods")).join().includes("firedrill"));
   const types = kind === "linkerd" ? routeTypes : `${routeTypes},virtualservices`;
   const left = () => shop.kubectl("get", `jobs,pods,services,${types}`, "--output=name");
-  return until("firedrill's objects to be gone", async () => !(await left()).includes("firedrill"));
+  await until("firedrill's objects to be gone", async () => !(await left()).includes("firedrill"));
 }
 
 /** A route of the team's own. @returns a function that reads its spec and annotations */

@@ -55,6 +55,7 @@ async function teamOf(shop: Namespace) {
       .map((path) => readFileSync(path, "utf8"))
       .join("");
   return {
+    shop,
     user,
     drill,
     file,
@@ -79,6 +80,17 @@ async function teamOf(shop: Namespace) {
 describe("the observers of a gate", () => {
   useCluster();
   const quota = { apiVersion: "v1", kind: "ResourceQuota", metadata: { name: "team" }, spec: { hard: { pods: "2" } } };
+
+  // These take minutes to end, which pass during the other tests. No other team has rights in their namespace.
+  let abandoned: Awaited<ReturnType<typeof teamOf>>;
+  before("kill a gate", async () => {
+    abandoned = await teamOf(await createNamespace("overhead"));
+    const { user, drill, gate, measuring, created } = abandoned;
+    const { child } = user.start(...gate(drill("first"), drill("second")));
+    await measuring("first");
+    child.kill("SIGKILL");
+    assert.equal(await created(), 1);
+  });
 
   it("are one pod for all runs, even if it fills the quota, and no run gets another's answers or credentials", async () => {
     const shop = await createNamespace("overhead");
@@ -165,13 +177,9 @@ describe("the observers of a gate", () => {
 
   it("end by themselves after it was killed", async function () {
     this.timeout("12m");
-    const shop = await createNamespace("overhead");
-    const { user, drill, gate, measuring, expectNothingLeft } = await teamOf(shop);
-    const { child } = user.start(...gate(drill("first"), drill("second")));
-    await measuring("first");
-    child.kill("SIGKILL");
+    const { shop, expectNothingLeft } = abandoned;
     await until("their end", async () => (await shop.pods("firedrill/observers")).length === 0, 480_000);
-    await until("their Job to go", async () => (await shop.kubectl("get", "jobs", "--output=name")) === "");
+    await until("their Job to go", async () => (await shop.names("batch/v1/jobs")).length === 0);
     await expectNothingLeft();
   });
 });

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
-import type { V1Pod, V1ServiceAccountList } from "@kubernetes/client-node";
+import { basename, dirname } from "node:path";
+import type { KubernetesObject, V1Pod, V1ServiceAccountList } from "@kubernetes/client-node";
 import { afterTest, put } from "../../scratch.ts";
 import { api, apply, kubeconfigWith, kubectl, podsIn, rolledOut, until } from "./api.ts";
 import { startClient, type Client, type ClientOptions } from "./client.ts";
@@ -13,6 +14,8 @@ export interface Namespace {
   deploy(name: string, options?: WorkloadOptions): Promise<void>;
   rolledOut(deployment: string): Promise<void>;
   pods(selector?: string): Promise<V1Pod[]>;
+  /** Of all objects of these types, such as `pods` or `batch/v1/jobs`. For polling, where `kubectl` costs too much. */
+  names(...types: string[]): Promise<string[]>;
   kubectl(...args: string[]): Promise<string>;
   /** The path of a kubeconfig with the built-in `admin` role here, and no other rights. */
   admin(): Promise<string>;
@@ -45,10 +48,17 @@ export function namespaceNamed(name: string): Namespace {
     },
     rolledOut: (deployment) => rolledOut(name, deployment),
     pods: (selector) => podsIn(name, selector),
+    names: async (...types) => (await Promise.all(types.map((type) => namesIn(name, type)))).flat(),
     kubectl: (...args) => kubectl(`--namespace=${name}`, ...args),
     admin: () => namespaceAdmin(name),
     client: (service, options) => startClient(name, service, options),
   };
+}
+
+async function namesIn(namespace: string, type: string): Promise<string[]> {
+  const group = type.includes("/") ? `apis/${dirname(type)}` : "api/v1";
+  const { items } = await api<{ items: KubernetesObject[] }>(`/${group}/namespaces/${namespace}/${basename(type)}`);
+  return items.map(({ metadata }) => metadata!.name!);
 }
 
 /** Gives the service account `team` the built-in `admin` role. @returns the path of its kubeconfig */
