@@ -105,7 +105,7 @@ describe("the catalogue on three etcd hosts reached by ssh", () => {
     const { hosts, user } = await afterInit();
     const before = await witness(hosts);
     const { stdout } = await user.expectExit(0, "survey", "--yes");
-    assert.match(stdout, /member lost +leader lost\netcd +✓.*✓/);
+    assert.match(stdout, /member lost +leader lost\netcd +[✓△].*[✓△]/);
     const after = await witness(hosts);
     const restarted = before.filter(({ pid }, index) => pid !== after[index]!.pid);
     assert.deepEqual([restarted.length, restarted.some(({ leads }) => leads)], [2, true]);

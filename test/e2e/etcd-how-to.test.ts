@@ -11,16 +11,13 @@ import { noteUntested } from "../notes.ts";
 import { eventually, patiently } from "../eventually.ts";
 
 /** Verbatim. */
-const commands = /^## Try your own platform$[^]*?^```sh\n([^]*?)^```/m
-  .exec(textAt(root, "README.md"))![1]!
-  .trim()
-  .split("\n");
+const commands = /^```sh\n([^]*?)^```/m.exec(textAt(root, "docs/how-to/etcd.md"))![1]!.trim().split("\n");
 const [, network, host, user] = /http:\/\/([\d.]+\.)(\d+):2379 --ssh (\w+)@/.exec(commands[0]!)!;
 const addresses = [0, 1, 2].map((n) => `${network}${Number(host) + n}`);
 
 // sshd lets nobody in if it is only root of a user namespace.
 if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
-  describe("the README's steps for your own platform", function () {
+  describe("the manual's steps for etcd on hosts", function () {
     this.timeout("10m");
     let folder: string;
     let machines: TwoMachines;
@@ -78,7 +75,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     after(() => machines.end());
 
     const type = async (line: string): Promise<Ended> => {
-      // With separate locks and copies: `stop` ends the only run it finds, and other tests have runs too.
+      // With separate locks and copies, as other tests have runs too.
       const [program, args] = machines.on(
         "here",
         "env",
@@ -103,10 +100,10 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
         if (line.startsWith("firedrill init"))
           assert.ok(
             commands.some((other) => ended.stdout.includes(`then     ${other.replace(/ +#.*/, "")}`)),
-            `init names the drill of the README:\n${ended.stdout}`,
+            `init names the drill of the manual:\n${ended.stdout}`,
           );
         if (line.startsWith("firedrill run")) assert.match(ended.stdout, /HELD/);
       });
     }
   });
-} else noteUntested("the README's steps for your own platform", "needs root and sshd");
+} else noteUntested("the manual's steps for etcd on hosts", "needs root and sshd");
