@@ -135,6 +135,8 @@ const clusterSecrets = inFolder("in-cluster", "secrets audit-trail");
 const hostsDatabase = inFolder("hosts", "failover postgres-* roles");
 const hostsRedis = inFolder("hosts", "redis");
 const hostsGalera = inFolder("hosts", "galera");
+const hostsChores = inFolder("hosts", "etcd-chores");
+const hostsQuestions = inFolder("hosts", "questions");
 const hostsExamples = inFolder("hosts", "examples");
 
 const podDrills = inFolder("kubelets", "pod-drills");
@@ -324,9 +326,11 @@ export const shards: Readonly<Record<string, Shard>> = {
     "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),
     "hosts-galera": oneStep("MariaDB with Galera, on those hosts", hostsGalera),
     "hosts-examples": oneStep("the examples that run on hosts", hostsExamples),
+    "hosts-questions": oneStep("what a database team asks, answered on those hosts", hostsQuestions),
+    "hosts-chores": oneStep("etcd's restores, defragmentation and member changes, on those hosts", hostsChores),
     "hosts-etcd": oneStep(
       "etcd and services, on those hosts",
-      restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples),
+      restOf("hosts", hostsDatabase, hostsRedis, hostsGalera, hostsExamples, hostsChores, hostsQuestions),
     ),
   }),
   ...needing(programsFor.kafka, {

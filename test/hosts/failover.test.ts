@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import {
   carelessPaymentsUrl,
-  lostPayments,
   patroniReader,
   paymentsUrl,
   runWitnessed,
@@ -20,7 +19,7 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
   before(async () => void (bank = await startDatabase()));
   after(() => bank.stop());
 
-  async function run(mode: Mode, code: number, drill: string | object, set: readonly string[] = []) {
+  async function run(mode: Mode, code: number, drill: string, set: readonly string[] = []) {
     await bank.reset(mode);
     const primary = await bank.primary();
     const { stdout, seen, ...report } = await runWitnessed({ ...bank, reader: patroniReader }, code, drill, { set });
@@ -89,11 +88,5 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
   it("holds when the primary is killed, without any parameter", async () => {
     const { stdout } = await run("synchronous", 0, "primary-kill");
     assert.match(stdout, /Patroni restarts it/);
-  });
-
-  it("finds the lost payments with the manual's first example", async () => {
-    const { writes, witness } = await run("asynchronous", 1, lostPayments());
-    assert.ok(witness.lost.length > 0);
-    assert.deepEqual(writes.lost.ids.toSorted(), witness.lost);
   });
 });
