@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Etcd3 } from "etcd3";
 import { findKubeAssets } from "../../lab/host/kube-assets.ts";
-import { minorOf, type KubeAssets, type KubeProgram } from "../../lab/kubernetes/assets/programs.ts";
+import { minorOf, type KubeAssets } from "../../lab/kubernetes/assets/programs.ts";
 import { createAuthority, type Authority } from "./certificates.ts";
 import { send, type ApiAnswer } from "./kubernetes-request.ts";
 import { pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { freePorts } from "../scratch.ts";
 import { eventually } from "../eventually.ts";
-import { asArguments, configureApiServer, type Flags } from "../control-plane.ts";
+import { startControlPlane, type ControllerFlags, type Flags } from "../control-plane.ts";
 
-/** A real kube-apiserver on loopback with its own etcd, and no controllers. */
+/** A real kube-apiserver on loopback with its own etcd, and no controllers until they are started. */
 export interface LocalApiServer extends Authority {
   readonly url: string;
   readonly port: number;
@@ -36,6 +36,11 @@ export interface LocalApiServer extends Authority {
    * @throws on an error status
    */
   call(method: string, path: string, body?: object): Promise<ApiAnswer["body"]>;
+  /** Runs the real kubectl as the administrator, with `input` as JSON, and returns its output. */
+  kubectl(args: readonly string[], input?: unknown): Promise<string>;
+  /** Starts the controller manager and the scheduler. */
+  startControllers(flags: ControllerFlags): void;
+  stopControllers(): Promise<void>;
   /** SIGSTOP: once this resolves it is silent, but its connections stay. */
   pause(): Promise<void>;
   resume(): void;
@@ -52,27 +57,6 @@ const readyWithinMs = 150_000;
 let assets: Promise<KubeAssets> | undefined;
 const kubeAssets = (): Promise<KubeAssets> => (assets ??= findKubeAssets({ say: (line) => console.error(line) }));
 
-/** Starts a program of the lab's Kubernetes release, which ends with this process at the latest. */
-export async function startKubeProgram(program: KubeProgram, flags: Flags) {
-  const path = join((await kubeAssets()).folder, program);
-  // Garbage collection is a third of the start-up work.
-  const child = spawn("setpriv", ["--pdeathsig", "KILL", path, ...asArguments(flags)], {
-    stdio: ["ignore", "ignore", "pipe"],
-    env: { GOGC: "400", PATH: process.env.PATH },
-  });
-  let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => (said = (said + text).slice(-4_000)));
-  const ended = once(child, "close");
-  return {
-    child,
-    lastWords: (): string => `${program} said last:\n${said}`,
-    async close(): Promise<void> {
-      child.kill("SIGKILL");
-      await ended;
-    },
-  };
-}
-
 /** Waits until the cluster has its default objects. Tests use `sharedApiServer`. */
 export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags = {}): Promise<LocalApiServer> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-api-"));
@@ -84,7 +68,7 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     writeFileSync(path, typeof content === "string" ? content : JSON.stringify(content));
     return path;
   };
-  const [etcd, authority, { version }] = await Promise.all([
+  const [etcd, authority, { version, folder: programs }] = await Promise.all([
     startLocalEtcd(1, { within: folder, program: etcdProgram }),
     createAuthority(),
     kubeAssets(),
@@ -97,37 +81,38 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     { level: "None", verbs: ["list", "watch"] },
     { level: "Metadata", users: ["admin", "nobody"] },
   ];
-  const flags = {
-    ...configureApiServer(folder, {
-      etcd: etcd.endpoints,
-      address: "127.0.0.1",
-      port: port!,
-      serviceRange: "10.96.0.0/16",
-      tls: own,
-      users: [
-        { token: adminToken, user: "admin", group: "system:masters" },
-        { token: "token-of-nobody", user: "nobody" },
-      ],
-    }),
-    "bind-address": "127.0.0.1",
-    "endpoint-reconciler-type": "none",
-    "tls-sni-cert-key": `${file(expired.cert)},${file(expired.key)}`,
-    "client-ca-file": file(authority.ca),
-    "authorization-mode": "RBAC",
-    // Both need a controller: one to create a namespace's service account, one to remove a new node's taint.
-    "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition",
-    "audit-log-path": auditLog,
-    "audit-policy-file": file({
-      apiVersion: "audit.k8s.io/v1",
-      kind: "Policy",
-      omitStages: ["RequestReceived"],
-      rules: logged,
-    }),
-    // One kind bypasses the watch cache, so that a test can expire its history by compacting etcd.
-    "watch-cache-sizes": "endpointslices.discovery.k8s.io#0",
-    ...moreFlags,
-  };
-  let program = await startKubeProgram("kube-apiserver", flags);
+  const controlPlane = startControlPlane(programs, {
+    folder,
+    etcd: etcd.endpoints,
+    address: "127.0.0.1",
+    port: port!,
+    serviceRange: "10.96.0.0/16",
+    tls: own,
+    users: [
+      { token: adminToken, user: "admin", group: "system:masters" },
+      { token: "token-of-nobody", user: "nobody" },
+    ],
+    kubeconfigOf: (): string => server.kubeconfig,
+    apiServer: {
+      "bind-address": "127.0.0.1",
+      "endpoint-reconciler-type": "none",
+      "tls-sni-cert-key": `${file(expired.cert)},${file(expired.key)}`,
+      "client-ca-file": file(authority.ca),
+      "authorization-mode": "RBAC",
+      // Both need a controller: one to create a namespace's service account, one to remove a new node's taint.
+      "disable-admission-plugins": "ServiceAccount,TaintNodesByCondition",
+      "audit-log-path": auditLog,
+      "audit-policy-file": file({
+        apiVersion: "audit.k8s.io/v1",
+        kind: "Policy",
+        omitStages: ["RequestReceived"],
+        rules: logged,
+      }),
+      // One kind bypasses the watch cache, so that a test can expire its history by compacting etcd.
+      "watch-cache-sizes": "endpointslices.discovery.k8s.io#0",
+      ...moreFlags,
+    },
+  });
   const url = `https://127.0.0.1:${port}`;
   const kubeconfigWith: LocalApiServer["kubeconfigWith"] = ({ cluster, user = { token: adminToken } }) =>
     file({
@@ -172,15 +157,28 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
       );
       return answer.body;
     },
-    pause: () => pauseProcess(program.child.pid!),
-    resume: () => void program.child.kill("SIGCONT"),
+    async kubectl(args, input) {
+      const access = ["--kubeconfig", server.kubeconfig, "--cache-dir", join(folder, "kubectl")];
+      const running = promisify(execFile)("kubectl", [...access, ...args]);
+      running.child.stdin!.end(input === undefined ? "" : JSON.stringify(input));
+      try {
+        return (await running).stdout;
+      } catch (cause) {
+        throw new Error([String(cause), ...controlPlane.controllers.map((one) => one.lastWords())].join("\n"), {
+          cause,
+        });
+      }
+    },
+    startControllers: controlPlane.startControllers,
+    stopControllers: controlPlane.stopControllers,
+    pause: () => pauseProcess(controlPlane.apiServer().child.pid!),
+    resume: () => void controlPlane.apiServer().child.kill("SIGCONT"),
     async restart() {
-      await program.close();
-      program = await startKubeProgram("kube-apiserver", flags);
+      await controlPlane.restartApiServer();
       await untilReady();
     },
     async close() {
-      await program.close();
+      await controlPlane.close();
       store.close();
       await etcd.close();
       process.off("exit", remove);
@@ -188,9 +186,10 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     },
   };
   async function untilReady(): Promise<void> {
+    const { child, lastWords } = controlPlane.apiServer();
     const paths = ["/readyz", "/api/v1/namespaces/default/services/kubernetes", "/api/v1/namespaces/kube-node-lease"];
     const answers = (path: string): Promise<boolean> => {
-      assert.equal(program.child.exitCode, null, program.lastWords());
+      assert.equal(child.exitCode, null, lastWords());
       return server.call("GET", path).then(
         () => true,
         () => false,
@@ -198,7 +197,11 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     };
     try {
       for (const path of paths)
-        await eventually(path, () => answers(path), { withinMs: readyWithinMs, everyMs: 100, show: program.lastWords });
+        await eventually(path, () => answers(path), {
+          withinMs: readyWithinMs,
+          everyMs: 100,
+          show: lastWords,
+        });
     } catch (error) {
       await server.close();
       throw error;

@@ -1,27 +1,21 @@
-import { execFile } from "node:child_process";
-import { promisify } from "node:util";
 import { createClient, nodes, pods, startInformer, type Client } from "../../lab/kubernetes/client/index.ts";
 import type { Pod } from "../../lab/kubernetes/objects.ts";
-import { sharedApiServer, startKubeProgram, type LocalApiServer } from "./local-api-server.ts";
-import { singleController, type Flags } from "../control-plane.ts";
+import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import type { ControllerFlags } from "../control-plane.ts";
 
 /** A real control plane with fake kubelets: pods are ready once scheduled, and gone once deleted. */
-export interface LocalCluster {
+export interface LocalCluster extends Pick<LocalApiServer, "kubectl"> {
   readonly api: LocalApiServer;
   readonly client: Client;
-  /** Runs the real kubectl, and returns its output. */
-  kubectl(args: readonly string[], input?: unknown): Promise<string>;
   close(): Promise<void>;
 }
 
 /** The pod controllers, none of which needs node heartbeats. */
 const controllers = "deployment,replicaset,daemonset,disruption,endpointslice";
 
-interface Options {
+interface Options extends ControllerFlags {
   /** The caller closes it. By default, the shared one. */
   readonly api?: LocalApiServer;
-  readonly controllerManager?: Flags;
-  readonly scheduler?: Flags;
 }
 
 /** @param zones by node name */
@@ -30,11 +24,7 @@ export async function startLocalCluster(
   options: Options = {},
 ): Promise<LocalCluster> {
   const api = options.api ?? (await sharedApiServer());
-  const flags = { kubeconfig: api.kubeconfig, ...singleController };
-  const programs = await Promise.all([
-    startKubeProgram("kube-controller-manager", { ...flags, controllers, ...options.controllerManager }),
-    startKubeProgram("kube-scheduler", { ...flags, ...options.scheduler }),
-  ]);
+  api.startControllers({ ...options, controllerManager: { controllers, ...options.controllerManager } });
   // A long timeout, as the machine may be busy with other tests.
   const client = createClient({ server: api.url, token: api.adminToken, ca: api.ca, timeoutMs: 60_000 });
   for (const [name, zone] of Object.entries(zones)) {
@@ -55,27 +45,11 @@ export async function startLocalCluster(
   return {
     api,
     client,
-    async kubectl(args, input) {
-      const running = promisify(execFile)("kubectl", [
-        "--kubeconfig",
-        api.kubeconfig,
-        "--cache-dir",
-        `${api.kubeconfig}-cache`,
-        ...args,
-      ]);
-      running.child.stdin!.end(input === undefined ? "" : JSON.stringify(input));
-      try {
-        return (await running).stdout;
-      } catch (error) {
-        throw new Error([String(error), ...programs.map((program) => program.lastWords())].join("\n"), {
-          cause: error,
-        });
-      }
-    },
+    kubectl: (args, input) => api.kubectl(args, input),
     async close() {
       stopKubelets();
       client.close();
-      await Promise.all(programs.map((program) => program.close()));
+      await api.stopControllers();
     },
   };
 }

@@ -1,11 +1,10 @@
 // Real Karpenter with its kwok provider, beside a real control plane on loopback. kwok plays the kubelets.
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join, resolve } from "node:path";
-import { promisify } from "node:util";
 import { etcds } from "../../e2e/etcds.ts";
-import { startKubeProgram, startLocalApiServer, type LocalApiServer } from "../../e2e/local-api-server.ts";
+import { startLocalApiServer, type LocalApiServer } from "../../e2e/local-api-server.ts";
 import { settlesAt } from "../../eventually.ts";
 import { optIn } from "../../moto/account.ts";
 import type { Moto } from "../../moto/moto.ts";
@@ -13,7 +12,6 @@ import type { Raw } from "../../raw.ts";
 import { afterTest, put, tempFolder } from "../../scratch.ts";
 import { instanceType, startCloud, zoneIdKey, zoneIds } from "./cloud.ts";
 import { relayTo } from "./isolated.ts";
-import { singleController } from "../../control-plane.ts";
 
 export const poolPath = "/apis/karpenter.sh/v1/nodepools/default";
 export const bootMs = 5_000;
@@ -62,18 +60,7 @@ function web(replicas: number, spread: object | undefined): object {
   };
 }
 
-async function startControllers({ kubeconfig, port }: LocalApiServer, home: string): Promise<void> {
-  const flags = { kubeconfig, ...singleController };
-  for (const program of [
-    await startKubeProgram("kube-scheduler", flags),
-    await startKubeProgram("kube-controller-manager", {
-      ...flags,
-      controllers: "deployment,replicaset,podgc,horizontalpodautoscaling",
-      "horizontal-pod-autoscaler-sync-period": "5s",
-    }),
-  ])
-    afterTest(() => program.close());
-
+async function startKarpenter({ kubeconfig, port }: LocalApiServer, home: string): Promise<void> {
   const start = (...command: string[]): void => {
     const output = process.env["FIREDRILL_TEST_SHOW"] ? "inherit" : "ignore";
     const child = spawn("setpriv", ["--pdeathsig", "KILL", ...command], {
@@ -100,14 +87,9 @@ export async function startCluster(moto: Moto, replicas: number, spread?: Record
   const api = await startLocalApiServer(etcds.at(-1)!.program);
   afterTest(() => api.close());
   const access = ["--kubeconfig", api.kubeconfig, "--cache-dir", home];
-  const kubectl = async (...args: string[]) => (await promisify(execFile)("kubectl", [...access, ...args])).stdout;
+  const kubectl = (...args: string[]) => api.kubectl(args);
   const create = (...items: object[]) =>
-    kubectl(
-      "create",
-      "--validate=false",
-      "-f",
-      put(home, "list.json", JSON.stringify({ apiVersion: "v1", kind: "List", items })),
-    );
+    api.kubectl(["create", "--validate=false", "-f", "-"], { apiVersion: "v1", kind: "List", items });
   const get = (path: string): Promise<Raw> => api.call("GET", path);
   const readyPods = async (): Promise<number> =>
     (await get("/apis/apps/v1/namespaces/default/deployments/web")).status.readyReplicas ?? 0;
@@ -121,7 +103,13 @@ export async function startCluster(moto: Moto, replicas: number, spread?: Record
     const requirements = [{ key: zoneIdKey, operator: "In", values: zoneIds }];
     await api.call("PATCH", poolPath, { spec: { template: { spec: { requirements } } } });
   }
-  await startControllers(api, home);
+  api.startControllers({
+    controllerManager: {
+      controllers: "deployment,replicaset,podgc,horizontalpodautoscaling",
+      "horizontal-pod-autoscaler-sync-period": "5s",
+    },
+  });
+  await startKarpenter(api, home);
   await settlesAt(replicas, readyPods, 120_000);
   const clusterUid = (await get("/api/v1/namespaces/kube-system")).metadata.uid;
   const user = moto.newUser({

@@ -20,19 +20,19 @@ import {
   type ClusterNode,
 } from "./layout.ts";
 import type { Command } from "./processes.ts";
-import { asArguments, configureApiServer, singleController, type Flags } from "../../control-plane.ts";
+import { defineControlPlane } from "../../control-plane.ts";
 
 const etcd = "http://127.0.0.1:2379";
 
-const kubeconfigFlag = (name: string): string => `--kubeconfig=${inState(`${name}.kubeconfig`)}`;
+const kubeconfigOf = (name: string): string => inState(`${name}.kubeconfig`);
+const kubeconfigFlag = (name: string): string => `--kubeconfig=${kubeconfigOf(name)}`;
 
 /** Writes the credentials and the configuration files. */
 export async function configureMachines(): Promise<Machine[]> {
-  return [controlPlane(await writeCredentials()), ...nodes.map(worker)];
+  return [await controlPlane(), ...nodes.map(worker)];
 }
 
-/** @returns the API server's flags */
-async function writeCredentials(): Promise<Flags> {
+async function writeCredentials() {
   const certificates = await createClusterCertificates([
     controlPlaneAddress,
     apiServiceAddress,
@@ -51,47 +51,48 @@ async function writeCredentials(): Promise<Flags> {
     ...nodes.map(({ name }) => ({ file: name, user: `system:node:${name}`, group: "system:nodes" })),
   ].map((user) => ({ ...user, token: randomUUID() }));
   for (const { file, token } of users) put(inState(), `${file}.kubeconfig`, kubeconfigWith(token), 0o600);
-  return configureApiServer(inState(), {
+  return { tls: certificates, users };
+}
+
+async function controlPlane(): Promise<Machine> {
+  const { apiServer, controllers, signingKey } = defineControlPlane({
+    ...(await writeCredentials()),
+    folder: inState(),
     etcd: [etcd],
     address: controlPlaneAddress,
     port: apiPort,
     serviceRange,
-    tls: certificates,
-    users,
+    kubeconfigOf,
+    apiServer: {
+      "authorization-mode": "Node,RBAC",
+      "enable-admission-plugins": "NodeRestriction",
+      "allow-privileged": true,
+      // API aggregation, for metrics-server.
+      "proxy-client-cert-file": inState("front-proxy-cert.pem"),
+      "proxy-client-key-file": inState("front-proxy-key.pem"),
+      "requestheader-client-ca-file": inState("front-proxy-ca.pem"),
+      "requestheader-allowed-names": "kube-apiserver",
+      "requestheader-username-headers": "X-Remote-User",
+      "requestheader-group-headers": "X-Remote-Group",
+      "requestheader-extra-headers-prefix": "X-Remote-Extra-",
+    },
   });
-}
-
-function controlPlane(apiServer: Flags): Machine {
-  const single = [...asArguments(singleController), "--kube-api-qps=200", "--kube-api-burst=400"];
+  const rateLimit = { "kube-api-qps": 200, "kube-api-burst": 400 };
   const daemons: Command[] = [
     ["etcd", "--data-dir=/run/etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`],
-    [
-      "kube-apiserver",
-      ...asArguments(apiServer),
-      "--authorization-mode=Node,RBAC",
-      "--enable-admission-plugins=NodeRestriction",
-      "--allow-privileged",
-      // API aggregation, for metrics-server.
-      `--proxy-client-cert-file=${inState("front-proxy-cert.pem")}`,
-      `--proxy-client-key-file=${inState("front-proxy-key.pem")}`,
-      `--requestheader-client-ca-file=${inState("front-proxy-ca.pem")}`,
-      "--requestheader-allowed-names=kube-apiserver",
-      "--requestheader-username-headers=X-Remote-User",
-      "--requestheader-group-headers=X-Remote-Group",
-      "--requestheader-extra-headers-prefix=X-Remote-Extra-",
-    ],
-    [
-      "kube-controller-manager",
-      kubeconfigFlag("kube-controller-manager"),
-      ...single,
-      `--root-ca-file=${inState("ca.pem")}`,
-      `--service-account-private-key-file=${inState("service-accounts.pem")}`,
-      "--flex-volume-plugin-dir=/var/lib/volume-plugins",
-      // A busy machine must not look like lost nodes.
-      "--node-monitor-grace-period=3m",
-      "--horizontal-pod-autoscaler-sync-period=5s",
-    ],
-    ["kube-scheduler", kubeconfigFlag("kube-scheduler"), ...single],
+    apiServer,
+    ...controllers({
+      scheduler: rateLimit,
+      controllerManager: {
+        ...rateLimit,
+        "root-ca-file": inState("ca.pem"),
+        "service-account-private-key-file": signingKey,
+        "flex-volume-plugin-dir": "/var/lib/volume-plugins",
+        // A busy machine must not look like lost nodes.
+        "node-monitor-grace-period": "3m",
+        "horizontal-pod-autoscaler-sync-period": "5s",
+      },
+    }),
     // For webhooks and for clients `inside`. It needs the name of some node.
     kubeProxy(nodes[0]!),
     // Lets tests reach the API from outside the cluster's network, without a process for each request.
