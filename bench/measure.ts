@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { median } from "../runner/history/statistics.ts";
 import type { Figure } from "./figures.ts";
+import { eventually, patiently } from "../test/eventually.ts";
 
 export const root = join(import.meta.dirname, "..");
 export const main = join(root, "cli/main.js");
@@ -142,7 +143,10 @@ export async function probing(environment: object, probe: object, seconds: numbe
   const { child, ended } = start(process.execPath, [main, "run", ...drill, "--out", out, "--yes"], { codes: [0, 4] });
   const journals = (): string[] => globSync(join(out, "*/journal.ndjson"));
   const hasBegun = (): boolean => journals().some((path) => readFileSync(path, "utf8").includes('"observations"'));
-  while (!hasBegun() && child.exitCode === null) await Promise.race([sleep(200), ended]);
+  await Promise.race([
+    eventually("the first observations", () => hasBegun() || child.exitCode !== null, { ...patiently, everyMs: 200 }),
+    ended,
+  ]);
   await Promise.race([sleep(settleSeconds * 1e3), ended]);
   const [cost] = await Promise.all([costOf(child.pid!, seconds), ended]);
   return { ...cost, run: join(journals()[0]!, "..") };

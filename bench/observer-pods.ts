@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parse } from "yaml";
 import { printFigures, type Reference } from "./figures.ts";
 import { byTurns, costOf, drillIn, main, scratch, start } from "./measure.ts";
+import { eventually } from "../test/eventually.ts";
 
 /** With the lab, its network and the server, this fills two cores. */
 const rate = 20_000;
@@ -75,9 +76,11 @@ try {
     const { child, ended } = start(process.execPath, [main, "run", ...drill, "--yes"], { cwd: scratch, codes: [0, 4] });
     let said = "";
     child.stdout.on("data", (part: Buffer) => (said += part.toString()));
-    const reached = async (phase: string): Promise<void> => {
-      while (!said.includes(`phase: ${phase}`) && child.exitCode === null) await sleep(200);
-    };
+    const reached = (phase: string) =>
+      eventually(phase, () => said.includes(`phase: ${phase}`) || child.exitCode !== null, {
+        withinMs: 600_000,
+        everyMs: 200,
+      });
     await reached("baseline");
     const pids = running("/program/observer.cjs");
     // Linux gives each step of nice a quarter more: together, any number of them weigh as much as the server.

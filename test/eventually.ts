@@ -40,6 +40,12 @@ export async function eventually<T>(what: string, ask: Ask<T>, polling: Polling 
   }
 }
 
+/** `eventually`, for a suite whose timeouts all show the same state. */
+export const waiter =
+  (show: () => Promise<string>) =>
+  <T>(what: string, ask: Ask<T>): Promise<T> =>
+    eventually(what, ask, { ...patiently, everyMs: 100, show });
+
 /** Polls a state until it is the expected one, and fails with the difference if it isn't in time. */
 export async function settlesAt(expected: unknown, read: () => Promise<unknown>, withinMs = 20_000): Promise<void> {
   let actual: unknown;

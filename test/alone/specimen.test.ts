@@ -7,7 +7,7 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root } from "../e2e/firedrill.ts";
 import { runToVerdict } from "../e2e/run-to-verdict.ts";
 import { sharedSpecimenLab } from "../e2e/shared-lab.ts";
-import { waiter } from "../e2e/until.ts";
+import { waiter } from "../eventually.ts";
 
 const program = join(root, "test/e2e/ask-through-proxy.ts");
 

@@ -68,11 +68,15 @@ describe("alerts of a real Prometheus", function () {
 
   /** The wall times between which curl saw the first alert begin to fire. */
   async function witness(): Promise<[number, number]> {
-    for (let quietMs = 0; ; await realClock.sleep(100)) {
+    let quietMs = 0;
+    const isFiring = async (): Promise<boolean> => {
       const sentMs = realClock.wall();
-      if ((await curl("alerts")).includes('"firing"')) return [quietMs, realClock.wall()];
-      quietMs = sentMs;
-    }
+      const fires = (await curl("alerts")).includes('"firing"');
+      if (!fires) quietMs = sentMs;
+      return fires;
+    };
+    await eventually("an alert", isFiring, { ...patiently, everyMs: 100 });
+    return [quietMs, realClock.wall()];
   }
 
   it("measures the time that curl sees, and counts neither a pending alert nor one with other labels", async () => {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as wait } from "node:timers/promises";
 import diskFail from "../../runner/faults/machines/disk-fail/disk-fail.ts";
 import diskSlow from "../../runner/faults/machines/disk-slow/disk-slow.ts";
 import type { FaultPlan } from "../../runner/core/index.ts";
 import { DiskUser } from "./disk-user.ts";
 import { faultHere } from "./fault-here.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 /** Far longer than a real disk takes, however busy. */
 const delay = "2s";
@@ -53,7 +53,7 @@ describe("a disk that is slow or fails for one process", () => {
   it("is observed while a call hangs, and ends at once if strace is killed, sparing the process", async () => {
     await slowDown({ delay: "10m" });
     const answer = user.ask();
-    while (!(await slow.observe(plan!))[0]!.took) await Promise.race([wait(50), answer]);
+    await eventually("the hanging call", async () => (await slow.observe(plan!))[0]!.took, patiently);
     for (const tracer of user.tracers()) process.kill(tracer, "SIGKILL");
     await answer;
     assert.deepEqual(user.tracers(), []);

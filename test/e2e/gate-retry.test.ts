@@ -7,7 +7,7 @@ import { put, tempFolder, textAt } from "../scratch.ts";
 import { expectAnswer } from "./in-process.ts";
 import { pauseProcess } from "./local-etcd.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
-import { waiter } from "./until.ts";
+import { eventually, patiently } from "../eventually.ts";
 
 describe("a gate whose run is stopped for four seconds", () => {
   let service: SmallService;
@@ -33,7 +33,7 @@ describe("a gate whose run is stopped for four seconds", () => {
       ["gate", "short.yaml", "--env", "env.json", "--yes", "--junit", "junit.xml"],
       github,
     );
-    await waiter(async () => "")("the fault", () => existsSync(join(folder, "on")));
+    await eventually("the fault", () => existsSync(join(folder, "on")), patiently);
     const pid = Number(textAt(`/proc/${child.pid}/task/${child.pid}/children`));
     assert.ok(pid > 1);
     await pauseProcess(pid);

@@ -1,4 +1,5 @@
-import { labReset } from "../../lab/index.ts";
+import { labReset, labStatus, type LabStatus } from "../../lab/index.ts";
+import { waiter } from "../eventually.ts";
 import { expectExit, firedrill } from "./firedrill.ts";
 import { newerNats } from "./newer-nats.ts";
 
@@ -25,6 +26,17 @@ export const sharedKubernetesLab = (): Promise<string> => only(withKubernetes);
 export const sharedSpecimenLab = (): Promise<string> => only(withSpecimen);
 
 export const sharedEventsLab = (): Promise<string> => only(withEvents);
+
+/** @returns the first lab status that matches */
+export const untilStatus = (
+  lab: string,
+  what: string,
+  holds: (status: LabStatus) => boolean | Promise<boolean>,
+): Promise<LabStatus> =>
+  waiter(async () => JSON.stringify((await labStatus(lab)).members))(what, async () => {
+    const status = await labStatus(lab);
+    return (await holds(status)) && status;
+  });
 
 /** For a test that has a lab of its own. */
 export const noSharedLab = (): Promise<unknown> => Promise.all(all.map(down));

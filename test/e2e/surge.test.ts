@@ -6,7 +6,7 @@ import { pathWithTools } from "../toolsets.ts";
 import { expectEnded } from "./firedrill.ts";
 import { retryAfterStall } from "./retry.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
-import { waiter } from "./until.ts";
+import { waiter } from "../eventually.ts";
 
 describe("a surge, as its server sees it,", function () {
   this.timeout("2m");

@@ -6,8 +6,8 @@ import { expectExit, main, type Ended } from "../e2e/firedrill.ts";
 import { quorumToLose } from "../e2e/quorum-to-lose.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
-import { waiter } from "../e2e/until.ts";
 import { tempFolder, put } from "../scratch.ts";
+import { waiter } from "../eventually.ts";
 
 type Kubernetes = NonNullable<LabStatus["kubernetes"]>;
 

@@ -7,10 +7,10 @@ import { isAlive } from "../../lab/procfs.ts";
 import { expectExit, firedrill } from "../e2e/firedrill.ts";
 import { noSharedLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
-import { waiter } from "../e2e/until.ts";
 import { tempFolder, textAt } from "../scratch.ts";
 import { noteUntested } from "../notes.ts";
 import { writableTrees } from "./writable-cgroups.ts";
+import { waiter } from "../eventually.ts";
 
 const lab = `limits-${process.pid}`;
 

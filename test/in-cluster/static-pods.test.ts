@@ -8,8 +8,8 @@ import { labEnvironmentFile, labStatus } from "../../lab/index.ts";
 import { expectExit, main, RunsFolder, type Ended } from "../e2e/firedrill.ts";
 import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
-import { waiter } from "../e2e/until.ts";
 import { put } from "../scratch.ts";
+import { waiter } from "../eventually.ts";
 
 const manifests = "/var/lib/kubelet/manifests";
 

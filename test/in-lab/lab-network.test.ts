@@ -3,9 +3,8 @@ import { labNormalForm, labStatus, type LabStatus } from "../../lab/index.ts";
 import { zones } from "../../lab/names.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { addressesOf, canConnect, connect, harnessOf, machineAt, type Place, type Wire } from "../e2e/lab-wires.ts";
-import { sharedLab } from "../e2e/shared-lab.ts";
+import { sharedLab, untilStatus } from "../e2e/shared-lab.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
-import { untilStatus } from "../e2e/until.ts";
 import { eventually, patiently } from "../eventually.ts";
 
 const dns = "10.200.0.2";

@@ -3,8 +3,7 @@ import { labList, labSabotage, labStatus, type LabStatus } from "../../lab/index
 import { familyOf, readProc } from "../../lab/procfs.ts";
 import { expectExit, firedrill, main } from "../e2e/firedrill.ts";
 import { expectInside } from "../e2e/inside-lab.ts";
-import { sharedLab } from "../e2e/shared-lab.ts";
-import { untilStatus } from "../e2e/until.ts";
+import { sharedLab, untilStatus } from "../e2e/shared-lab.ts";
 
 describe("the lab", () => {
   let lab: string;
