@@ -2,7 +2,7 @@
  * `forecast cost`: the cost of a forecast of 10,000 pods on 500 nodes, including the smallest failures. `forecast
  * calibration`: how often forecasts are right, on simulated platforms with random weaknesses. `forecast labs 10`: the
  * same ten times in a real lab. `forecast plan`: the cost of a plan that changes 5,000 resources. `forecast
- * manifests`: that of 29 MB of manifests on each side.
+ * manifests`: that of large releases.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

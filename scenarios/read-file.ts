@@ -21,7 +21,7 @@ const chunkBytes = 64 * 1024;
  *
  * @throws FileRefused
  */
-export async function readWhole(path: string, limitBytes: number): Promise<Buffer> {
+export async function* readChunks(path: string): AsyncGenerator<Buffer> {
   let file: FileHandle;
   try {
     // Without the flag, opening a named pipe blocks until there is a writer.
@@ -34,21 +34,31 @@ export async function readWhole(path: string, limitBytes: number): Promise<Buffe
     if (stat.isDirectory()) throw new FileRefused("is a folder; give a file");
     if (!stat.isFile()) throw new FileRefused("is a pipe or a device; give a file");
     // Don't trust the reported size: files in /proc report zero, and a log may grow while it is read.
-    const chunks: Buffer[] = [];
-    let length = 0;
     for (;;) {
-      const wanted = Math.max(chunkBytes, Math.min(stat.size, limitBytes) - length);
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted), 0, wanted, length);
-      length += bytesRead;
-      if (length > limitBytes) throw new FileRefused(`has more than ${limitBytes} bytes; give a smaller one`);
-      if (bytesRead === 0) return chunks.length === 1 && length >= chunkBytes ? chunks[0]! : Buffer.concat(chunks);
-      chunks.push(buffer.subarray(0, bytesRead));
+      const { bytesRead, buffer } = await file.read(Buffer.alloc(chunkBytes));
+      if (bytesRead === 0) return;
+      yield buffer.subarray(0, bytesRead);
     }
   } catch (error) {
     throw error instanceof FileRefused ? error : unreadable(error);
   } finally {
     await file.close();
   }
+}
+
+/**
+ * {@link readChunks} in one piece.
+ * @throws FileRefused
+ */
+export async function readWhole(path: string, limitBytes: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of readChunks(path)) {
+    sizeBytes += chunk.length;
+    if (sizeBytes > limitBytes) throw new FileRefused(`has more than ${limitBytes} bytes; give a smaller one`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 /**

@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 import { z } from "zod";
 import type { Change, Overlay, Source } from "../../runner/forecast/index.ts";
 import { textOrEmpty } from "../../scenarios/read-file.ts";
-import { standardInput } from "../platform/read-change.ts";
+import { standardInput } from "../platform/change-input.ts";
 
 type Locations = Map<string, { readonly file: string; readonly line: number }>;
 

@@ -1,20 +1,25 @@
-import { createReadStream, existsSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { buffer } from "node:stream/consumers";
-import { ExpectedError } from "../../runner/core/index.ts";
-import { recognize, type Change } from "../../runner/forecast/index.ts";
-import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
+import { ExpectedError, listed } from "../../runner/core/index.ts";
+import { mayBePlan, readInput, type Change } from "../../runner/forecast/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { isFolder } from "../terminal/arguments.ts";
+import { chunksOf, nameOf, producers, sizeOf } from "./change-input.ts";
 
 const mebibyte = 2 ** 20;
 /** For all input of one option. Just below the longest string that Node can hold. */
 const maxBytes = 500 * mebibyte;
 /** For the manifests among it, as YAML is far slower to parse than a plan's JSON. */
 const maxManifestBytes = 50 * mebibyte;
-const headBytes = 256;
-const producers = "tofu show -json plan.out, helm template or kubectl kustomize";
-export const standardInput = "standard input";
+
+const remedies = {
+  "--change": `give the output of ${producers}`,
+  "--previous": "give the old manifests, or omit --previous for a first install",
+};
+type Option = keyof typeof remedies;
+
+/** The files of each path that was given. */
+type Listing = ReadonlyMap<string, readonly string[]>;
 
 /**
  * Reads what `--change` and `--previous` name: files, folders, pipes, or `-`.
@@ -23,51 +28,73 @@ export const standardInput = "standard input";
 export async function readChange(paths: readonly string[], previousPaths: readonly string[] = []): Promise<Change> {
   if ([...paths, ...previousPaths].filter((path) => path === "-").length > 1)
     throw new ExpectedError("standard input can only be read once; save the other input in a file");
-  const change = await readAll("--change", paths, `give the output of ${producers}`);
+  const [listing, previousListing] = [await list("--change", paths), await list("--previous", previousPaths)];
+  const change = await readAll("--change", listing);
   if (previousPaths.length === 0) return change;
-  const previous = await readAll(
-    "--previous",
-    previousPaths,
-    "give the old manifests, or omit --previous for a first install",
-  );
+  const previous = await readAll("--previous", previousListing);
   if (previous.plans.length > 0 || change.manifests.length === 0)
     throw new ExpectedError("--previous is only for manifests; a plan already says what it removes");
   return { ...change, previous: previous.manifests };
 }
 
-async function readAll(option: string, paths: readonly string[], remedy: string): Promise<Change> {
-  if (paths.includes("")) throw new ExpectedError(`a file name is empty; ${remedy}`);
-  const listed = new Map(paths.map((path) => [path, isFolder(path) ? filesIn(path) : [path]]));
-  const files = new Map([...listed.values()].flat().map((file) => [nameOf(file), file]));
-  checkSize(
-    option,
-    [...files.values()].reduce((sum, file) => sum + sizeOf(file), 0),
-    0,
-  );
-  const inputs = new Map<string, NonNullable<ReturnType<typeof recognize>>>();
+/** A file may also be in a folder that was given. */
+const distinctFiles = (listing: Listing): string[] => [
+  ...new Map([...listing.values()].flat().map((file) => [nameOf(file), file])).values(),
+];
+
+/** Refuses files that are too large before any is parsed. */
+async function list(option: Option, paths: readonly string[]): Promise<Listing> {
+  if (paths.includes("")) throw new ExpectedError(`a file name is empty; ${remedies[option]}`);
+  const listing = new Map(paths.map((path) => [path, isFolder(path) ? filesIn(path) : [path]]));
   let [totalBytes, manifestBytes] = [0, 0];
-  for (const [name, file] of files) {
-    const bytes = await bytesOf(file, (sizeBytes, head) =>
-      checkSize(
-        option,
-        totalBytes + sizeBytes,
-        manifestBytes + (option === "--change" && mayBePlan(head) ? 0 : sizeBytes),
-      ),
-    );
-    const input = recognize(name, bytes);
-    if (input) inputs.set(name, input);
-    totalBytes += bytes.length;
-    if (input && "text" in input) manifestBytes += bytes.length;
+  for (const file of distinctFiles(listing)) {
+    const sizeBytes = sizeOf(file);
+    totalBytes += sizeBytes;
+    if (sizeBytes > 0 && (option === "--previous" || !(await startsLikePlan(file)))) manifestBytes += sizeBytes;
     checkSize(option, totalBytes, manifestBytes);
   }
-  for (const [path, own] of listed)
-    if (!own.some((file) => inputs.has(nameOf(file))))
-      throw new ExpectedError(`${nameOf(path)} is empty, so the command that makes it may have failed; ${remedy}`);
-  const all = [...inputs.values()];
-  return { plans: all.filter((one) => "plan" in one), manifests: all.filter((one) => "text" in one) };
+  return listing;
 }
 
-function checkSize(option: string, totalBytes: number, manifestBytes: number): void {
+async function startsLikePlan(file: string): Promise<boolean> {
+  for await (const head of chunksOf(file)) return mayBePlan(head);
+  return false;
+}
+
+async function readAll(option: Option, listing: Listing): Promise<Change> {
+  // The size of a pipe only shows as it is read.
+  let [totalBytes, manifestBytes] = [0, 0];
+  async function* counted(file: string): AsyncGenerator<Buffer> {
+    for await (const chunk of chunksOf(file)) {
+      totalBytes += chunk.length;
+      checkSize(option, totalBytes, manifestBytes);
+      yield chunk;
+    }
+  }
+  function countManifests(sizeBytes: number): void {
+    manifestBytes += sizeBytes;
+    checkSize(option, totalBytes, manifestBytes);
+  }
+
+  const inputs = new Map<string, Change>();
+  for (const file of distinctFiles(listing)) {
+    const chunks = counted(file);
+    const input = await readInput(nameOf(file), chunks, countManifests).finally(() => chunks.return(undefined));
+    if (input) inputs.set(nameOf(file), input);
+  }
+  for (const [path, own] of listing)
+    if (!own.some((file) => inputs.has(nameOf(file))))
+      throw new ExpectedError(
+        `${nameOf(path)} is empty, so the command that makes it may have failed; ${remedies[option]}`,
+      );
+  const manifests = [...inputs.values()].flatMap((input) => input.manifests);
+  const manifestFiles = [...inputs].flatMap(([name, { plans }]) => (plans.length > 0 ? [] : name));
+  if (manifests.length === 0 && manifestFiles.length > 0)
+    throw new ExpectedError(`there are no Kubernetes objects in ${listed(manifestFiles, 3)}; ${remedies[option]}`);
+  return { plans: [...inputs.values()].flatMap((input) => input.plans), manifests };
+}
+
+function checkSize(option: Option, totalBytes: number, manifestBytes: number): void {
   if (totalBytes > maxBytes)
     throw new ExpectedError(
       `${option} has more than ${maxBytes / mebibyte} MiB in all; give one plan or release at a time`,
@@ -77,16 +104,6 @@ function checkSize(option: string, totalBytes: number, manifestBytes: number): v
       `${option} has more than ${maxManifestBytes / mebibyte} MiB of manifests; give one release or namespace at a time`,
     );
 }
-
-/** By its first bytes, in UTF-8 or UTF-16. */
-function mayBePlan(head: Buffer): boolean {
-  return /^[^!-~]*(?:\{|\[command\])|"format_version"/.test(head.toString("latin1").replaceAll("\0", ""));
-}
-
-/** Zero for a pipe, and for a file that is missing. */
-const sizeOf = (path: string): number => (path !== "-" && existsSync(path) ? statSync(path).size : 0);
-
-const nameOf = (path: string): string => (path === "-" ? standardInput : join(path));
 
 /** Terraform source is included so that it is refused: leaving it out would pass over a part of the change. */
 function filesIn(folder: string, visited = new Set<string>()): string[] {
@@ -104,36 +121,4 @@ function filesIn(folder: string, visited = new Set<string>()): string[] {
     .flatMap((path) =>
       isFolder(path) ? filesIn(path, visited) : /\.(ya?ml|json|tf|tofu|tfplan)$/i.test(path) ? [path] : [],
     );
-}
-
-/** Throws if an input that starts with `head` may not be this large. */
-type SizeCheck = (sizeBytes: number, head: Buffer) => void;
-
-async function bytesOf(path: string, check: SizeCheck): Promise<Buffer> {
-  if (path === "-" && process.stdin.isTTY)
-    throw new ExpectedError(`- reads standard input, which is a terminal; pipe in the output of ${producers}`);
-  try {
-    if (path === "-") return await readStream(process.stdin, check);
-    // As in --previous <(helm get manifest shop).
-    if (/^\/(dev|proc)\//.test(path) && existsSync(path) && statSync(path).isFIFO())
-      return await readStream(createReadStream(path), check);
-    if (sizeOf(path) > maxManifestBytes)
-      check(sizeOf(path), await buffer(createReadStream(path, { end: headBytes - 1 })));
-    return await readWhole(path, maxBytes);
-  } catch (error) {
-    if (error instanceof FileRefused)
-      throw new ExpectedError(`${nameOf(path)} ${error.message}`, undefined, { cause: error });
-    throw error;
-  }
-}
-
-async function readStream(stream: AsyncIterable<Buffer>, check: SizeCheck): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of stream) {
-    sizeBytes += chunk.length;
-    chunks.push(chunk);
-    check(sizeBytes, Buffer.concat(chunks.slice(0, headBytes), headBytes));
-  }
-  return Buffer.concat(chunks);
 }

@@ -3,12 +3,13 @@
  * risks.
  */
 export { acceptedSchema, withAccepted, type Acceptance } from "./acceptance.ts";
-export { overlayChange, type Change, type ChangeFile } from "./change/change.ts";
+export { overlayChange, type Change } from "./change/change.ts";
 export { concernsOf, type Concern } from "./change/concerns.ts";
 export type { Cause, ChangeFinding } from "./change/finding.ts";
 export { changeExitCode, forecastChange, withAcceptedFindings, type ChangeForecast } from "./change/forecast-change.ts";
 export type { Overlay, Source } from "./change/overlay.ts";
-export { recognize } from "./change/recognize.ts";
+export { readInput } from "./change/read-input.ts";
+export { mayBePlan } from "./change/recognize.ts";
 export { mostImportant, type Claim, type ProvingRun } from "./claims.ts";
 export { compareForecasts, exitCodeOf, type Comparison } from "./compare.ts";
 export { lossOf, type Cell } from "./effect.ts";

@@ -6,6 +6,7 @@ import { settlesAt } from "../eventually.ts";
 import { worldFor } from "../world.ts";
 import { send } from "./kubernetes-request.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
+import { manifestsIn } from "../runner/forecast/change/sample.ts";
 
 /** A JSON merge patch, RFC 7386. */
 function merged(base: unknown, patch: unknown): unknown {
@@ -259,7 +260,7 @@ describe("the forecast of a change, beside a real control plane", function () {
   after(() => cluster.close());
 
   async function worseAfter({ body }: Live, patch: object): Promise<string> {
-    const files = (one: unknown) => [{ name: "shop.yaml", text: JSON.stringify(one) }];
+    const files = (one: unknown) => manifestsIn(JSON.stringify(one));
     const input = { plans: [], previous: files(body), manifests: files(merged(body, patch)) };
     const { worse } = forecastChange(snapshot, await overlayChange(snapshot, input, "shop")).change;
     return worse.map(({ id }) => id).join("\n");

@@ -20,6 +20,7 @@ import { objectsOf, yamlOf, type Release } from "./change/releases.ts";
 import { harmful, harmless, type Row } from "./change/rows.ts";
 import { kubectlCommand } from "./cluster/api.ts";
 import { api, clusterAdmin, createNamespace, kubectl, newUser, nodes, until, useCluster } from "./cluster/index.ts";
+import { manifestsIn } from "../runner/forecast/change/sample.ts";
 
 const rows = Object.entries({ ...harmless, ...harmful });
 type Stage = "old" | "new";
@@ -108,7 +109,7 @@ describe("the forecast of manifests, against applying them on real kubelets", fu
       return release ? objectsOf(name, namespace, release) : [];
     });
   const constant = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "settings" } };
-  const filesAt = (stage: Stage, some = rows) => [{ name: stage, text: yamlOf([constant, ...objectsAt(stage, some)]) }];
+  const yamlAt = (stage: Stage, some = rows) => yamlOf([constant, ...objectsAt(stage, some)]);
 
   before("apply all the old manifests, then all the new ones", async () => {
     const shop = await createNamespace("change");
@@ -120,7 +121,7 @@ describe("the forecast of manifests, against applying them on real kubelets", fu
     let stopWatching: (() => ReadonlySet<string>) | undefined;
     for (const stage of ["old", "new"] as const) {
       if (stage === "new") stopWatching = await watchGaps(namespace);
-      await shop.kubectl("apply", "--prune", "--all", ...pruned, "-f", user.write("all.yaml", filesAt(stage)[0]!.text));
+      await shop.kubectl("apply", "--prune", "--all", ...pruned, "-f", user.write("all.yaml", yamlAt(stage)));
       let waiting: string[] = [];
       await until(
         "the rollouts",
@@ -173,8 +174,8 @@ describe("the forecast of manifests, against applying them on real kubelets", fu
 
   for (const [name, row] of rows) {
     it(`agrees that ${name} is ${name in harmless ? "harmless" : "harmful"}`, () => {
-      const overlay = overlayManifests(snapshots.old, filesAt("new", [[name, row]]), {
-        previous: filesAt("old", [[name, row]]),
+      const overlay = overlayManifests(snapshots.old, manifestsIn(yamlAt("new", [[name, row]])), {
+        previous: manifestsIn(yamlAt("old", [[name, row]])),
         namespace,
       });
       assert.deepEqual(overlay.unknowns, []);
@@ -193,11 +194,9 @@ describe("the forecast of manifests, against applying them on real kubelets", fu
 
   it("finds no change in manifests that are applied already, without the old ones", () => {
     for (const stage of ["old", "new"] as const) {
-      const { after: _, ...found } = overlayManifests(
-        snapshots[stage],
-        [{ name: stage, text: yamlOf(objectsAt(stage)) }],
-        { namespace },
-      );
+      const { after: _, ...found } = overlayManifests(snapshots[stage], manifestsIn(yamlOf(objectsAt(stage))), {
+        namespace,
+      });
       assert.deepEqual(found, { edits: [], disruptions: [], unknowns: [], risks: [] });
     }
   });

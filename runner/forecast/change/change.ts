@@ -1,25 +1,21 @@
 import type { Snapshot } from "../snapshot.ts";
+import type { Manifest } from "./manifests/parse.ts";
 import type { Overlay, Unknown } from "./overlay.ts";
-
-export interface ChangeFile {
-  readonly name: string;
-  readonly text: string;
-}
 
 /** Everything that is applied together. */
 export interface Change {
   /** What `show -json` prints, parsed. */
   readonly plans: readonly { readonly name: string; readonly plan: unknown }[];
-  readonly manifests: readonly ChangeFile[];
+  readonly manifests: readonly Manifest[];
   /** The manifests before the change. */
-  readonly previous?: readonly ChangeFile[];
+  readonly previous?: readonly Manifest[];
 }
 
 /**
  * Lays the plans over a snapshot in order, then the manifests.
  *
  * @param namespace that of manifests that name none
- * @throws ExpectedError for a malformed plan or manifest
+ * @throws ExpectedError for a malformed plan, or ambiguous manifests
  */
 export async function overlayChange(
   snapshot: Snapshot,

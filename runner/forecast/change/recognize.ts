@@ -1,9 +1,8 @@
+/** Tells plans, manifests and what is given for them by mistake apart, by their content. */
 import { isAscii } from "node:buffer";
 import { stripVTControlCharacters } from "node:util";
 import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError } from "../../core/index.ts";
-import type { Change, ChangeFile } from "./change.ts";
-import { checkDocumentSizes } from "./manifests/documents.ts";
 
 const makePlan = "tofu plan -out plan.out && tofu show -json plan.out > plan.json (or the same with terraform)";
 
@@ -17,40 +16,52 @@ const mistakes: readonly [RegExp, string][] = [
   [/^(?:(?:resource|data|module|variable|provider|output) +"[^\n]*|(?:terraform|locals) *)\{/m, "Terraform source"],
 ];
 
+/** By its first bytes, in UTF-8 or UTF-16. Jsonnet renders manifests as JSON too, but with separators. */
+export function mayBePlan(head: Buffer): boolean {
+  const text = head.toString("latin1").replaceAll("\0", "");
+  return /^[^!-~]*(?:\{|\[command\])|\n\{"format_version":/.test(text) && !/^---/m.test(text);
+}
+
 /**
- * Tells a plan from manifests by its content.
- *
- * @returns undefined if it has nothing but comments and separators
- * @throws ExpectedError with the command that makes the right input. It never quotes the content, which may be secret.
+ * @returns undefined for what may be manifests
+ * @throws ExpectedError for any other JSON
  */
-export function recognize(name: string, bytes: Buffer): Change["plans"][number] | ChangeFile | undefined {
-  const text = decode(name, bytes);
+export function planIn(name: string, bytes: Buffer): object | undefined {
+  const decode = decoderFor(name, bytes);
+  // A plain copy is much quicker for a large plan.
+  const text = isAscii(bytes) ? bytes.toString("latin1") : decode(bytes) + decode();
   const json = jsonIn(text);
-  const value = json === undefined ? undefined : parsed(json);
-  if (value) return isPlan(name, value) ? { name, plan: value } : manifests(name, text);
-  if (!/^[^\S\n]*(?!---|\.\.\.)[^\s#]|^--- +[^\s#]/m.test(text)) return undefined;
+  if (json === undefined) return undefined;
+  const value = parsed(json);
+  if (value) return isPlan(name, value) ? value : undefined;
+  refuseMistakes(name, text);
+  if (/^---/m.test(json)) return undefined;
+  throw new ExpectedError(
+    `${name} is not one complete JSON document: it may be cut off, or mixed with other output. Write it again; for a plan: ${makePlan}`,
+  );
+}
+
+/** Whether it has nothing but comments and separators. */
+export const isBlank = (text: string): boolean => !/^[^\S\n]*(?!---|\.\.\.)[^\s#]|^---[ \t]+[^\s#]/m.test(text);
+
+/** @throws ExpectedError for text that is given in place of a plan */
+export function refuseMistakes(name: string, text: string): void {
   const plain = stripVTControlCharacters(text);
   const mistake = mistakes.find(([pattern]) => pattern.test(plain));
   if (mistake) throw notAPlan(name, mistake[1]);
-  // Jsonnet renders manifests as JSON documents with separators.
-  if (json !== undefined && !/^---/m.test(json))
-    throw new ExpectedError(
-      `${name} is not one complete JSON document: it may be cut off, or mixed with other output. Write it again; for a plan: ${makePlan}`,
-    );
-  return manifests(name, text.replaceAll(/\r(?!\n)/g, "\n"));
-}
-
-function manifests(name: string, text: string): ChangeFile {
-  checkDocumentSizes(name, text);
-  return { name, text };
 }
 
 function notAPlan(name: string, what: string): ExpectedError {
   return new ExpectedError(`${name} is ${what}; give a plan as JSON: ${makePlan}`);
 }
 
-function decode(name: string, bytes: Buffer): string {
-  const magic = bytes.toString("hex", 0, 4);
+/**
+ * Decodes an input that starts with `head`, chunk by chunk. Call it without one at the end.
+ *
+ * @throws ExpectedError if it is not text
+ */
+export function decoderFor(name: string, head: Buffer): (chunk?: Buffer) => string {
+  const magic = head.toString("hex", 0, 4);
   if (magic === "504b0304") {
     const file = name.includes(" ") ? "plan.out" : quoted(name);
     throw new ExpectedError(
@@ -61,15 +72,16 @@ function decode(name: string, bytes: Buffer): string {
     throw new ExpectedError(
       `${name} is compressed; unpack it with gunzip, or if it is a chart, render it with helm template`,
     );
-  // A plain copy, which is much quicker for a large plan.
-  if (isAscii(bytes)) return bytes.toString("latin1");
   // Windows PowerShell redirects output as UTF-16.
   const encoding = { fffe: "utf-16le", feff: "utf-16be" }[magic.slice(0, 4)] ?? "utf-8";
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch (error) {
-    throw new ExpectedError(`${name} is not UTF-8 text; save it as UTF-8`, undefined, { cause: error });
-  }
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  return (chunk) => {
+    try {
+      return decoder.decode(chunk, { stream: chunk !== undefined });
+    } catch (error) {
+      throw new ExpectedError(`${name} is not UTF-8 text; save it as UTF-8`, undefined, { cause: error });
+    }
+  };
 }
 
 /** The wrappers of setup-terraform and setup-opentofu print the command before its output, and workflow commands after. */

@@ -1,5 +1,4 @@
 import type { Change } from "./change.ts";
-import { parseManifests } from "./manifests/parse.ts";
 import {
   at,
   fieldsOf,
@@ -33,10 +32,12 @@ export type Touched = Scope & { readonly address: string };
  *
  * @returns undefined if it shows no difference, not even in version labels
  */
-export function touchedBy({ plans, manifests, previous }: Change): Touched[] | undefined {
-  const [next, old] = [manifests.length > 0 ? parseManifests(manifests) : [], previous ? parseManifests(previous) : []];
-  const touched = [...plans.flatMap(({ plan }) => touchedByPlan(fieldsOf(plan))), ...touchedObjects(old, next)];
-  return touched.length > 0 || (plans.length === 0 && hasNewVersion(old, next)) ? touched : undefined;
+export function touchedBy({ plans, manifests, previous = [] }: Change): Touched[] | undefined {
+  const touched = [
+    ...plans.flatMap(({ plan }) => touchedByPlan(fieldsOf(plan))),
+    ...touchedObjects(previous, manifests),
+  ];
+  return touched.length > 0 || (plans.length === 0 && hasNewVersion(previous, manifests)) ? touched : undefined;
 }
 
 function touchedByPlan(plan: Fields): Touched[] {

@@ -1,7 +1,7 @@
 /** Pairs the new manifests with the old ones, and leaves out what is the same in both. */
 import { ExpectedError, listed } from "../../../core/index.ts";
 import type { Digests } from "../../declared.ts";
-import { differing, ownAnnotations } from "../../reading/digests.ts";
+import { differing } from "../../reading/digests.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type { Source } from "../overlay.ts";
 import { digestOf } from "../scope.ts";
@@ -120,8 +120,8 @@ function byIdentity(manifests: readonly Manifest[], defaultNamespace: string): M
 export const versionLabels = { "helm.sh/chart": undefined, chart: undefined, "app.kubernetes.io/version": undefined };
 
 function compared({ metadata: { labels, annotations }, ...others }: ManifestObject): object {
-  const metadata = { labels: { ...labels, ...versionLabels }, annotations: ownAnnotations(annotations) };
-  return { ...others, metadata, status: undefined };
+  const metadata = { labels: { ...labels, ...versionLabels }, annotations: { ...annotations } };
+  return { ...others, metadata };
 }
 
 function differences(one: unknown, other: unknown, path: string): string[] {

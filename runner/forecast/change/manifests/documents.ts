@@ -10,19 +10,36 @@ export interface DocumentText {
   readonly linesBefore: number;
 }
 
-/** @throws ExpectedError for a document that is too large to parse */
-export function checkDocumentSizes(file: string, whole: string): void {
-  for (const { text, linesBefore } of documentsIn(whole))
-    if (Buffer.byteLength(text) > maxDocumentMiB * 2 ** 20) {
-      const problem = `this document is larger than ${maxDocumentMiB} MiB; give each object as a document of its own, with --- between them`;
-      throw new ExpectedError(`${file}:${linesBefore + 1}: ${otherOutputIn(text) ?? problem}`);
-    }
+/**
+ * The documents of a text that arrives in pieces. Only the unfinished one is kept.
+ *
+ * @throws ExpectedError for a document that is too large to parse
+ */
+export async function* documentsFrom(file: string, pieces: AsyncIterable<string>): AsyncGenerator<DocumentText> {
+  let rest: DocumentText = { text: "", linesBefore: 0 };
+  for await (const piece of pieces) {
+    // Parsers don't take a lone CR for a line break, so a comment would hide the next line.
+    const text = (rest.text + piece).replaceAll(/\r(?=[^\n])/g, "\n");
+    const end = text.lastIndexOf("\n") + 1;
+    const documents = [...documentsIn(text.slice(0, end), rest.linesBefore)];
+    const last = documents.pop()!;
+    rest = { ...last, text: last.text + text.slice(end) };
+    for (const document of [...documents, rest]) checkSize(file, document);
+    yield* documents;
+  }
+  yield* documentsIn(rest.text.replace(/\r$/, "\n"), rest.linesBefore);
+}
+
+function checkSize(file: string, { text, linesBefore }: DocumentText): void {
+  if (Buffer.byteLength(text) <= maxDocumentMiB * 2 ** 20) return;
+  const problem = `this document is larger than ${maxDocumentMiB} MiB; give each object as a document of its own, with --- between them`;
+  throw new ExpectedError(`${file}:${linesBefore + 1}: ${otherOutputIn(text) ?? problem}`);
 }
 
 /** YAML allows no `---` at the start of a line within a document, not even in a string. */
-export function* documentsIn(text: string): Generator<DocumentText> {
-  let [start, linesBefore, hasDirective] = [0, 0, false];
-  for (let at = 0, line = 0; at < text.length; at = text.indexOf("\n", at) + 1 || text.length, line += 1) {
+export function* documentsIn(text: string, firstLine = 0): Generator<DocumentText> {
+  let [start, linesBefore, hasDirective] = [0, firstLine, false];
+  for (let at = 0, line = firstLine; at < text.length; at = text.indexOf("\n", at) + 1 || text.length, line += 1) {
     hasDirective ||= text[at] === "%";
     if (!text.startsWith("---", at) || !" \t\r\n".includes(text.charAt(at + 3))) continue;
     // A directive such as %YAML has to stay with the document after it.

@@ -12,7 +12,7 @@ import { graphsOf } from "./links/graph.ts";
 import { checkLinks } from "./links/index.ts";
 import { isCosmetic } from "./metadata.ts";
 import { applyOther } from "./others.ts";
-import { parseManifests, type ManifestFile } from "./parse.ts";
+import type { Manifest } from "./parse.ts";
 import { applyAutoscaler } from "./replicas.ts";
 import { lostSafeguards } from "./safeguards.ts";
 import { applyService } from "./services.ts";
@@ -22,7 +22,7 @@ import { applyWorkload, enforceRange } from "./workloads.ts";
 
 export interface ManifestOptions {
   /** The manifests before the change. They show what is removed, and which objects of other kinds stay the same. */
-  readonly previous?: readonly ManifestFile[] | undefined;
+  readonly previous?: readonly Manifest[] | undefined;
   /** For objects that name none; by default the one in which objects of their names are. */
   readonly namespace?: string | undefined;
 }
@@ -40,14 +40,14 @@ const partOf: Readonly<Record<Category, Part>> = {
 /**
  * The platform once these manifests are applied. Pure.
  *
- * @throws ExpectedError if they are not rendered, complete manifests, or their namespace is ambiguous
+ * @throws ExpectedError if an object's definition or namespace is ambiguous
  */
 export function overlayManifests(
   snapshot: Snapshot,
-  files: readonly ManifestFile[],
+  next: readonly Manifest[],
   options: ManifestOptions = {},
 ): Overlay {
-  const [next, previous] = [parseManifests(files), options.previous ? parseManifests(options.previous) : []];
+  const { previous = [] } = options;
   const namespace = options.namespace ?? inferNamespace([...next, ...previous], snapshot);
   const all = changesBetween(previous, next, namespace);
   const objects = { previous: appliedObjects(previous, namespace), next: appliedObjects(next, namespace) };

@@ -1,14 +1,10 @@
 /** From text to objects. Errors name a line and a field but never quote the input, which may hold secrets. */
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments, visit, type Document, type Tags } from "yaml";
 import type { z } from "zod";
-import { ExpectedError, listed, type Labels } from "../../../core/index.ts";
-import { documentsIn, otherOutputIn, type DocumentText } from "./documents.ts";
+import { ExpectedError, type Labels } from "../../../core/index.ts";
+import { condense } from "./condense.ts";
+import { otherOutputIn, type DocumentText } from "./documents.ts";
 import { anyObject, placeholder, understood, type Category } from "./shapes.ts";
-
-export interface ManifestFile {
-  readonly name: string;
-  readonly text: string;
-}
 
 export interface ManifestObject {
   readonly apiVersion: string;
@@ -56,24 +52,7 @@ const dialect = {
 } as const;
 
 /** @throws ExpectedError for anything but rendered, complete manifests */
-export function parseManifests(files: readonly ManifestFile[]): Manifest[] {
-  const manifests = files.flatMap(({ name, text }) =>
-    Array.from(documentsIn(text), (one) => parseText(name, one)).flat(),
-  );
-  if (manifests.length > 0) return manifests;
-  const where =
-    files.length === 0
-      ? "the input"
-      : listed(
-          files.map(({ name }) => name),
-          3,
-        );
-  throw new ExpectedError(
-    `there are no Kubernetes objects in ${where}; check that the command that renders them succeeds: ${helm}`,
-  );
-}
-
-function parseText(file: string, { text, linesBefore }: DocumentText): Manifest[] {
+export function parseDocument(file: string, { text, linesBefore }: DocumentText): Manifest[] {
   const lineCounter = new LineCounter();
   const lineAt = (offset: number): number => linesBefore + lineCounter.linePos(offset).line;
   const documents = parseAllDocuments(text, { ...dialect, lineCounter });
@@ -94,7 +73,8 @@ function parseText(file: string, { text, linesBefore }: DocumentText): Manifest[
     const repeated = repeatedKindIn(document);
     if (repeated !== undefined)
       refuse(lineAt(repeated), "two objects run into each other; put a line with --- between them");
-    const template = /^# Source: (\S+)/m.exec(own)?.[1];
+    // A copy, as a part of a string keeps the whole alive.
+    const template = structuredClone(/^# Source: (\S+)/m.exec(own)?.[1]);
     const objectsIn = (value: unknown, lines: Lines): Manifest[] => {
       if (Array.isArray(value)) return value.flatMap((item, at) => objectsIn(item, linesAt(lines, String(at))));
       const top = (isRecord(value) ? value : {}) as Partial<ManifestObject> & { items?: unknown };
@@ -107,7 +87,8 @@ function parseText(file: string, { text, linesBefore }: DocumentText): Manifest[
       const [category, shape] = understood.get(`${top.apiVersion} ${top.kind}`) ?? [];
       const [issue] = [anyObject, shape].flatMap((one) => one?.safeParse(value).error?.issues ?? []);
       if (issue) refuse(linesAt(lines, issue.path.join("."))[0], problemOf(issue, value));
-      return [{ object: value as ManifestObject, category, file, template, lineOf: lineFinder(JSON.stringify(lines)) }];
+      const object = condense(value as ManifestObject, category);
+      return [{ object, category, file, template, lineOf: lineFinder(JSON.stringify(lines)) }];
     };
     return objectsIn(
       valueOf(document, () =>
@@ -131,10 +112,7 @@ function valueOf(document: Document, onError: () => never): unknown {
   }
 }
 
-/**
- * Templates often leave a key without a value, which is the same as omitting it. The copy through JSON is also compact:
- * the library builds a quoted string by the character, which V8 keeps as a chain of as many objects.
- */
+/** Templates often leave a key without a value, which is the same as omitting it. */
 function withoutNulls(value: unknown): unknown {
   return value === null ? null : JSON.parse(JSON.stringify(value, (_, own: unknown) => own ?? undefined));
 }

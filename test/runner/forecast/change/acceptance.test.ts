@@ -9,6 +9,7 @@ import {
   type Change,
 } from "../../../../runner/forecast/index.ts";
 import { changed, planOf, platform } from "../terraform/plans.ts";
+import { manifestsIn } from "./sample.ts";
 
 const today = "2027-01-01";
 const entriesOf = (ids: string[]) => ids.map((risk) => ({ risk, why: "intended", until: today }));
@@ -27,10 +28,9 @@ async function judged(given: Change) {
 const plan = (...changes: object[]) => judged({ plans: [{ name: "plan", plan: planOf(changes) }], manifests: [] });
 const listener = (port: number) => changed("aws_lb_listener", { port });
 const widgets = (sizes: Record<string, number>) =>
-  Object.entries(sizes).map(([name, size]) => ({
-    name,
-    text: JSON.stringify({ apiVersion: "example.test/v1", kind: "Widget", metadata: { name }, spec: { size } }),
-  }));
+  Object.entries(sizes).flatMap(([name, size]) =>
+    manifestsIn(JSON.stringify({ apiVersion: "example.test/v1", kind: "Widget", metadata: { name }, spec: { size } })),
+  );
 const manifests = (sizes: Record<string, number>) =>
   judged({ plans: [], previous: widgets({ a: 1, b: 1 }), manifests: widgets(sizes) });
 

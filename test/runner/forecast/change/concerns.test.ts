@@ -3,7 +3,7 @@ import { chooseDrill } from "../../../../cli/drills/drill.ts";
 import { concernsOf, type Change } from "../../../../runner/forecast/index.ts";
 import { loadKinds } from "../../../../runner/kinds/index.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
-import { deployment, planOf } from "./sample.ts";
+import { deployment, manifestsIn, planOf } from "./sample.ts";
 
 const workload = (name: string, namespace = "bank"): string[] => [
   `namespace=${namespace}`,
@@ -22,8 +22,8 @@ const suite = {
 const all = Object.keys(suite).join(" ");
 const manifests = (text: string, old?: string): Change => ({
   plans: [],
-  manifests: [{ name: "new", text }],
-  ...(old && { previous: [{ name: "old", text: old }] }),
+  manifests: manifestsIn(text),
+  ...(old && { previous: manifestsIn(old) }),
 });
 const plan = (...input: Parameters<typeof planOf>): Change => ({
   plans: [{ name: "plan", plan: planOf(...input) }],

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { symlinkSync, truncateSync } from "node:fs";
+import { Readable } from "node:stream";
 import { inspect } from "node:util";
+import fc from "fast-check";
 import { readChange } from "../../../../cli/platform/read-change.ts";
-import { parseManifests } from "../../../../runner/forecast/change/manifests/parse.ts";
+import { documentsFrom, documentsIn } from "../../../../runner/forecast/change/manifests/documents.ts";
+import { readInput } from "../../../../runner/forecast/index.ts";
 import { put, tempFolder } from "../../../scratch.ts";
 import { deployment, planOf } from "./sample.ts";
 
@@ -59,7 +62,7 @@ describe("the input of --change", () => {
   ] as const) {
     it(`is refused with the way to get it alone if it has ${what}`, async () => {
       await assert.rejects(
-        async () => parseManifests((await read(content)).manifests),
+        read(content),
         (error: Error) => advice.test(error.message) && !inspect(error).includes("hunter2"),
       );
     });
@@ -87,25 +90,84 @@ describe("the input of --change", () => {
   it("is refused if standard input never ends @linux", () => {
     const { status, stderr } = spawnSync("sh", [
       "-c",
-      'yes "a: b" | "$0" cli/main.js forecast --change -',
+      'yes -- "$1" | "$0" cli/main.js forecast --change -',
       process.execPath,
+      `---\n${"#".repeat(1_000)}`,
     ]);
     assert.match(String(stderr), /more than 50 MiB of manifests/);
     assert.equal(status, 2);
   }).timeout(120_000);
 
-  it("keeps its line numbers across separators, directives and lists", () => {
+  it("keeps its line numbers across separators, directives and lists", async () => {
     const list = "--- # a list\nkind: List\nitems:\n- apiVersion: v1\n  kind: Secret\n  metadata: { name: a }\n";
     const text = `%YAML 1.1\n${web}note: |\n  ---\n...\n%YAML 1.1\n${web.replaceAll("\n", "\r\n")}---\n${list}`;
     assert.deepEqual(
-      parseManifests([{ name: "a", text }]).map((one) => one.lineOf("metadata.name")),
+      (await read(text)).manifests.map((one) => one.lineOf("metadata.name")),
       text.split("\n").flatMap((line, index) => (line.includes("metadata: { name") ? [index + 1] : [])),
     );
   });
 
   it("can be manifests as several JSON documents", async () => {
-    assert.equal((await read('{"kind":"Service"}\n---\n{"kind":"Service"}\n')).manifests.length, 1);
+    const one = '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"}}';
+    assert.equal((await read(`${one}\n---\n${one}\n`)).manifests.length, 2);
   });
+
+  it("is refused if it has only an empty list", async () => {
+    await assert.rejects(read("kind: List\nitems: []\n"), /no Kubernetes objects in .*input.*helm template/);
+  });
+
+  it("has the same documents wherever its chunks end", async () => {
+    const piece = fc.constantFrom("-", "--", "---", "\n", "\n---", "\r", " ", "a: b", "%YAML 1.1");
+    await fc.assert(
+      fc.asyncProperty(fc.array(piece, { maxLength: 40, size: "max" }), async (pieces) => {
+        const found = await Array.fromAsync(documentsFrom("a", Readable.from(pieces)));
+        const expected = [...documentsIn(pieces.join("").replaceAll(/\r(?!\n)/g, "\n"))];
+        assert.deepEqual(
+          found.filter(({ text }) => text),
+          expected.filter(({ text }) => text),
+        );
+      }),
+      { numRuns: 500 },
+    );
+  });
+
+  for (const encoding of ["utf8", "utf16le"] as const)
+    it(`can have characters that span two chunks, in ${encoding}`, async () => {
+      const { manifests } = await read(Buffer.from(`\ufeff${web}# ${"€😀".repeat(50_000)}\n${web}`, encoding));
+      assert.deepEqual(
+        manifests.map((one) => one.lineOf("kind")),
+        [3, 16],
+      );
+    });
+
+  it("is parsed before all of it has arrived", async () => {
+    async function* chunks(): AsyncGenerator<Buffer> {
+      yield Buffer.from(`replicas: 2\n${web.repeat(300)}`);
+      assert.fail("it was read on");
+    }
+    await assert.rejects(
+      readInput("a", chunks(), () => {}),
+      /a:1: this is not a Kubernetes object/,
+    );
+  });
+
+  for (const [apiVersion, kind, field] of [
+    ["v1", "ConfigMap", "data: { dashboard.json: TEXT }"],
+    ["v1", "Secret", "stringData: { tls.key: TEXT }"],
+    ["apiextensions.k8s.io/v1", "CustomResourceDefinition", "spec: { versions: [{ description: TEXT }] }"],
+    ["example.test/v1", "Widget", "spec: { script: TEXTTEXTTEXT }"],
+  ] as const)
+    it(`keeps only a digest of the contents of a ${kind}`, async () => {
+      const [one, same, other] = await Promise.all(
+        ["a", "a", "b"].map(async (end) => {
+          const text = `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata: { name: a }\nstatus: TEXT\n${field}`;
+          return JSON.stringify((await read(text.replaceAll("TEXT", "hunter2".repeat(30) + end))).manifests[0]!.object);
+        }),
+      );
+      assert.doesNotMatch(one!, /hunter2/);
+      assert.equal(one, same);
+      assert.notEqual(one, other);
+    });
 
   it("can be a folder of manifests, but not a chart, or one with Terraform source", async () => {
     const folder = tempFolder();
@@ -113,7 +175,7 @@ describe("the input of --change", () => {
     symlinkSync(folder, `${folder}/b/loop`);
     for (const other of ["README.md", "disabled.yaml"]) put(folder, other, "# Nothing");
     assert.deepEqual(
-      (await readChange([folder, files[0]!])).manifests.map(({ name }) => name),
+      (await readChange([folder, files[0]!])).manifests.map(({ file }) => file),
       files,
     );
     put(folder, "main.tf", "terraform {\n}");

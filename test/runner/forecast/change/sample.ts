@@ -1,3 +1,9 @@
+import { documentsIn } from "../../../../runner/forecast/change/manifests/documents.ts";
+import { parseDocument, type Manifest } from "../../../../runner/forecast/change/manifests/parse.ts";
+
+export const manifestsIn = (text: string, file = "all.yaml"): Manifest[] =>
+  [...documentsIn(text)].flatMap((document) => parseDocument(file, document));
+
 export function deployment(name: string, replicas: number, namespace = "bank"): string {
   return `---
 apiVersion: apps/v1

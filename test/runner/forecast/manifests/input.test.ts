@@ -4,7 +4,8 @@ import { ExpectedError } from "../../../../runner/core/index.ts";
 import { overlayManifests } from "../../../../runner/forecast/change/manifests/index.ts";
 import type { Snapshot } from "../../../../runner/forecast/index.ts";
 import { newImage, objectsOf } from "../../../kubelets/change/releases.ts";
-import { filesOf, objectionsTo, snapshotOf, textOf } from "./shop.ts";
+import { objectionsTo, snapshotOf, textOf } from "./shop.ts";
+import { manifestsIn } from "../change/sample.ts";
 
 const secret = "hunter2";
 const object = (kind: string, fields: object = {}, metadata: object = {}) => ({
@@ -20,7 +21,9 @@ describe("manifests as the input of a forecast", () => {
     snapshot = await snapshotOf();
   });
   const overlayOf = (text: string, previous?: string) =>
-    overlayManifests(snapshot, filesOf(text), { previous: previous === undefined ? undefined : filesOf(previous) });
+    overlayManifests(snapshot, manifestsIn(text), {
+      previous: previous === undefined ? undefined : manifestsIn(previous),
+    });
 
   const items = objectsOf("web", "shop", { replicas: 1 });
   const forms = {
@@ -65,10 +68,6 @@ describe("manifests as the input of a forecast", () => {
       /spec.selector is missing.*kubectl kustomize/,
     ],
     "a variable": [textOf().replace("replicas: 2", "replicas: ${COUNT}"), /^all.yaml:7: spec.replicas .*envsubst/],
-    "only comments": [
-      "---\n# Source: web/templates/all.yaml\n---\n",
-      /no Kubernetes objects in all.yaml.*helm template/,
-    ],
     "a wrong unit": [
       textOf({ container: { resources: { requests: { memory: "2GB" } } } }),
       /memory is not valid: expected a quantity/,
@@ -143,14 +142,14 @@ describe("manifests as the input of a forecast", () => {
   });
 
   it("doesn't take a chart that was rendered for the default namespace for a new one", () => {
-    const { unknowns } = overlayManifests(snapshot, filesOf(textOf()), { namespace: "default" });
+    const { unknowns } = overlayManifests(snapshot, manifestsIn(textOf()), { namespace: "default" });
     assert.match(unknowns[0]!.detail!, /there is one in shop/);
   });
 
   it("asks for the namespace if several would fit", () => {
     const workloads = [...snapshot.workloads, { ...snapshot.workloads[0]!, namespace: "staging" }];
     assert.throws(
-      () => overlayManifests({ ...snapshot, workloads }, filesOf(textOf())),
+      () => overlayManifests({ ...snapshot, workloads }, manifestsIn(textOf())),
       /shop, staging; choose one with --namespace/,
     );
   });

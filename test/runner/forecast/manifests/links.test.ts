@@ -3,7 +3,8 @@ import { forecastChange } from "../../../../runner/forecast/change/forecast-chan
 import { overlayManifests } from "../../../../runner/forecast/change/manifests/index.ts";
 import { newImage, objectsOf, requesting, yamlOf, type Release } from "../../../kubelets/change/releases.ts";
 import type { RawCluster } from "../raw-cluster.ts";
-import { filesOf, objectionsTo, snapshotOf, textOf } from "./shop.ts";
+import { objectionsTo, snapshotOf, textOf } from "./shop.ts";
+import { manifestsIn } from "../change/sample.ts";
 
 const object = (apiVersion: string, kind: string, name: string, fields: object = {}) => ({
   apiVersion,
@@ -156,8 +157,8 @@ async function judged(
   prepare = (_: RawCluster): unknown => undefined,
 ): Promise<string> {
   const snapshot = await snapshotOf(from, { prepare });
-  const previous = old === undefined ? undefined : filesOf(old);
-  return objectionsTo(overlayManifests(snapshot, filesOf(text), { previous }), snapshot);
+  const previous = old === undefined ? undefined : manifestsIn(old);
+  return objectionsTo(overlayManifests(snapshot, manifestsIn(text), { previous }), snapshot);
 }
 
 describe("a change, judged by its links and actions", () => {
@@ -213,7 +214,7 @@ describe("a change, judged by its links and actions", () => {
   it("mentions an old weakness once, with its fix, and counts it only on request", async () => {
     const weak = { spec: { strategy: { type: "Recreate" } } };
     const snapshot = await snapshotOf(weak);
-    const overlay = overlayManifests(snapshot, filesOf(textOf({ ...weak, ...newImage })));
+    const overlay = overlayManifests(snapshot, manifestsIn(textOf({ ...weak, ...newImage })));
     const { notes, during } = forecastChange(snapshot, overlay).change;
     assert.deepEqual([notes.map(({ id }) => id), during], [["every-rollout shop/deployment/web"], []]);
     assert.match(notes[0]!.fix!, /maxUnavailable: 0/);

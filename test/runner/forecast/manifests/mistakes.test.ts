@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { overlayManifests } from "../../../../runner/forecast/change/manifests/index.ts";
 import type { V1Service } from "../../../../runner/platform/index.ts";
 import { objectsOf, yamlOf, type Release } from "../../../kubelets/change/releases.ts";
-import { filesOf, objectionsTo, snapshotOf, textOf } from "./shop.ts";
+import { objectionsTo, snapshotOf, textOf } from "./shop.ts";
+import { manifestsIn } from "../change/sample.ts";
 
 const secret = {
   apiVersion: "v1",
@@ -27,7 +28,10 @@ const none = /^$/;
 
 async function objections(text: string, from: Release = {}): Promise<string> {
   const snapshot = await snapshotOf(from);
-  return objectionsTo(overlayManifests(snapshot, filesOf(text), { previous: filesOf(textOf(from, secret)) }), snapshot);
+  return objectionsTo(
+    overlayManifests(snapshot, manifestsIn(text), { previous: manifestsIn(textOf(from, secret)) }),
+    snapshot,
+  );
 }
 
 describe("mistakes in a pod template", () => {
@@ -99,8 +103,8 @@ describe("an object that is defined twice", () => {
 
   async function between(from: object[], to: object[]): Promise<string> {
     const snapshot = await snapshotOf();
-    const previous = filesOf(textOf({}, ...from));
-    return objectionsTo(overlayManifests(snapshot, filesOf(textOf({}, ...to)), { previous }), snapshot);
+    const previous = manifestsIn(textOf({}, ...from));
+    return objectionsTo(overlayManifests(snapshot, manifestsIn(textOf({}, ...to)), { previous }), snapshot);
   }
 
   it("passes if the change leaves both alone, or removes one", async () => {
@@ -144,7 +148,10 @@ describe("additions to manifests", () => {
       spec: { podSelector: { matchLabels: { role: "primary" } } },
     };
     const on = (snapshot: typeof seen) =>
-      objectionsTo(overlayManifests(snapshot, filesOf(textOf({}, policy)), { previous: filesOf(textOf()) }), snapshot);
+      objectionsTo(
+        overlayManifests(snapshot, manifestsIn(textOf({}, policy)), { previous: manifestsIn(textOf()) }),
+        snapshot,
+      );
     assert.equal(on(seen), "");
     assert.match(on(labelled), /not known what pod/);
   });
@@ -152,7 +159,7 @@ describe("additions to manifests", () => {
   it("passes another port of a Service, if the old ones stay and all have names", async () => {
     const snapshot = await snapshotOf();
     const files = (ports: object[]) =>
-      filesOf(
+      manifestsIn(
         yamlOf(objects().map((one) => (one.kind === "Service" ? { ...one, spec: { ...one.spec, ports } } : one))),
       );
     const [http, metrics] = [

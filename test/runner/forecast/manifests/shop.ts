@@ -49,7 +49,6 @@ export async function snapshotOf(
 
 export const textOf = (release: Release = {}, ...others: object[]): string =>
   yamlOf([...objectsOf("web", "shop", release), ...others]);
-export const filesOf = (text: string) => [{ name: "all.yaml", text }];
 
 /** Everything that counts against a change, in one line. */
 export function objectionsTo(overlay: Overlay, snapshot: Snapshot): string {

@@ -4,7 +4,8 @@ import { overlayManifests } from "../../../../runner/forecast/change/manifests/i
 import { exitCodeOf, forecast, type Snapshot } from "../../../../runner/forecast/index.ts";
 import { newImage, objectsOf, requesting, yamlOf, zoneKey, type Release } from "../../../kubelets/change/releases.ts";
 import type { RawCluster } from "../raw-cluster.ts";
-import { filesOf, objectionsTo, snapshotOf, textOf, type Shop } from "./shop.ts";
+import { objectionsTo, snapshotOf, textOf, type Shop } from "./shop.ts";
+import { manifestsIn } from "../change/sample.ts";
 
 const free = { spread: false } as const;
 const six = { on: [1, 2, 3, 4, 5, 6] };
@@ -162,16 +163,16 @@ const rows: Record<string, readonly [from: Release, to: Release, expected: strin
 };
 
 const judged = (snapshot: Snapshot, text: string): string =>
-  objectionsTo(overlayManifests(snapshot, filesOf(text), { namespace: "shop" }), snapshot);
+  objectionsTo(overlayManifests(snapshot, manifestsIn(text), { namespace: "shop" }), snapshot);
 
 describe("the forecast of a change to a workload", () => {
   for (const [name, [from, to, expected, shop]] of Object.entries(rows)) {
     it(`${expected === "" ? "passes" : "doesn't pass"} ${name}, with and without the old manifests`, async () => {
       const snapshot = await snapshotOf(from, shop);
       const original = structuredClone(snapshot);
-      for (const previous of [filesOf(textOf(from)), undefined]) {
+      for (const previous of [manifestsIn(textOf(from)), undefined]) {
         const found = objectionsTo(
-          overlayManifests(snapshot, filesOf(textOf({ ...from, ...to })), { previous }),
+          overlayManifests(snapshot, manifestsIn(textOf({ ...from, ...to })), { previous }),
           snapshot,
         );
         if (typeof expected === "string") assert.equal(found, expected);
@@ -183,8 +184,8 @@ describe("the forecast of a change to a workload", () => {
 
   it("names the one edit that causes each finding", async () => {
     const snapshot = await snapshotOf();
-    const overlay = overlayManifests(snapshot, filesOf(textOf({ ...free, ...recreate, budget: false })), {
-      previous: filesOf(textOf()),
+    const overlay = overlayManifests(snapshot, manifestsIn(textOf({ ...free, ...recreate, budget: false })), {
+      previous: manifestsIn(textOf()),
     });
     assert.deepEqual(
       forecastChange(snapshot, overlay).change.worse.map(({ kind, causes }) => [
@@ -231,7 +232,7 @@ describe("the forecast of a change to a workload", () => {
       ...(await snapshotOf()),
       targetGroups: [{ name: "web", balancers: ["public"], zones: ["a", "b"], targets }],
     };
-    const { risks } = forecast(overlayManifests(snapshot, filesOf(textOf({ replicas: 1 }))).after);
+    const { risks } = forecast(overlayManifests(snapshot, manifestsIn(textOf({ replicas: 1 }))).after);
     assert.ok(risks.some(({ id }) => id === "one-machine target-group/web"));
   });
 

@@ -1,0 +1,53 @@
+/** Reads one file or pipe of a change. A plan is a single document; manifests are read one document at a time. */
+import type { Change } from "./change.ts";
+import { documentsFrom } from "./manifests/documents.ts";
+import type { Manifest } from "./manifests/parse.ts";
+import { decoderFor, isBlank, mayBePlan, planIn, refuseMistakes } from "./recognize.ts";
+
+const headBytes = 64 * 1024;
+
+/** Takes chunks until there are this many bytes, and leaves the rest to be read. */
+async function take(chunks: AsyncIterator<Buffer>, minBytes: number): Promise<Buffer[]> {
+  const taken: Buffer[] = [];
+  for (let sizeBytes = 0; sizeBytes < minBytes; sizeBytes += taken.at(-1)!.length) {
+    const next = await chunks.next();
+    if (next.done) break;
+    taken.push(next.value);
+  }
+  return taken;
+}
+
+/**
+ * @param countManifests is told the bytes of manifests before they are parsed, and may throw
+ * @returns undefined if it has nothing but comments and separators
+ * @throws ExpectedError with the command that makes the right input. It never quotes the content, which may be secret.
+ */
+export async function readInput(
+  name: string,
+  chunks: AsyncIterableIterator<Buffer>,
+  countManifests: (sizeBytes: number) => void,
+): Promise<Change | undefined> {
+  const head = Buffer.concat(await take(chunks, headBytes));
+  const decode = decoderFor(name, head);
+  const whole = mayBePlan(head) ? Buffer.concat([head, ...(await take(chunks, Infinity))]) : undefined;
+  const plan = whole && planIn(name, whole);
+  if (plan) return { plans: [{ name, plan }], manifests: [] };
+
+  async function* texts(): AsyncGenerator<string> {
+    for (const part of [[whole ?? head], chunks])
+      for await (const chunk of part) {
+        countManifests(chunk.length);
+        yield decode(chunk);
+      }
+    yield decode();
+  }
+
+  const { parseDocument } = await import("./manifests/parse.ts");
+  const found: Manifest[][] = [];
+  for await (const document of documentsFrom(name, texts())) {
+    if (isBlank(document.text)) continue;
+    refuseMistakes(name, document.text);
+    found.push(parseDocument(name, document));
+  }
+  return found.length > 0 ? { plans: [], manifests: found.flat() } : undefined;
+}
