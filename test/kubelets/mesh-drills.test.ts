@@ -5,7 +5,7 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { textAt } from "../scratch.ts";
 import { until, useCluster } from "./cluster/index.ts";
 import { isRealLinkerd, type Kind } from "./mesh/index.ts";
-import { argsOf, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
+import { argsOf, replacePods, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
 import { degradedMs, failingMs, isReady, longestOutageMs, unmeshed, type Witnessed } from "./mesh/witness.ts";
 
 interface Row extends Drill, PlatformOptions {
@@ -300,6 +300,7 @@ async function test(kind: Kind, row: Row): Promise<void> {
   const [remedy] = report.verdict.remedies ?? [];
   assert.match(remedy?.change ?? "", row.remedy.names);
   await (row.remedy.apply?.(platform) ?? platform.user.shell(remedy!.command!));
+  if (restarted(seen).length > 0) await replacePods(platform);
   await platform.shop.rolledOut("web");
   await platform.client.served();
   await runDrill(platform, row, 0);

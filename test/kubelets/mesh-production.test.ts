@@ -4,7 +4,7 @@ import { findProgram } from "../../lab/programs.ts";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { afterTest, textAt } from "../scratch.ts";
-import { addImages, useCluster } from "./cluster/index.ts";
+import { addImages, kubectl, useCluster } from "./cluster/index.ts";
 import { nodes } from "./cluster/layout.ts";
 import { isRealLinkerd } from "./mesh/index.ts";
 import { argsOf, restoring, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
@@ -111,6 +111,9 @@ for (const [name, options] of Object.entries(services)) {
       if (options.grpc) await addImages({ name: etcd.image, programs: [findProgram("etcd")!], entrypoint: ["etcd"] });
       platform = await setUp("linkerd", options);
     });
+    // Otherwise a stand-in's nine pods and its client would run beside the next one.
+    if (!isRealLinkerd)
+      after(() => kubectl("delete", "namespace", platform.shop.name, platform.mesh.controlPlane.name, "--wait=false"));
 
     for (const { drill, set } of options.grpc ? drills : [...drills, ...routeDrills])
       it(`${drill} gives the witness's verdict, once it is allowed`, async () => {

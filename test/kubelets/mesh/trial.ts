@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { V1DeploymentList, V1ReplicaSetList } from "@kubernetes/client-node";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { RunsFolder } from "../../e2e/firedrill.ts";
+import { retryAfterStall } from "../../e2e/retry.ts";
 import { afterTest, textAt } from "../../scratch.ts";
 import { compareWithWitness } from "../../witness/witnessed.ts";
 import {
@@ -66,8 +67,11 @@ export function runDrill(platform: Platform, drill: Drill, exitCode: number): Pr
   const { shop, user, client } = platform;
   return restoring(platform, async () => {
     const runs = new RunsFolder(join(user.folder, "runs"));
-    const { ended, seen, contradictions } = await compareWithWitness(meshWitness(shop, client), runs, () =>
-      user.firedrill("run", ...argsOf(drill), ...(drill.flags ?? []), "--yes"),
+    const run = () => user.firedrill("run", ...argsOf(drill), ...(drill.flags ?? []), "--yes");
+    const { ended, seen, contradictions } = await retryAfterStall(
+      runs.path,
+      () => compareWithWitness(meshWitness(shop, client), runs, run),
+      () => replacePods(platform),
     );
     const account = `The witness: ${JSON.stringify(seen.requests.outcomes)}`;
     assert.deepEqual([ended.code, contradictions], [exitCode, []], [ended.stdout, ended.stderr, account].join("\n"));
@@ -75,6 +79,16 @@ export function runDrill(platform: Platform, drill: Drill, exitCode: number): Pr
     console.log(`      ${report.verdict.headline}\n      ${account}`);
     return [seen, report];
   });
+}
+
+/** A container that has restarted once waits out a back-off the next time. */
+export async function replacePods({ shop, mesh, client }: Platform): Promise<void> {
+  await mesh.ready();
+  const old = (await shop.pods("app=web")).map(({ metadata }) => metadata!.name!);
+  await shop.kubectl("rollout", "restart", "deployment/web");
+  await shop.rolledOut("web");
+  await until("the old pods to go", async () => !(await shop.names("pods")).some((name) => old.includes(name)));
+  await client.served();
 }
 
 /** Checks that `act` leaves the Deployments as they were, every pod with its proxy, and none of firedrill's. */
