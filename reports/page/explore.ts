@@ -14,11 +14,12 @@ import { segmentInWords } from "../words/verdicts.ts";
 import { moment, zeroTimeOf } from "../words/times.ts";
 import { visible } from "../words/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/time.ts";
+import { faultSpan } from "./fault-span.ts";
 import { hasLatencyLane, inTimes, slowdowns, usualGapMs } from "./latency.ts";
 import { andMore, cell, html, Markup, name, rowHead, tableHead } from "./markup.ts";
 import { answeredIn, dueIn, spanOf } from "./requests.ts";
 import { pageScript } from "./script.ts";
-import { drawnStreams, withoutPrefix, faultEndMs } from "./timeline.ts";
+import { drawnStreams, withoutPrefix } from "./timeline.ts";
 import { holderLanes } from "../words/roles.ts";
 
 /** Implemented in `browser/controls.ts`. */
@@ -152,9 +153,7 @@ function whileAtWork(run: JudgedRun, { says, fromMs, toMs }: MeasuredWork): Said
 }
 
 function whileInPlace(run: JudgedRun, fault: JudgedRun["faults"][number]): Said[] {
-  const { kind, injectedMs } = fault;
-  if (injectedMs === null) return [];
-  return [{ fromMs: injectedMs, toMs: faultEndMs(run, fault), text: kind }];
+  return fault.injectedMs === null ? [] : [{ ...faultSpan(run, fault), text: fault.kind }];
 }
 
 function ofProbe(run: JudgedRun, probe: JudgedProbe): Spoken[] {

@@ -8,6 +8,7 @@ import { targetsInWords } from "../words/faults.ts";
 import { cut, firstLabel } from "../words/sentences.ts";
 import { clock, moment, zeroOf } from "../words/times.ts";
 import { longestOutage, plainWords, streamInWords } from "../words/verdicts.ts";
+import { faultSpan } from "./fault-span.ts";
 import {
   anchorAt,
   axisOf,
@@ -194,25 +195,11 @@ const mostOpen = 2;
 const cross = html`<line x1="-5" y1="-5" x2="5" y2="5"/><line x1="-5" y1="5" x2="5" y2="-5"/>`;
 const bull = html`<circle r="6"/><circle class="core" r="2"/>`;
 
-/** When a fault stopped being in force: others or the platform may have ended it before its undo. A kill takes no time. */
-export function faultEndMs(run: JudgedRun, fault: JudgedFault): number {
-  if (fault.open) return run.run.endMs;
-  const startMs = fault.injectedMs ?? fault.intentMs;
-  const lastedMs = fault.healedWithinMs ?? (fault.undone ? undefined : fault.tookMs);
-  const ends = [
-    fault.undone?.atMs,
-    fault.effect?.over?.at.max,
-    lastedMs === undefined ? undefined : startMs + lastedMs,
-  ].filter((atMs) => atMs !== undefined);
-  return ends.length > 0 ? Math.max(startMs, Math.min(...ends)) : startMs;
-}
-
 /** A bar as long as the fault was in force. Its label is above it, where it can't hide a short one. */
 function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): Markup {
   const { axis } = view;
-  const startMs = fault.injectedMs ?? fault.intentMs;
-  const endMs = faultEndMs(run, fault);
-  const x = axis.at(startMs);
+  const { fromMs, toMs } = faultSpan(run, fault);
+  const x = axis.at(fromMs);
   const side = x > 62 ? { anchor: "end", dx: -6 } : { anchor: "start", dx: 6 };
   const look = fault.injectedMs === null ? "failed" : fault.open ? "open" : "done";
   const hint = `${fault.id}: ${faultInWords(fault)}`;
@@ -222,7 +209,7 @@ function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): 
     fault.open && plainWords.stillInPlace,
   ];
   return html`<g class="fault ${look}"><title>${hint}</title>
-${endMs > startMs && block(axis, { fromMs: startMs, toMs: endMs, look: `fault-span ${look}`, hint }, y - 5, 10)}
+${toMs > fromMs && block(axis, { fromMs, toMs, look: `fault-span ${look}`, hint }, y - 5, 10)}
 ${fault.undone && upright(axis, fault.undone.atMs, y - 8, y + 8, "undo")}
 <svg class="mark" x="${percent(x)}" y="${y}">${fault.injectedMs === null ? cross : bull}</svg>
 <text class="note" x="${percent(x)}" y="${y - 16}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}">${words.filter(Boolean).join(", ")}</text></g>`;

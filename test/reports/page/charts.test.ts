@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import format from "../../../reports/html.ts";
-import type { JudgedRun } from "../../../runner/judging/index.ts";
+import type { JudgedFault, JudgedRun } from "../../../runner/judging/index.ts";
 import { judge } from "../../judged.ts";
 import { answers, instance, JournalBuilder } from "../../runner/journal-builder.ts";
 import { brokenRun, heldRun, requestsRun, sampleRuns } from "../sample-runs.ts";
@@ -43,6 +43,10 @@ describe("the timeline of the page", () => {
   const cutOff = (): JournalBuilder => new JournalBuilder().fault(0, "zone", [instance(3)], {}, "zone-partition");
   const undone = (): JudgedRun =>
     judged(cutOff().add(3_000, "fault.undone", { fault: "zone", verified: true, said: "is back" }));
+  const withFault = (run: JudgedRun, keys: Partial<JudgedFault>): JudgedRun => ({
+    ...run,
+    faults: run.faults.map((one) => ({ ...one, ...keys })),
+  });
 
   const drawn: [what: string, run: () => JudgedRun, mark: RegExp, seconds: number[][]][] = [
     ["bad answers", () => writes("b"), block("bad"), [[2, 4]]],
@@ -68,10 +72,26 @@ describe("the timeline of the page", () => {
     ["a fault until its undo", undone, block("fault-span done"), [[0, 3]]],
     [
       "a fault that the platform ended before its undo",
-      () => ({ ...undone(), faults: undone().faults.map((one) => ({ ...one, healedWithinMs: 2_000 })) }),
+      () => withFault(undone(), { injectedMs: 500, healedWithinMs: 2_000 }),
       block("fault-span done"),
-      [[0, 2]],
+      [[0.5, 2]],
     ],
+    [
+      "a chore whose injection does the work",
+      () => withFault(judged(terminated()), { injectedMs: 4_000, tookMs: 4_000 }),
+      block("fault-span done"),
+      [[0, 4]],
+    ],
+    [
+      "a chore whose undo only cleans up",
+      () => ({
+        ...withFault(undone(), { injectedMs: 1_000, tookMs: 1_000 }),
+        plan: { ...heldRun.plan!, faults: [{ ...heldRun.plan!.faults[0]!, id: "zone", undoOnlyCleansUp: true }] },
+      }),
+      block("fault-span done"),
+      [[0, 1]],
+    ],
+    ["a kill, which has no bar", () => judged(terminated()), block("fault-span done"), []],
     ["the undo", undone, line("undo"), [[3, 3]]],
     ["a fault that is still in place", () => judged(cutOff()), block("fault-span open"), [[0, 10]]],
     [
