@@ -3,7 +3,7 @@ import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
 import { outcomeOfWork } from "../words/events.ts";
 import { wholeZones } from "../words/spared.ts";
-import { notBack, recoveryName } from "../words/recoveries.ts";
+import { notBack, recoveryName, restoredAfter } from "../words/recoveries.ts";
 import { scalingLines, unitOf } from "../words/scaling.ts";
 import { remediesInWords } from "../words/remedies.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
@@ -120,7 +120,10 @@ function lastBack(run: JudgedRun): Figure | null {
     };
   }
   const last = expected.reduce((left, right) => (middle(right.whole!) > middle(left.whole!) ? right : left));
-  if (last.whole!.max === 0) return { name: "lost for a time", value: "none", detail: plainWords.noTargetDown };
+  if (last.whole!.max === 0)
+    return expected.some(restoredAfter)
+      ? null
+      : { name: "lost for a time", value: "none", detail: plainWords.noTargetDown };
   const { figure: value, error } = measuredParts(last.whole!);
   return {
     name: "slowest to come back",

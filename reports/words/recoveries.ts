@@ -1,6 +1,6 @@
 import { time } from "../../runner/core/durations.ts";
 import { measuredTime } from "../../runner/core/counts.ts";
-import type { Counterpart, WellAgain } from "../../runner/core/index.ts";
+import type { Bar, Counterpart, WellAgain } from "../../runner/core/index.ts";
 import type {
   JudgedResponse,
   JudgedResponses,
@@ -72,11 +72,20 @@ export function recoveryTime({ whole, forGood, steps, until }: Recovery): string
   if (until === "scaled") return `scaled after ${measuredTime(whole)}`;
   if (until) return `carried the load ${whole.max === 0 ? "throughout" : `after ${measuredTime(whole)}`}`;
   if (forGood !== undefined) return `gone for good after ${measuredTime(whole)}: ${forGood}`;
-  if (whole.max === 0) return "was not seen to be down";
+  if (whole.max === 0) {
+    const restored = restoredAfter({ steps });
+    return restored ? `restored after ${measuredTime(restored)}` : "was not seen to be down";
+  }
   // Only the undo checked it: the software on it may have taken longer.
   if (steps.findLast(({ step }) => step === "restored" || step === "proven back")?.step === "restored")
     return `restored after ${measuredTime(whole)}`;
   return `back after ${measuredTime(whole)}`;
+}
+
+/** From the fault to its undo, for a target of which nothing else was seen. It may have been down all that time. */
+export function restoredAfter({ steps }: Pick<Recovery, "steps">): Bar | undefined {
+  const [hit, restored] = ["fault", "restored"].map((name) => steps.find(({ step }) => step === name)?.at);
+  return hit && restored ? { min: Math.max(0, restored.min - hit.max), max: restored.max - hit.min } : undefined;
 }
 
 /** Shown when {@link recoveryTime} is null. */

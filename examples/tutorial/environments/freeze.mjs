@@ -1,11 +1,11 @@
-// Freezes the reviews service (on), resumes it (off), or exits with 0 if it is frozen (check).
+// Pauses or resumes the reviews service. `check` exits with 0 if it is frozen.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 
 const pidFile = "frozen.pid";
 const ask = () => fetch("http://127.0.0.1:7081/", { signal: AbortSignal.timeout(3000) });
 
 const actions = {
-  async on() {
+  async pause() {
     const pid = Number((await ask()).headers.get("reviews-pid"));
     if (!(pid > 1)) throw new Error("something other than reviews.mjs listens on port 7081");
     // Saved first, since a frozen service can't be asked for it.
@@ -13,7 +13,7 @@ const actions = {
     process.kill(pid, "SIGSTOP");
   },
 
-  off() {
+  resume() {
     if (!existsSync(pidFile)) return;
     try {
       process.kill(Number(readFileSync(pidFile, "utf8")), "SIGCONT");

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import page from "../../../reports/html.ts";
 import { recoveryTime } from "../../../reports/words/recoveries.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import type { Absence, Milestone, TargetCheck, TargetRecord } from "../../../runner/journal/index.ts";
@@ -121,6 +122,14 @@ describe("the record of a target", () => {
       segments.map(({ state, fromMs }) => `${state} ${fromMs}`),
       ["running -1000", "down 0", "terminated 2000", "running 3000"],
     );
+  });
+
+  it("doesn't suggest that a machine stayed up if nothing watched it before its undo", () => {
+    const host = sampleTarget("instance", "reviews", { survives: true });
+    const run = judged([host], { undoneAfterMs: 15_000, check: { seen: 15_400 } });
+    assert.equal(run.targets[0]!.down, null);
+    assert.match(recoveryTime(run.waterfall[0]!)!, /^restored after 15/);
+    assert.doesNotMatch(page.render(run), /seen to be down/);
   });
 
   it("has a frozen pod down until the undo, though its kubelet never noticed", () => {
