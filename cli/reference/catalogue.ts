@@ -6,7 +6,7 @@ import { readYaml } from "../../scenarios/yaml-tree.ts";
 export interface DrillGroup {
   /** Searched too, so it names the products. */
   readonly title: string;
-  /** Its page of the manual. */
+  /** Its page of the manual, as `firedrill help` takes it: with its folder if a command has the same name. */
   readonly page: string;
   /** Listed only on request. */
   readonly isHidden?: true;
@@ -24,8 +24,8 @@ const groups = {
   aws: { title: "AWS", page: "aws" },
   hosts: { title: "Linux hosts", page: "machines" },
   dependencies: { title: "Dependencies of a service", page: "dependencies" },
-  lab: { title: "The lab's own", page: "lab", isHidden: true },
-  survey: { title: "The survey's own", page: "survey", isHidden: true },
+  lab: { title: "The lab's own", page: "reference/lab", isHidden: true },
+  survey: { title: "The survey's own", page: "how-to/survey", isHidden: true },
 } satisfies Record<string, DrillGroup>;
 
 const headSchema = z.object({

@@ -7,7 +7,6 @@ import { declarationsOf } from "../../scenarios/parameters.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { readYaml } from "../../scenarios/yaml-tree.ts";
 import { optionWords, shellWords } from "../terminal/arguments.ts";
-import { manualPath } from "../terminal/manual.ts";
 import { visibleLines } from "../terminal/output.ts";
 import { entryOf } from "./catalogue.ts";
 import { usageOf } from "./drill-usage.ts";
@@ -77,7 +76,7 @@ async function usageSections(read: DrillFile, kinds: Kinds, columns: number): Pr
     ["Needs", fitted([[`An environment file (firedrill init) with ${needs}. ${inLab}`]], columns)],
     ["Takes", fitted([[takes]], columns)],
     runSection(name, set),
-    ["Manual", [manualPath(group.page)]],
+    ["Manual", [`firedrill help ${group.page}`]],
   ];
 }
 

@@ -54,10 +54,13 @@ export function drillWithProbe({ faults, probes }: Kinds, kind: string, environm
 
 function watching({ example, needs, raisesLoad }: Fault): Entry {
   const { select } = example;
-  if (raisesLoad || "process" in example) return { kind: "http", url: "http://shop.example.com/health", rate: "10/s" };
+  const requests = { kind: "http", url: "http://shop.example.com/health", rate: "10/s" };
+  if (raisesLoad || "process" in example) return requests;
   if (select?.namespace !== undefined)
     return { kind: "pods-ready", select: { namespace: select.namespace, owner: select.owner } };
-  return needs?.includes("kubernetes") ? { kind: "nodes-ready" } : { kind: "etcd-write" };
+  if (needs?.includes("kubernetes")) return { kind: "nodes-ready" };
+  const hitsEtcd = needs?.includes("etcd") || select?.role === "etcd" || select?.leader || select?.follower;
+  return hitsEtcd ? { kind: "etcd-write" } : requests;
 }
 
 function breaking({ needs = [], selects, traffic, isClient }: Probe): string {

@@ -28,9 +28,8 @@ describe("a newcomer's three commands", () => {
       assert.ok(found.includes(drill) && found.length <= 12, found.join(" "));
       const text = await printed("explain", drill);
       assert.match(text, new RegExp(`^Needs\n.+^Takes\n.+^  firedrill run ${drill}\\b`, "ms"));
-      const path = /^Manual\n {2}(.+)$/m.exec(text)![1]!;
-      assert.ok(path.endsWith(`/${page}.md`), path);
-      assert.ok(readFileSync(path, "utf8").includes(drill), `${path} doesn't name ${drill}`);
+      assert.ok(text.includes(`Manual\n  firedrill help ${page}\n`), text);
+      assert.ok((await printed("help", page)).includes(drill), `${page} doesn't name ${drill}`);
     });
 
   it("lead to the page on a gate in CI", async () => {
@@ -63,7 +62,8 @@ describe("the list of drills", () => {
   });
 
   it("has a page of the manual for each group", async () => {
-    for (const [{ page }] of byGroup(await catalogueEntries())) assert.ok(manualPage(page), page);
+    for (const [{ page }] of byGroup(await catalogueEntries()))
+      assert.equal(await printed("help", page), manualPage(page));
   });
 
   it("doesn't call a drill unfit that only lacks a parameter", async () => {
