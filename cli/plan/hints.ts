@@ -1,6 +1,6 @@
 import { advice, ErrorWithHints, ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import type { Kinds } from "../../runner/kinds/index.ts";
+import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { canRun, fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
 import { withHowToGrant } from "../platform/granting.ts";
@@ -25,10 +25,13 @@ export async function withHints(error: unknown, { scenario, environment, kinds, 
 
 /** One line, with the most similar drills first; undefined if that can't be determined. */
 export async function whatFitsInstead(
-  { tags }: Scenario,
+  { tags, faults }: Scenario,
   environment: Environment,
   kinds: Kinds,
 ): Promise<string | undefined> {
+  // No drill of the catalogue stands in for a plugin's fault.
+  const builtIn = await loadKinds();
+  if (faults.some(({ kind }) => !(kind in builtIn.faults))) return undefined;
   const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
     if (error instanceof ExpectedError) return undefined;
     throw error;

@@ -20,7 +20,7 @@ describe("a fault from a plugin", function () {
   it("is listed, explained and validated", async () => {
     const { exits } = project({ fault: "to: 3" });
     assert.match(await exits(0, "list", "faults", ...env), /off turns switches off/);
-    assert.match(await exits(0, "explain", "off", ...env), /The position.*kind: off/);
+    assert.match(await exits(0, "explain", "off", ...env), /The position.*kind: http .*kind: off/);
     assert.match(await exits(2, "validate", "drill.yaml", ...env), /drill\.yaml:6.*faults\[0\]\.to is 3/);
     assert.match(await exits(2, "validate", "drill.yaml"), /name its environment with --env/);
   });
@@ -42,7 +42,7 @@ describe("a fault from a plugin", function () {
       2,
       /\["bb"\] \} matches no switch of off; there are a, b/,
     ],
-    ["an unknown name", limit, "names: [d]", 2, /matches no switch of off/],
+    ["an unknown name", limit, "names: [d]", 2, /matches no switch of off(?!.*list drills)/],
     [
       "a watchdog Job",
       `${limit}watchdog: { job: { namespace: n, image: i, serviceAccount: s } }`,
