@@ -40,6 +40,8 @@ for (const [name, fate, faultMs] of [
 
 chapter("Each kind of fault");
 for (const [kind, fault] of Object.entries((await loadKinds()).faults)) {
+  // It needs a probe whose load it raises.
+  if (fault.raisesLoad) continue;
   const { entries } = await liveThrough({ fault, spec: someTargets(fault) });
   show(kind, judge(entries));
 }
