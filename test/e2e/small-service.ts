@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { kill, listProcesses, readProc } from "../../lab/procfs.ts";
 import { listen } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
 
@@ -83,8 +84,16 @@ export async function startSmallService(): Promise<SmallService> {
         .sort(),
     close() {
       server.close();
-      // A watchdog may still be writing its run's reports.
+      killWatchdogsOf(folder);
       rmSync(folder, { recursive: true, maxRetries: 10 });
     },
   };
+}
+
+/** One may still be writing reports, or would wait for hours for a store that ends with the test. */
+function killWatchdogsOf(folder: string): void {
+  for (const pid of listProcesses()) {
+    const words = readProc(`/proc/${pid}/cmdline`)?.split("\0") ?? [];
+    if (words.includes("watchdog") && words.some((word) => word.startsWith(`${folder}/`))) kill(pid);
+  }
 }

@@ -1,7 +1,7 @@
 // What a watchdog does once its harness is gone.
 import { open } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { exitCodes, ExpectedError, hasCode, Refused, type Clock } from "../../core/index.ts";
+import { advice, exitCodes, ExpectedError, hasCode, Refused, type Clock } from "../../core/index.ts";
 import { journalFileName } from "../../journal/index.ts";
 import type { LockStore } from "../lock/record.ts";
 import { freeDeadLock } from "../lock/shared-lock.ts";
@@ -47,19 +47,27 @@ const maxRefusedMs = 5 * 60_000;
 /** One error may be a lost answer, or the workspace being deleted just then. */
 const maxFailingMs = 2_000;
 const remindAfterMs = 60 * 60_000;
+/** Once no fault is left, a platform or a store that is gone for good must not keep a process alive for ever. */
+const maxOutageMs = 6 * 3_600_000;
 
 /**
- * Cleans up after a run, however many attempts that takes.
+ * Cleans up after a run. It never gives up on a fault.
  *
- * @throws ExpectedError if its journal or its platform is gone
+ * @throws ExpectedError if its journal or its platform is gone, or if what its probes wrote can't be deleted for hours
  */
 export async function undoUntilDone(input: UndoLoopInput): Promise<void> {
   const { clock, notifyStuck } = input;
   let failingSinceMs: number | undefined;
   let notifiedMs = -Infinity;
   let run: LeftRun | undefined;
+  let undoneMs: number | undefined;
   await untilDone(clock, async () => {
     input.requirePlatform();
+    if (run?.open.length === 0 && clock.now() - (undoneMs ??= clock.now()) > maxOutageMs)
+      throw new ExpectedError(
+        `no fault is left, but the clean-up keeps failing; finish it with ${advice("recover")}`,
+        exitCodes.notUndone,
+      );
     const folder = await input.locate();
     if (folder === undefined) {
       const error = new ExpectedError("the run's journal is gone; undo its faults with a sweep", exitCodes.notUndone);
@@ -86,9 +94,6 @@ export async function undoUntilDone(input: UndoLoopInput): Promise<void> {
   });
 }
 
-/** A store that is gone for good must not keep a process alive for ever. */
-const maxOutageMs = 6 * 3_600_000;
-
 /**
  * Releases the lock of a run that has left nothing, once its process is gone and the store answers again.
  *
@@ -98,7 +103,10 @@ export async function releaseUntilDone(store: LockStore, run: string, clock: Clo
   const untilMs = clock.now() + maxOutageMs;
   await untilDone(clock, async () => {
     try {
-      await freeDeadLock(store, run, clock);
+      await freeDeadLock(store, run, clock).catch((error: unknown) => {
+        // A lock file may have been deleted with its folder. Reading tells whether it is still held.
+        if (!(error instanceof ExpectedError && hasCode(error.cause, "ENOENT"))) throw error;
+      });
       return (await store.read())?.run !== run || clock.now() > untilMs;
     } catch (error) {
       if (!(error instanceof ExpectedError) || clock.now() > untilMs) throw error;

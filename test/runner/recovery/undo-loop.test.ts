@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { ExpectedError, messageOf, Refused } from "../../../runner/core/index.ts";
-import { undoUntilDone, type UndoLoopInput } from "../../../runner/recovery/watchdog/undo-loop.ts";
+import { fileStore } from "../../../runner/recovery/lock/file-store.ts";
+import { releaseUntilDone, undoUntilDone, type UndoLoopInput } from "../../../runner/recovery/watchdog/undo-loop.ts";
 import { put, tempFolder } from "../../scratch.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 describe("a watchdog that can't start to undo", () => {
   const minuteMs = 60_000;
+  const scenario = { faults: [], recovery: { timeout: minuteMs } };
+  const started = { type: "run.started", t: 0, run: "run-1", scenario, environment: {} };
 
   /** @returns the minutes at which somebody was notified, each with the reason */
   async function noticesOf(failure: Error, forMs: number, more: Partial<UndoLoopInput> = {}): Promise<string[]> {
     const folder = tempFolder();
-    const scenario = { faults: [], recovery: { timeout: minuteMs } };
-    const entries = [
-      { type: "run.started", t: 0, run: "run-1", scenario, environment: {} },
-      { type: "fault.intent", t: 1, fault: "away", targets: [], undo: {} },
-    ];
+    const entries = [started, { type: "fault.intent", t: 1, fault: "away", targets: [], undo: {} }];
     put(folder, "journal.ndjson", entries.map((entry) => `${JSON.stringify(entry)}\n`).join(""));
     // The journal is a real file, so time only passes in the pauses.
     let nowMs = 0;
@@ -43,10 +43,27 @@ describe("a watchdog that can't start to undo", () => {
     assert.deepEqual(await noticesOf(new Refused(["busy"]), 10 * minuteMs), ["5: refused: busy"]);
   });
 
+  it("gives up after six hours, but only if no fault is left", async () => {
+    const failure = new ExpectedError("no route");
+    assert.equal((await noticesOf(failure, 7 * 60 * minuteMs)).length, 7);
+    const folder = tempFolder();
+    put(folder, "journal.ndjson", `${JSON.stringify(started)}\n`);
+    const undone = { locate: async () => folder };
+    await noticesOf(failure, 5 * 60 * minuteMs, undone);
+    await assert.rejects(noticesOf(failure, 7 * 60 * minuteMs, undone), /no fault is left.*firedrill recover/);
+  });
+
   it("notifies and exits with 6 if no journal is left", async () => {
     let notices = 0;
     const more = { locate: async () => undefined, notifyStuck: async () => void (notices += 1) };
     await assert.rejects(noticesOf(new Error(), 0, more), { exitCode: 6 });
     assert.equal(notices, 1);
+  });
+});
+
+describe("a watchdog whose lock file was deleted with its folder", () => {
+  it("ends at once", async () => {
+    const clock = { ...simulatedClock(), sleep: () => assert.fail("it waits for the folder") };
+    await releaseUntilDone(fileStore(join(tempFolder(), "deleted/lock"), clock), "run-1", clock);
   });
 });
