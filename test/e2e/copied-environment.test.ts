@@ -137,7 +137,13 @@ export default defineProbe({ name: "mine", schema: z.object({}), check: () => ({
       "node_modules/client/i.js",
       `import fs from "node:fs"; fs.writeFileSync("${ran}", ""); export const value = 'good';`,
     );
-    const env = { PATH: process.env["PATH"], HOME: home, XDG_RUNTIME_DIR: home, npm_config_update_notifier: "false" };
+    const env = {
+      PATH: process.env["PATH"],
+      HOME: home,
+      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
+      XDG_RUNTIME_DIR: home,
+      npm_config_update_notifier: "false",
+    };
     const args = ["plan", "drill.yaml", "--env", "environments/staging.yaml", "--env-from", "main"];
     const ended = expectEnded(code, args, await startFiredrill(args, { cwd, env }).ended);
     assert.equal(existsSync(ran), false);

@@ -28,6 +28,7 @@ describe("a change on its way through CI", function () {
     const env = {
       PATH: `${join(folder, "bin")}:${process.env["PATH"]}`,
       HOME: folder,
+      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
       GITHUB_OUTPUT: "output",
       ...variables,
     };

@@ -23,7 +23,7 @@ export function ordinaryUser(): OrdinaryUser {
   const labs = join(folder, "labs");
   mkdirSync(labs, { mode: 0o700 });
   const isRoot = process.getuid?.() === 0;
-  const env = { ...process.env, HOME: folder, FIREDRILL_RUNTIME_DIR: labs };
+  const env = { ...process.env, HOME: folder, NODE_COMPILE_CACHE: undefined, FIREDRILL_RUNTIME_DIR: labs };
   /** Node's libraries are next to its bin folder. */
   const nodeHome = dirname(dirname(process.execPath));
   const shown = {
