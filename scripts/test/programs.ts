@@ -4,7 +4,8 @@ const basic = ["lab", "clients"];
 const machines = [...basic, "tools", "sshd", "systemd", "newer"];
 const lab = [...machines, "aws", "prometheus"];
 const cluster = [...lab, "kubernetes", "nats"];
-const endToEnd = [...cluster, "chromium", "kcat", "nginx", "postgres", "seaweedfs", "coredns"];
+const quick = [...cluster, "kcat", "nginx", "coredns"];
+const endToEnd = [...quick, "chromium", "postgres", "seaweedfs"];
 const hosts = [...machines, "postgres", "databases", "prometheus"];
 /** That cluster fetches its own Kubernetes: test/kubelets/cluster/install.ts. */
 const kubelets = [...basic, "kubernetes", "nginx", "postgres", "java"];
@@ -13,6 +14,7 @@ export const programsFor = {
   machines,
   lab,
   cluster,
+  quick,
   endToEnd,
   hosts,
   kubelets,

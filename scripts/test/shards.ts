@@ -106,13 +106,20 @@ const tables = inFolder(
   "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
 );
 
-/** Too slow for `quick`; CI runs them in `safety`. */
-const slowSimulations = inFolder("simulation", "catalogue matrix released-catalogue");
+/** Too slow for `quick`. `faults` runs them beside its tests in these folders, which leave a core idle. */
+const simulationsBeside: Readonly<Record<string, string[]>> = {
+  "test/e2e": inFolder("simulation", "catalogue released-catalogue"),
+  "test/moto": inFolder("simulation", "karpenter late-effects simulation"),
+};
+/** Too slow for `quick`; CI runs them in `safety`. The longest start first, so that none runs alone at the end. */
 const slowEndToEnd = inFolder(
   "e2e",
-  "advice hostile-pull-request library lock-released lock-servers schedule-processes store trust unhealthy",
+  `unhealthy lock-servers report-html store command-fault command-probe hold advice trust stop shared-machine surge
+  recover-guards lost-runner record signed-run schedule-processes hostile-pull-request library lock-released`,
 );
+const matrix = inFolder("simulation", "matrix");
 
+const quickSimulations = restOf("simulation", matrix, ...Object.values(simulationsBeside));
 const quickEndToEnd = restOf("e2e", machines, workflows, servers, clients, tables, slowEndToEnd);
 
 /** Of the files that no other shard runs whole. */
@@ -197,19 +204,24 @@ function faultShard(): ShardTests {
   const rows = Object.entries(faultCoverage);
   const tests = [...rows.flatMap(([, row]) => ("file" in row ? [row] : [])), ...verdictTests];
   return {
-    description: "every fault kind, two witnessed drills, a survey, a failover and the tutorial",
-    stages: [...Map.groupBy(tests, ({ file }) => platformOf(file))].map(([folder, its]) => ({
-      title: folder,
-      files: [...new Set(its.map(({ file }) => file))].sort(),
-      only: its.map(({ title }) => title),
-    })),
+    description: "every fault kind, two witnessed drills, a survey, a failover, the tutorial, and long simulations",
+    stages: [...Map.groupBy(tests, ({ file }) => platformOf(file))].map(([folder, its]) => [
+      {
+        title: folder,
+        files: [...new Set(its.map(({ file }) => file))].sort(),
+        only: its.map(({ title }) => title),
+      },
+      ...(folder in simulationsBeside
+        ? [{ title: "In simulated time", files: simulationsBeside[folder]!, lowPriority: true }]
+        : []),
+    ]),
     untested: rows.flatMap(([kind, row]) => ("untested" in row ? [`the fault ${kind}: ${row.untested}`] : [])),
   };
 }
 
 /** Only one platform runs at a time: on two cores, etcd's members miss their heartbeats beside a second one. */
 export const shards: Readonly<Record<string, Shard>> = {
-  ...needing(programsFor.endToEnd, {
+  ...needing(programsFor.quick, {
     quick: {
       description: "checks, unit tests, and most simulated and end-to-end tests (the default)",
       sampled: true,
@@ -225,19 +237,21 @@ export const shards: Readonly<Record<string, Shard>> = {
             files: quickEndToEnd,
             jobs: 3,
           },
-          { title: "Drills in simulated time", files: restOf("simulation", slowSimulations), lowPriority: true },
+          { title: "Drills in simulated time", files: quickSimulations, lowPriority: true },
           { title: "100 random drills", script: ["simulate", "100"] },
         ],
       ],
     },
+  }),
+  ...needing(programsFor.endToEnd, {
     safety: {
-      description: "refusals, trust, shared locks, stop, killed runs, and the catalogue in simulated time",
+      description: "refusals, trust, shared locks, stop, killed runs, signed records, and reports in a browser",
       sampled: true,
       stages: [
         { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
         [
-          { title: "In simulated time", files: slowSimulations, lowPriority: true },
-          { title: "End-to-end tests", files: slowEndToEnd, jobs: 2 },
+          { title: "The recovery matrix", files: matrix, lowPriority: true },
+          { title: "End-to-end tests", files: slowEndToEnd, jobs: 3 },
         ],
       ],
     },

@@ -39,7 +39,13 @@ describe("the shards of tests", () => {
     const named = testFiles("**/*").filter((file) =>
       [file, `${dirname(file)}/\``].some((path) => promises.includes(path)),
     );
-    assert.deepEqual(missingFrom(["quick", "safety"], named), []);
+    const wholeInFaults = stagesOf("faults")
+      .flat()
+      .flatMap((step) => ("files" in step && !step.only ? step.files : []));
+    assert.deepEqual(
+      missingFrom(["quick", "safety"], named).filter((file) => !wholeInFaults.includes(file)),
+      [],
+    );
     const steps = ["quick", "safety"].flatMap(stagesOf).flat();
     assert.ok(steps.every((step) => "script" in step || (!step.only && String(step.without) === "@nightly")));
     const tagged = named.map((file) => [file, read(file).split("@nightly").length - 1] as const);
