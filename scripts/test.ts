@@ -7,6 +7,7 @@ import { spawnSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import type { Note } from "../test/notes.ts";
 import { root, shards, shardsNamed, stagesOf, type Step } from "./test/shards.ts";
 import { runStep } from "./test/steps.ts";
@@ -20,24 +21,34 @@ function listShards(): string {
     .join("\n");
 }
 
-/** Takes the machine and installs the shards' programs, if they have any. */
-async function setUp(names: readonly string[]): Promise<boolean> {
-  const programs = new Set(names.flatMap((name) => shards[name]!.programs));
-  if (programs.size === 0) return true;
+async function takeMachine(): Promise<boolean> {
   if (process.platform !== "linux") {
     console.error("These tests need Linux. On this system, run: npm test -- unit");
     return false;
   }
   await lockMachine(() => console.error("Waiting for the other tests on this machine to end."));
+  return true;
+}
+
+async function install(programs: ReadonlySet<string>): Promise<boolean> {
+  if (programs.size === 0) return true;
+  // The first stage's scripts need only Node: let them start, and work during the downloads.
+  await setImmediate();
   return spawnSync("sh", ["scripts/setup.sh", ...programs], { cwd: root, stdio: "inherit" }).status === 0;
 }
 
 /** The first step's output is shown live, the others' once all have ended. */
-async function runStage(steps: readonly Step[], env: NodeJS.ProcessEnv, folder: string): Promise<FinishedStep[]> {
+async function runStage(
+  steps: readonly Step[],
+  env: NodeJS.ProcessEnv,
+  folder: string,
+  installed: Promise<boolean>,
+): Promise<FinishedStep[]> {
   process.stdout.write(heading(steps[0]!.title));
   const logs: string[] = [];
   const finished = await Promise.all(
     steps.map(async (step, index) => {
+      if ("files" in step && !(await installed)) return [];
       const scratch = mkdtempSync(join(folder, "step-"));
       const log = join(scratch, "output");
       const output = index === 0 ? "inherit" : openSync(log, "w");
@@ -51,10 +62,10 @@ async function runStage(steps: readonly Step[], env: NodeJS.ProcessEnv, folder: 
     }),
   );
   process.stdout.write(logs.join(""));
-  return finished;
+  return finished.flat();
 }
 
-async function runShards(names: readonly string[], folder: string): Promise<boolean> {
+async function runShards(names: readonly string[], folder: string, installed: Promise<boolean>): Promise<boolean> {
   const startedAt = performance.now();
   const notesFile = join(folder, "notes");
   writeFileSync(notesFile, "");
@@ -64,7 +75,10 @@ async function runShards(names: readonly string[], folder: string): Promise<bool
     const { sampled, untested = [] } = shards[name]!;
     const env = { ...process.env, FIREDRILL_TEST_NOTES: notesFile, ...(sampled ? {} : { FIREDRILL_TEST_ALL: "1" }) };
     notes.push(...untested.map((text) => ({ type: "untested" as const, text })));
-    for (const steps of stagesOf(name)) finished.push(...(await runStage(steps, env, folder)));
+    for (const steps of stagesOf(name)) {
+      finished.push(...(await runStage(steps, env, folder, installed)));
+      if (!(await installed)) return false;
+    }
   }
   for (const line of readFileSync(notesFile, "utf8").split("\n")) if (line) notes.push(JSON.parse(line) as Note);
   const gaps = process.env.CI ? unexpectedGaps(notes) : [];
@@ -84,10 +98,11 @@ async function main(args: readonly string[]): Promise<number> {
     return 2;
   }
   const names = args.length === 0 ? ["quick"] : [...new Set(args.flatMap(shardsNamed))];
-  if (!(await setUp(names))) return 1;
+  const programs = new Set(names.flatMap((name) => shards[name]!.programs));
+  if (programs.size > 0 && !(await takeMachine())) return 1;
   const folder = mkdtempSync(join(tmpdir(), "firedrill-test-"));
   try {
-    return (await runShards(names, folder)) ? 0 : 1;
+    return (await runShards(names, folder, install(programs))) ? 0 : 1;
   } finally {
     rmSync(folder, { recursive: true });
   }
