@@ -12,8 +12,9 @@ export const guide = textAt(root, "CONTRIBUTING.md");
  */
 export function checkoutWithExamples(parts: readonly string[]): { checkout: string; added: readonly string[] } {
   const checkout = tempFolder();
+  const filter = (path: string): boolean => path !== join(root, "test/programs");
   for (const part of [...parts, "tsconfig.json", "package.json"])
-    cpSync(join(root, part), join(checkout, part), { recursive: true });
+    cpSync(join(root, part), join(checkout, part), { recursive: true, filter });
   symlinkSync(join(root, "node_modules"), join(checkout, "node_modules"));
 
   const files = [...guide.matchAll(/^```ts\n\/\/ (\S+)\n(.*?)^```/gms)].map(([, path, code]) => ({
