@@ -375,7 +375,7 @@ function faultLines(
         : [namespace, workload].filter(Boolean).join(" ") || (external?.noun ?? kind);
     return [
       name,
-      what,
+      kind === "instance" && id === name ? "machine" : what,
       [zone, node].filter(Boolean).join(", "),
       etcdMember === undefined ? "" : `etcd member ${etcdMember}`,
     ];
