@@ -38,10 +38,12 @@ function podOf(mesh: Installation, container: V1Container, mountPath: string, vo
     { name: "MESH", value: JSON.stringify(mesh) },
     { name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
   ];
+  // Without a request, a pod gets next to no CPU beside those that have one.
+  const resources = { requests: { cpu: container.name === "istio-proxy" ? "200m" : "50m" } };
   const mount = { name: "own", mountPath, ...("hostPath" in volume && { mountPropagation: "HostToContainer" }) };
   return {
     serviceAccountName,
-    containers: [{ image: mesh.images.distroless, env, volumeMounts: [programsMount, mount], ...container }],
+    containers: [{ image: mesh.images.distroless, env, resources, volumeMounts: [programsMount, mount], ...container }],
     volumes: [programsVolume, { name: mount.name, ...volume }],
   };
 }

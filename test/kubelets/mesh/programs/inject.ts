@@ -82,6 +82,8 @@ function linkerd({ metadata, spec }: V1Pod, namespace: V1Namespace, mesh: Instal
       name: "linkerd-proxy",
       image: mesh.images.distroless,
       command: commandOf("sidecar"),
+      // Without a request, it would starve beside a container that has one.
+      resources: { requests: { cpu: "100m" } },
       env: [
         { name: "PROBE_PATHS", value: probePaths.join(" ") },
         { name: "IDENTITY", value: `${namespace.metadata!.name}/${spec!.serviceAccountName}` },
@@ -126,7 +128,7 @@ function istio({ metadata, spec }: V1Pod, { images, revision }: Installation, na
       command: commandOf("pilot-agent"),
       env: [{ name: "ISTIO_KUBE_APP_PROBERS", value: JSON.stringify(rewriteProbes(spec!.containers)) }],
       ports: [{ name: "http-envoy-prom", containerPort: 15090 }],
-      resources: { requests: { cpu: "10m" }, limits: { cpu: "2" } },
+      resources: { requests: { cpu: "100m" }, limits: { cpu: "2" } },
       readinessProbe: {
         httpGet: { path: "/healthz/ready", port: 15021 },
         periodSeconds: 15,
