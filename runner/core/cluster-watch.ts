@@ -61,6 +61,8 @@ export interface WatchedPod extends WatchedObject, Ownership {
   readonly stop?: {
     readonly requestedAt: string;
     readonly graceSeconds: number;
+    /** It was given less time than its spec asks for, so a kill says nothing about how it shuts down. */
+    readonly isShortened?: true;
     readonly exits: readonly ContainerExit[];
   };
   /** How often each container has restarted, by name; absent if none has. */

@@ -312,10 +312,10 @@ class ClusterHistory {
   /** The grace period is the earlier one: a kubelet that is done with a pod sets it to 0. */
   #tellExits(pod: WatchedPod, { stop }: WatchedPod, times: Times): void {
     if (!stop || !pod.stop) return;
-    const { exits: known, ...request } = stop;
+    const { exits: known, isShortened, ...request } = stop;
     const exits = pod.stop.exits.filter(({ container }) => !known.some((one) => one.container === container));
     for (const exit of exits) this.#tellPod(pod, ["exited"], times, { ...request, ...exit });
-    if (exits.some(({ wasKilled }) => wasKilled) && !known.some(({ wasKilled }) => wasKilled))
+    if (!isShortened && exits.some(({ wasKilled }) => wasKilled) && !known.some(({ wasKilled }) => wasKilled))
       this.#input.note({ code: "pod-killed", namespace: pod.namespace, name: pod.name });
   }
 

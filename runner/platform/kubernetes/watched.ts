@@ -92,7 +92,7 @@ const sigkill = 9;
 /** The API's times have whole seconds, and come from two clocks. */
 const clockToleranceMs = 3000;
 
-function stopOf({ metadata }: V1Pod, containers: readonly V1ContainerStatus[]): NonNullable<WatchedPod["stop"]> {
+function stopOf({ metadata, spec }: V1Pod, containers: readonly V1ContainerStatus[]): NonNullable<WatchedPod["stop"]> {
   const { deletionTimestamp = "", deletionGracePeriodSeconds: graceSeconds = 0 } = metadata ?? {};
   const deadlineMs = Date.parse(String(deletionTimestamp)) || 0;
   const exits = containers.flatMap(({ name: container, state }) => {
@@ -104,7 +104,9 @@ function stopOf({ metadata }: V1Pod, containers: readonly V1ContainerStatus[]): 
     const wasKilled = signal === sigkill && reason === "Error" && !wasEarly;
     return [{ container, exitCode, finishedAt, ...(signal > 0 && { signal }), ...(wasKilled && { wasKilled }) }];
   });
-  return { requestedAt: new Date(deadlineMs - graceSeconds * 1000).toISOString(), graceSeconds, exits };
+  const requestedAt = new Date(deadlineMs - graceSeconds * 1000).toISOString();
+  const isShortened = graceSeconds < (spec?.terminationGracePeriodSeconds ?? 0);
+  return { requestedAt, graceSeconds, exits, ...(isShortened && { isShortened }) };
 }
 
 /** A grace period of 0 means that its kubelet is done with it, or isn't waited for: then only finalizers keep it. */

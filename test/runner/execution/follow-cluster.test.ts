@@ -84,8 +84,9 @@ describe("the history of a cluster", () => {
     await close();
   });
 
-  for (const [how, exitCode, reason, second, more] of [
+  for (const [how, exitCode, reason, second, more, ownGraceSeconds = 30] of [
     ["is killed at the end of its grace period", 137, "Error", 37, { signal: 9, wasKilled: true }],
+    ["is given less than its grace period", 137, "Error", 37, { signal: 9, wasKilled: true }, 60],
     ["runs out of memory", 137, "OOMKilled", 37, { signal: 9 }],
     ["is killed long before that", 137, "Error", 17, { signal: 9 }],
     ["exits by itself", 0, "Completed", 12, {}],
@@ -98,7 +99,7 @@ describe("the history of a cluster", () => {
         const { metadata, status, spec } = rawPod("web-1", { terminating: true });
         const containerStatuses = [{ name: "app", restartCount: 0, state }];
         const pod = {
-          spec,
+          spec: { ...spec, terminationGracePeriodSeconds: ownGraceSeconds },
           metadata: { ...metadata, deletionGracePeriodSeconds },
           status: { ...status, containerStatuses },
         };
@@ -113,7 +114,7 @@ describe("the history of a cluster", () => {
         milestones.filter(({ state }) => state === "exited").map(({ detail }) => detail),
         [{ ...pod, ...stop, container: "app", exitCode, finishedAt, ...more }],
       );
-      assert.equal(notes.length, "wasKilled" in more ? 1 : 0);
+      assert.equal(notes.length, "wasKilled" in more && ownGraceSeconds === 30 ? 1 : 0);
       await close();
     });
   }
