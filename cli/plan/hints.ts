@@ -1,6 +1,7 @@
 import { advice, ErrorWithHints, ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
+import { rightsOf } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { canRun, fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
 import { withHowToGrant } from "../platform/granting.ts";
@@ -23,12 +24,16 @@ export async function withHints(error: unknown, { scenario, environment, kinds, 
   return withHowToGrant(error, environment, rights);
 }
 
-/** One line, with the most similar drills first; undefined if that can't be determined. */
+/** One line, with the most similar drills first, or what the lab lacks; undefined if that can't be determined. */
 export async function whatFitsInstead(
-  { tags, faults }: Scenario,
+  scenario: Scenario,
   environment: Environment,
   kinds: Kinds,
 ): Promise<string | undefined> {
+  const { tags, faults } = scenario;
+  const isLabWithoutSsh = environment.enter !== undefined && !environment.reach;
+  if (isLabWithoutSsh && rightsOf([scenario], kinds, { environment }).platforms.has("reach"))
+    return "this drill logs in to the lab's machines; install openssh-server, and start the lab as root";
   // No drill of the catalogue stands in for a plugin's fault.
   const builtIn = await loadKinds();
   if (faults.some(({ kind }) => !(kind in builtIn.faults))) return undefined;
