@@ -1,4 +1,5 @@
 /** Reads one file or pipe of a change. A plan is a single document; manifests are read one document at a time. */
+import { keepHeapSmall } from "../../core/index.ts";
 import type { Change } from "./change.ts";
 import { documentsFrom } from "./manifests/documents.ts";
 import type { Manifest } from "./manifests/parse.ts";
@@ -43,6 +44,7 @@ export async function readInput(
   }
 
   const { parseDocument } = await import("./manifests/parse.ts");
+  keepHeapSmall();
   const found: Manifest[][] = [];
   for await (const document of documentsFrom(name, texts())) {
     if (isBlank(document.text)) continue;

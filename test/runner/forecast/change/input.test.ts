@@ -120,7 +120,8 @@ describe("the input of --change", () => {
     const piece = fc.constantFrom("-", "--", "---", "\n", "\n---", "\r", " ", "a: b", "%YAML 1.1");
     await fc.assert(
       fc.asyncProperty(fc.array(piece, { maxLength: 40, size: "max" }), async (pieces) => {
-        const found = await Array.fromAsync(documentsFrom("a", Readable.from(pieces)));
+        const found = [];
+        for await (const document of documentsFrom("a", Readable.from(pieces))) found.push(document);
         const expected = [...documentsIn(pieces.join("").replaceAll(/\r(?!\n)/g, "\n"))];
         assert.deepEqual(
           found.filter(({ text }) => text),
