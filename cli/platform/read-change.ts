@@ -79,8 +79,12 @@ async function readAll(option: Option, listing: Listing): Promise<Change> {
   const inputs = new Map<string, Change>();
   for (const file of distinctFiles(listing)) {
     const chunks = counted(file);
-    const input = await readInput(nameOf(file), chunks, countManifests).finally(() => chunks.return(undefined));
-    if (input) inputs.set(nameOf(file), input);
+    try {
+      const input = await readInput(nameOf(file), chunks, countManifests);
+      if (input) inputs.set(nameOf(file), input);
+    } finally {
+      await chunks.return(undefined);
+    }
   }
   for (const [path, own] of listing)
     if (!own.some((file) => inputs.has(nameOf(file))))

@@ -5,8 +5,8 @@ import { differing } from "../../reading/digests.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import type { Source } from "../overlay.ts";
 import { digestOf } from "../scope.ts";
-import { isRecord, type Manifest, type ManifestObject } from "./parse.ts";
-import { monitoring, type Category } from "./shapes.ts";
+import { isRecord, type Manifest } from "./parse.ts";
+import { monitoring, type Category, type ManifestObject } from "./shapes.ts";
 
 /** An object that has changed, or may have. */
 export interface Change<T = ManifestObject> {

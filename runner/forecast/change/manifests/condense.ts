@@ -1,8 +1,7 @@
 /** Most of a release's size is text that is only ever compared: dashboards, certificates, and the comments in schemas. */
 import { hashOf } from "../../../core/index.ts";
 import { ownAnnotations } from "../../reading/digests.ts";
-import type { ManifestObject } from "./parse.ts";
-import type { Category } from "./shapes.ts";
+import type { Category, ManifestObject } from "./shapes.ts";
 
 /** Longer than any name, image or schedule. */
 const maxLength = 512;

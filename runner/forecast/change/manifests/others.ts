@@ -6,9 +6,9 @@ import { noteDefects } from "./defects.ts";
 import type { Draft, Notes } from "./draft.ts";
 import { rbacGroup } from "./links/rights.ts";
 import { isCosmetic } from "./metadata.ts";
-import { isRecord, type ManifestObject } from "./parse.ts";
+import { isRecord } from "./parse.ts";
 import { workloadsOf } from "./pods.ts";
-import { isCustomGroup, monitoring } from "./shapes.ts";
+import { isCustomGroup, monitoring, type ManifestObject } from "./shapes.ts";
 import { unjudgedPaths } from "./updates.ts";
 import { valueAt } from "./values.ts";
 

@@ -1,22 +1,10 @@
 /** From text to objects. Errors name a line and a field but never quote the input, which may hold secrets. */
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments, visit, type Document, type Tags } from "yaml";
 import type { z } from "zod";
-import { ExpectedError, type Labels } from "../../../core/index.ts";
+import { ExpectedError } from "../../../core/index.ts";
 import { condense } from "./condense.ts";
 import { otherOutputIn, type DocumentText } from "./documents.ts";
-import { anyObject, placeholder, understood, type Category } from "./shapes.ts";
-
-export interface ManifestObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: {
-    name?: string;
-    generateName?: string;
-    namespace?: string;
-    labels?: Labels;
-    annotations?: Labels;
-  };
-}
+import { anyObject, placeholder, understood, type Category, type ManifestObject } from "./shapes.ts";
 
 export interface Manifest {
   readonly object: ManifestObject;

@@ -1,5 +1,6 @@
 /** The kinds that are understood, and the types of the fields that are read from them. Other fields may be anything. */
 import { z } from "zod";
+import type { Labels } from "../../../core/index.ts";
 
 /** What Helm, envsubst or Flux would have replaced. */
 export const placeholder = /\{\{|\$\{|\$[A-Z_]{2}/;
@@ -111,6 +112,18 @@ const webhooks = fields({
     ),
   ),
 });
+
+export interface ManifestObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    name?: string;
+    generateName?: string;
+    namespace?: string;
+    labels?: Labels;
+    annotations?: Labels;
+  };
+}
 
 export const anyObject = z.object({
   apiVersion: text,

@@ -9,7 +9,7 @@ import {
 } from "../../../../kubernetes-model/index.ts";
 import type { Snapshot } from "../../../snapshot.ts";
 import type { Change } from "../changes.ts";
-import type { ManifestObject } from "../parse.ts";
+import type { ManifestObject } from "../shapes.ts";
 
 export interface Graph {
   /** By address, as are the keys below. */
