@@ -8,7 +8,7 @@ import { startLocalEtcd } from "../test/e2e/local-etcd.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, main, scratch, scratchFile, start } from "./measure.ts";
 
-const program = process.argv.includes("checkout") ? main : buildPackage().built;
+const program = process.argv.includes("checkout") ? main : buildPackage();
 const gates = 20;
 const maxLoopSeconds = 900;
 

@@ -7,7 +7,7 @@ import { storeLog } from "../test/runner/consistency/store-log.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, byTurns, node, scratchFile } from "./measure.ts";
 
-const { built } = buildPackage();
+const built = buildPackage();
 const check = (text: string, expected: Parameters<typeof node>[1]) =>
   node([built, "check", scratchFile("history", text)], expected);
 const store = (loses: boolean) => storeLog({ seed: 1, operations: 2_000, clients: 50, loses });

@@ -13,7 +13,7 @@ import { down, isUp, up } from "../test/kubelets/cluster/lifecycle.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, main, scratch, scratchFile, start } from "./measure.ts";
 
-const program = process.argv.includes("checkout") ? main : buildPackage().built;
+const program = process.argv.includes("checkout") ? main : buildPackage();
 const drills = ["pod-evict", "pod-kill", "rollout-under-load"];
 const repeat = 2;
 /** The others need more than a namespace's rights. */

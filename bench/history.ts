@@ -8,7 +8,7 @@ import { commandOnTerminal } from "../test/e2e/terminal.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, byTurns, drillIn, node, root, scratch } from "./measure.ts";
 
-const { built } = buildPackage();
+const built = buildPackage();
 const name = "etcd-zone-plus-one";
 const [full, empty] = [mkdtempSync(join(scratch, "full-")), mkdtempSync(join(scratch, "empty-"))];
 let runs = 0;

@@ -1,7 +1,7 @@
 /** Runs and measures whole processes, as a user starts them. */
 import { execFileSync, spawn, type SpawnOptions } from "node:child_process";
 import { once } from "node:events";
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -23,10 +23,15 @@ export function scratchFile(name: string, content: string | object): string {
   return join(scratch, name);
 }
 
-/** Builds the package in the checkout. Returns the path of its command, and its size when installed. */
-export function buildPackage(): { built: string; megabytes: number } {
-  const packed = execFileSync("npm", ["pack", "--dry-run", "--json"], { cwd: root, encoding: "utf8", stdio: "pipe" });
-  return { built: join(root, "dist/cli/main.js"), megabytes: Number(/"unpackedSize": (\d+)/.exec(packed)?.[1]) / 1e6 };
+/** Builds the package in the checkout, unless it is newer than its sources. Returns the path of its command. */
+export function buildPackage(): string {
+  const changedMs = (path: string): number => statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  // The build writes this file last.
+  const builtMs = changedMs("dist/sbom.cdx.json");
+  const sources = globSync(["*.json", "{cli,lab,reports,runner,scenarios,scripts}/**"], { cwd: root });
+  if (sources.some((path) => changedMs(path) > builtMs))
+    execFileSync("npm", ["run", "-s", "build"], { cwd: root, stdio: "inherit" });
+  return join(root, "dist/cli/main.js");
 }
 
 /** Starts a program. `ended` rejects unless it exits with one of the `codes`. */

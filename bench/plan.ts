@@ -7,7 +7,7 @@ import { environmentOf, fillCluster, podKills } from "./cluster.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, byTurns, drillIn, fetchPods, memoryFigure, node, probing } from "./measure.ts";
 
-const { built } = buildPackage();
+const built = buildPackage();
 const server = await startLocalApiServer();
 try {
   await fillCluster(server.store);

@@ -1,9 +1,11 @@
 /** How fast the package starts, beside `node -e 0`, and its size. */
 import { catalogue } from "../scenarios/find.ts";
 import { printFigures } from "./figures.ts";
-import { buildPackage, byTurns, main, memoryFigure, node } from "./measure.ts";
+import { buildPackage, byTurns, main, memoryFigure, node, root, start } from "./measure.ts";
 
-const { built, megabytes } = buildPackage();
+const built = buildPackage();
+const packed = await start("npm", ["pack", "--dry-run", "--json", "--ignore-scripts"], { cwd: root }).ended;
+const megabytes = Number(/"unpackedSize": (\d+)/.exec(packed.stdout)?.[1]) / 1e6;
 const of = await byTurns(21, {
   bare: () => node(["-e", "0"]),
   one: () => node([built, "validate", "pod-kill"]),
