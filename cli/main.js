@@ -41,7 +41,8 @@ async function answer(command, words) {
   if (command === "check") return (await import("./check/check-at-once.ts")).checkAtOnce(words);
   if (command !== "validate") return undefined;
   // Building the schemas would grow V8's young generation by 10 MB. The rest of `keepHeapSmall` would only cost time.
-  process.getBuiltinModule("node:v8").setFlagsFromString("--semi-space-growth-factor=1");
+  // The optimizing compiler takes 5 MB, and the command ends before its work pays off.
+  process.getBuiltinModule("node:v8").setFlagsFromString("--semi-space-growth-factor=1 --no-turbofan");
   return (await import("./validate/validate-at-once.ts")).validateAtOnce(words);
 }
 
