@@ -1,4 +1,4 @@
-import { hash } from "node:crypto";
+// Node's crypto is loaded on first use: `firedrill check` needs none, and starts sooner without it.
 
 /** The same value with its keys sorted, so that it always serialises the same way. */
 export function inKeyOrder(value: unknown): unknown {
@@ -13,5 +13,5 @@ export function inKeyOrder(value: unknown): unknown {
 
 /** A hash of plain data that ignores key order: its SHA-256 in hexadecimal. */
 export function hashOf(value: unknown): string {
-  return hash("sha256", JSON.stringify(inKeyOrder(value)));
+  return process.getBuiltinModule("node:crypto").hash("sha256", JSON.stringify(inKeyOrder(value)));
 }

@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import {
   closeSync,
   constants,
@@ -32,6 +31,7 @@ type Content = string | Iterable<string | Uint8Array>;
  * Writes a temporary file and renames it: readers never see a partial file, and a symlink is replaced, not followed.
  */
 export function replaceFile(path: string, content: Content, { mode }: { readonly mode: number } = privateFile): void {
+  const { randomBytes } = process.getBuiltinModule("node:crypto");
   const beside = join(dirname(path), `.${basename(path).slice(0, 100)}.${randomBytes(6).toString("hex")}`);
   try {
     writeInto(openSync(beside, "wx", mode), content);
