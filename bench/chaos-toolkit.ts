@@ -52,8 +52,17 @@ async function watchOutages(): Promise<{ watched: Watched[]; truth: Watched["out
   }
 }
 
+/**
+ * The mean error of regular checks over all moments at which an outage can begin. They round its length down or up to
+ * whole periods, and up as often as the remainder is of a period.
+ */
+function expectedErrorMs(lengthMs: number, periodMs: number): number {
+  const remainder = (lengthMs / periodMs) % 1;
+  return 2 * remainder * (1 - remainder) * periodMs;
+}
+
 /** A missed outage counts as one of length zero, and has no error bar. */
-function score({ outages, cpuSeconds }: Watched, truth: Watched["outages"], what: string) {
+function score({ outages, cpuSeconds, periodMs }: Watched, truth: Watched["outages"], what: string) {
   const left = [...outages];
   const pairs = truth.map((real, index) => {
     // Only the shortest can fall between two checks. If it has, the longest is next but one.
@@ -61,13 +70,18 @@ function score({ outages, cpuSeconds }: Watched, truth: Watched["outages"], what
     return { real, seen: isMissed ? undefined : left.shift() };
   });
   assert.deepEqual(left, [], `${what} saw more outages than the witness`);
-  const errorsMs = pairs.map(({ real, seen }) => Math.abs((seen?.lengthMs ?? 0) - real.lengthMs));
+  const signedMs = pairs.map(({ real, seen }) => (seen?.lengthMs ?? 0) - real.lengthMs);
+  const errorsMs = signedMs.map(Math.abs);
   const byLength = lengthsMs.map((ms) => mean(errorsMs.filter((_, index) => plannedMs[index] === ms)).toFixed(1));
   process.stdout.write(`${what}: mean errors of ${byLength.join(", ")} ms for ${lengthsMs.join(", ")} ms\n`);
+  process.stdout.write(
+    `  with their signs, ${mean(signedMs).toFixed(1)} ms; a check every ${periodMs.toFixed(1)} ms\n`,
+  );
   return {
     what,
     cpuSeconds,
     errorMs: mean(errorsMs),
+    expectedMs: mean(truth.map(({ lengthMs }) => expectedErrorMs(lengthMs, periodMs))),
     widthMs: widthOf(outages),
     missed: pairs.filter(({ seen }) => !seen).length,
     outside: pairs.filter(
@@ -91,6 +105,7 @@ function compare(ours: Score, peer: Score, maxRatio?: number): Figure[] {
   const width = { what: "… width of the error bar", ...both("widthMs"), unit: "ms" };
   return [
     { what: `${ours.what}, mean error`, ...both("errorMs"), unit: "ms" },
+    { what: "… calculated over all phases", ...both("expectedMs"), unit: "ms" },
     maxRatio === undefined ? width : { ...width, maxRatio },
     { what: "… CPU time", ...both("cpuSeconds"), unit: "s" },
   ];
@@ -105,9 +120,8 @@ const scores = tools.map(({ name, everyMs }, index) => score(watched[index]!, tr
 const [ours100, ours10, peer1000, peer100, peer10] = scores as [Score, Score, Score, Score, Score];
 printFigures([
   ...compare(ours100, peer1000),
-  ...compare(ours10, peer1000, 0.1),
   ...compare(ours100, peer100, 1.25),
-  ...compare(ours10, peer10),
+  ...compare(ours10, peer10, 1.25),
   ...[ours100, ours10].flatMap(({ what, missed, outside }): Figure[] => [
     { what: `${what}, missed of ${truth.length}`, measured: missed, unit: "outages", limit: 0 },
     { what: "… truth outside the error bar", measured: outside, unit: "outages", limit: 0 },

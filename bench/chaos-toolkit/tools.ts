@@ -3,11 +3,13 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Outage, RunFacts } from "../../runner/judging/index.ts";
-import { main, root, scratch, scratchFile, start } from "../measure.ts";
+import { buildPackage, root, scratch, scratchFile, start } from "../measure.ts";
 
 export interface Watched {
   readonly outages: readonly Pick<Outage, "length" | "lengthMs">[];
   readonly cpuSeconds: number;
+  /** From one check to the next. Chaos Toolkit waits for its interval after each answer. */
+  readonly periodMs: number;
 }
 
 export interface Task {
@@ -25,8 +27,9 @@ interface ChaosJournal {
   steady_states: { during: { steady_state_met: boolean; probes: [{ start: string; end: string }] }[] };
 }
 
+const built = buildPackage();
 const version = "1.19.0";
-const venv = join(root, `node_modules/.chaostoolkit-${version}`);
+const venv = join(root, `test/programs/chaostoolkit-${version}`);
 const chaos = join(venv, "bin/chaos");
 
 export async function installChaosToolkit(): Promise<void> {
@@ -60,7 +63,8 @@ export async function chaosToolkit({ url, command }: Task, everyMs: number): Pro
     endMs: Date.parse(probe.end) + 1,
     isGood: steady_state_met,
   }));
-  return { outages: outagesOf(checks), cpuSeconds };
+  const periodMs = (checks.at(-1)!.startMs - checks[0]!.startMs) / (checks.length - 1);
+  return { outages: outagesOf(checks), cpuSeconds, periodMs };
 }
 
 export async function firedrill({ url, command }: Task, everyMs: number): Promise<Watched> {
@@ -70,13 +74,13 @@ export async function firedrill({ url, command }: Task, everyMs: number): Promis
     traffic: { hosts: ["127.0.0.1"], maxRate: rate, maxRequests: 1e7 },
   });
   const { folder, cpuSeconds } = await run([
-    ...[process.execPath, main, "during", "--env", environment, "--out", "runs"],
+    ...[process.execPath, built, "during", "--env", environment, "--out", "runs"],
     ...["--probe", `http ${url} rate=${rate}`, "--", ...command],
   ]);
   const [report] = globSync(join(folder, "runs/*/report.json"));
   const { probes } = JSON.parse(readFileSync(report!, "utf8")) as RunFacts;
   // Answers that were only late are a busy machine's doing, and neither Chaos Toolkit nor the witness counts them.
-  return { outages: probes[0]!.streams[0]!.outages.filter(({ late }) => !late), cpuSeconds };
+  return { outages: probes[0]!.streams[0]!.outages.filter(({ late }) => !late), cpuSeconds, periodMs: everyMs };
 }
 
 /** The narrowest bounds that checks in sequence allow, and their midpoint. */
