@@ -13,6 +13,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { ascending } from "../runner/core/answer.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import { byTurns, costOf, root, scratchFile, start } from "./measure.ts";
 
@@ -28,7 +29,7 @@ const settleSeconds = 3;
 const seconds = 6;
 const lasts = settleSeconds + seconds + 1;
 
-const k6Folder = join(root, "node_modules/.k6");
+const k6Folder = join(root, "test/programs/k6");
 if (!existsSync(join(k6Folder, "bin/k6"))) {
   const create = ["create", "--yes", "--quiet", "--prefix", k6Folder];
   execFileSync("micromamba", [...create, "--override-channels", "--channel", "conda-forge", "k6"], {
@@ -112,12 +113,12 @@ function withToken(): Promise<Figure[]> {
 }
 
 /**
- * Of two equal checkouts, either has the higher median half of the time. So ours is slower only if each of its rounds
- * is slower than all of the other's, which for five rounds happens by chance once in 252 times.
+ * Of two equal checkouts, either has the higher median half of the time. So ours is slower if seven of its eight rounds
+ * are slower than seven of the other's. That happens by chance once in 198 times, and one odd round can't hide it.
  */
 async function against(checkout: string): Promise<Figure[]> {
   const [ours, peer] = [sender(root, "firedrill", 5_000), sender(checkout, "firedrill", 5_000)];
-  const of = await byTurns(Number(only.rounds ?? 5), { ours, peer }, { warmUp: false });
+  const of = await byTurns(8, { ours, peer }, { warmUp: false });
   return [
     {
       what: "5,000 plain requests a second, CPU",
@@ -126,10 +127,10 @@ async function against(checkout: string): Promise<Figure[]> {
       beside: { what: checkout, measured: of("peer", "cpuMicros") },
     },
     {
-      what: "… our best round",
-      measured: of("ours", "cpuMicros", (all) => Math.min(...all)),
+      what: "… our second-best round",
+      measured: of("ours", "cpuMicros", (all) => all.toSorted(ascending)[1]!),
       unit: "µs each",
-      beside: { what: "its worst", measured: of("peer", "cpuMicros", (all) => Math.max(...all)) },
+      beside: { what: "its second-worst", measured: of("peer", "cpuMicros", (all) => all.toSorted(ascending).at(-2)!) },
       maxRatio: 1,
     },
     answeredShare(of("ours", "perSecond"), 5_000),
