@@ -42,11 +42,11 @@ if (isWanted("kafka")) {
 async function measure(system: keyof typeof systems, address: string): Promise<void> {
   const { name, key, perSecond, maxMemory } = systems[system];
   const rate = `${perSecond}/s`;
-  const { cpuPercent, megabytes, run } = await probing(
-    { events: { [system]: { [key]: address }, topics: ["bench.*"], maxRate: rate } },
-    { kind: "events", topic: "bench.events", rate, keys: 100 },
-    seconds,
-  );
+  const environment = { events: { [system]: { [key]: address }, topics: ["bench.*"], maxRate: rate } };
+  const probe = { kind: "events", topic: "bench.events", rate, keys: 100 };
+  // Fills the compile cache.
+  await probing(environment, probe, 1);
+  const { cpuPercent, megabytes, run } = await probing(environment, probe, seconds);
   const sent: number[] = [];
   const latencies: number[] = [];
   const acknowledged: number[] = [];

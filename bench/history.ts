@@ -54,6 +54,9 @@ const uncached = await node([built, "history", "--out", full]);
 const of = await byTurns(7, {
   history: () => node([built, "history", "--out", addRun()]),
   "history alone": () => node([built, "history", "--out", empty]),
+});
+// Apart, as the two commands set V8's flags at different points, and would reject each other's compile cache.
+const ofPlan = await byTurns(7, {
   plan: () => node([built, "plan", ...drill, "--out", addRun()]),
   "plan alone": () => node([built, "plan", ...drill, "--out", empty]),
 });
@@ -69,5 +72,5 @@ printFigures([
   figure("history with 2,000 runs, one of them new", of("history", "seconds"), 3.8, alone),
   figure("history, with none of them cached", uncached.seconds, 100, alone),
   figure("… its first screen", shown("full", "seconds"), 3, shown("empty", "seconds")),
-  figure("plan with 2,000 runs, one of them new", of("plan", "seconds"), 3.3, of("plan alone", "seconds")),
+  figure("plan with 2,000 runs, one of them new", ofPlan("plan", "seconds"), 3.3, ofPlan("plan alone", "seconds")),
 ]);

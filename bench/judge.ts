@@ -16,7 +16,7 @@ const judges = scratchFile(
 );
 const parses = 'for (const line of fs.readFileSync(process.argv[1], "utf8").trimEnd().split("\\n")) JSON.parse(line)';
 const of = await byTurns(
-  3,
+  5,
   { judge: () => node([judges, scratch]), parse: () => node(["-e", parses, journal]) },
   { warmUp: false },
 );

@@ -135,7 +135,10 @@ export function drillIn(environment: object, drill: object): string[] {
   ];
 }
 
-/** What `firedrill run` costs while it does nothing but run one probe; with the run's folder. */
+/**
+ * What `firedrill run` costs while it does nothing but run one probe; with the run's folder. A checkout's first such run
+ * takes about 50 MB more, for Node's type stripper, so it shouldn't be the only one.
+ */
 export async function probing(environment: object, probe: object, seconds: number): Promise<Cost & { run: string }> {
   const settleSeconds = 4;
   const out = mkdtempSync(join(scratch, "runs-"));

@@ -10,8 +10,11 @@ import { buildPackage, byTurns, drillIn, fetchPods, memoryFigure, node, probing 
 const built = buildPackage();
 const server = await startLocalApiServer();
 try {
-  await fillCluster(server.store);
   const environment = await environmentOf(server);
+  // Fills the compile cache while that is quick.
+  await fillCluster(server.store, { nodes: 3, deployments: 1, podsOfEach: 3 });
+  await probing(environment, podKills.probes.pods, 1);
+  await fillCluster(server.store);
   const drill = drillIn(environment, podKills);
   const of = await byTurns<"plan" | "kubectl", "seconds" | "megabytes">(3, {
     plan: () => node([built, "plan", ...drill, "--seed", "1"]),

@@ -45,7 +45,7 @@ function timed(name: string, imports: string, work: string, after = "") {
 }
 
 const of = await byTurns(
-  3,
+  7,
   {
     judge: timed(
       "judge",
