@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import type { Etcd3 } from "etcd3";
 import type { LocalApiServer } from "../test/e2e/local-api-server.ts";
 
@@ -27,11 +30,17 @@ const zones = ["eu-west-1a", "eu-west-1b", "eu-west-1c"];
 const writesAtOnce = 64;
 const createdAt = "2026-11-23T01:42:36Z";
 
-/** Writes a very large cluster straight into the API server's etcd, with no processes behind it. */
+// A run sends each pod its readiness check, so a made-up address would be somebody else's.
+const podAddress = "127.0.0.1";
+const podServer = createServer((_, response) => response.end()).unref();
+const podPort = (): number => (podServer.address() as AddressInfo).port;
+
+/** Writes a very large cluster straight into the API server's etcd, with one HTTP server for all its pods. */
 export async function fillCluster(
   etcd: Etcd3,
   { nodes, deployments, podsOfEach, hasServices }: Size = size,
 ): Promise<void> {
+  if (!podServer.listening) await once(podServer.listen(0, podAddress), "listening");
   const writes: [string, object][] = [
     [
       "/registry/namespaces/shop",
@@ -123,7 +132,7 @@ function deploymentObject(index: number, replicas: number) {
 function serviceWrites(index: number, replicas: number): [string, object][] {
   const name = `service-${index}`;
   const metadata = meta(name, { namespace: "shop", labels: { "kubernetes.io/service-name": name } });
-  const spec = { selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }] };
+  const spec = { selector: { app: name }, ports: [{ port: 80, targetPort: podPort() }] };
   const endpoints = Array.from({ length: replicas }, (_, pod) => ({
     addresses: [`127.${index >> 8}.${index & 255}.${pod + 1}`],
     targetRef: { kind: "Pod", name: podName(index, pod), uid: meta(podName(index, pod)).uid },
@@ -165,7 +174,7 @@ function podObject(deployment: number, pod: number, node: number, ready = true) 
       conditions: conditions(["Initialized", "PodScheduled", "PodReadyToStartContainers"], "True").concat(
         conditions(["Ready", "ContainersReady"], is),
       ),
-      podIP: `10.${deployment}.${pod >> 8}.${pod & 255}`,
+      podIP: podAddress,
       containerStatuses: [
         {
           name: "app",
@@ -188,14 +197,14 @@ function podSpec() {
       {
         name: "app",
         image: "registry.example/app:1",
-        ports: [{ containerPort: 8080, protocol: "TCP" }],
+        ports: [{ containerPort: podPort(), protocol: "TCP" }],
         env: Array.from({ length: 12 }, (_, index) => ({
           name: `SETTING_${index}`,
           value: `https://service-${index}.shop.svc.cluster.local:8080/path`,
         })),
         resources: { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: "4", memory: "2Gi" } },
         readinessProbe: {
-          httpGet: { path: "/ready", port: 8080, scheme: "HTTP" },
+          httpGet: { path: "/ready", port: podPort(), scheme: "HTTP" },
           periodSeconds: 1,
           timeoutSeconds: 1,
           successThreshold: 1,
