@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createMask, seeded } from "../runner/core/index.ts";
+import { createMask, keepHeapSmall, seeded } from "../runner/core/index.ts";
 import { StreamState } from "../runner/execution/ask-repeatedly.ts";
 import { merging } from "../runner/execution/observers/merge.ts";
 import { journalFileName, openJournal, type RawObservation } from "../runner/journal/index.ts";
@@ -55,6 +55,8 @@ function parseCost(journal: string): { cpuSeconds: number } {
   return { cpuSeconds: (user + system) / 1e6 };
 }
 
+// As in a run.
+keepHeapSmall();
 const folder = mkdtempSync(join(tmpdir(), "firedrill-observers-"));
 try {
   const scenario = drill({
