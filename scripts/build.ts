@@ -34,6 +34,8 @@ const byPath = [
   "lab/kubernetes/{control-plane,node}.ts",
   "lab/specimen/{linkerd,services}/main.ts",
 ];
+/** As entry points they get chunks of their own, which keeps zod out of `firedrill check`. */
+const apart = ["runner/core/{remedy,scaling,services,shapes,surge,traits}.ts", "runner/consistency/facts.ts"];
 /** The report page embeds their functions as Node has them in memory. */
 const forPages = ["reports/page/browser/*.ts", "reports/words/lengths.ts", "runner/core/durations.ts"];
 /** Schemas are built at load time: without this, everything that imports core's index would pull in zod. */
@@ -72,7 +74,7 @@ const joining = {
 
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
 const [together, pages, observer] = await Promise.all([
-  build({ ...joining, plugins: [onlyWhatIsUsed, packages(root)], entryPoints: all(byPath) }),
+  build({ ...joining, plugins: [onlyWhatIsUsed, packages(root)], entryPoints: all([...byPath, ...apart]) }),
   build({ ...making, entryPoints: all(forPages) }),
   bundleObserver(root),
 ]);

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { fact, flag, list, number, oneOf, text, type Clock } from "../core/index.ts";
+import { fact, flag, list, number, oneOf, text } from "../core/index.ts";
 
 // What the checks find, as codes and figures. Operations and events are quoted in a short notation, such as `put a = x
 // at revision 2`.
@@ -170,16 +170,4 @@ export type CheckName = Finding["check"];
 export interface Budget {
   over(): boolean;
   readonly memoryBytes: number;
-}
-
-export const noLimit: Budget = { over: () => false, memoryBytes: Infinity };
-
-/** A time limit from now, on this clock, and a memory limit for a search's cache. */
-export function budgetOf(clock: Pick<Clock, "now">, withinMs: number, memoryBytes: number): Budget {
-  const endMs = clock.now() + withinMs;
-  return { over: () => clock.now() >= endMs, memoryBytes };
-}
-
-export function short(text: string): string {
-  return text === "" ? '""' : text.length > 24 ? `${text.slice(0, 10)}…${text.slice(-10)}` : text;
 }

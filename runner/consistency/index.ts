@@ -2,14 +2,13 @@
  * Whether a recorded history of operations is consistent: linearizable, and for etcd also its watches, leases, members
  * and durability.
  */
+export { budgetOf, noLimit } from "./budget.ts";
 export type { HistoryCheck, JudgedConsistency } from "./checks.ts";
 export {
   blameSchema,
-  budgetOf,
   counterexampleSchema,
   findingBasisSchema,
   findingSchema,
-  noLimit,
   violationSchema,
   type Budget,
   type Counterexample,

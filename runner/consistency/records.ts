@@ -118,3 +118,8 @@ export class BadRecord extends Error {
 export function recordLine(record: HistoryHead | HistoryRecord): string {
   return `${JSON.stringify(record)}\n`;
 }
+
+/** A key or a value, as a finding shows it. */
+export function short(text: string): string {
+  return text === "" ? '""' : text.length > 24 ? `${text.slice(0, 10)}…${text.slice(-10)}` : text;
+}

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import type { Metafile } from "esbuild";
 
-/** Other people's code, and the two files of ours that set it up. */
-const hasSideEffects = /(^|\/)node_modules\/|^scenarios\/values\.ts$|\/reflect-metadata\.ts$/;
+/** Other people's code, and the two files of ours that set it up. zod only sets up itself. */
+const hasSideEffects = /(^|\/)node_modules\/(?!zod\/)|^scenarios\/values\.ts$|\/reflect-metadata\.ts$/;
 
 /**
  * esbuild makes each entry point import every chunk that its doors lead to, in case one has a side effect. Node would

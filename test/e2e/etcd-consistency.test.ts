@@ -7,7 +7,7 @@ import { realClock as clock } from "../../runner/core/clock.ts";
 import { costOf } from "../../runner/consistency/checks.ts";
 import { checkEtcd } from "../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../runner/consistency/read-history.ts";
-import { noLimit } from "../../runner/consistency/facts.ts";
+import { noLimit } from "../../runner/consistency/budget.ts";
 import { openFile } from "../../runner/journal/journal-file.ts";
 import etcdConsistency from "../../runner/probes/etcd/etcd-consistency/etcd-consistency.ts";
 import type { World } from "../../runner/platform/world.ts";

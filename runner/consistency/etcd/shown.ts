@@ -1,5 +1,6 @@
 import { kindOf, kinds, outcomes, ownMember, relations, steps, targets, type EtcdHistory } from "../etcd-history.ts";
-import { short, type Counterexample, type NamedOperation, type ShownOperation } from "../facts.ts";
+import type { Counterexample, NamedOperation, ShownOperation } from "../facts.ts";
+import { short } from "../records.ts";
 
 export function shown(history: EtcdHistory, item: number, impossible = false): ShownOperation {
   if (item >= history.length) {

@@ -1,7 +1,7 @@
 import type { WatchEvent } from "../../platform/index.ts";
 import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
-import type { WatchRecord } from "../records.ts";
-import { short, type Counterexample, type Finding } from "../facts.ts";
+import { short, type WatchRecord } from "../records.ts";
+import type { Counterexample, Finding } from "../facts.ts";
 import { named, shown } from "./shown.ts";
 
 const check = "watch";

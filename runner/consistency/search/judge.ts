@@ -1,12 +1,6 @@
 import { firstWhere } from "../../core/index.ts";
-import {
-  short,
-  type Budget,
-  type Counterexample,
-  type Finding,
-  type NamedOperation,
-  type Violation,
-} from "../facts.ts";
+import type { Budget, Counterexample, Finding, NamedOperation, Violation } from "../facts.ts";
+import { short } from "../records.ts";
 import { findContradiction, type Contradiction } from "./contradiction.ts";
 import type { PlainOperation, Value } from "./history.ts";
 import { linearize } from "./linearize.ts";

@@ -4,7 +4,8 @@ import type { WatchEvent } from "../../../runner/platform/etcd/data.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
 import type { HistoryRecord, OperationRecord } from "../../../runner/consistency/records.ts";
-import { noLimit, type CheckName } from "../../../runner/consistency/facts.ts";
+import type { CheckName } from "../../../runner/consistency/facts.ts";
+import { noLimit } from "../../../runner/consistency/budget.ts";
 import type { JudgedFinding } from "../../../runner/judging/judged-run.ts";
 
 function findings(records: readonly HistoryRecord[]): Map<CheckName, JudgedFinding> {

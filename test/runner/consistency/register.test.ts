@@ -4,7 +4,7 @@ import { findContradiction } from "../../../runner/consistency/search/contradict
 import type { PlainOperation, Value } from "../../../runner/consistency/search/history.ts";
 import { answersOf, findFirstWrong, judgePlain, smallest, until } from "../../../runner/consistency/search/judge.ts";
 import { linearize } from "../../../runner/consistency/search/linearize.ts";
-import { noLimit } from "../../../runner/consistency/facts.ts";
+import { noLimit } from "../../../runner/consistency/budget.ts";
 import { registerHistory } from "./register-log.ts";
 import { isLinearizable, smallHistory, smallKinds } from "./small-histories.ts";
 

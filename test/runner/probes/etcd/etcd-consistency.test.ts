@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkEtcd } from "../../../../runner/consistency/etcd/check.ts";
 import { readHistory } from "../../../../runner/consistency/read-history.ts";
-import { noLimit } from "../../../../runner/consistency/facts.ts";
+import { noLimit } from "../../../../runner/consistency/budget.ts";
 import etcdConsistency from "../../../../runner/probes/etcd/etcd-consistency/etcd-consistency.ts";
 import { SampleEtcd } from "./sample-etcd.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
