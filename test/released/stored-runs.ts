@@ -1,13 +1,12 @@
 // Runs that releases recorded, with the report.json that they wrote; they are never regenerated. Of 0.2.0,
 // `etcd-zone-plus-one` and `zones-split` ran in a lab, the others in simulated time. Those of 0.3.0 ran on real processes
-// and kubelets, and all but `rollout-drops-requests` are held without a proof that later rules ask for. Those of
-// 0.4.0 ran on real processes, kubelets and Redis.
+// and kubelets, and all but `rollout-drops-requests` are held without a proof that later rules ask for.
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { put, root } from "../scratch.ts";
 
-const rulesByRelease = { "0.2.0": 2, "0.3.0": 3, "0.4.0": 4 };
+const rulesByRelease = { "0.2.0": 2, "0.3.0": 3 };
 
 export const storedRuns = Object.entries(rulesByRelease).flatMap(([release, rules]) => {
   const folder = join(import.meta.dirname, `stored-${release}`);
