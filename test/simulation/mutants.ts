@@ -11,7 +11,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a fault is injected before its undo record is on disk",
-    seed: 24,
+    seed: 148,
     file: "runner/execution/injection.ts",
     code: "await journal.commit(); // The disk",
     instead: "// The disk",
