@@ -75,6 +75,7 @@ const storedSchema = z.object({
   schemaVersion: z.literal(1),
   gate: text,
   suite: text,
+  environments: list(text).default([]),
   firedrillVersion: text,
   startedAt: text,
   tookMs: number,
@@ -94,7 +95,7 @@ const storedSchema = z.object({
       missing: list(z.object({ drill: text, why: text, remedy: text.optional() })),
     })
     .nullable(),
-});
+} satisfies Record<keyof GateResult, z.ZodType>);
 
 async function resultOf(stored: z.output<typeof storedSchema>, out: string): Promise<GateResult> {
   const drills = new Map<string, GateDrill>();

@@ -202,6 +202,8 @@ describe("firedrill gate, on the command line", () => {
       runs: { exitCode: number }[];
     };
     assert.deepEqual([record.exitCode, record.runs.map(({ exitCode }) => exitCode)], [2, [2, 2]]);
+    const again = await firedrill(2, "report", `runs/${gate!}`, "--format", "html");
+    assert.match(again.stdout, /environment nothing · /);
   });
 
   it("checks that the platform is healthy", async () => {
