@@ -49,7 +49,7 @@ describe("coverage of an Auto Scaling Group", () => {
     });
     assert.match(
       Contents.map(({ Key }) => Key).join(" "),
-      /^runs\/moto\/files\/\S+journal.ndjson.gz runs\/moto\/index\/\S+$/,
+      /^runs\/moto\/files\/\S+journal.ndjson.gz runs\/moto\/index\/\S+ \S+\.ended \S+\.started( runs\/moto\/started\/\S+\.gz)+$/,
     );
 
     const coverage = async () => (await bob.expectExit(0, "history", "--coverage", "--env", "env.yaml")).stdout;
