@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { loadKinds } from "../runner/kinds/kinds.ts";
 import { drawLife } from "../test/simulation/draw-life.ts";
-import { keepLife } from "../test/simulation/found.ts";
+import { foundLives, keepLife } from "../test/simulation/found.ts";
 import { violationsOf, type Violation } from "../test/simulation/invariants.ts";
 import type { DrawnLife } from "../test/simulation/life.ts";
 import { live } from "../test/simulation/live.ts";
@@ -49,7 +49,8 @@ const drills = {
   flags: "",
   worker: "worker.ts",
   mutants,
-  examples: [] as readonly Life[],
+  // What a seed draws changes with the fault kinds, and these stay.
+  examples: foundLives().map(({ life }): Life => life),
   tell: tellOne,
 };
 type Suite = typeof drills;
@@ -241,7 +242,7 @@ async function findAll(suite: Suite, part: string): Promise<boolean> {
   const work = async (): Promise<void> => {
     for (let mutant = waiting.shift(); mutant; mutant = waiting.shift()) {
       let found: Passed | undefined;
-      const before = mutant.seed === undefined ? suite.examples : [mutant.seed];
+      const before = [...(mutant.seed === undefined ? [] : [mutant.seed]), ...suite.examples];
       const search = { first: 0, many: seedsForMutant, mutant: mutant.name, before, threads: 1 };
       await spread(suite, search, (passed) => {
         if (passed.violations.length > 0) found = passed;

@@ -193,6 +193,9 @@ function tellsWhatIsLeft({ ending, stopped }: Lived, run: JudgedRun | undefined,
   const open = started?.type === "run.started" ? openFaults(entries, started) : [];
   if (open.length > 0 && run.verdict.exitCode !== 6)
     return [`${open.map(({ id }) => id).join(", ")} is not undone, and the exit code is ${run.verdict.exitCode}`];
+  // Any other outcome dismisses the watchdog.
+  if (open.length > 0 && ending.outcome !== "not-undone")
+    return [`${open.map(({ id }) => id).join(", ")} is not undone, and the run ended as ${ending.outcome}`];
   if (open.length === 0 && stopped.length > 0) return [`all was undone, it says, and ${stopped.join(", ")} is stopped`];
   if (open.length === 0 && run.verdict.exitCode === 6) return ["the exit code is 6, and nothing is left to undo"];
   return open.length > 0 && !/by hand: (aws|kubectl|etcdctl|\$\(command -v sudo\)) /.test(run.verdict.headline)

@@ -39,7 +39,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "what could not be undone is forgotten at the end of a run",
-    seed: 924,
     file: "runner/execution/inject.ts",
     code: "if (!verified) {",
     instead: "if (false) {",
