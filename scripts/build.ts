@@ -90,7 +90,9 @@ for (const { path, text } of together.outputFiles) {
   // Nearly every command loads these two. V8 keeps their source, at twice the size if a comment isn't ASCII.
   const inputs = Object.keys(together.metafile.outputs[output]!.inputs);
   const isCompact = inputs.length > 0 && inputs.every((input) => /^node_modules\/(zod|yaml)\//.test(input));
-  const compact = isCompact ? await transform(code, { minify: true, lineLimit: 200 }) : undefined;
+  // Minifying drops the comments that say where the code is from.
+  const banner = [...new Set(inputs.map((input) => `// ${dirname(input)}/`))].join("\n");
+  const compact = isCompact ? await transform(code, { minify: true, lineLimit: 200, banner }) : undefined;
   write(relative(dist, path), compact?.code ?? code);
 }
 for (const { path, text } of pages.outputFiles)

@@ -73,7 +73,7 @@ describe("the built package", function () {
         check: librariesFor("check", history),
         validate: librariesFor("validate", "pod-kill"),
       },
-      { help: ["commander"], check: ["zod"], validate: ["yaml", "zod"] },
+      { help: ["commander"], check: [], validate: ["yaml", "zod"] },
     );
   });
 
