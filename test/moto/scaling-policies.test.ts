@@ -82,7 +82,8 @@ describe("a group's scaling policies, against moto", () => {
     await setAlarm("high", "ALARM");
     await recorded('"isAboveTarget":true');
     await boto3("autoscaling", "execute_policy", { ...group, PolicyName: "out" });
-    await recorded('"ready":5');
+    // The last step is only shown if requests go on failing once the machines are in service.
+    await eventually("later failures", () => /"ready":5(?:[^]*?"b","5xx"){3}/.test(user.runs.journal()));
     service.capacity = 20;
     await setAlarm("high", "OK");
     const { headline, autoscaler, stages } = await ended(0);
