@@ -21,7 +21,7 @@ const chunkBytes = 64 * 1024;
  *
  * @throws FileRefused
  */
-export async function* readChunks(path: string): AsyncGenerator<Buffer> {
+export async function* readChunks(path: string, maxChunkBytes = chunkBytes): AsyncGenerator<Buffer> {
   let file: FileHandle;
   try {
     // Without the flag, opening a named pipe blocks until there is a writer.
@@ -34,9 +34,11 @@ export async function* readChunks(path: string): AsyncGenerator<Buffer> {
     if (stat.isDirectory()) throw new FileRefused("is a folder; give a file");
     if (!stat.isFile()) throw new FileRefused("is a pipe or a device; give a file");
     // Don't trust the reported size: files in /proc report zero, and a log may grow while it is read.
-    for (;;) {
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(chunkBytes));
+    for (let leftBytes = stat.size; ;) {
+      const wanted = Math.max(chunkBytes, Math.min(leftBytes, maxChunkBytes));
+      const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted));
       if (bytesRead === 0) return;
+      leftBytes -= bytesRead;
       yield buffer.subarray(0, bytesRead);
     }
   } catch (error) {
@@ -53,13 +55,17 @@ export async function* readChunks(path: string): AsyncGenerator<Buffer> {
 export async function readWhole(path: string, limitBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
-  for await (const chunk of readChunks(path)) {
+  for await (const chunk of readChunks(path, limitBytes)) {
     sizeBytes += chunk.length;
     if (sizeBytes > limitBytes) throw new FileRefused(`has more than ${limitBytes} bytes; give a smaller one`);
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks);
+  return joinChunks(chunks);
 }
+
+/** Doesn't copy a large file that was read in one piece. */
+export const joinChunks = (chunks: readonly Buffer[]): Buffer =>
+  chunks.length === 1 && chunks[0]!.length >= chunkBytes ? chunks[0]! : Buffer.concat(chunks);
 
 /**
  * {@link readWhole} as text.

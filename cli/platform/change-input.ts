@@ -17,12 +17,12 @@ export const sizeOf = (path: string): number =>
 const isPipe = (path: string): boolean => /^\/(dev|proc)\//.test(path) && existsSync(path) && statSync(path).isFIFO();
 
 /** @throws ExpectedError if it can't be read */
-export async function* chunksOf(path: string): AsyncGenerator<Buffer> {
+export async function* chunksOf(path: string, maxChunkBytes?: number): AsyncGenerator<Buffer> {
   if (path === "-" && process.stdin.isTTY)
     throw new ExpectedError(`- reads standard input, which is a terminal; pipe in the output of ${producers}`);
   try {
     if (path === "-") yield* process.stdin;
-    else yield* isPipe(path) ? createReadStream(path) : readChunks(path);
+    else yield* isPipe(path) ? createReadStream(path) : readChunks(path, maxChunkBytes);
   } catch (error) {
     if (error instanceof FileRefused)
       throw new ExpectedError(`${nameOf(path)} ${error.message}`, undefined, { cause: error });

@@ -50,13 +50,15 @@ async function list(option: Option, paths: readonly string[]): Promise<Listing> 
   for (const file of distinctFiles(listing)) {
     const sizeBytes = sizeOf(file);
     totalBytes += sizeBytes;
-    if (sizeBytes > 0 && (option === "--previous" || !(await startsLikePlan(file)))) manifestBytes += sizeBytes;
+    if (option === "--previous" || !(await startsLikePlan(file))) manifestBytes += sizeBytes;
     checkSize(option, totalBytes, manifestBytes);
   }
   return listing;
 }
 
+/** False for a pipe, which can only be read once. */
 async function startsLikePlan(file: string): Promise<boolean> {
+  if (sizeOf(file) === 0) return false;
   for await (const head of chunksOf(file)) return mayBePlan(head);
   return false;
 }
@@ -65,7 +67,8 @@ async function readAll(option: Option, listing: Listing): Promise<Change> {
   // The size of a pipe only shows as it is read.
   let [totalBytes, manifestBytes] = [0, 0];
   async function* counted(file: string): AsyncGenerator<Buffer> {
-    for await (const chunk of chunksOf(file)) {
+    // A plan is parsed whole, so it is quickest to read it in one piece.
+    for await (const chunk of chunksOf(file, (await startsLikePlan(file)) ? maxBytes : undefined)) {
       totalBytes += chunk.length;
       checkSize(option, totalBytes, manifestBytes);
       yield chunk;

@@ -1,11 +1,10 @@
 /** Reads one file or pipe of a change. A plan is a single document; manifests are read one document at a time. */
+import { joinChunks } from "../../../scenarios/read-file.ts";
 import { keepHeapSmall } from "../../core/index.ts";
 import type { Change } from "./change.ts";
 import { documentsFrom } from "./manifests/documents.ts";
 import type { Manifest } from "./manifests/parse.ts";
-import { decoderFor, isBlank, mayBePlan, planIn, refuseMistakes } from "./recognize.ts";
-
-const headBytes = 64 * 1024;
+import { decoderFor, headBytes, isBlank, mayBePlan, planIn, refuseMistakes } from "./recognize.ts";
 
 /** Takes chunks until there are this many bytes, and leaves the rest to be read. */
 async function take(chunks: AsyncIterator<Buffer>, minBytes: number): Promise<Buffer[]> {
@@ -28,9 +27,9 @@ export async function readInput(
   chunks: AsyncIterableIterator<Buffer>,
   countManifests: (sizeBytes: number) => void,
 ): Promise<Change | undefined> {
-  const head = Buffer.concat(await take(chunks, headBytes));
+  const head = joinChunks(await take(chunks, headBytes));
   const decode = decoderFor(name, head);
-  const whole = mayBePlan(head) ? Buffer.concat([head, ...(await take(chunks, Infinity))]) : undefined;
+  const whole = mayBePlan(head) ? joinChunks([head, ...(await take(chunks, Infinity))]) : undefined;
   const plan = whole && planIn(name, whole);
   if (plan) return { plans: [{ name, plan }], manifests: [] };
 

@@ -16,9 +16,11 @@ const mistakes: readonly [RegExp, string][] = [
   [/^(?:(?:resource|data|module|variable|provider|output) +"[^\n]*|(?:terraform|locals) *)\{/m, "Terraform source"],
 ];
 
+export const headBytes = 64 * 1024;
+
 /** By its first bytes, in UTF-8 or UTF-16. Jsonnet renders manifests as JSON too, but with separators. */
 export function mayBePlan(head: Buffer): boolean {
-  const text = head.toString("latin1").replaceAll("\0", "");
+  const text = head.toString("latin1", 0, headBytes).replaceAll("\0", "");
   return /^[^!-~]*(?:\{|\[command\])|\n\{"format_version":/.test(text) && !/^---/m.test(text);
 }
 
