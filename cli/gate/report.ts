@@ -95,7 +95,7 @@ const storedSchema = z.object({
       missing: list(z.object({ drill: text, why: text, remedy: text.optional() })),
     })
     .nullable(),
-} satisfies Record<keyof GateResult, z.ZodType>);
+} satisfies Record<keyof GateResult | "drills", z.ZodType>);
 
 async function resultOf(stored: z.output<typeof storedSchema>, out: string): Promise<GateResult> {
   const drills = new Map<string, GateDrill>();
