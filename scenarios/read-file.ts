@@ -34,11 +34,12 @@ export async function* readChunks(path: string, maxChunkBytes = chunkBytes): Asy
     if (stat.isDirectory()) throw new FileRefused("is a folder; give a file");
     if (!stat.isFile()) throw new FileRefused("is a pipe or a device; give a file");
     // Don't trust the reported size: files in /proc report zero, and a log may grow while it is read.
-    for (let leftBytes = stat.size; ;) {
-      const wanted = Math.max(chunkBytes, Math.min(leftBytes, maxChunkBytes));
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted));
+    for (let position = 0; ;) {
+      const wanted = Math.max(chunkBytes, Math.min(stat.size - position, maxChunkBytes));
+      // By position, as on macOS everything that opens /dev/stdin shares one offset.
+      const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted), 0, wanted, position);
       if (bytesRead === 0) return;
-      leftBytes -= bytesRead;
+      position += bytesRead;
       yield buffer.subarray(0, bytesRead);
     }
   } catch (error) {

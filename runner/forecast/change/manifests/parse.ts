@@ -75,7 +75,7 @@ export function parseDocument(file: string, { text, linesBefore }: DocumentText)
       const [category, shape] = understood.get(`${top.apiVersion} ${top.kind}`) ?? [];
       const [issue] = [anyObject, shape].flatMap((one) => one?.safeParse(value).error?.issues ?? []);
       if (issue) refuse(linesAt(lines, issue.path.join("."))[0], problemOf(issue, value));
-      const object = condense(value as ManifestObject, category);
+      const object = condense(value as ManifestObject);
       return [{ object, category, file, template, lineOf: lineFinder(JSON.stringify(lines)) }];
     };
     return objectsIn(

@@ -170,6 +170,13 @@ describe("the input of --change", () => {
       assert.notEqual(one, other);
     });
 
+  it("keeps a long text that a rule reads", async () => {
+    const path = `/${"a".repeat(600)}`;
+    const route = `apiVersion: gateway.networking.k8s.io/v1\nkind: HTTPRoute\nmetadata: { name: a }\n`;
+    const { manifests } = await read(`${route}spec: { rules: [{ matches: [{ path: { value: ${path} } }] }] }`);
+    assert.ok(JSON.stringify(manifests[0]!.object).includes(path));
+  });
+
   it("can be a folder of manifests, but not a chart, or one with Terraform source", async () => {
     const folder = tempFolder();
     const files = [put(folder, "a.yml", deployment("a", 2)), put(folder, "b/b.yaml", deployment("b", 2))];
