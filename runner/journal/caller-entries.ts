@@ -28,6 +28,8 @@ export const callerEntries = {
         service: text,
         /** When the pod was last read; left out for what its proxy had counted before the run. */
         from: number.optional(),
+        /** When its proxy answered. Default: the end of the round, which waits for the slowest proxy. */
+        to: number.optional(),
         ok: number,
         failed: counts,
         /** The change in the number of requests that were sent and not answered. */

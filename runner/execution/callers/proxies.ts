@@ -16,7 +16,7 @@ import {
 } from "../../platform/index.ts";
 import { isControlPlane, type Scope } from "./scope.ts";
 
-type Row = EntryBodies["callers"]["calls"][number];
+type Row = EntryBodies["callers"]["calls"][number] & { readonly to: number };
 
 interface MeshedPod {
   readonly uid: string;
@@ -158,9 +158,10 @@ export class Proxies {
       try {
         const atMs = this.#clock.now();
         const metrics = await this.#metrics.read(pod, pod.mesh, signal);
+        const times = { ...(last && { from: last.atMs }), to: this.#clock.now() };
         const series = outboundSeries(metrics);
         state.sizeBytes = metrics.length;
-        const about = { pod: `${pod.namespace}/${pod.name}`, node: pod.node, ...(last && { from: last.atMs }) };
+        const about = { pod: `${pod.namespace}/${pod.name}`, node: pod.node, ...times };
         const own = [...callsBetween(last?.series ?? [], series, this.#services)].flatMap(([service, calls]) =>
           this.#scope.matters(service) ? { ...about, service, ...calls } : [],
         );

@@ -124,7 +124,11 @@ export class CallerWatch {
       late.abort(new DeadlineExceeded("its proxy", roundTimeoutMs)),
     );
     const calls = await this.#proxies!.read(which, AbortSignal.any([stop, late.signal])).finally(cancel);
-    const recorded = calls.map((one) => (one.from === undefined ? one : { ...one, from: journal.runTime(one.from) }));
+    const recorded = calls.map((one) => ({
+      ...one,
+      ...(one.from !== undefined && { from: journal.runTime(one.from) }),
+      to: journal.runTime(one.to),
+    }));
     if (calls.length > 0 || this.#proxies!.callers > 0) journal.append("callers", { calls: recorded });
     const round = { t: clock.now(), calls };
     if (this.#faultMs === undefined) this.#baseline.push(round);

@@ -13,6 +13,8 @@ export interface Tally {
 export interface Interval extends Tally {
   readonly fromMs: number;
   readonly toMs: number;
+  /** When the round of the second reading ended. */
+  readonly roundMs: number;
 }
 
 export interface Caller {
@@ -42,11 +44,18 @@ export function totalOf(all: readonly Tally[]): Tally {
 
 /** @param zeroMs when the first fault began, on the clock of the rounds */
 export function callersIn(rounds: readonly CallerRound[], zeroMs: number): Caller[] {
-  const rows = rounds.flatMap(({ t, calls }) => calls.map((one) => ({ ...one, toMs: t - zeroMs })));
+  const rows = rounds.flatMap(({ t, calls }) =>
+    calls.map((one) => ({ ...one, toMs: (one.to ?? t) - zeroMs, roundMs: t - zeroMs })),
+  );
   return [...Map.groupBy(rows, ({ pod, service }) => `${pod} ${service}`).values()].map((own) => {
     const timed = own.flatMap(({ from, ...one }) => (from === undefined ? [] : { ...one, fromMs: from - zeroMs }));
     const unanswered = unansweredIn(timed);
-    const all = timed.map((one, at) => ({ fromMs: one.fromMs, toMs: one.toMs, ...tallyOf(one, unanswered[at]!) }));
+    const all = timed.map(({ fromMs, toMs, roundMs, ...one }, at) => ({
+      fromMs,
+      toMs,
+      roundMs,
+      ...tallyOf(one, unanswered[at]!),
+    }));
     const { pod, node, service } = own[0]!;
     return {
       pod,
@@ -147,6 +156,7 @@ export function newFailures(caller: Caller, { sent, failed }: Tally): Record<str
 /** Its last calls, if they were still failing at that time. */
 export function stillFailing(caller: Caller, atMs: number): Tally | undefined {
   if (isDown(caller.baseline)) return undefined;
-  const last = totalOf(caller.intervals.filter(({ toMs }) => toMs > atMs - callersStableMs));
+  // The wait for another proxy is no time without failures.
+  const last = totalOf(caller.intervals.filter(({ roundMs }) => roundMs > atMs - callersStableMs));
   return failuresIn({ failed: newFailures(caller, last) }) > strayShare * last.sent ? last : undefined;
 }

@@ -108,6 +108,19 @@ describe("watching real callers", () => {
     );
   });
 
+  it("dates a reading by its own proxy, and finds no recovery while it waits for a frozen one", async () => {
+    const { clock, statuses, watch, begin, end } = meshOf(["a", "stuck"]);
+    await begin();
+    statuses.set("a", 503).set("stuck", "frozen");
+    const frozenMs = clock.now();
+    for (let second = 0; second < 30; second += 1) {
+      await clock.advance(1_000);
+      assert.ok(!watch.areGoodSince(frozenMs + 1));
+    }
+    const { from, to } = (await end()).calls.find(({ failed }) => failed[503])!;
+    assert.equal(to! - from!, 2_000);
+  });
+
   for (const lacks of [["proxy", "portforward"], ["portforward"]])
     it(`asks for pods/${lacks[0]} without ${lacks.join(" and ")}, if a policy shuts the API server out`, async () => {
       const { statuses, watch, begin, end } = meshOf([], lacks);

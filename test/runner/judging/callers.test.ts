@@ -19,6 +19,8 @@ interface Setting {
   readonly service?: string;
   /** The failures among its 1000 calls before the run. */
   readonly earlier?: Record<string, number>;
+  /** How long each round after the fault waits for another proxy. */
+  readonly lateMs?: number;
   readonly unread?: UnreadCallers[];
 }
 
@@ -41,7 +43,9 @@ function runWith(failing: Failing, setting: Setting = {}) {
     const ok = Object.values(failed).reduce((left, n) => left - n, 10 - pending);
     const from = faultAtMs + (at - 2) * 1_000;
     const busy = { pod: "shop/busy", service, from, ok: 10_000, failed: {}, pending: 0 };
-    journal.add(at * 1_000, "callers", { calls: [busy, { pod, service, from, ok, failed, pending }] });
+    const lateMs = at > 0 ? (setting.lateMs ?? 0) : 0;
+    const own = { pod, service, from, ...(lateMs > 0 && { to: from + 2_000 }), ok, failed, pending };
+    journal.add(Math.min(60_000, at * 1_000 + lateMs), "callers", { calls: [busy, own] });
   }
   journal.add(60_000, "callers.ended", { proxies: 2, unread: setting.unread ?? [] });
   return judge(journal.end(30_000, 60_000).entries);
@@ -73,6 +77,8 @@ describe("a run whose probes saw nothing, with a real caller", () => {
     ["broken", "fails as when the baseline began", (at) => ({ 503: at === -4 || (at > 0 && at < 10) ? 10 : 0 })],
     ["held", "fails until the SLO's deadline", between(0, 18, { 504: 5 }), within20s],
     ["broken", "fails past the SLO's deadline", between(0, 30, { 504: 5 }), within20s],
+    ["held", "recovers in time, in slow rounds", between(0, 18, { 504: 5 }), { ...within20s, lateMs: 5_000 }],
+    ["broken", "recovers late, in slow rounds", between(0, 30, { 504: 5 }), { ...within20s, lateMs: 5_000 }],
     ["held", "has a short outage", between(0, 4, { 504: 10 }), { slo: { longestOutage: "5s" } }],
     ["broken", "has a long outage", between(0, 12, { 504: 10 }), { slo: { longestOutage: "5s" } }],
     ["inconclusive", "still fails at the end", between(54, 60, { 503: 3 })],
