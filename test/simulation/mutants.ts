@@ -119,7 +119,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an undo does not wait for what an injection had asked for when it was cut short",
-    seed: 24,
     file: "runner/undoing/undo.ts",
     code: "if (cutShortMs !== undefined) await",
     instead: "if (cutShortMs === 0) await",
@@ -145,14 +144,12 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "the watchdog takes the death of the harness for a farewell",
-    seed: 105,
     file: "runner/recovery/watchdog/process.ts",
     code: 'this.#said === farewell ? "farewell" : "gone"',
     instead: '"farewell"',
   },
   {
     name: "the watchdog gives up when its first attempt fails",
-    seed: 105,
     file: "runner/recovery/watchdog/process.ts",
     code: "while (!(await attempt())) {",
     instead: "if (!(await attempt())) {",
@@ -228,7 +225,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an outage goes on while nothing is known",
-    seed: 259,
+    seed: 825,
     file: "runner/judging/stream-history.ts",
     code: "if (gaps.length === 0) return found;",
     instead: "return found;",
@@ -242,7 +239,6 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "addresses on a lost node count as ready",
-    seed: 49,
     file: "runner/probes/kubernetes/endpoints/endpoints.ts",
     code: 'podUid === undefined ? "ready" : standings.pod({ uid: podUid, node, ready: true })',
     instead: '"ready"',
@@ -270,14 +266,13 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an undo waits until the injection of another fault has ended",
-    seed: 59,
+    seed: 825,
     file: "runner/execution/inject.ts",
     code: "injection.inject(allMarked)",
     instead: "injection.inject(() => {})",
   },
   {
     name: "an eviction that is refused goes on when the run is to end",
-    seed: 725,
     file: "runner/faults/kubernetes/objects/eviction.ts",
     code: "const { clock, signal, note, stopping = signal } = context;",
     instead: "const { clock, signal, note } = context;\n  const stopping = signal;",
