@@ -68,6 +68,7 @@ lab nft nftables nftables
 lab ip iproute2 iproute
 lab unshare util-linux util-linux
 lab nsenter util-linux util-linux
+lab mount mount util-linux
 clients etcdctl etcd-client etcd
 clients curl curl curl
 clients jq jq jq
