@@ -13,7 +13,7 @@ import {
 import { join } from "node:path";
 import { root, tempFolder, put, textAt } from "../scratch.ts";
 
-const labCommands = ["etcd", "nft", "ip", "unshare", "nsenter"];
+const labCommands = ["etcd", "nft", "ip", "unshare", "nsenter", "mount"];
 const newerSuites = ["bookworm", "trixie", "sid"];
 const testPrograms = ["lab", "chromium", "aws", "newer", "seaweedfs", "coredns"];
 const testCommands = ["chromium", "aws"];
