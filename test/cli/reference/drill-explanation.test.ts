@@ -4,6 +4,7 @@ import { loadKinds } from "../../../runner/kinds/index.ts";
 import { catalogue, findDrill } from "../../../scenarios/find.ts";
 import { put, tempFolder } from "../../scratch.ts";
 
+const drills = await catalogue();
 const explained = async (name: string): Promise<string> => explainDrill(await findDrill(name), await loadKinds(), 80);
 
 describe("the explanation of a drill", () => {
@@ -15,10 +16,10 @@ describe("the explanation of a drill", () => {
     assert.match(text, /^ {2}requests keep succeeding\n {6}probe: requests, availability: \$availability$/m);
   });
 
-  it("fits 80 columns for the whole catalogue, apart from commands and paths to copy", async () => {
-    for (const name of await catalogue())
+  for (const name of drills)
+    it(`fits 80 columns for ${name}, apart from commands and paths to copy`, async () => {
       assert.doesNotMatch(await explained(name), /^(?! {2}(?:firedrill |\/)).{81}|undefined|\[object/m);
-  });
+    });
 
   it("points to validate if the file is no drill", async () => {
     for (const text of ["", "a: [", "name: web\ndrills: [pod-kill]"])
