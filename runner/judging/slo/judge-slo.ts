@@ -1,5 +1,5 @@
 import { sloForms, type Slo, type SloForm } from "../../../scenarios/schema.ts";
-import { faultTraits, type Bar, type Expectation, type Target } from "../../core/index.ts";
+import { faultTraits, isKill, type Bar, type Expectation, type Target } from "../../core/index.ts";
 import { concerns } from "../causes.ts";
 import type { SloBasis, Surprise } from "../facts/slo.ts";
 import { faultBar } from "../fault-times.ts";
@@ -169,8 +169,8 @@ function endOf(
   const backMs = recoveries.flatMap(({ fault, whole }) => (fault === id ? intentMs + (whole?.max ?? Infinity) : []));
   if (!undone) return undoRecord !== null || backMs.length === 0 ? Infinity : Math.max(...backMs);
   if (!undone.verified) return Infinity;
-  const isKill = rules >= 4 && plan?.faults.find((one) => one.id === id)?.undoOnlyCleansUp;
-  return isKill ? Math.max(undone.atMs, ...backMs) : undone.atMs;
+  const planned = plan?.faults.find((one) => one.id === id);
+  return rules >= 4 && planned && isKill(planned) ? Math.max(undone.atMs, ...backMs) : undone.atMs;
 }
 
 /** Other keys of a selection can't be matched against a target. */

@@ -17,6 +17,9 @@ describe("during: fault, with an undo after 1 s and a target that is back after 
   it("ends with the target's return if the undo only cleans up after a kill", () =>
     assert.equal(endMs({ undoOnlyCleansUp: true }), 8_000));
 
+  it("ends with the target's return after a command that has no undo of its own", () =>
+    assert.equal(endMs({ maySurvive: true }), 8_000));
+
   it("ends with that cleanup in a run that 0.3.0 stored", () =>
     assert.equal(endMs({ undoOnlyCleansUp: true }, 3), 1_000));
 });
