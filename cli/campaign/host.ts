@@ -15,7 +15,7 @@ import { lockForCampaign, type CampaignName } from "../platform/campaign.ts";
 import { healthCheck } from "../platform/health.ts";
 import { sendNotice } from "../platform/notify.ts";
 import { drillWords, platformWords, type NamedPlatform } from "../terminal/arguments.ts";
-import { mask, warn } from "../terminal/output.ts";
+import { mask, warn, warnOnce } from "../terminal/output.ts";
 import { thisProgram } from "../terminal/processes.ts";
 import { processLauncher, query, type ProcessSetup } from "./launcher.ts";
 
@@ -102,7 +102,7 @@ async function checkHealth(
   }
   // What it finds goes into the campaign's files, and may quote a server.
   try {
-    const { lacks, inventory } = await healthCheck(environment, { out: setup.out, stop });
+    const { lacks, inventory } = await healthCheck(environment, { out: setup.out, stop, warn: warnOnce });
     return {
       lacks: lacks.map((lack) => ({ ...lack, what: mask.text(lack.what), why: mask.text(lack.why) })),
       inventory,

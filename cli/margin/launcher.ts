@@ -8,7 +8,7 @@ import { writeReports } from "../results/judged-run.ts";
 import { keepJudged } from "../results/summaries.ts";
 import { runHere } from "../run/run-here.ts";
 import { drillWords, platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
-import { warn } from "../terminal/output.ts";
+import { warn, warnOnce } from "../terminal/output.ts";
 import type { VariedDrill } from "./varied-drill.ts";
 
 /**
@@ -23,7 +23,6 @@ export function marginLauncher(
 ): Launcher<MarginRun> {
   const { out } = options;
   const platform = ownLab() ? [] : platformWords(options);
-  const warned = new Set<string>();
   return async ({ item: { number, value }, seed }, { id, signal, onEntry = () => {} }) => {
     try {
       const { text, set, scenario } = drillAt(value);
@@ -47,11 +46,8 @@ export function marginLauncher(
         // The highest value was confirmed for all of them.
         confirm: async () => {},
         onEntry,
-        say(line) {
-          // Every run says the same about the environment.
-          if (!warned.has(line)) warn(line);
-          warned.add(line);
-        },
+        // Every run says the same about the environment.
+        say: warnOnce,
       });
       for (const failure of (await writeReports(join(out, id), judged)).failures) warn(failure);
       await keepJudged(out, judged);

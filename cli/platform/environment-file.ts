@@ -3,7 +3,7 @@ import { readEnvironment, type Environment } from "../../runner/environment/inde
 import type { OwnPlace } from "../../runner/platform/index.ts";
 import { dropStrayMarker, requireOwnLab, steppedInto } from "../inside.ts";
 import { asTyped, ownLabMarker } from "../terminal/advice.ts";
-import { mask, warn } from "../terminal/output.ts";
+import { mask, warnOnce } from "../terminal/output.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
 export interface ChosenEnvironment {
@@ -49,8 +49,6 @@ export function advising<T>(environment: Environment, work: () => T): T {
  */
 export type Purpose = "lock" | "undo" | "named undo" | "watchdog" | "plugins" | "store" | "name";
 
-const warned = new Set<string>();
-
 function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
   return (key, why) => {
     if (purpose === "plugins" || purpose === "name") return true;
@@ -60,8 +58,7 @@ function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
     if (purpose === "watchdog") return false;
     // Every undo begins by checking the account.
     if ((purpose === "undo" || purpose === "named undo") && key.startsWith("aws.")) return false;
-    if (!warned.has(key)) warn(`continuing without ${key}: it ${why}`);
-    warned.add(key);
+    warnOnce(`continuing without ${key}: it ${why}`);
     return true;
   };
 }

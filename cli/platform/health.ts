@@ -4,7 +4,7 @@ import { failingMembers, lacksOf, type Lack } from "../../runner/campaigns/index
 import { advice, messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { discover, requireVerifiedTls } from "../../runner/planning/index.ts";
-import { otherPlatform } from "../../runner/platform/index.ts";
+import { namespacesInWords, otherPlatform } from "../../runner/platform/index.ts";
 import { checkMarks, lockStore } from "../../runner/recovery/index.ts";
 import { withWorld } from "./connect.ts";
 import { lostRuns, recordsIn } from "./locks.ts";
@@ -12,7 +12,7 @@ import { lostRuns, recordsIn } from "./locks.ts";
 interface HealthCheckOptions {
   readonly out: string;
   readonly stop?: AbortSignal;
-  warn?(line: string): void;
+  warn(line: string): void;
 }
 
 /** Read-only, over new connections. @throws if the platform can't be read, or is not the environment's */
@@ -23,7 +23,7 @@ export function healthCheck(
   const { stop } = options;
   // Credentials that only read the platform may have no right to the lock.
   const withoutLock = (error: unknown): [] => {
-    options.warn?.(`warning: ${statusWords.notSearched({ what: "the lock", why: messageOf(error) })}`);
+    options.warn(`warning: ${statusWords.notSearched({ what: "the lock", why: messageOf(error) })}`);
     return [];
   };
   return withWorld(environment, async (world) => {
@@ -39,6 +39,8 @@ export function healthCheck(
     );
     const others = otherPlatform(environment, identity);
     if (others.length > 0) throw new Refused(others);
+    const unchecked = uncheckedPods(inventory);
+    if (unchecked) options.warn(`warning: with these credentials, the health check can't see ${unchecked}`);
     const { refusals } = await checkMarks({ world, clock: realClock, out: options.out, usesReach: false });
     const lost = await lostRuns(await recordsIn([lockStore(environment, world, realClock)]).catch(withoutLock));
     const marked = [
@@ -47,4 +49,11 @@ export function healthCheck(
     ].map((why) => ({ what: environment.name, why, isError: true as const, mayBeMeant: false }));
     return { lacks: [...lacksOf(inventory), ...(await failingMembers(inventory, world, stop)), ...marked], inventory };
   });
+}
+
+/** The pods that a health check could not list, in words; undefined if it saw those of every known namespace. */
+function uncheckedPods({ kubernetes }: Inventory): string | undefined {
+  const readable = kubernetes?.readableNamespaces;
+  if (!readable || kubernetes.namespaces.every(({ name }) => readable.includes(name))) return undefined;
+  return readable.length === 0 ? "any pods" : `pods outside ${namespacesInWords(readable)}`;
 }

@@ -57,6 +57,14 @@ export function warn(text: string): void {
   process.stderr.write(`${visibleLines(mask.text(text))}\n`);
 }
 
+const warned = new Set<string>();
+
+/** For a warning from something that a command does repeatedly. */
+export function warnOnce(text: string): void {
+  if (!warned.has(text)) warn(text);
+  warned.add(text);
+}
+
 export function printJson(value: unknown): void {
   process.stdout.write(`${visibleJson(mask.text(JSON.stringify(value, null, 2)))}\n`);
 }

@@ -194,6 +194,8 @@ export interface Cluster {
   readonly uid: string;
   /** Only `namespaces` are visible. `nodes` is then empty, and the zones of pods are unknown. */
   readonly namespaced?: true;
+  /** Set if pods and workloads were wanted from everywhere, but the credentials only allowed these namespaces. */
+  readonly readableNamespaces?: readonly string[];
   readonly nodes: readonly Node[];
   readonly pods: readonly Pod[];
   readonly workloads: readonly Workload[];

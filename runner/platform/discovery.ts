@@ -160,7 +160,8 @@ async function discoverKubernetes(
 ): Promise<Cluster> {
   const client = await world.kubernetes();
   const listed = namespaces === "readable" ? await readableNamespaces(client, { signal }) : namespaces;
-  return client.cluster({ signal, namespaces: listed, ...(inspect && { inspect }) });
+  const cluster = await client.cluster({ signal, namespaces: listed, ...(inspect && { inspect }) });
+  return namespaces === "readable" && listed ? { ...cluster, readableNamespaces: listed } : cluster;
 }
 
 async function discoverAws(

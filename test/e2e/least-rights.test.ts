@@ -250,9 +250,15 @@ describe("a harness with only the printed roles", function () {
     await untilMissing(rights, []);
     for (const namespaces of [undefined, ["bank", "shop"]]) {
       const { environment } = worldFor({ name: "staging", kubernetes: { kubeconfig, context, namespaces } });
-      const { inventory } = await healthCheck(environment, { out: folder });
+      const warnings: string[] = [];
+      const { inventory } = await healthCheck(environment, { out: folder, warn: (line) => warnings.push(line) });
+      assert.match(warnings.join("\n"), /the health check can't see pods outside namespace shop$/m);
       assert.deepEqual([...new Set(inventory.kubernetes!.workloads.map(({ namespace }) => namespace))], ["shop"]);
     }
+    const bankOnly = { name: "staging", kubernetes: { kubeconfig, context, namespaces: ["bank"] } };
+    const env = put(folder, "bank.yaml", stringify(bankOnly));
+    const { stderr } = await expectExit(0, "status", "--health", "--env", env);
+    assert.match(stderr, /the health check can't see any pods/);
     await take(roles);
   });
 
