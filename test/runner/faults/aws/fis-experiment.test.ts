@@ -173,6 +173,16 @@ describe("fis-experiment", () => {
     assert.equal((await verdictAfter(({ fis }) => fis.elapse())).value, "held");
   });
 
+  it("is inconclusive if an action fails midway", async () => {
+    const meanwhile = ({ fis }: FakeAws): void => {
+      fis.elapse();
+      Object.assign(fis.experiments.get("EXP1")!, { status: "failed", reason: "Action failed." });
+    };
+    const { run } = await liveThrough({ fault: fisExperiment, spec: { template: sampleTemplate.id }, meanwhile });
+    assert.equal(run.verdict.value, "inconclusive", run.verdict.headline);
+    assert.match(run.verdict.headline, /experiment EXP1 is failed/);
+  });
+
   it("starts instances that the experiment leaves stopped, and stops the experiment only once", async () => {
     const one = having({ actions: { stop: { actionId: stop, targets: { Instances: "some" } } } });
     const plan = await one.plan(spec);
