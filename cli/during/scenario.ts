@@ -28,7 +28,7 @@ interface Watched extends Discovered {
   readonly work: Work;
   /** Derived from the work by default. */
   readonly name?: string | undefined;
-  /** A kind, the value of its first required key if it has one, and any `key=value`. */
+  /** A kind, the value of its first required key if it has one, and any `key=value` or `key.field=value`. */
   readonly probes: readonly string[];
   /** `longestOutage: 5s` */
   readonly objectives: readonly string[];
@@ -38,7 +38,7 @@ interface Watched extends Discovered {
   readonly podStarts?: readonly string[];
 }
 
-const keyAndValue = /^([a-z]\w*)=(.*)$/i;
+const keyAndValue = /^([a-z]\w*)(?:\.([\w-]+))?=(.*)$/i;
 const longest = "10m";
 const baselineAndRecoveryMs = 15 * 60_000;
 
@@ -211,13 +211,15 @@ function asProbe(text: string, index: number, kinds: Kinds): [string, { kind: st
     kinds.probes[kind]?.service?.key ??
     Object.keys(shape).find((key) => !z.object({ [key]: shape[key]! }).safeParse({}).success);
   const [value, ...more] = words.filter((word) => !keyAndValue.test(word));
-  const settings = Object.fromEntries(
-    words.map((word) => {
-      const [, key = main, written = word] = keyAndValue.exec(word) ?? [];
-      // `expect=220` is text, and `tls=true` is not.
-      return [key, shape[key ?? ""]?.safeParse(valueOf(written)).success === false ? written : valueOf(written)];
-    }),
-  ) as object;
+  const settings: Record<string, unknown> = {};
+  for (const word of words) {
+    const [, key = main ?? "", field, written = word] = keyAndValue.exec(word) ?? [];
+    const placed = (one: unknown): unknown =>
+      field === undefined ? one : { ...(settings[key] as object | undefined), [field]: one };
+    const typed = placed(valueOf(written));
+    // `expect=220` is text, and `tls=true` is not.
+    settings[key] = shape[key]?.safeParse(typed).success === false ? placed(written) : typed;
+  }
   if (more.length > 0 || (main === undefined ? value !== undefined : !(main in settings || "service" in settings)))
     throw new ExpectedError(
       `--probe is "${text}"; give '${main === undefined ? "http <url>" : `${kind} <${main}>`}', or a kind such as etcd-write (firedrill list probes)`,

@@ -6,9 +6,9 @@ import type { Scenario } from "../../scenarios/schema.ts";
 const firstAfterMs = 5_000;
 const repeatEveryMs = 30_000;
 
-/** Follows a run's journal, and says why the run goes on after its command has ended. */
+/** Follows a run's journal, and says why its command hasn't started yet, or why the run goes on after it. */
 export function explainWaiting(
-  { probes: written, recovery }: Pick<Scenario, "probes" | "recovery">,
+  { probes: written, baseline, recovery }: Pick<Scenario, "probes" | "baseline" | "recovery">,
   say: (line: string) => void,
 ): (entry: Entry) => void {
   const troubles = new Map<string, Trouble>();
@@ -24,8 +24,8 @@ export function explainWaiting(
       if (fact?.code === "lagging") lagMs = Math.max(lagMs, fact.waitMs ?? fact.delayMs);
       if (fact?.code === "lagging" || fact?.code === "waiting") say(entry.text);
     } else if (entry.type === "phase") {
-      nextMs = entry.phase === "recover" ? entry.t + firstAfterMs : Infinity;
-      deadlineMs = entry.t + recovery.timeout + lagMs;
+      nextMs = entry.phase === "baseline" || entry.phase === "recover" ? entry.t + firstAfterMs : Infinity;
+      deadlineMs = entry.t + (entry.phase === "baseline" ? baseline.within : recovery.timeout + lagMs);
     } else if (entry.type === "observations") {
       const { probe, stream, raw, t } = entry;
       const kind = probes[probe]?.kind ?? "";

@@ -80,6 +80,13 @@ describe("the drill around a command", () => {
     assert.throws(() => of({}, { probes: ["tcp mail"] }), /give a host and a port/);
   });
 
+  it("takes the fields of a probe's key after a dot", () => {
+    const probes = ["http http://shop/ expect.status=302 headers.x-tenant=a headers.x-region=b"];
+    assert.partialDeepStrictEqual(of({}, { probes }).probes, {
+      shop: { expect: { status: 302 }, headers: { "x-tenant": "a", "x-region": "b" } },
+    });
+  });
+
   it("watches the environment's URLs, and its groups that have a role", () => {
     const traffic = {
       hosts: ["*.example.com"],

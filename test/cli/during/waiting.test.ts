@@ -1,17 +1,30 @@
 import assert from "node:assert/strict";
 import { explainWaiting } from "../../../cli/during/waiting.ts";
 
-describe("firedrill during, after its command", () => {
-  it("says every half minute which probe it is waiting for, until that is good", () => {
+const drill = {
+  probes: { members: { kind: "etcd-members" } },
+  baseline: { for: 5_000, within: 120_000 },
+  recovery: { timeout: 600_000, stableFor: 5_000 },
+};
+
+describe("firedrill during, with a probe that fails for 50 s", () => {
+  const saidIn = (phase: string): string[] => {
     const said: string[] = [];
-    const drill = { probes: { members: { kind: "etcd-members" } }, recovery: { timeout: 600_000, stableFor: 5_000 } };
     const follow = explainWaiting(drill, (line) => said.push(line));
+    follow({ type: "phase", phase, t: 0 } as never);
     for (let t = 0; t < 200_000; t += 1_000) {
-      if (t === 50_000) follow({ type: "phase", phase: "recover", t } as never);
-      const raw = [t < 100_000 ? [t, t, "b", "down: m1"] : [t, t, "g"]];
+      const raw = [t < 50_000 ? [t, t, "b", "down: m1"] : [t, t, "g"]];
       follow({ type: "observations", probe: "members", stream: "members", raw, t } as never);
     }
-    assert.equal(said.length, 2);
-    assert.match(said[0]!, /^waiting up to .*min.* more: .*probe members reported “down: m1”/);
-  });
+    return said;
+  };
+
+  for (const [when, phase] of Object.entries({ before: "baseline", after: "recover" }))
+    it(`says every half minute what it is waiting for ${when} its command`, () => {
+      const said = saidIn(phase);
+      assert.equal(said.length, 2);
+      assert.match(said[0]!, /^waiting up to .* more: .*probe members reported “down: m1”/);
+    });
+
+  it("is silent while the command runs", () => assert.deepEqual(saidIn("inject"), []));
 });
