@@ -26,6 +26,10 @@ type InitOptions = OptionsOf<typeof init>;
 export async function initCommand(named: string | undefined, given: InitOptions): Promise<number> {
   const { file: path = usualEnvironmentFile, ...options } = fileAmong(named, given);
   if (existsSync(path)) {
+    if (options.url)
+      throw new ExpectedError(
+        `${path} already exists; add the URL to its traffic.urls and its host to traffic.hosts, or give another name: firedrill init <file> …`,
+      );
     const fits = shellWords(["firedrill", "list", "drills", "--fits", ...envWords(path)]);
     throw new ExpectedError(
       `${path} already exists and can be used as it is: ${fits} shows what can be run there. To inspect the platform again, remove it, or give another name: firedrill init <file> …`,

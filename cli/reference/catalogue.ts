@@ -71,6 +71,11 @@ export function byGroup(entries: readonly CatalogueEntry[]): [DrillGroup, Catalo
   return [...Map.groupBy(entries, ({ group }) => group)].sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
 }
 
+/** A drill's file doesn't repeat in `tags` what its name or its group already says. */
+export function hasTag({ name, tags, group }: CatalogueEntry, tag: string): boolean {
+  return [...tags, ...name.split("-"), group.title.toLowerCase()].includes(tag);
+}
+
 /** A word of the catalogue, and what else people call it. */
 const synonyms: Readonly<Record<string, readonly string[]>> = {
   kubernetes: ["k8s", "eks"],
@@ -84,7 +89,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   freeze: ["pause", "paused", "hang"],
   pause: ["freeze", "frozen", "hang"],
   lose: ["kill", "crash"],
-  kill: ["crash", "delete"],
+  kill: ["crash", "delete", "lose", "loss"],
   off: ["partition"],
   slow: ["latency"],
   zone: ["az"],

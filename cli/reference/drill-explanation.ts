@@ -47,7 +47,7 @@ export async function explainDrill(read: DrillFile, kinds: Kinds, columns: numbe
       `${drill.name} (drill)`,
       [drill.title, drill.why].flatMap((one) => fitted([[one.replaceAll(/\s+/g, " ")]], columns)),
     ],
-    ...(catalogueName === undefined ? [runSection(file, [])] : await usageSections(read, kinds, columns)),
+    ...(catalogueName === undefined ? ownFileSections(file) : await usageSections(read, kinds, columns)),
     ["Parameters (--set <name>=<value>)", parameters],
     ["Faults", drill.faults.flatMap(stepLines)],
     ["Responses", drill.respond.flatMap(stepLines)],
@@ -67,6 +67,10 @@ export async function explainDrill(read: DrillFile, kinds: Kinds, columns: numbe
 }
 
 type Section = readonly [title: string, lines: readonly string[]];
+
+function ownFileSections(file: string): Section[] {
+  return [["Shown as written; to check it", [shellWords(["firedrill", "validate", file])]], runSection(file, [])];
+}
 
 async function usageSections(read: DrillFile, kinds: Kinds, columns: number): Promise<Section[]> {
   const { name, group, lab } = entryOf(read);

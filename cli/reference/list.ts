@@ -7,7 +7,7 @@ import { platformWords } from "../terminal/arguments.ts";
 import { printJson, terminalColumns, visibleLines, warn } from "../terminal/output.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { manualPage } from "../terminal/manual.ts";
-import { byGroup, catalogueEntries, search, type CatalogueEntry } from "./catalogue.ts";
+import { byGroup, catalogueEntries, hasTag, search, type CatalogueEntry } from "./catalogue.ts";
 import type { list } from "./command.ts";
 import { fittingText } from "./fitting-text.ts";
 
@@ -37,7 +37,9 @@ async function listDrills(query: string, options: ListOptions): Promise<void> {
   if (env !== undefined && !fits)
     throw new ExpectedError("--env needs --fits, except for firedrill list probes and firedrill list faults");
   const found = search(withTags(await catalogueEntries(), tags), query);
-  const manual = query !== "" && manualPage(query) ? [`The manual has a page on it: firedrill help ${query}`] : [];
+  const topics = found.length > 0 ? [query] : query.toLowerCase().split(/\s+/).reverse();
+  const topic = topics.find((word) => word !== "" && manualPage(word));
+  const manual = topic === undefined ? [] : [`The manual has a page on it: firedrill help ${topic}`];
   if (found.length === 0 && !json)
     throw new ExpectedError(
       [`no drills match "${[query, ...tags].join(" ").trim()}"; see firedrill list drills`, ...manual].join("\n"),
@@ -62,7 +64,7 @@ function withTags(entries: readonly CatalogueEntry[], wanted: readonly string[])
   const known = [...new Set(entries.flatMap(({ tags }) => tags))].sort();
   const unknown = wanted.find((tag) => !known.includes(tag));
   if (unknown !== undefined) throw new ExpectedError(`--tag is "${unknown}"; ${suggestOne(unknown, known)}`);
-  return entries.filter(({ tags }) => wanted.every((tag) => tags.includes(tag)));
+  return entries.filter((entry) => wanted.every((tag) => hasTag(entry, tag)));
 }
 
 /** A default environment that is broken or not trusted doesn't hide the built-in kinds. */

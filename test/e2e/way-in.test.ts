@@ -17,6 +17,8 @@ describe("a newcomer's three commands", () => {
   for (const [task, drill, page] of [
     ["kill a pod", "pod-kill", "pods"],
     ["a mesh proxy", "mesh-proxy-kill", "meshes"],
+    ["lose a service mesh's proxy", "mesh-proxy-kill", "meshes"],
+    ["rds failover", "rds-failover", "aws"],
     ["linkerd", "mesh-proxy-kill", "meshes"],
     ["etcd's leader", "etcd-leader-loss", "etcd"],
     ["a database's failover", "primary-kill", "failover"],
@@ -34,6 +36,7 @@ describe("a newcomer's three commands", () => {
 
   it("lead to the page on a gate in CI", async () => {
     assert.match(await printed("--help"), /help ci\b/);
+    assert.match((await answers(2, "list", "drills", "a gate in CI")).stderr, /firedrill help ci$/m);
     const path = /^Manual: (.+\/gate\.md)$/m.exec(await printed("help", "gate"))![1]!;
     assert.ok((await printed("help", "ci")).startsWith(readFileSync(path, "utf8")));
   });
@@ -45,6 +48,10 @@ describe("the list of drills", () => {
     assert.ok(!usual.includes("survey-evicted") && !usual.includes("linkerd-frozen"));
     assert.ok((await drills("--tag", "survey")).includes("survey-evicted"));
     assert.deepEqual((await drills("--all")).sort(), await catalogue());
+  });
+
+  it("finds a tag in a drill's name or group too", async () => {
+    assert.deepEqual(await drills("--tag", "aws", "--tag", "failover"), ["elasticache-failover", "rds-failover"]);
   });
 
   it("is complete and sorted as JSON", async () => {
@@ -87,6 +94,7 @@ describe("init --url", () => {
     await expectExit(0, "init", file, "--url", `http://127.0.0.1:${await listen(server)}/health`);
     await expectExit(0, "during", "--env", file, "--out", tempFolder(), "--", "true");
     assert.deepEqual([...paths], ["/health"]);
+    assert.match((await answers(2, "init", file, "--url", "http://localhost/")).stderr, /to its traffic\.urls/);
   }).timeout("3m");
 
   for (const url of ["localhost:8080", "ftp://localhost/", "http://*.localhost/", "http://kim:hunter2@localhost/"])
