@@ -5,6 +5,7 @@ import { labEnvironmentFile, labReset } from "../../lab/index.ts";
 import type { Forecast } from "../../runner/forecast/report.ts";
 import { expectExit, firedrill } from "../../test/e2e/firedrill.ts";
 import { expectInside } from "../../test/e2e/inside-lab.ts";
+import { eventually, patiently } from "../../test/eventually.ts";
 import type { Figure } from "../figures.ts";
 import type { Broken } from "./labs/break.ts";
 import { drawServices, namespace } from "./labs/draw.ts";
@@ -50,7 +51,7 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
 }
 
 /** One round. Needs a healthy lab, and leaves it to be restored. */
-export async function calibrateLab(lab: string, folder: string, seed: number, tally: Tally): Promise<void> {
+async function calibrateLab(lab: string, folder: string, seed: number, tally: Tally): Promise<void> {
   const made = await forecastWithServices(lab, folder, seed);
   const { stdout } = await expectInside(
     lab,
@@ -94,9 +95,16 @@ async function forecastWithServices(lab: string, folder: string, seed: number): 
       namespace,
       "--timeout=90s",
     );
-  const forecast = await expectExit(0, "forecast", "--lab", lab, "--out", join(folder, "none"), "--json");
-  const { unread } = JSON.parse(forecast.stdout) as Forecast;
-  if (Object.keys(unread).length > 0) throw new Error(`not all of the lab was read: ${JSON.stringify(unread)}`);
-  writeFileSync(file, forecast.stdout);
+  writeFileSync(file, await eventually("a healthy lab", () => forecastIfHealthy(lab, folder), patiently));
   return file;
+}
+
+/** The losses start from a healthy lab, so a forecast of one with a replica that is briefly unready would not apply. */
+async function forecastIfHealthy(lab: string, folder: string): Promise<string | false> {
+  const { stdout } = await expectExit(0, "forecast", "--lab", lab, "--out", join(folder, "none"), "--json");
+  const { unread, services } = JSON.parse(stdout) as Forecast;
+  if (Object.keys(unread).length > 0) throw new Error(`not all of the lab was read: ${JSON.stringify(unread)}`);
+  const unsettled = services.filter(({ works, wants }) => works !== wants);
+  for (const { id, works, wants } of unsettled) process.stdout.write(`waiting: ${id} has ${works} of ${wants}\n`);
+  return unsettled.length === 0 && stdout;
 }

@@ -12,6 +12,7 @@ import { seeded, seedFor } from "../../../runner/core/rng.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import type { Forecast } from "../../../runner/forecast/report.ts";
 import { connect } from "../../../runner/platform/clients.ts";
+import { settlesAt } from "../../../test/eventually.ts";
 import { Chance } from "../../../test/simulation/chance.ts";
 import type { Claimed } from "../tally.ts";
 import { countAnswers, doorsOf, type Door } from "./ask.ts";
@@ -59,15 +60,8 @@ async function measure(
   lose: () => Promise<unknown>,
 ): Promise<void> {
   const wanted = new Map(made.services.map(({ id, works }) => [id, works]));
-  const isWhole = (counts: ReadonlyMap<string, number>): boolean =>
-    [...counts].every(([id, number]) => number === wanted.get(id));
-  const deadline = performance.now() + wholeWithinMs;
-  let before = await countAnswers(doors, what, lookMs);
-  while (!isWhole(before)) {
-    if (performance.now() > deadline)
-      throw new Error(`the lab is not in the state that was forecast: ${JSON.stringify([...before])}`);
-    before = await countAnswers(doors, what, lookMs);
-  }
+  const before = new Map(doors.filter((door) => door[what]).map(({ id }) => [id, wanted.get(id)]));
+  await settlesAt(before, () => countAnswers(doors, what, lookMs), wholeWithinMs);
   await lose();
   const left = await countAnswers(doors, what, lookMs);
   const cells = made.services.flatMap((service) => {
