@@ -156,21 +156,27 @@ async function ramp(): Promise<Figure[]> {
   return [{ what, measured: Math.max(...errors), unit: "% of requests", limit: 2 }];
 }
 
-async function compare(rate: number, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {
+const peers = ["autocannon", "k6", "sockets"] as const;
+type Peer = (typeof peers)[number];
+
+/**
+ * @param reference for the CPU limit. At a low rate much of the cost is waking up, which autocannon's bursts avoid, so
+ *   its cost doesn't vary with the host as ours does. k6 spaces its requests too, but falls behind at a high rate.
+ */
+async function compare(rate: number, reference: Peer, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {
   const own = (name: string): Candidate => sender(root, name, rate);
   const candidates = { ours: own("firedrill"), k6: k6(rate), autocannon: own("autocannon"), sockets: own("sockets") };
   const of = await byTurns(3, candidates, { warmUp: false });
   const what = `${rate.toLocaleString("en")} requests a second`;
-  const cpuBeside = (peer: keyof typeof candidates) => ({
+  const cpuBeside = (peer: Peer): Figure => ({
     what: `${what}, CPU`,
     measured: of("ours", "cpuPercent"),
     unit: "% of a core",
     beside: { what: `${peer} (sent ${of(peer, "perSecond").toFixed(0)}/s)`, measured: of(peer, "cpuPercent") },
+    ...(peer === reference && { maxRatio: maxRatios.cpu }),
   });
   return [
-    { ...cpuBeside("autocannon"), maxRatio: maxRatios.cpu },
-    cpuBeside("k6"),
-    cpuBeside("sockets"),
+    ...peers.map(cpuBeside),
     answeredShare(of("ours", "perSecond"), rate),
     {
       what: "… 99% sent within",
@@ -187,9 +193,9 @@ else if (only.ramp) printFigures(await ramp());
 else if (only.token) printFigures(await withToken());
 else
   printFigures([
-    ...(await compare(5_000, { cpu: 1.25, lateness: 1 })),
+    ...(await compare(5_000, "k6", { cpu: 0.27, lateness: 1 })),
     ...(await withToken()),
     ...(await ramp()),
-    ...(await compare(20_000, { cpu: 1.6, lateness: 3 })),
+    ...(await compare(20_000, "autocannon", { cpu: 1.6, lateness: 3 })),
   ]);
 server.close();

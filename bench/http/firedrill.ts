@@ -5,7 +5,6 @@ import { keepHeapSmall } from "../../runner/core/heap.js";
 import { surgeFactor } from "../../runner/core/surge.ts";
 import { environmentSchema } from "../../runner/environment/environment.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
-import { Latencies } from "../../runner/judging/traffic/latencies.ts";
 import { connect } from "../../runner/platform/index.ts";
 import { requestSchema } from "../../scenarios/traffic.ts";
 
@@ -21,8 +20,9 @@ const sender = (await world.http()).sender(requestSchema.parse({ url, headers })
 await sender.ready?.();
 // As in a run.
 keepHeapSmall();
-const lateness = new Latencies();
-const warmMs = realClock.now() + 3_000;
+// Kept cheap, as its cost counts as the sender's.
+const lateness: number[] = [];
+setTimeout(() => (lateness.length = 0), 3_000);
 const startAtMs = realClock.now() + 100;
 const peakRate = Number(perSecond);
 const [baseRate = peakRate, afterMs = 0, rampMs = 0] = ramp?.split(",").map(Number) ?? [];
@@ -37,11 +37,9 @@ const loop = startOpenLoop({
   clock: realClock,
   record: () => {},
   blind: () => {},
-  sent: (lateMs) => {
-    if (realClock.now() > warmMs) lateness.record(Math.abs(lateMs));
-  },
+  sent: (lateMs) => void lateness.push(Math.abs(lateMs)),
 });
 await realClock.sleep(Number(seconds) * 1e3);
 await loop.stop();
 await world.close();
-process.stdout.write(String(lateness.quantile(0.99).max));
+process.stdout.write(String(Float64Array.from(lateness).sort()[Math.floor(0.99 * lateness.length)]));
