@@ -26,5 +26,10 @@ describe("firedrill during, with a probe that fails for 50 s", () => {
       assert.match(said[0]!, /^waiting up to .* more: .*probe members reported “down: m1”/);
     });
 
+  it("counts down the limit of the phase that it is in", () => {
+    assert.match(saidIn("baseline")[0]!, /^waiting up to (?:1[12]\d s|2 min) more/);
+    assert.match(saidIn("recover")[0]!, /^waiting up to .*min.* more/);
+  });
+
   it("is silent while the command runs", () => assert.deepEqual(saidIn("inject"), []));
 });
