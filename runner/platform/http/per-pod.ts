@@ -21,10 +21,8 @@ export interface PerPodOptions extends PerPod, Pick<SlowOptions, "serialize" | "
   openPool(connect: Connect): Connections;
 }
 
-/** So that a slow request has reached the server before the previous one ends. */
-const overlapMs = 250;
-/** A graceful shutdown has to wait for it. */
-const maxDelayMs = 2_000;
+/** Of a slow request and the next one. */
+const minOverlapMs = 250;
 /** The address of a pod that has ended may swallow packets. */
 const connectWithinMs = 300;
 
@@ -65,6 +63,14 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
   /** Undefined until the server has answered a slow request. */
   let delayed: Delayed | undefined;
   let slowDueMs = -Infinity;
+  /**
+   * The number of the latest slow request at each stage. An answer to a later request shows that the server has run since:
+   * once to accept it, and once to read it. It is `settled` when it was read, or has ended. Until then an exit would only
+   * reset it, which proves nothing, so the one before it stays in flight.
+   */
+  const latest = { opened: 0, arrived: 0, accepted: 0, settled: 0 };
+  const advance = (stage: keyof typeof latest, number: number): void =>
+    void (latest[stage] = Math.max(latest[stage], number));
   const slowSockets = new Set<Socket>();
   const pool = options.openPool((onread) => {
     const socket = options.connect(pod, onread);
@@ -84,15 +90,20 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
     const isTrial = delayed === undefined;
     const socket = options.connect(pod);
     slowSockets.add(socket);
-    const delayMs = Math.min(everyMs + overlapMs, maxDelayMs);
+    const number = ++latest.opened;
+    // A handler that reads its body may take one of a few threads, and keep the server from answering anything else.
+    const mayBlockServer = delayed !== "head" && request.body !== "" && options.origin === undefined;
     const result = await sendSlowly({
       ...options,
       socket,
       request,
-      delayMs,
+      minDelayMs: everyMs + minOverlapMs,
+      onArrived: () => advance("arrived", number),
+      mayComplete: () => latest.settled > number || state !== "kept" || mayBlockServer,
       delayed: isCheck ? "nothing" : (delayed ?? "body"),
     });
     slowSockets.delete(socket);
+    advance("settled", number);
     if (isCheck) {
       if (result.outcome !== "answered") state = "gone";
       else if (result.keepsAlive && state === "away") state = "kept";
@@ -116,9 +127,12 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
     send(request: HttpRequest, onResult: OnResult, isBehind?: boolean, sentTo?: SentTo): () => void {
       if (state === "away" || state === "gone") return service.send(request, onResult, isBehind);
       sentTo?.(pod.name);
+      const { arrived, accepted } = latest;
       let cancelResent: (() => void) | undefined;
       const onDirect: OnResult = (result, wasResent) => {
         if ("status" in result) {
+          advance("accepted", arrived);
+          advance("settled", accepted);
           if (/\bclose\b/i.test(headerOf(result, "connection") ?? "")) leave();
           else if (state === "new") state = "kept";
         } else if (result.isOnNewConnection && state !== "new") {

@@ -25,13 +25,19 @@ export interface SlowOptions {
   readonly socket: Socket;
   readonly request: HttpRequest;
   readonly delayed: Delayed;
-  readonly delayMs: number;
+  readonly minDelayMs: number;
   readonly clock: Clock;
   serialize(request: HttpRequest): string;
   /** Only for HTTP/2. */
   readonly origin: string | undefined;
+  /** Called when the first part has had the time to reach the server. */
+  readonly onArrived: () => void;
+  /** Until this is true, the rest is held back, for up to `maxDelayMs` in all. */
+  mayComplete(): boolean;
 }
 
+/** A graceful shutdown has to wait for it. */
+const maxDelayMs = 2_000;
 const answerWithinMs = 3_000;
 /** Allows for a busy machine or a lost packet, and is less than the second after which terminus destroys a connection. */
 const resetWithinMs = 400;
@@ -47,22 +53,31 @@ interface Progress {
 
 export async function sendSlowly(options: SlowOptions): Promise<SlowResult> {
   const { socket, delayed, clock, origin } = options;
-  const delayMs = delayed === "nothing" ? 0 : options.delayMs;
   const { promise, resolve: finish } = Promise.withResolvers<SlowResult>();
   const timers: (() => void)[] = [];
   const after = (ms: number, task: () => void): void => void timers.push(clock.schedule(clock.now() + ms, task));
   let [begunMs, isComplete] = [Infinity, false];
+  // The waits are added up, as the clock also runs while this process is stalled.
+  function completeAfter(waitMs: number, leftMs: number, sendRest: () => void): void {
+    after(Math.min(waitMs, leftMs), () => {
+      if (leftMs > waitMs && !options.mayComplete()) return completeAfter(roundTripMs, leftMs - waitMs, sendRest);
+      isComplete = true;
+      sendRest();
+      after(answerWithinMs, () => finish({ outcome: "unanswered" }));
+    });
+  }
   const progress: Progress = {
     begun(sendRest) {
       begunMs = clock.now();
-      after(delayMs, () => ((isComplete = true), sendRest()));
+      after(2 * roundTripMs, options.onArrived);
+      completeAfter(options.minDelayMs, delayed === "nothing" ? 0 : maxDelayMs, sendRest);
     },
     isComplete: () => isComplete,
     hasArrived: () => clock.now() - begunMs > 2 * roundTripMs,
     after,
     finish,
   };
-  after(delayMs + answerWithinMs, () => finish({ outcome: "unanswered" }));
+  after(answerWithinMs, () => begunMs === Infinity && finish({ outcome: "unanswered" }));
   if (origin === undefined) overHttp1(options, progress);
   else overHttp2(options, origin, progress);
   // Any other reset means that the server closed the connection without reading what we sent.

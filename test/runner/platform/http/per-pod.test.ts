@@ -44,6 +44,7 @@ const answer: RequestListener = (_, response) => void response.end("ok");
 /** As Go's server does, and with headers that aren't those of Node.js. */
 const afterBody: RequestListener = (request, response) =>
   void request.resume().on("end", () => response.setHeader("connection", "keep-alive").end("ok"));
+const servers = { "Node.js": answer, "a server that awaits the body": afterBody };
 
 /** Asks the pod `old` and a sound one, which also stands for their Service. */
 async function ask(
@@ -85,7 +86,7 @@ describe("requests on connections that are kept to each pod", () => {
   beforeEach(() => runClock(clock));
   const busy = (pod: Pod) => eventually("a slow request is in flight", () => pod.hasSlowRequest());
 
-  for (const [server, listener] of Object.entries({ "Node.js": answer, "a server that awaits the body": afterBody }))
+  for (const [server, listener] of Object.entries(servers))
     it(`fail if ${server} just exits, however quickly it answers`, async () => {
       const old = await podOf(createServer(listener));
       const asked = await ask(old);
@@ -109,6 +110,31 @@ describe("requests on connections that are kept to each pod", () => {
     isExiting = true;
     assert.deepEqual(await asked.failures(), ["reset at old"]);
   });
+
+  for (const [server, listener] of Object.entries(servers)) {
+    it(`fail if ${server} exits just after we were stalled`, async () => {
+      const old = await podOf(createServer(listener));
+      const asked = await ask(old);
+      await busy(old);
+      clock.standStill(5_000);
+      await clock.sleep(60);
+      old.exit();
+      assert.deepEqual(await asked.failures(), ["reset at old"]);
+    });
+
+    it(`fail if ${server} stops reading a second before it exits`, async () => {
+      let isFrozen = false;
+      const old = await podOf(createServer((request, response) => isFrozen || listener(request, response)));
+      const asked = await ask(old);
+      await busy(old);
+      isFrozen = true;
+      const read = new Map([...old.sockets.keys()].map((socket) => [socket, socket.bytesRead]));
+      await clock.sleep(1_000);
+      for (const socket of old.sockets.keys()) if (socket.bytesRead !== read.get(socket)) socket.resetAndDestroy();
+      old.exit();
+      await eventually("the failure", () => asked.count("reset at old") > 0);
+    });
+  }
 
   it("fail if the reset that shows an exit comes late", async () => {
     const server = createServer(answer);
