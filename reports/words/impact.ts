@@ -130,7 +130,10 @@ function failuresOf(probe: JudgedProbe, slos: readonly SloFacts[], run: RunFacts
   const outages = outagesOf(probe);
   const hasEnded = outages.length > 0 && outages.every(({ end }) => end);
   const longest = hasEnded ? longestOf(lengthsOf(slos, outages)) : undefined;
-  const several = probe.streams.some((stream) => certainOutages(outagesOf({ streams: [stream] })).length > 1);
+  // A failure shows an outage, however short. A late answer alone may not.
+  const several = probe.streams.some(
+    (stream) => outagesOf({ streams: [stream] }).filter(({ length, late }) => length.min > 0 || !late).length > 1,
+  );
   const lasted = longest && (several ? `up to ${roughTime(longest.max, "up")} at a time` : atMost(longest));
   if (traitsOf(probe.name, run).countsRequests && bad > 0)
     return `${bad} of ${count(good + bad, "request")} failed${label}${lasted ? `, in ${several ? "outages" : "an outage"} of ${lasted}` : ""}`;

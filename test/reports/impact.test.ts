@@ -96,6 +96,18 @@ describe("what a headline says that users noticed", () => {
     );
   });
 
+  it("isn't given as one outage if there were several, however short", () => {
+    const failingAt = (...times: number[]): string => {
+      const checks = answers(0, 1_000).flatMap((check): RawObservation[] => {
+        if (times.includes(check[0])) return [[check[0], check[0] + 200, "b"]];
+        return times.some((ms) => check[0] > ms && check[0] < ms + 200) ? [] : [check];
+      });
+      return runWith("etcd-write", checks).verdict.summary;
+    };
+    assert.match(failingAt(100, 700), /writes failed for up to \d+ ms at a time/);
+    assert.match(failingAt(100), /writes failed for \d+ ms at most/);
+  });
+
   it("has how long requests failed, besides how many", () => {
     assert.match(
       judge(stored("outage-ended-by-undo")).verdict.summary,
