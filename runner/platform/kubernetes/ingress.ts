@@ -105,7 +105,7 @@ export function routesOfIngress({ metadata: { namespace, name, annotations = {} 
   const nginx = (key: string): string | undefined => annotations[`nginx.ingress.kubernetes.io/${key}`];
   const isHttp = /^(auto_)?http$/i.test(nginx("backend-protocol") ?? "http") && nginx("ssl-passthrough") !== "true";
   const rewrite = nginx("rewrite-target");
-  const arrivalOf = (host: string | undefined, written: string, pathType: string): Arrival => {
+  const arrivalOf = (host: string | undefined, written: string, pathType: string, service: string): Arrival => {
     if (!isHttp) return { unusable: "not-http" };
     const isRegex = nginx("use-regex") === "true" || rewrite !== undefined;
     const isPattern = isRegex || (pathType === "ImplementationSpecific" && /[([$^\\|+?]|\.\*/.test(written));
@@ -113,7 +113,9 @@ export function routesOfIngress({ metadata: { namespace, name, annotations = {} 
     const match = isPattern ? exampleOf(written, false) : [written.replace(/\*$/, "")];
     if (!match) return { unusable: "pattern" };
     const path = rewrite?.replace(/\$(\d)/g, (_, group: string) => match[Number(group)] ?? "") ?? match[0]!;
-    const vhost = nginx("upstream-vhost");
+    const vhost = nginx("upstream-vhost")
+      ?.replace(/\$service_name\b/g, service)
+      .replace(/\$namespace\b/g, namespace!);
     return arrival(vhost && !vhost.includes("$") ? vhost : host, path, pathType === "Exact");
   };
   return ingressBackends(spec).map(({ host, path, pathType, name: service, port }): IngressRoute => ({
@@ -121,7 +123,7 @@ export function routesOfIngress({ metadata: { namespace, name, annotations = {} 
     name: `${namespace}/${name}`,
     service: `${namespace}/${service}`,
     port,
-    ...arrivalOf(host, path, pathType),
+    ...arrivalOf(host, path, pathType, service),
   }));
 }
 

@@ -13,6 +13,8 @@ describe("the request that arrives through an Ingress", () => {
     ["/cart/.*", {}, "www.shop.test /cart/"],
     ["/api(/|$)(.*)", { "rewrite-target": "/$2" }, "www.shop.test /"],
     ["/api/(.*)", { "rewrite-target": "/v2/$1", "upstream-vhost": "inner" }, "inner /v2/"],
+    ["/", { "upstream-vhost": "$service_name.$namespace.svc" }, "web.shop.svc /"],
+    ["/", { "upstream-vhost": "$host" }, "www.shop.test /"],
     ["/v1.0/items", { "use-regex": "true" }, "www.shop.test /v1.0/items"],
     ["/orders/[0-9]+", { "use-regex": "true" }, "pattern"],
     ["/(?P<name>a)", { "use-regex": "true" }, "pattern"],
@@ -25,7 +27,10 @@ describe("the request that arrives through an Ingress", () => {
         Object.entries(nginx).map(([key, value]) => [`nginx.ingress.kubernetes.io/${key}`, value]),
       );
       const rules = [{ host: "*.shop.test", http: { paths: [{ path, pathType: "ImplementationSpecific", backend }] } }];
-      assert.equal(requestsOf(routesOfIngress({ metadata: { annotations }, spec: { rules } })), expected);
+      assert.equal(
+        requestsOf(routesOfIngress({ metadata: { namespace: "shop", annotations }, spec: { rules } })),
+        expected,
+      );
     });
 
   it("is / for its default backend, and none for a bucket", () => {
