@@ -4,6 +4,7 @@ import { json } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { z } from "zod";
+import { realClock } from "../../core/index.ts";
 import type { FaultPlugin } from "../plugin.ts";
 import { callFault, describeFault } from "./faults/calls.ts";
 import { importPlugin } from "./import-plugin.ts";
@@ -197,7 +198,8 @@ function serve(server: Server): void {
         calls.get(message.call)?.(message);
         return void calls.delete(message.call);
       case "ping":
-        return send({ type: "pong" });
+        // A check that was read together with it has yet to begin.
+        return void realClock.schedule(realClock.now(), () => send({ type: "pong" }));
       case "close":
         server.close().then(end, end);
     }

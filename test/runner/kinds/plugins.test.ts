@@ -157,8 +157,7 @@ describe("a plugin", () => {
   });
 
   it("is unknown rather than bad while it loops, and then fails the run", async () => {
-    // connect runs as the request is read. Before check runs, a ping that was read with the request would be answered.
-    const { check, failures } = await open(plugin("connect() { for (;;); }"), { timeoutMs: 200 });
+    const { check, failures } = await open(plugin("check() { for (;;); }"), { timeoutMs: 200 });
     assert.deepEqual(await check(), { value: "unknown", why: "the plugin is blocked" });
     assert.match(await eventually("its end", () => failures[0]), /it blocked for 5 s/);
   });
