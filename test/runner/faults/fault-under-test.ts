@@ -151,7 +151,10 @@ export async function planned(
   aws?: FakeAws,
 ): Promise<[UnderTest, FaultPlan]> {
   const one = underTest(fault, aws);
-  return [one, await one.plan(spec)];
+  const before = [...one.aws.changes];
+  const plan = await one.plan(spec);
+  assert.deepEqual(one.aws.changes, before, "planning changes nothing");
+  return [one, plan];
 }
 
 /** A fault that has been planned and injected. */
