@@ -115,11 +115,12 @@ const simulationsBeside: Readonly<Record<string, string[]>> = {
 const slowEndToEnd = inFolder(
   "e2e",
   `unhealthy lock-servers report-html store command-fault command-probe hold advice trust stop shared-machine surge
-  recover-guards lost-runner record signed-run schedule-processes hostile-pull-request library lock-released`,
+  recover-guards lost-runner record signed-run schedule-processes hostile-pull-request library lock-released
+  writes least-rights during-signals kube-object`,
 );
-const matrix = inFolder("simulation", "matrix");
+const slowSimulations = inFolder("simulation", "matrix groups fault-duration");
 
-const quickSimulations = restOf("simulation", matrix, ...Object.values(simulationsBeside));
+const quickSimulations = restOf("simulation", slowSimulations, ...Object.values(simulationsBeside));
 const quickEndToEnd = restOf("e2e", machines, workflows, servers, clients, tables, slowEndToEnd);
 
 /** Of the files that no other shard runs whole. */
@@ -238,19 +239,21 @@ export const shards: Readonly<Record<string, Shard>> = {
             jobs: 3,
           },
           { title: "Drills in simulated time", files: quickSimulations, lowPriority: true },
-          { title: "100 random drills", script: ["simulate", "100"] },
+          { title: "10 random drills", script: ["simulate", "10"] },
         ],
       ],
     },
   }),
   ...needing(programsFor.endToEnd, {
     safety: {
-      description: "refusals, trust, shared locks, stop, killed runs, signed records, and reports in a browser",
+      description:
+        "refusals, trust, shared locks, stop, killed runs, signed records, reports in a browser, and random drills",
       sampled: true,
       stages: [
         { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
         [
-          { title: "The recovery matrix", files: matrix, lowPriority: true },
+          { title: "The recovery matrix, and other simulations", files: slowSimulations, lowPriority: true },
+          { title: "100 random drills", script: ["simulate", "100"] },
           { title: "End-to-end tests", files: slowEndToEnd, jobs: 3 },
         ],
       ],
