@@ -33,7 +33,9 @@ export const faultBase = z.strictObject({
   optional: z
     .boolean()
     .optional()
-    .describe("Where its selection matches nothing, it is left out, and the plan says so"),
+    .describe(
+      "Where its selection matches nothing, it is left out, and the plan says so. Planning fails if that leaves no fault, no SLO, or only the databases and caches of a zone outage",
+    ),
   comesBack: z
     .boolean()
     .optional()
