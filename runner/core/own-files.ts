@@ -127,7 +127,8 @@ function whyNotOurs(found: Stats): string | undefined {
 
 /** The root of the branch copy made by `--env-from`, if the path is in one. */
 export function branchCopyAround(path: string): string | undefined {
-  return /^.*[/\\]firedrill[/\\]branches[/\\][0-9a-f]{40,64}(?=[/\\]|$)/.exec(path)?.[0];
+  // Without a usable home, as in many CI containers, the cache is `.cache` in the runtime folder.
+  return /^.*[/\\](?:firedrill|\.cache)[/\\]branches[/\\][0-9a-f]{40,64}(?=[/\\]|$)/.exec(path)?.[0];
 }
 
 /** Holds copies of what must outlive a folder of runs; undefined if this user has no state folder. */

@@ -10,7 +10,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { appendHere, replaceFile, writeNamedFile } from "../../../runner/core/own-files.ts";
+import { appendHere, branchCopyAround, replaceFile, writeNamedFile } from "../../../runner/core/own-files.ts";
+import { ownFolder } from "../../../runner/core/own-folder.js";
+import { tempFolder } from "../../scratch.ts";
 import { scratchFolder } from "../scratch.ts";
 
 describe("writing a file where a symlink is", () => {
@@ -51,4 +53,14 @@ describe("writing a file where a symlink is", () => {
     });
     assert.deepEqual(readdirSync(folder).sort(), ["mine", "report.html", "taken"]);
   });
+});
+
+describe("the copy of a branch", () => {
+  for (const variable of ["XDG_CACHE_HOME", "HOME", "FIREDRILL_RUNTIME_DIR", "XDG_RUNTIME_DIR", "TMPDIR"])
+    it(`is recognised in a cache under ${variable}`, () => {
+      const cache = ownFolder("cache", { [variable]: tempFolder() })!;
+      const copy = join(cache, "branches", "a".repeat(40));
+      assert.equal(branchCopyAround(join(copy, "environments/staging.yaml")), copy);
+      assert.equal(branchCopyAround(join(cache, "staging.yaml")), undefined);
+    });
 });
