@@ -226,6 +226,11 @@ recovery: { timeout: 1m, stableFor: 1s }
           `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { Host: '${addressOf(listener)}' }`,
       ],
       [
+        "the destination that Linkerd 2 is told",
+        () =>
+          `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { l5d-dst-override: '${addressOf(listener)}' }`,
+      ],
+      [
         "the way that linkerd is told",
         () =>
           `url: 'http://${addressOf(service)}/', proxy: '${addressOf(service)}', headers: { l5d-dtab: '/svc => /$/inet/${addressOf(listener).replace(":", "/")}' }`,

@@ -26,8 +26,8 @@ export function slowEveryMs({ pods, perSecond }: PerPod): number {
 const routes: ReadonlySet<string> = new Set(["l5d-dtab", "l5d-ctx-dtab", "dtab-local"]);
 
 /**
- * Where a request goes, as `host:port`: its target, and any proxy in between. A proxy may also route by headers: by the
- * Host header, or by a routing header, which is reported by name.
+ * Where a request goes, as `host:port`: its target, and any proxy in between. A proxy may also route by headers: by one
+ * that names a host, or by a routing header, which is reported by name.
  *
  * @param isProxied also true for a node-local proxy
  */
@@ -39,7 +39,7 @@ export function hostsOfRequest(
     `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
   const own = hostOf(new URL(url));
   const byHeaders = Object.entries(isProxied ? headers : {}).flatMap(([name, value]) => {
-    if (name.toLowerCase() === "host")
+    if (["host", "l5d-dst-override"].includes(name.toLowerCase()))
       return [URL.canParse(`http://${value}`) ? hostOf(new URL(`http://${value}`)) : value];
     return routes.has(name.toLowerCase()) ? [`wherever ${name} says`] : [];
   });
