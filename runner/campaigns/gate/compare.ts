@@ -1,3 +1,4 @@
+import { mostRepeats } from "../../../scenarios/suite.ts";
 import { exitCodes, ExpectedError, hashOf } from "../../core/index.ts";
 import { ownLengths, type JudgedRun } from "../../judging/index.ts";
 import {
@@ -160,7 +161,7 @@ export function requireEnoughRuns(baseline: Baseline, drills: readonly GateDrill
     if (least !== undefined && drill.repeat >= least) continue;
     const times = `${compared.length} time${compared.length === 1 ? "" : "s"}`;
     const remedy =
-      least === undefined
+      least === undefined || least > mostRepeats
         ? "use a larger baseline (at least 10 runs, ideally 20)"
         : `give --repeat ${least} or more, ideally 10`;
     throw new ExpectedError(

@@ -246,6 +246,9 @@ describe("comparing a gate with its baseline", () => {
         ),
       /use a larger baseline \(at least 10 runs, ideally 20\)/,
     );
+    // It would take 124 runs, which --repeat doesn't allow.
+    const ofOneRun = { schemaVersion: 1 as const, drills: { zone: drillBaseline(runsAt(1, 1), "m") } };
+    assert.throws(() => requireEnoughRuns(ofOneRun, [zone]), /use a larger baseline/);
     requireEnoughRuns(baselineOf(4_000), [zone]);
     requireEnoughRuns({ schemaVersion: 1, drills: {} }, [gateDrill("zone")]);
   });
