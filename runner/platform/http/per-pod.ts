@@ -2,6 +2,7 @@
 import type { OnReadOpts, Socket } from "node:net";
 import type { Clock } from "../../core/index.ts";
 import { closedEarly } from "./errors.ts";
+import { OverlapMonitor } from "./overlap.ts";
 import { slowEveryMs, type PerPod, type PodAddress, type SentTo } from "./request.ts";
 import { sendSlowly, type Delayed, type SlowOptions } from "./slow-request.ts";
 import {
@@ -21,8 +22,8 @@ export interface PerPodOptions extends PerPod, Pick<SlowOptions, "serialize" | "
   openPool(connect: Connect): Connections;
 }
 
-/** Of a slow request and the next one. */
-const minOverlapMs = 250;
+/** So that a slow request has reached the server before the previous one ends. */
+const overlapMs = 250;
 /** The address of a pod that has ended may swallow packets. */
 const connectWithinMs = 300;
 
@@ -63,14 +64,7 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
   /** Undefined until the server has answered a slow request. */
   let delayed: Delayed | undefined;
   let slowDueMs = -Infinity;
-  /**
-   * The number of the latest slow request at each stage. An answer to a later request shows that the server has run since:
-   * once to accept it, and once to read it. It is `settled` when it was read, or has ended. Until then an exit would only
-   * reset it, which proves nothing, so the one before it stays in flight.
-   */
-  const latest = { opened: 0, arrived: 0, accepted: 0, settled: 0 };
-  const advance = (stage: keyof typeof latest, number: number): void =>
-    void (latest[stage] = Math.max(latest[stage], number));
+  const overlap = new OverlapMonitor(clock);
   const slowSockets = new Set<Socket>();
   const pool = options.openPool((onread) => {
     const socket = options.connect(pod, onread);
@@ -85,28 +79,44 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
     pool.closeIdle();
   }
 
-  async function sendSlow(request: HttpRequest): Promise<void> {
-    const isCheck = state === "away";
-    const isTrial = delayed === undefined;
+  async function exchange(request: HttpRequest, part: Delayed) {
     const socket = options.connect(pod);
     slowSockets.add(socket);
-    const number = ++latest.opened;
-    // A handler that reads its body may take one of a few threads, and keep the server from answering anything else.
-    const mayBlockServer = delayed !== "head" && request.body !== "" && options.origin === undefined;
+    const turn = overlap.beginSlow(part === "body" && options.origin === undefined);
+    let wasHeld = false;
     const result = await sendSlowly({
       ...options,
       socket,
       request,
-      minDelayMs: everyMs + minOverlapMs,
-      onArrived: () => advance("arrived", number),
-      mayComplete: () => latest.settled > number || state !== "kept" || mayBlockServer,
-      delayed: isCheck ? "nothing" : (delayed ?? "body"),
+      delayed: part,
+      minDelayMs: everyMs + overlapMs,
+      onArrived: turn.takeOver,
+      mayComplete() {
+        if (state !== "kept" || turn.isRelieved()) return true;
+        wasHeld = true;
+        return false;
+      },
     });
     slowSockets.delete(socket);
-    advance("settled", number);
+    turn.takeOver();
+    return { ...result, wasHeld };
+  }
+
+  async function hasStopped(request: HttpRequest): Promise<boolean> {
+    return state === "gone" || (await exchange(request, "nothing")).outcome !== "answered";
+  }
+
+  async function sendSlow(request: HttpRequest): Promise<void> {
+    const isCheck = state === "away";
+    const isTrial = delayed === undefined;
+    const result = await exchange(request, isCheck ? "nothing" : (delayed ?? "body"));
     if (isCheck) {
       if (result.outcome !== "answered") state = "gone";
       else if (result.keepsAlive && state === "away") state = "kept";
+    } else if (result.wasHeld) {
+      // The server has waited for it, and its own timeout may have ended it. So it only counts if the pod is gone.
+      if (result.outcome === "answered") delayed ??= "body";
+      else if (result.outcome === "dropped" && (await hasStopped(request))) onFailure(closedEarly);
     } else if (result.outcome === "answered") {
       // It didn't wait for the body, so nothing is in flight.
       if (delayed !== "head" && result.next === "head") slowDueMs = -Infinity;
@@ -127,12 +137,11 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
     send(request: HttpRequest, onResult: OnResult, isBehind?: boolean, sentTo?: SentTo): () => void {
       if (state === "away" || state === "gone") return service.send(request, onResult, isBehind);
       sentTo?.(pod.name);
-      const { arrived, accepted } = latest;
       let cancelResent: (() => void) | undefined;
+      const ended = overlap.beginDirect();
       const onDirect: OnResult = (result, wasResent) => {
+        ended("status" in result ? result : undefined);
         if ("status" in result) {
-          advance("accepted", arrived);
-          advance("settled", accepted);
           if (/\bclose\b/i.test(headerOf(result, "connection") ?? "")) leave();
           else if (state === "new") state = "kept";
         } else if (result.isOnNewConnection && state !== "new") {
@@ -151,6 +160,7 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
       return () => {
         if (cancelResent) return cancelResent();
         cancel();
+        ended();
         // It has timed out. The kernel would go on accepting connections for a frozen process.
         if (state === "kept") leave();
       };

@@ -136,6 +136,26 @@ describe("requests on connections that are kept to each pod", () => {
     });
   }
 
+  it("succeed if a slow server's own timeout ends a request that was held back", async () => {
+    let [delayMs, timeouts] = [0, 0];
+    const server = createServer((_, response) => void clock.schedule(clock.now() + delayMs, () => response.end()));
+    const used = new WeakSet<Socket>();
+    server.on("request", ({ socket }) => used.add(socket));
+    server.on("connection", (socket) =>
+      clock.schedule(clock.now() + 1_200, () => {
+        if (used.has(socket)) return;
+        timeouts += 1;
+        socket.destroy();
+      }),
+    );
+    const asked = await ask(await podOf(server));
+    await clock.sleep(2_500);
+    assert.equal(timeouts, 0, "nothing is held back while it answers quickly");
+    delayMs = 300;
+    await eventually("several have timed out", () => timeouts > 3);
+    assert.equal(asked.count("reset at old"), 0);
+  });
+
   it("fail if the reset that shows an exit comes late", async () => {
     const server = createServer(answer);
     const old = await podOf(server);
