@@ -1,6 +1,5 @@
 import type { Clock } from "../../core/index.ts";
-import type { HttpAnswer } from "./answer.ts";
-import { headerOf, roundTripMs } from "./transport.ts";
+import { headerOf, roundTripMs, type HttpResponse } from "./transport.ts";
 
 /** A server counts as stalled while a request has waited this much longer than its fastest one. */
 const stallMs = 2 * roundTripMs;
@@ -24,7 +23,7 @@ export class OverlapMonitor {
   }
 
   /** @returns what to call when that request has ended */
-  beginDirect(): (answer?: HttpAnswer) => void {
+  beginDirect(): (answer?: HttpResponse) => void {
     const request = { sentMs: this.#clock.now() };
     this.#pending.add(request);
     return (answer) => {
