@@ -16,8 +16,8 @@ export interface AskablePod {
 export type PodSays = "answers" | "silent" | "unsure";
 
 /**
- * Checks whether pods answer, as their kubelets do: with a new connection each time, following no redirects and
- * verifying no certificate.
+ * Checks whether pods answer, as their kubelets do: following no redirects, verifying no certificate, and with a new
+ * connection each time, unless the API server keeps one.
  */
 export interface PodsClient {
   /** It answers only if all the given checks pass, and is silent if any fails. */
@@ -31,6 +31,9 @@ interface PodsOptions {
   readonly userAgent: string;
   kubernetes(): Promise<{ readonly connection: Pick<KubernetesConnection, "request" | "stream"> }>;
 }
+
+/** Checks of a pod that hangs don't queue up. */
+const maxTurnWaitMs = 250;
 
 export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): PodsClient {
   const directly = async ({ address }: AskablePod, check: HealthCheck): Promise<PodSays> => {
@@ -65,10 +68,30 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
       enough.abort(new Error("its answer has begun"));
     }
   };
+
+  /**
+   * For a second request at once, the API server opens a connection that it may then keep without ever using it. Node's
+   * `server.close()` waits for such a one, and the pod is killed at the end of its grace period.
+   */
+  const latestChecks = new Map<string, Promise<void>>();
+  const byProxyInTurn = async (pod: AskablePod, check: HealthCheck): Promise<PodSays> => {
+    const key = `${pod.namespace}/${pod.name}:${check.port}`;
+    const previous = latestChecks.get(key);
+    const ended = Promise.withResolvers<void>();
+    latestChecks.set(key, ended.promise);
+    try {
+      if (previous) await Promise.race([previous, clock.sleep(maxTurnWaitMs)]);
+      return await byProxy(pod, check);
+    } finally {
+      ended.resolve();
+      if (latestChecks.get(key) === ended.promise) latestChecks.delete(key);
+    }
+  };
+
   return {
     async ask(pod, way) {
       const results = await Promise.all(
-        pod.healthChecks.map((check) => (way === "direct" ? directly : byProxy)(pod, check)),
+        pod.healthChecks.map((check) => (way === "direct" ? directly : byProxyInTurn)(pod, check)),
       );
       if (results.includes("silent")) return "silent";
       return results.length === 0 || results.includes("unsure") ? "unsure" : "answers";

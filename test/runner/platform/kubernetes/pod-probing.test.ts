@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
+import { Readable } from "node:stream";
 import { DeadlineExceeded, realClock } from "../../../../runner/core/clock.ts";
 import { refusal, silence } from "../../../../runner/platform/kubernetes/failure.ts";
 import { healthChecksOf } from "../../../../runner/platform/kubernetes/objects.ts";
 import { connectPods } from "../../../../runner/platform/kubernetes/pod-probing.ts";
 import { listen, stop } from "../../loopback.ts";
+import { simulatedClock } from "../../simulated-clock.ts";
 
 const call = { verb: "get", resource: "pods/proxy" };
 const unavailable = (why: string) =>
@@ -22,9 +24,9 @@ const unavailable = (why: string) =>
   );
 
 /** A client whose API server gives this answer. */
-function behind(answer: () => Promise<AsyncIterable<Uint8Array>>) {
+function behind(answer: () => Promise<AsyncIterable<Uint8Array>>, clock = realClock) {
   return connectPods({
-    clock: realClock,
+    clock,
     userAgent: "firedrill/0",
     kubernetes: async () => ({
       connection: { stream: answer, request: () => Promise.reject(new Error("nothing is asked")) },
@@ -67,6 +69,22 @@ describe("a pod's health check", () => {
     await stop(server);
     assert.equal(await ask(), "silent");
   });
+
+  for (const [what, answerMs, expected] of [
+    ["waits for an earlier one of the same pod", 20, [0, 0, 20, 40]],
+    ["waits only briefly for one that hangs", 5_000, [0, 0, 250, 250]],
+  ] as const)
+    it(`through the API server ${what}`, async () => {
+      const clock = simulatedClock(0);
+      const sentMs: number[] = [];
+      const client = behind(async () => {
+        sentMs.push(clock.now());
+        await clock.sleep(answerMs);
+        return Readable.from([]);
+      }, clock);
+      await clock.until(Promise.all([pod, pod, pod, { ...pod, name: "web-2" }].map((one) => client.ask(one, "proxy"))));
+      assert.deepEqual(sentMs, expected);
+    });
 
   for (const [what, error, ofHttp, ofOther] of [
     ["refuses", unavailable("dial tcp 10.77.0.61:8081: connect: connection refused"), "silent", "silent"],
