@@ -17,7 +17,8 @@ interface Route {
   waitingSinceMs?: number | undefined;
 }
 
-interface Routed extends Pending {
+interface Routed {
+  readonly event: Pending;
   readonly route: Route;
 }
 
@@ -53,8 +54,7 @@ export function createProducer(
     return routes.get(key)!;
   }
 
-  function noteIfStale(event: Routed): void {
-    const { leader } = event.route;
+  function noteIfStale({ event, route: { leader } }: Routed): void {
     if ([leader, -1].includes(leaderOf(event))) return;
     event.onStaleLeader(
       `broker ${leader} was replaced as a leader of ${event.topic}, but producers wait up to ${time(leaderTimeoutMs)} for its answer; if yours have another request.timeout.ms, set events.kafka.requestTimeout`,
@@ -63,7 +63,7 @@ export function createProducer(
 
   function enqueue(event: Pending): void {
     const { topic, partition, done } = event;
-    const routed = { ...event, route: routeOf(event) };
+    const routed = { event, route: routeOf(event) };
     const { leader } = routed.route;
     if (!cluster.brokers.has(leader)) {
       cluster.noteFailure();
@@ -87,8 +87,8 @@ export function createProducer(
   }
 
   async function send(batch: readonly Routed[], leader: number, channel: string): Promise<void> {
-    const timeoutMs = Math.ceil(batch.reduce((ms, { deadlineMs }) => Math.max(ms, deadlineMs), 0) - clock.now());
-    const records = batch.map(({ topic, partition, key, text }) => ({
+    const timeoutMs = Math.ceil(batch.reduce((ms, { event }) => Math.max(ms, event.deadlineMs), 0) - clock.now());
+    const records = batch.map(({ event: { topic, partition, key, text } }) => ({
       topic,
       partition,
       key: Buffer.from(key),
@@ -97,7 +97,7 @@ export function createProducer(
     for (const { route } of batch) route.waitingSinceMs ??= clock.now();
     let codes: Map<number, number>;
     try {
-      const to = { ...cluster.brokers.get(leader)!, channel, timeoutMs };
+      const to = { channel, timeoutMs, ...cluster.brokers.get(leader)! };
       const response = await connections.send(to, [produceV7.api], ProduceAcks.ALL, timeoutMs, records, {});
       // It is a boolean only with acks=0.
       const { responses } = response as produceV7.ProduceResponse;
@@ -107,19 +107,19 @@ export function createProducer(
       const [why, message] = [failureOf(error), reasonOf(error)];
       // An established connection doesn't notice that its host has become unreachable.
       const isSilent = why === "timeout" || (why === "unreachable" && !message.includes("ECONNREFUSED"));
-      for (const event of batch) {
-        if (isSilent) noteIfStale(event);
-        else event.route.waitingSinceMs = undefined;
-        event.done(why, message);
+      for (const routed of batch) {
+        if (isSilent) noteIfStale(routed);
+        else routed.route.waitingSinceMs = undefined;
+        routed.event.done(why, message);
       }
       return;
     }
-    for (const event of batch) {
-      const { topic, partition, route, done } = event;
+    for (const routed of batch) {
+      const { topic, partition, done } = routed.event;
       const name = errorName(codes.get(partition) ?? -1);
       const isSilent = name === "REQUEST_TIMED_OUT";
-      if (isSilent) noteIfStale(event);
-      else route.waitingSinceMs = undefined;
+      if (isSilent) noteIfStale(routed);
+      else routed.route.waitingSinceMs = undefined;
       if (codes.get(partition) === 0) done();
       else {
         cluster.noteFailure();
@@ -141,9 +141,9 @@ export function createProducer(
 /** Fails the events whose time ran out in the queue. */
 function takeBatch(queue: Routed[], nowMs: number): Routed[] {
   let count = 1;
-  for (let chars = queue[0]!.text.length; count < queue.length; count += 1)
-    if ((chars += queue[count]!.text.length) > maxBatchChars) break;
+  for (let chars = queue[0]!.event.text.length; count < queue.length; count += 1)
+    if ((chars += queue[count]!.event.text.length) > maxBatchChars) break;
   const taken = queue.splice(0, count);
-  for (const { deadlineMs, done } of taken) if (deadlineMs <= nowMs) done("timeout");
-  return taken.filter(({ deadlineMs }) => deadlineMs > nowMs);
+  for (const { event } of taken) if (event.deadlineMs <= nowMs) event.done("timeout");
+  return taken.filter(({ event }) => event.deadlineMs > nowMs);
 }
