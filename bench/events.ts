@@ -12,7 +12,7 @@ import { startLocalBrokers } from "../test/kafka/local-brokers.ts";
 import { printFigures } from "./figures.ts";
 import { costOf, memoryFigure, probing, root, start } from "./measure.ts";
 
-const [settleSeconds, seconds] = [4, 10];
+const [settleSeconds, seconds] = [4, 30];
 const systems = {
   nats: { name: "NATS", key: "servers", perSecond: 2_000, maxMemory: 4.15 },
   kafka: { name: "Kafka", key: "brokers", perSecond: 1_000, maxMemory: 5.5 },
