@@ -47,11 +47,10 @@ export {
   parseEntry,
   parseJournal,
   readJournal,
-  readOnce,
   timeOf,
   type Followed,
-  type ReadOnce,
 } from "./read-journal.ts";
+export { readOnce, type ReadOnce } from "./read-once.ts";
 export {
   firstEntry,
   keepReceipt,

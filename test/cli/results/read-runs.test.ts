@@ -17,7 +17,7 @@ import { basename, dirname, join } from "node:path";
 import { reportOf } from "../../../cli/results/judged-run.ts";
 import { readRuns } from "../../../cli/results/read-runs.ts";
 import { backAfter } from "../../../reports/words/differences.ts";
-import { readOnce } from "../../../runner/journal/read-journal.ts";
+import { readOnce } from "../../../runner/journal/read-once.ts";
 import { tempFolder, put, textAt } from "../../scratch.ts";
 
 const stored = join(import.meta.dirname, "../..");
