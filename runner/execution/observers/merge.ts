@@ -31,14 +31,13 @@ export function merging(journal: Pick<Journal, "append" | "runTime">, clock: Clo
   const originMs = clock.now() - journal.runTime(clock.now());
   let held: Observations[] = [];
   const pools = new Map<string, { readonly first: RawRequests; readonly all: string[] }>();
-  const sum = new Latencies();
   let takeBack: (() => void) | undefined;
 
   const flush = (): void => {
     takeBack?.();
     takeBack = undefined;
     for (const { first, all } of pools.values()) {
-      sum.reset();
+      const sum = new Latencies();
       sum.add(all);
       first.hdr = sum.encoded();
     }

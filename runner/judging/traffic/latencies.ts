@@ -14,6 +14,8 @@ const shape = {
   useWebAssembly: false,
 } as const;
 const usPerMs = 1_000;
+/** Gives the buckets' bounds, and is filled only to be encoded. */
+const histogram = build(shape) as JsHistogram;
 
 /** Reuses its memory between histograms. */
 export interface LatencyEncoder {
@@ -24,7 +26,6 @@ export interface LatencyEncoder {
 }
 
 export function latencyEncoder(): LatencyEncoder {
-  const histogram = build(shape);
   return {
     encode(latenciesMs) {
       if (latenciesMs.length === 0) return undefined;
@@ -35,20 +36,20 @@ export function latencyEncoder(): LatencyEncoder {
   };
 }
 
-/** Any number of latencies in constant memory. Milliseconds. */
+/** Any number of latencies in bounded memory. Milliseconds. */
 export class Latencies {
-  readonly #histogram = build(shape) as JsHistogram;
-  /** The buckets that aren't empty. The library visits thousands to find the ten requests of a slice. */
-  readonly #used = new Set<number>();
+  /** By bucket. The library would allocate and visit thousands of empty ones for the ten requests of a slice. */
+  readonly #counts = new Map<number, number>();
+  #count = 0;
   /** The harness's longest delay in sending: that much may not be the service's fault. */
   lateMs = 0;
 
   get count(): number {
-    return this.#histogram.totalCount;
+    return this.#count;
   }
 
   get maxMs(): number {
-    return this.count === 0 ? 0 : this.#histogram.maxValue / usPerMs;
+    return this.quantile(1).max;
   }
 
   /** @param encoded as {@link LatencyEncoder.encode} writes it */
@@ -60,60 +61,58 @@ export class Latencies {
   }
 
   addAll(other: Latencies): void {
-    for (const index of other.#used) this.#addTo(index, other.#histogram.getCountAtIndex(index));
+    other.#counts.forEach((count, index) => this.#addTo(index, count));
     this.lateMs = Math.max(this.lateMs, other.lateMs);
   }
 
   encoded(): string {
-    return encodeIntoCompressedBase64(this.#histogram);
-  }
-
-  reset(): void {
-    this.#histogram.reset();
-    this.#used.clear();
-    this.lateMs = 0;
+    histogram.reset();
+    this.#counts.forEach((count, index) => histogram.recordValueWithCount(highestUs(index), count));
+    return encodeIntoCompressedBase64(histogram);
   }
 
   /** Rounded to a hundredth of a millisecond; null if empty. */
   summary(): LatencySummary | null {
     if (this.count === 0) return null;
-    const at = (q: number): number => rounded(this.quantile(q).max, 2);
+    const sorted = this.#sortedIndexes();
+    const at = (q: number): number => rounded(highestUs(this.#indexAt(q, sorted)) / usPerMs, 2);
     return { p50: at(0.5), p99: at(0.99), "p99.9": at(0.999), max: at(1) };
   }
 
   /** Counts by upper bound in milliseconds, to three digits; each bound is 10^0.1 times the previous one. */
   buckets(): Record<string, number> {
     const counts: Record<string, number> = {};
-    for (const index of Uint16Array.from(this.#used).sort()) {
-      const bound = upperBound(this.#highestUs(index) / usPerMs);
-      counts[bound] = (counts[bound] ?? 0) + this.#histogram.getCountAtIndex(index);
+    for (const index of this.#sortedIndexes()) {
+      const bound = upperBound(highestUs(index) / usPerMs);
+      counts[bound] = (counts[bound] ?? 0) + this.#counts.get(index)!;
     }
     return counts;
   }
 
-  record(latencyMs: number): void {
-    const us = within(Math.round(latencyMs * usPerMs));
-    this.#histogram.recordValue(us);
-    this.#used.add(this.#histogram.countsArrayIndex(us));
-  }
-
   /** The error bar is the bucket's width. `q` is from 0 to 1. */
   quantile(q: number): Bar {
-    const value = this.#histogram.getValueAtPercentile(q * 100);
-    return {
-      min: this.#histogram.lowestEquivalentValue(value) / usPerMs,
-      max: this.#histogram.highestEquivalentValue(value) / usPerMs,
-    };
+    const index = this.#indexAt(q, this.#sortedIndexes());
+    return { min: histogram.valueFromIndex(index) / usPerMs, max: highestUs(index) / usPerMs };
   }
 
-  #highestUs(index: number): number {
-    return this.#histogram.highestEquivalentValue(this.#histogram.valueFromIndex(index));
+  #sortedIndexes(): Uint16Array {
+    return Uint16Array.from(this.#counts.keys()).sort();
+  }
+
+  #indexAt(q: number, sorted: Uint16Array): number {
+    // A rounding error must not make 7% of 100 the eighth.
+    let left = Math.min(q, 1) * this.count * (1 - 2 * Number.EPSILON);
+    return sorted.find((index) => (left -= this.#counts.get(index)!) <= 0) ?? 0;
   }
 
   #addTo(index: number, count: number): void {
-    this.#histogram.recordValueWithCount(this.#highestUs(index), count);
-    this.#used.add(index);
+    this.#counts.set(index, (this.#counts.get(index) ?? 0) + count);
+    this.#count += count;
   }
+}
+
+function highestUs(index: number): number {
+  return histogram.highestEquivalentValue(histogram.valueFromIndex(index));
 }
 
 const headerBytes = 40;
@@ -193,13 +192,11 @@ export function requestsOverTime({ windows, spacingMs }: RequestHistory): Reques
   const whole = new Latencies();
   const coarse = new Map<number, Latencies>();
   const coarseMs = multipleOf(shortestLatencyMs, wholeMs / most.latencies);
-  const own = new Latencies();
   const slices = slicesOf(
     windows,
     multipleOf(windowMs, Math.max(wholeMs / most.slices, fewestRequests * spacingMs)),
   ).map((part): RequestSlice => {
-    own.reset();
-    own.add(part.flatMap(({ latencies }) => latencies ?? []));
+    const own = latenciesIn(part);
     whole.addAll(own);
     const slice = sliceOf(part, own);
     const index = Math.floor(slice.atMs / coarseMs);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { build } from "hdr-histogram-js";
 import { ascending, quantile } from "../../../runner/core/answer.ts";
 import { Latencies, latencyEncoder, requestsOverTime } from "../../../runner/judging/traffic/latencies.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
@@ -28,6 +29,23 @@ describe("latencies", () => {
         },
       ),
       { numRuns: 50 },
+    );
+  });
+
+  it("have HdrHistogram's percentiles, also after they are added up and encoded again", () => {
+    const microseconds = fc.array(fc.nat(60_000_000), { minLength: 1, maxLength: 200, size: "max" });
+    const hundred = Array.from({ length: 100 }, (_, index) => index);
+    fc.assert(
+      fc.property(microseconds, (all) => {
+        const [expected, sum, latencies] = [build({ useWebAssembly: false }), new Latencies(), new Latencies()];
+        for (const us of all) expected.recordValue(us);
+        sum.add(encoder.encode(all.map((us) => us / 1_000))!);
+        latencies.add(sum.encoded());
+        for (let percent = 1; percent <= 100; percent += 1)
+          assert.equal(latencies.quantile(percent / 100).max, expected.getValueAtPercentile(percent) / 1_000);
+        assert.equal(latencies.maxMs, expected.getValueAtPercentile(100) / 1_000);
+      }),
+      { numRuns: 30, examples: [[hundred]] },
     );
   });
 
