@@ -249,7 +249,8 @@ function basisOf(slo: SloFacts): string {
       return `${slo.probe} couldn't be tested ${basis.atEnd ? "at the end" : "after the fault"}${because(basis.why)}`;
     case "longest-outage": {
       const { length } = againstLimit(slo)!;
-      const which = `${!basis.isCertain ? "a possible outage" : basis.certain === 1 ? "the only outage" : `the longest of ${basis.certain} outages`}${basis.stream === undefined ? "" : ` (${basis.stream})`}`;
+      const noun = basis.possible ? "certain outage" : "outage";
+      const which = `${!basis.isCertain ? "a possible outage" : basis.certain === 1 ? `the only ${noun}` : `the longest of ${count(basis.certain, noun)}`}${basis.stream === undefined ? "" : ` (${basis.stream})`}`;
       if (verdict === "held") return `${which} lasted ${time(length.max, "up")} at most`;
       return clauses(
         `${which} lasted at least ${time(length.min, "down")}${basis.isOpen ? ", and hadn't ended when the run did" : ""}${because(basis.why)}`,

@@ -112,10 +112,11 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     atEnd: z.boolean(),
     why: recorded,
   }),
-  fact("longest-outage", "The outage that decides, of `certain` ones; a longer one may hide in `gap`", {
+  fact("longest-outage", "The outage that decides, of `certain` and `possible` ones; a longer one may hide in `gap`", {
     stream: whose,
     isCertain: z.boolean(),
     certain: number,
+    possible: number.optional(),
     isOpen: z.boolean(),
     why: recorded,
     gap: gap.optional(),

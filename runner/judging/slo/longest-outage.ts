@@ -56,6 +56,7 @@ export function judgeLongestOutage(input: SloInput): Finding {
         ...whose,
         isCertain: isCertain(outage),
         certain: all.certain,
+        ...(all.possible > 0 && { possible: all.possible }),
         isOpen: outage.end === null,
         why: outage.why,
         ...(gap && { gap }),

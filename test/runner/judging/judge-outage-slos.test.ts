@@ -16,6 +16,11 @@ describe("an SLO on the longest outage", () => {
     });
   });
 
+  it("doesn't call an outage the only one if there may have been others", () => {
+    const blip = timeline(0, "g", 100, "b", 1_340, "g", 3_000, "b", 3_020, "u", 3_100, "g", endMs);
+    assert.match(judged({ longestOutage: "5s" }, blip).reason, /^the only certain outage lasted /);
+  });
+
   it("is broken when the whole error bar is beyond it", () => {
     says(judged({ longestOutage: "1s" }, outOf(1_240)), {
       verdict: "broken",
