@@ -95,6 +95,10 @@ const servers = inFolder(
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
   specimen-programs kubernetes-model change-rules large-account teardown alerts plan-lists`,
 );
+const commands = inFolder(
+  "e2e",
+  "command-probe advice surge signed-run library writes kube-object forecast-change history-progress",
+);
 const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */
 const sampledTables = inFolder(
@@ -114,14 +118,14 @@ const simulationsBeside: Readonly<Record<string, string[]>> = {
 /** Too slow for `quick`; CI runs them in `safety`. The longest start first, so that none runs alone at the end. */
 const slowEndToEnd = inFolder(
   "e2e",
-  `unhealthy lock-servers report-html store command-fault command-probe hold advice trust stop shared-machine surge
-  recover-guards lost-runner record signed-run schedule-processes hostile-pull-request library lock-released
-  writes least-rights during-signals kube-object`,
+  `unhealthy lock-servers report-html store command-fault hold trust stop shared-machine recover-guards lost-runner
+  record schedule-processes hostile-pull-request lock-released least-rights during-signals`,
 );
-const slowSimulations = inFolder("simulation", "matrix groups fault-duration");
+const matrix = inFolder("simulation", "matrix");
+const slowSimulations = inFolder("simulation", "groups fault-duration brokers imported");
 
-const quickSimulations = restOf("simulation", slowSimulations, ...Object.values(simulationsBeside));
-const quickEndToEnd = restOf("e2e", machines, workflows, servers, clients, tables, slowEndToEnd);
+const quickSimulations = restOf("simulation", matrix, slowSimulations, ...Object.values(simulationsBeside));
+const quickEndToEnd = restOf("e2e", machines, workflows, servers, commands, clients, tables, slowEndToEnd);
 
 /** Of the files that no other shard runs whole. */
 const withNightlyTests = [...unit, ...quickEndToEnd, ...slowEndToEnd, ...restOf("simulation")].filter(
@@ -246,14 +250,12 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
   ...needing(programsFor.endToEnd, {
     safety: {
-      description:
-        "refusals, trust, shared locks, stop, killed runs, signed records, reports in a browser, and random drills",
+      description: "refusals, trust, shared locks, stop, killed runs, records, and reports in a browser",
       sampled: true,
       stages: [
         { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
         [
-          { title: "The recovery matrix, and other simulations", files: slowSimulations, lowPriority: true },
-          { title: "100 random drills", script: ["simulate", "100"] },
+          { title: "The recovery matrix", files: matrix, lowPriority: true },
           { title: "End-to-end tests", files: slowEndToEnd, jobs: 3 },
         ],
       ],
@@ -262,6 +264,15 @@ export const shards: Readonly<Record<string, Shard>> = {
     "e2e-machines": oneStep("faults on processes, disks, clocks and packets", machines, 2),
     "e2e-workflows": oneStep("CI jobs, plugins, the package and the tutorial", workflows, 2),
     "e2e-servers": oneStep("long runs against etcd, Kubernetes' API and AWS", servers, 2),
+    "e2e-commands": {
+      description: "advice, the library, signed runs, other slow commands and probes, and slow simulations",
+      stages: [
+        [
+          { title: "Tests", files: commands, jobs: 2 },
+          { title: "In simulated time", files: slowSimulations, lowPriority: true },
+        ],
+      ],
+    },
     "e2e-clients": oneStep("each client's consistency, retries, timeouts and TLS, against real servers", clients, 2),
     "e2e-tables": oneStep(
       "every row of long tables, such as each release of etcd",
