@@ -11,7 +11,7 @@ import { createMask, keepHeapSmall, seeded } from "../runner/core/index.ts";
 import { StreamState } from "../runner/execution/ask-repeatedly.ts";
 import { merging } from "../runner/execution/observers/merge.ts";
 import { journalFileName, openJournal, type RawObservation } from "../runner/journal/index.ts";
-import { judgeRun, latencyEncoder } from "../runner/judging/index.ts";
+import { judgeRun, encodeLatencies } from "../runner/judging/index.ts";
 import { drill, JournalBuilder } from "../test/runner/journal-builder.ts";
 import { simulatedClock } from "../test/runner/simulated-clock.ts";
 import { printFigures } from "./figures.ts";
@@ -21,9 +21,8 @@ const observers = Number(process.argv[2] ?? 1_000);
 const cutOff = Math.ceil(observers / 3);
 const [everyMs, hourMs, faultMs, cutMs] = [10_000, 3_600_000, 60_000, 12_000];
 const { next } = seeded(1);
-const encoder = latencyEncoder();
 const histogramsOf = (requests: number): string[] =>
-  Array.from({ length: 20 }, () => encoder.encode(Array.from({ length: requests }, () => 1 - 3 * Math.log(next())))!);
+  Array.from({ length: 20 }, () => encodeLatencies(Array.from({ length: requests }, () => 1 - 3 * Math.log(next())))!);
 const [whole, partial] = [histogramsOf(everyMs), histogramsOf(2 * everyMs - cutMs)];
 
 /** A request is due every millisecond. */

@@ -41,7 +41,7 @@ export { breaksNothing, workOfOthers } from "./run-history.ts";
 export { areaScores, type AreaScore } from "./score.ts";
 export { isCertain, longestLateMs, toleratedMs } from "./slo/finding.ts";
 export { isSpoiledByStall } from "./stalls.ts";
-export { Latencies, latencyEncoder } from "./traffic/latencies.ts";
+export { Latencies, encodeLatencies } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";

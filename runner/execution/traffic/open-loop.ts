@@ -1,5 +1,5 @@
 import type { Clock } from "../../core/index.ts";
-import { latencyEncoder, OpenWindow } from "../../judging/index.ts";
+import { OpenWindow } from "../../judging/index.ts";
 import type { HeardAnswer, Outcome, RequestDetails, RequestWindow, Sender } from "../../platform/index.ts";
 import type { RunningStream } from "../ask-repeatedly.ts";
 
@@ -60,7 +60,6 @@ const readMs = 1;
  */
 export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   const { sender, arrivals, startAtMs, windowMs, timeoutMs, clock, numberOf = (n) => n + 1 } = options;
-  const encoder = latencyEncoder();
   // Insertion order is deadline order, so one timer for the first is enough.
   let inFlight = new Set<Request>();
   const open = new Set<OpenWindow>();
@@ -224,7 +223,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     // The current one may still get requests, unless nothing more is due in it.
     const isFull = window !== current || stopped;
     if (!isFull || !window.isSettled || !open.delete(window)) return;
-    const closed = window.close(encoder);
+    const closed = window.close();
     if (closed) options.record(closed);
   }
 

@@ -17,23 +17,12 @@ const usPerMs = 1_000;
 /** Gives the buckets' bounds, and is filled only to be encoded. */
 const histogram = build(shape) as JsHistogram;
 
-/** Reuses its memory between histograms. */
-export interface LatencyEncoder {
-  /**
-   * An HdrHistogram of microseconds in the standard interchange format (V2, compressed, base64); undefined if empty.
-   */
-  encode(latenciesMs: readonly number[]): string | undefined;
-}
-
-export function latencyEncoder(): LatencyEncoder {
-  return {
-    encode(latenciesMs) {
-      if (latenciesMs.length === 0) return undefined;
-      histogram.reset();
-      for (const ms of latenciesMs) histogram.recordValue(within(Math.round(ms * usPerMs)));
-      return encodeIntoCompressedBase64(histogram);
-    },
-  };
+/** An HdrHistogram of microseconds in the standard interchange format (V2, compressed, base64); undefined if empty. */
+export function encodeLatencies(latenciesMs: readonly number[]): string | undefined {
+  if (latenciesMs.length === 0) return undefined;
+  histogram.reset();
+  for (const ms of latenciesMs) histogram.recordValue(within(Math.round(ms * usPerMs)));
+  return encodeIntoCompressedBase64(histogram);
 }
 
 /** Any number of latencies in bounded memory. Milliseconds. */
@@ -52,7 +41,7 @@ export class Latencies {
     return this.quantile(1).max;
   }
 
-  /** @param encoded as {@link LatencyEncoder.encode} writes it */
+  /** @param encoded as {@link encodeLatencies} writes it */
   add(encoded: string | readonly string[], lateMs = 0): void {
     counts.fill(0);
     const end = [encoded].flat().reduce((max, one) => Math.max(max, addCounts(one)), 0);

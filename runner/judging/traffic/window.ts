@@ -10,7 +10,7 @@ import {
 } from "../../platform/index.ts";
 import type { Outage } from "../judged-run.ts";
 import { shortestIntervals, type Outages, type Silence } from "../outages.ts";
-import { latenciesIn, type LatencyEncoder } from "./latencies.ts";
+import { latenciesIn, encodeLatencies } from "./latencies.ts";
 
 /** A shorter wait is ordinary latency. */
 const shortestWaitMs = 10;
@@ -67,7 +67,7 @@ export class OpenWindow {
   }
 
   /** Undefined if nothing was due. */
-  close(encoder: LatencyEncoder): RequestWindow | undefined {
+  close(): RequestWindow | undefined {
     const dueMs = this.#dueMs;
     if (dueMs.length === 0) return undefined;
     const failed: Record<string, number> = {};
@@ -80,7 +80,7 @@ export class OpenWindow {
       else if (outcome === "unknown" || outcome === undefined) unknown += 1;
       else failed[outcome] = (failed[outcome] ?? 0) + 1;
     }
-    const encoded = encoder.encode(latencies);
+    const encoded = encodeLatencies(latencies);
     const good = this.#good();
     const isUsual = Object.entries(this.#statuses).every(([status, n]) => status === "200" && n === latencies.length);
     const bad = this.#hole((outcome) => outcome !== "ok" && outcome !== "unknown");

@@ -184,7 +184,7 @@ export interface RequestWindow {
   readonly byAddress?: Readonly<Record<string, [ok: number, failed: number]>>;
   /** The harness's longest delay in sending one. */
   readonly lateMs: number;
-  /** From when each was due until it was answered, for those that were ok: an HdrHistogram, see `LatencyEncoder`. */
+  /** From when each was due until it was answered, for those that were ok: an HdrHistogram, see `encodeLatencies`. */
   readonly latencies?: string;
   /** For those that were ok; omitted if there are none. */
   readonly good?: GoodEdges;

@@ -3,7 +3,7 @@ import html from "../../../reports/html.ts";
 import { readingsOf } from "../../../reports/page/explore.ts";
 import { seeded, time } from "../../../runner/core/index.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
-import { latencyEncoder, OpenWindow, rawWindow } from "../../../runner/judging/index.ts";
+import { OpenWindow, rawWindow } from "../../../runner/judging/index.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, instance, JournalBuilder } from "../../runner/journal-builder.ts";
 
@@ -18,7 +18,6 @@ const lonelyMs = 2_222_200;
  */
 function hour(): JournalBuilder {
   const rng = seeded(3);
-  const encoder = latencyEncoder();
   const journal = new JournalBuilder(
     drill({
       probes: {
@@ -46,7 +45,7 @@ function hour(): JournalBuilder {
     const window = new OpenWindow(fromMs, fromMs + 1_000);
     for (let dueMs = fromMs; dueMs < fromMs + 1_000; dueMs += 20)
       window.settle(window.add(dueMs, 0), rng.next() < 0.01 ? "5xx" : "ok", dueMs + 2 + 60 * rng.next() ** 3);
-    windows.push([fromMs, fromMs + 1_000, "g", "", {}, rawWindow(window.close(encoder)!, (ms) => ms + faultAtMs)]);
+    windows.push([fromMs, fromMs + 1_000, "g", "", {}, rawWindow(window.close()!, (ms) => ms + faultAtMs)]);
   }
   journal.observe("pay", windows);
   return journal.end(1_000, hourMs);

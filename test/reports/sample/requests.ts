@@ -1,6 +1,6 @@
 import { letterOf, type RawObservation } from "../../../runner/journal/entries.ts";
 import { seeded } from "../../../runner/core/rng.ts";
-import { latencyEncoder, OpenWindow, rawWindow } from "../../../runner/judging/index.ts";
+import { OpenWindow, rawWindow } from "../../../runner/judging/index.ts";
 import { valueOfWindow, type Outcome, type RequestWindow } from "../../../runner/platform/http/request.ts";
 import { judge } from "../../judged.ts";
 import { drill, faultAtMs, JournalBuilder } from "../../runner/journal-builder.ts";
@@ -8,7 +8,6 @@ import { drill, faultAtMs, JournalBuilder } from "../../runner/journal-builder.t
 const endMs = 21_000;
 const at = (ms: number): number => ms + faultAtMs;
 const rng = seeded(7);
-const encoder = latencyEncoder();
 
 /** The outcome and latency of a request that is due at this time. */
 type Answering = (dueMs: number) => readonly [outcome: Outcome, afterMs: number];
@@ -42,7 +41,7 @@ function windowsOf(perSecond: number, windowMs: number, answer: Answering): Requ
       const [outcome, afterMs] = answer(dueMs);
       window.settle(window.add(dueMs, 0), outcome, dueMs + afterMs);
     }
-    windows.push(window.close(encoder)!);
+    windows.push(window.close()!);
   }
   return windows;
 }

@@ -2,17 +2,15 @@ import assert from "node:assert/strict";
 import type { SloFacts } from "../../../runner/judging/index.ts";
 import type { History, ProbeHistory } from "../../../runner/judging/run-history.ts";
 import { allowingForExercise } from "../../../runner/judging/slo/exercise.ts";
-import { latencyEncoder } from "../../../runner/judging/traffic/latencies.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
 
 /** An SLO that held, on 20 good requests a second. @param delayAt by the time since the fault */
 function judged(delayAt: (ms: number) => number, { attempts = [500], lastsMs = 10_000, rules = 4 } = {}): string {
-  const encoder = latencyEncoder();
   const windows = Array.from({ length: 240 }, (_, index) => {
     const dueMs = 50 * index - 2_000;
     const window = new OpenWindow(dueMs, dueMs + 50);
     window.settle(window.add(dueMs, 0), "ok", dueMs + 3 + (index % 7) + (dueMs < 0 ? 0 : Math.max(0, delayAt(dueMs))));
-    return window.close(encoder);
+    return window.close();
   });
   const undone = { atMs: lastsMs, dependencyUse: attempts.map((count) => ({ attempts: count })) };
   const fault = {

@@ -2,13 +2,12 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { build } from "hdr-histogram-js";
 import { ascending, quantile } from "../../../runner/core/answer.ts";
-import { Latencies, latencyEncoder, requestsOverTime } from "../../../runner/judging/traffic/latencies.ts";
+import { Latencies, encodeLatencies, requestsOverTime } from "../../../runner/judging/traffic/latencies.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
 import type { Outcome, RequestWindow } from "../../../runner/platform/http/request.ts";
 
 describe("latencies", () => {
   it("come back from the journal with every quantile within its error bar", () => {
-    const encoder = latencyEncoder();
     fc.assert(
       fc.property(
         fc.array(fc.array(fc.double({ min: 0, max: 60_000, noNaN: true }), { minLength: 1, maxLength: 50 }), {
@@ -17,7 +16,7 @@ describe("latencies", () => {
         }),
         (windows) => {
           const latencies = new Latencies();
-          for (const one of windows) latencies.add(encoder.encode(one)!);
+          for (const one of windows) latencies.add(encodeLatencies(one)!);
           const sorted = windows.flat().sort(ascending);
           assert.equal(latencies.count, sorted.length);
           for (const q of [0.5, 0.99, 0.999, 1]) {
@@ -39,7 +38,7 @@ describe("latencies", () => {
       fc.property(microseconds, (all) => {
         const [expected, sum, latencies] = [build({ useWebAssembly: false }), new Latencies(), new Latencies()];
         for (const us of all) expected.recordValue(us);
-        sum.add(encoder.encode(all.map((us) => us / 1_000))!);
+        sum.add(encodeLatencies(all.map((us) => us / 1_000))!);
         latencies.add(sum.encoded());
         for (let percent = 1; percent <= 100; percent += 1)
           assert.equal(latencies.quantile(percent / 100).max, expected.getValueAtPercentile(percent) / 1_000);
@@ -50,12 +49,10 @@ describe("latencies", () => {
   });
 
   it("are empty without data", () => {
-    assert.equal(latencyEncoder().encode([]), undefined);
+    assert.equal(encodeLatencies([]), undefined);
     assert.equal(new Latencies().count, 0);
   });
 });
-
-const encoder = latencyEncoder();
 
 /** Windows of 100 ms with evenly spaced requests. */
 function windowsOf(
@@ -70,7 +67,7 @@ function windowsOf(
       const [outcome, afterMs] = answer(dueMs);
       window.settle(window.add(dueMs, 0), outcome, dueMs + afterMs);
     }
-    windows.push(window.close(encoder)!);
+    windows.push(window.close()!);
   }
   return windows;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { RawObservation, RawRequests } from "../../../../runner/journal/entries.ts";
-import { latencyEncoder } from "../../../../runner/judging/traffic/latencies.ts";
+import { encodeLatencies } from "../../../../runner/judging/traffic/latencies.ts";
 import { judge } from "../../../judged.ts";
 import { answers, drill, faultAtMs, instance, JournalBuilder } from "../../journal-builder.ts";
 
@@ -24,7 +24,6 @@ function verdictOf(slo: object, rows: readonly RawObservation[]): string {
  * window.
  */
 function windows(oddMs: number, odd: "fails" | "slow"): RawObservation[] {
-  const encoder = latencyEncoder();
   return Array.from({ length: 160 }, (_, index): RawObservation => {
     const fromMs = -5_850 + index * 100;
     const at = fromMs + faultAtMs;
@@ -32,7 +31,7 @@ function windows(oddMs: number, odd: "fails" | "slow"): RawObservation[] {
     const served: RawRequests = {
       to: at + 100,
       ok: 10,
-      hdr: encoder.encode(Array.from({ length: 10 }, () => tookMs))!,
+      hdr: encodeLatencies(Array.from({ length: 10 }, () => tookMs))!,
       good: [at, at + 90, at + tookMs],
     };
     if (fromMs !== oddMs || odd === "slow") return [fromMs, fromMs + 90 + tookMs, "g", "", {}, served];

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../../../runner/core/index.ts";
-import { latencyEncoder } from "../../../../runner/judging/index.ts";
 import { findRequestOutages, OpenWindow, rawWindow, readWindow } from "../../../../runner/judging/traffic/window.ts";
 import { httpSender } from "../../../../runner/platform/http/client.ts";
 import { valueOfWindow, type Outcome, type Sender } from "../../../../runner/platform/http/request.ts";
@@ -77,7 +76,7 @@ describe("requests to a name with several addresses @linux", () => {
           open.sentTo(request, `10.0.0.${n % 3}`);
           open.settle(request, n % 3 === 0 && dueMs > 1_810 && dueMs < 11_990 ? "refused" : "ok", dueMs + 1);
         }
-        const window = readWindow(open.fromMs, open.toMs, rawWindow(open.close(latencyEncoder())!, Number), Number);
+        const window = readWindow(open.fromMs, open.toMs, rawWindow(open.close()!, Number), Number);
         return { window, value: valueOfWindow(window, 0).value };
       });
       const { outages } = findRequestOutages(windows, spacingMs);
