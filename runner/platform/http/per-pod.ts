@@ -57,10 +57,14 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
   const { service, clock } = options;
   const everyMs = slowEveryMs(options);
   /**
-   * `new`: it hasn't answered yet, so every failure counts. `away`: it has asked us to leave, or failed; a request that
-   * isn't counted finds out whether it is back. `gone`: its address may be another pod's by now.
+   * - `new`: it hasn't answered yet, so every failure counts.
+   * - `away`: it has asked us to leave, or failed; a request that isn't counted finds out whether it is back.
+   * - `recycling`: it has asked us to leave, but came back before, as a server does that limits the requests of a
+   *   connection. Its slow requests go on, and their answers tell whether it is back.
+   * - `gone`: its address may be another pod's by now.
    */
-  let state: "new" | "kept" | "away" | "gone" = "new";
+  let state: "new" | "kept" | "away" | "recycling" | "gone" = "new";
+  let hasReturned = false;
   /** Undefined until the server has answered a slow request. */
   let delayed: Delayed | undefined;
   let slowDueMs = -Infinity;
@@ -73,9 +77,11 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
     return socket.once("connect", cancel).once("close", cancel);
   });
 
-  function leave(): void {
+  const takesSlow = (): boolean => (state === "kept" || state === "recycling") && delayed !== "nothing";
+
+  function leave(as: "away" | "recycling" = "away"): void {
     if (state === "gone") return;
-    state = "away";
+    state = as;
     pool.closeIdle();
   }
 
@@ -92,7 +98,7 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
       minDelayMs: everyMs + overlapMs,
       onArrived: turn.takeOver,
       mayComplete() {
-        if (state !== "kept" || turn.isRelieved()) return true;
+        if (!takesSlow() || turn.isRelieved()) return true;
         wasHeld = true;
         return false;
       },
@@ -106,14 +112,17 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
     return state === "gone" || (await exchange(request, "nothing")).outcome !== "answered";
   }
 
+  async function checkIfBack(request: HttpRequest): Promise<void> {
+    const result = await exchange(request, "nothing");
+    if (result.outcome !== "answered") state = "gone";
+    else if (result.keepsAlive && state === "away") [state, hasReturned] = ["kept", true];
+  }
+
   async function sendSlow(request: HttpRequest): Promise<void> {
-    const isCheck = state === "away";
     const isTrial = delayed === undefined;
-    const result = await exchange(request, isCheck ? "nothing" : (delayed ?? "body"));
-    if (isCheck) {
-      if (result.outcome !== "answered") state = "gone";
-      else if (result.keepsAlive && state === "away") state = "kept";
-    } else if (result.wasHeld) {
+    const result = await exchange(request, delayed ?? "body");
+    if (state === "recycling") state = result.outcome === "answered" && result.keepsAlive ? "kept" : "away";
+    if (result.wasHeld) {
       // The server has waited for it, and its own timeout may have ended it. So it only counts if the pod is gone.
       if (result.outcome === "answered") delayed ??= "body";
       else if (result.outcome === "dropped" && (await hasStopped(request))) onFailure(closedEarly);
@@ -130,19 +139,21 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
   return {
     sendSlowIfDue(request: HttpRequest): void {
       const nowMs = clock.now();
-      if (nowMs < slowDueMs || !(state === "away" || (state === "kept" && delayed !== "nothing"))) return;
+      if (nowMs < slowDueMs || !(state === "away" || takesSlow())) return;
       slowDueMs = nowMs + everyMs;
-      sendSlow(request).catch((error: Error) => onFailure({ outcome: "unknown", error }));
+      const sending = state === "away" ? checkIfBack(request) : sendSlow(request);
+      sending.catch((error: Error) => onFailure({ outcome: "unknown", error }));
     },
     send(request: HttpRequest, onResult: OnResult, isBehind?: boolean, sentTo?: SentTo): () => void {
-      if (state === "away" || state === "gone") return service.send(request, onResult, isBehind);
+      if (state !== "new" && state !== "kept") return service.send(request, onResult, isBehind);
       sentTo?.(pod.name);
       let cancelResent: (() => void) | undefined;
       const ended = overlap.beginDirect();
       const onDirect: OnResult = (result, wasResent) => {
         ended("status" in result ? result : undefined);
         if ("status" in result) {
-          if (/\bclose\b/i.test(headerOf(result, "connection") ?? "")) leave();
+          if (/\bclose\b/i.test(headerOf(result, "connection") ?? ""))
+            leave(hasReturned && takesSlow() ? "recycling" : "away");
           else if (state === "new") state = "kept";
         } else if (result.isOnNewConnection && state !== "new") {
           // Callers open new connections through the Service, which no longer leads to a pod that is stopping.

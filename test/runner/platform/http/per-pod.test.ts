@@ -202,6 +202,32 @@ describe("requests on connections that are kept to each pod", () => {
     await eventually("it is asked again", () => asked.count("ok at old") > before);
   });
 
+  for (const isGraceful of [true, false])
+    it(`${isGraceful ? "succeed" : "fail"} if a pod that limits the requests of a connection ${isGraceful ? "drains" : "just exits"}`, async () => {
+      const server = Object.assign(createServer(answer), { maxRequestsPerSocket: 5 });
+      const old = await podOf(server);
+      const asked = await ask(old);
+      await eventually("it was left several times", () => asked.count("ok at old") >= 20);
+      await busy(old);
+      if (isGraceful) await new Promise((closed) => server.close(closed));
+      else old.exit();
+      await clock.sleep(3_000);
+      assert.deepEqual(await asked.failures(), isGraceful ? [] : ["reset at old"]);
+    });
+
+  it("leave such a pod alone once it closes every connection", async () => {
+    const server = Object.assign(createServer(answer), { maxRequestsPerSocket: 5 });
+    const old = await podOf(server);
+    const asked = await ask(old);
+    await eventually("it was left several times", () => asked.count("ok at old") >= 20);
+    await busy(old);
+    server.maxRequestsPerSocket = 1;
+    await eventually("its connections are closed", () => old.sockets.size === 0);
+    old.exit();
+    await clock.sleep(3_000);
+    assert.deepEqual(await asked.failures(), []);
+  });
+
   it("are sent again if they meet an idle connection's close, but not if the server had read them, or is stopping", async () => {
     for (const [close, stops, expected] of [
       ["resetAndDestroy", false, []],
