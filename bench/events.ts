@@ -10,9 +10,10 @@ import { readJournal } from "../runner/journal/read-journal.ts";
 import { makeStream, startLocalNats } from "../test/e2e/local-nats.ts";
 import { startLocalBrokers } from "../test/kafka/local-brokers.ts";
 import { printFigures } from "./figures.ts";
-import { costOf, memoryFigure, probing, root, start } from "./measure.ts";
+import { byTurns, costOf, max, memoryFigure, probing, root, start } from "./measure.ts";
 
 const [settleSeconds, seconds] = [4, 30];
+const rounds = 3;
 const systems = {
   nats: { name: "NATS", key: "servers", perSecond: 2_000, maxMemory: 4.15 },
   kafka: { name: "Kafka", key: "brokers", perSecond: 1_000, maxMemory: 5.5 },
@@ -39,14 +40,18 @@ if (isWanted("kafka")) {
   }
 }
 
-async function measure(system: keyof typeof systems, address: string): Promise<void> {
-  const { name, key, perSecond, maxMemory } = systems[system];
+type System = keyof typeof systems;
+
+function probeFor(forSeconds: number, system: System, address: string) {
+  const { key, perSecond } = systems[system];
   const rate = `${perSecond}/s`;
   const environment = { events: { [system]: { [key]: address }, topics: ["bench.*"], maxRate: rate } };
   const probe = { kind: "events", topic: "bench.events", rate, keys: 100 };
-  // Fills the compile cache.
-  await probing(environment, probe, 1);
-  const { cpuPercent, megabytes, run } = await probing(environment, probe, seconds);
+  return probing(environment, probe, forSeconds);
+}
+
+async function measureRun(system: System, address: string) {
+  const { run, ...cost } = await probeFor(seconds, system, address);
   const sent: number[] = [];
   const latencies: number[] = [];
   const acknowledged: number[] = [];
@@ -63,22 +68,36 @@ async function measure(system: keyof typeof systems, address: string): Promise<v
       delivered.add(arrived[index]!);
       latencies.push(arrived[index + 1]! - sent[arrived[index]!]!);
     }
-  latencies.sort(ascending);
+  const arrivedPercent = (100 * acknowledged.filter((n) => delivered.has(n)).length) / acknowledged.length;
+  return { ...cost, latencyMs: quantile(latencies.sort(ascending), 0.5)!, arrivedPercent };
+}
 
-  const args = [address, `${perSecond}`, `${settleSeconds + seconds + 1}`];
+/** It doesn't count what arrives. */
+async function measureClient(system: System, address: string) {
+  const args = [address, `${systems[system].perSecond}`, `${settleSeconds + seconds + 1}`];
   const { child, ended } = start(process.execPath, [join(import.meta.dirname, `events/bare-${system}.ts`), ...args]);
   await once(child.stderr, "data");
-  const [bare, { stdout }] = await Promise.all([
+  const [cost, { stdout }] = await Promise.all([
     sleep(settleSeconds * 1e3).then(() => costOf(child.pid!, seconds)),
     ended,
   ]);
+  return { ...cost, latencyMs: Number(stdout), arrivedPercent: Number.NaN };
+}
+
+async function measure(system: System, address: string): Promise<void> {
+  const { name, perSecond, maxMemory } = systems[system];
+  // Fills the compile cache.
+  await probeFor(1, system, address);
+  const candidates = { run: () => measureRun(system, address), client: () => measureClient(system, address) };
+  const of = await byTurns(rounds, candidates, { warmUp: false });
+  const cpuPercent = of("run", "cpuPercent");
   const alone = (measured: number) => ({ what: `the ${name} client alone`, measured });
   printFigures([
     {
       what: `${name}: ${perSecond.toLocaleString("en")} a second, published and followed, CPU`,
       measured: cpuPercent,
       unit: "% of a core",
-      beside: alone(bare.cpuPercent),
+      beside: alone(of("client", "cpuPercent")),
       maxRatio: 1.6,
     },
     ...(system === "kafka"
@@ -92,17 +111,17 @@ async function measure(system: keyof typeof systems, address: string): Promise<v
           },
         ]
       : []),
-    await memoryFigure("… memory", megabytes, maxMemory),
+    await memoryFigure("… memory", of("run", "megabytes", max), maxMemory),
     {
       what: "… delivery latency, p50",
-      measured: quantile(latencies, 0.5)!,
+      measured: of("run", "latencyMs"),
       unit: "ms",
-      beside: alone(Number(stdout)),
+      beside: alone(of("client", "latencyMs")),
       maxRatio: 6,
     },
     {
       what: "… arrived, of those acknowledged",
-      measured: (100 * acknowledged.filter((n) => delivered.has(n)).length) / acknowledged.length,
+      measured: of("run", "arrivedPercent", (all) => Math.min(...all)),
       limit: 100,
       unit: "% of events",
       atLeast: true,

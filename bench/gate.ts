@@ -4,25 +4,24 @@
  * same drill as a command of its own. `npm run bench -- gate checkout` measures the source instead of the package.
  */
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CoreV1EventList } from "@kubernetes/client-node";
 import { api, createNamespace, from, kubectl } from "../test/kubelets/cluster/index.ts";
 import { dnsAddress } from "../test/kubelets/cluster/layout.ts";
 import { down, isUp, up } from "../test/kubelets/cluster/lifecycle.ts";
 import { printFigures } from "./figures.ts";
-import { buildPackage, main, scratch, scratchFile, start } from "./measure.ts";
+import { buildPackage, byTurns, main, max, mean, scratch, scratchFile, start, sum } from "./measure.ts";
 
 const program = process.argv.includes("checkout") ? main : buildPackage();
 const drills = ["pod-evict", "pod-kill", "rollout-under-load"];
-const repeat = 2;
+const rounds = 4;
 /** The others need more than a namespace's rights. */
 const cells = ["evicted", "pod-killed", "rollout"];
-const sum = (all: readonly number[]): number => all.reduce((a, b) => a + b, 0);
 
 /** The seconds before the first run's baseline, between each recovery and the next baseline, and after the last. */
 async function gapsOf(command: string, ...args: string[]): Promise<number[]> {
-  const out = join(scratch, command);
+  const out = mkdtempSync(join(scratch, command));
   const [file, ...words] = from("laptop", process.execPath, program, command, ...args, "--out", out, "--yes");
   const startMs = Date.now();
   // A lost request or a stall doesn't change what is measured here.
@@ -45,6 +44,18 @@ async function gapsOf(command: string, ...args: string[]): Promise<number[]> {
   return times.flatMap((ms, index) => (index % 2 === 1 ? (ms - times[index - 1]!) / 1e3 : []));
 }
 
+async function overheadOf(runs: number, command: string, ...args: string[]) {
+  const gaps = await gapsOf(command, ...args);
+  assert.equal(gaps.length, runs + 1, `${command} did not make ${runs} runs`);
+  const between = gaps.slice(1, -1);
+  return { between: mean(between), longest: max(between), around: sum(gaps) - sum(between), perRun: sum(gaps) / runs };
+}
+
+async function observersCreated(namespace: string): Promise<number> {
+  const selector = "involvedObject.kind=Job,reason=SuccessfulCreate";
+  return (await api<CoreV1EventList>(`/api/v1/namespaces/${namespace}/events?fieldSelector=${selector}`)).items.length;
+}
+
 const wasUp = isUp();
 await up((line) => process.stderr.write(`${line}\n`));
 const shop = await createNamespace("bench");
@@ -60,43 +71,43 @@ try {
   });
   const set = { namespace: shop.name, workload: "deployment/web" };
   const flags = Object.entries(set).flatMap(([name, value]) => ["--set", `${name}=${value}`]);
-  const suite = scratchFile("suite.yaml", { name: "bench", drills: drills.map((drill) => ({ drill, set, repeat })) });
+  const suite = scratchFile("suite.yaml", { name: "bench", drills: drills.map((drill) => ({ drill, set })) });
 
-  const gaps = await gapsOf("gate", suite, "--env", environment);
-  const runs = drills.length * repeat;
-  assert.equal(gaps.length, runs + 1, "the gate ended early");
-  const created = await api<CoreV1EventList>(
-    `/api/v1/namespaces/${shop.name}/events?fieldSelector=involvedObject.kind=Job,reason=SuccessfulCreate`,
-  );
-  const beside = {
-    what: "firedrill run",
-    measured: sum(await gapsOf("run", "pod-kill", ...flags, "--env", environment)),
-  };
-  const between = gaps.slice(1, -1);
   const only = cells.flatMap((cell) => ["--only", cell]);
-  const ofSurvey = await gapsOf("survey", ...only, "--retries", "0", "--env", environment);
-  assert.equal(ofSurvey.length, cells.length + 1, "the survey left out a cell");
-  const betweenCells = ofSurvey.slice(1, -1);
+  const candidate =
+    (runs: number, command: string, ...args: string[]) =>
+    async () => {
+      const before = await observersCreated(shop.name);
+      const overhead = await overheadOf(runs, command, ...args, "--env", environment);
+      return { ...overhead, observers: (await observersCreated(shop.name)) - before };
+    };
+  const candidates = {
+    gate: candidate(drills.length, "gate", suite, "--retries", "0"),
+    run: candidate(1, "run", "pod-kill", ...flags),
+    survey: candidate(cells.length, "survey", ...only, "--retries", "0"),
+  };
+  const of = await byTurns(rounds, candidates, { warmUp: false });
+  const beside = { what: "firedrill run", measured: of("run", "perRun", mean) };
   printFigures([
     {
       what: "overhead between two runs, on average",
-      measured: sum(between) / between.length,
+      measured: of("gate", "between", mean),
       unit: "s",
       maxRatio: 0.45,
       beside,
     },
-    { what: "… at most", measured: Math.max(...between), unit: "s" },
-    { what: "before the first run and after the last", measured: sum(gaps) - sum(between), unit: "s" },
-    { what: `all of it, for each of ${runs} runs`, measured: sum(gaps) / runs, unit: "s", beside },
-    { what: "observers created", measured: created.items.length, unit: "pods", limit: 1 },
+    { what: "… at most", measured: of("gate", "longest", max), unit: "s" },
+    { what: "before the first run and after the last", measured: of("gate", "around", mean), unit: "s" },
+    { what: `all of it, for each of ${drills.length} runs`, measured: of("gate", "perRun", mean), unit: "s", beside },
+    { what: "observers created", measured: of("gate", "observers", max), unit: "pods", limit: 1 },
     {
       what: "overhead between two cells of a survey, on average",
-      measured: sum(betweenCells) / betweenCells.length,
+      measured: of("survey", "between", mean),
       unit: "s a cell",
       limit: 3,
     },
-    { what: "… at most", measured: Math.max(...betweenCells), unit: "s" },
-    { what: "before the first cell and after the last", measured: sum(ofSurvey) - sum(betweenCells), unit: "s" },
+    { what: "… at most", measured: of("survey", "longest", max), unit: "s" },
+    { what: "before the first cell and after the last", measured: of("survey", "around", mean), unit: "s" },
   ]);
 } finally {
   await (wasUp ? kubectl("delete", "namespace", shop.name, "--wait=false") : down());

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { ascending } from "../runner/core/answer.ts";
+import { eventually } from "../test/eventually.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import { byTurns, costOf, root, scratchFile, start } from "./measure.ts";
 
@@ -56,6 +57,9 @@ await once(server.listen({ port: 0, host: "127.0.0.1", backlog: 4_096 }), "liste
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 
 async function measure({ child, ended }: ReturnType<typeof start>) {
+  // A sender warms up by sending, and some take over a second to load.
+  const atStart = answered;
+  await Promise.race([eventually("the first request", () => answered > atStart), ended]);
   await Promise.race([sleep(settleSeconds * 1e3), ended]);
   const before = answered;
   const { cpuPercent } = await costOf(child.pid!, seconds);
@@ -90,7 +94,7 @@ function answeredShare(perSecond: number, rate: number): Figure {
 
 /** By CPU time per answered request, so that a sender gains nothing by falling behind. */
 async function beside(what: string, ours: Candidate, name: string, peer: Candidate, share: number): Promise<Figure[]> {
-  const of = await byTurns(Number(only.rounds ?? 2), { ours, peer }, { warmUp: false });
+  const of = await byTurns(Number(only.rounds ?? 3), { ours, peer }, { warmUp: false });
   return [
     {
       what: `${what}, CPU`,
@@ -166,7 +170,7 @@ type Peer = (typeof peers)[number];
 async function compare(rate: number, reference: Peer, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {
   const own = (name: string): Candidate => sender(root, name, rate);
   const candidates = { ours: own("firedrill"), k6: k6(rate), autocannon: own("autocannon"), sockets: own("sockets") };
-  const of = await byTurns(3, candidates, { warmUp: false });
+  const of = await byTurns(Number(only.rounds ?? 7), candidates, { warmUp: false });
   const what = `${rate.toLocaleString("en")} requests a second`;
   const cpuBeside = (peer: Peer): Figure => ({
     what: `${what}, CPU`,

@@ -85,6 +85,10 @@ export async function fetchPods(kubeconfig: string): Promise<Omit<Taken, "cpuSec
   return { seconds: (await start("sh", ["-c", fetches, kubeconfig]).ended).seconds, megabytes: Number.NaN };
 }
 
+export const sum = (all: readonly number[]): number => all.reduce((total, one) => total + one, 0);
+export const mean = (all: readonly number[]): number => sum(all) / all.length;
+export const max = (all: readonly number[]): number => Math.max(...all);
+
 /**
  * Runs the candidates in turn, so that other load on the machine hits them alike. `warmUp` adds a first round that
  * fills caches, and doesn't count.

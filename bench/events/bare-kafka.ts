@@ -8,7 +8,7 @@ import { Consumer, ProduceAcks, Producer, stringDeserializers, stringSerializers
 const [broker, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
 const [access, topic] = [{ clientId: "bare", bootstrapBrokers: [broker], retries: 20 }, "bare.events"];
 const producer = new Producer({ ...access, serializers: stringSerializers });
-const consumer = new Consumer({ ...access, groupId: "bare", deserializers: stringDeserializers });
+const consumer = new Consumer({ ...access, groupId: `bare-${process.pid}`, deserializers: stringDeserializers });
 const latencies: number[] = [];
 const stream = await consumer.consume({ topics: [topic], autocommit: false, maxWaitTime: 250 });
 stream.on("data", ({ value }) => void latencies.push(performance.now() - Number(value)));

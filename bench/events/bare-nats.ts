@@ -3,13 +3,13 @@
  * delivery latency, in milliseconds.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { jetstream } from "@nats-io/jetstream";
+import { DeliverPolicy, jetstream } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 
 const [servers, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
 const client = jetstream(await connect({ servers }));
 const latencies: number[] = [];
-const consumer = await client.consumers.get("bare");
+const consumer = await client.consumers.get("bare", { deliver_policy: DeliverPolicy.New });
 await consumer.consume({ callback: (event) => void latencies.push(performance.now() - Number(event.string())) });
 
 const startMs = performance.now();
