@@ -11,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { startNginx } from "./chaos-toolkit/nginx.ts";
 import { chaosToolkit, firedrill, installChaosToolkit, outagesOf, type Watched } from "./chaos-toolkit/tools.ts";
 import { printFigures, type Figure } from "./figures.ts";
+import { mean } from "./measure.ts";
 
 const rounds = Number(process.argv[2] ?? 5);
 assert.ok(Number.isInteger(rounds) && rounds > 0, "give a number of rounds, such as 5");
@@ -21,8 +22,6 @@ const tools = [
   ...[100, 10].map((everyMs) => ({ name: "firedrill", watch: firedrill, everyMs })),
   ...[1_000, 100, 10].map((everyMs) => ({ name: "Chaos Toolkit", watch: chaosToolkit, everyMs })),
 ];
-
-const mean = (values: readonly number[]): number => values.reduce((sum, one) => sum + one, 0) / values.length;
 
 async function watchOutages(): Promise<{ watched: Watched[]; truth: Watched["outages"] }> {
   // Each tool's command is a request to this server, which answers after the last outage.
@@ -96,18 +95,19 @@ function widthOf(outages: Watched["outages"]): number {
 
 type Score = ReturnType<typeof score>;
 
-/** The error depends on where in an interval an outage happens to begin, so the limit is on the bar, which bounds it. */
-function compare(ours: Score, peer: Score, maxRatio?: number): Figure[] {
-  const both = (key: Exclude<keyof Score, "what">) => ({
-    measured: ours[key],
-    beside: { what: peer.what, measured: peer[key] },
-  });
-  const width = { what: "… width of the error bar", ...both("widthMs"), unit: "ms" };
+type Measure = Exclude<keyof Score, "what">;
+
+function compare(ours: Score, peer: Score, maxRatios: Partial<Record<Measure, number>> = {}): Figure[] {
+  function figure(what: string, key: Measure, unit = "ms"): Figure {
+    const both = { what, unit, measured: ours[key], beside: { what: peer.what, measured: peer[key] } };
+    const maxRatio = maxRatios[key];
+    return maxRatio === undefined ? both : { ...both, maxRatio };
+  }
   return [
-    { what: `${ours.what}, mean error`, ...both("errorMs"), unit: "ms" },
-    { what: "… calculated over all phases", ...both("expectedMs"), unit: "ms" },
-    maxRatio === undefined ? width : { ...width, maxRatio },
-    { what: "… CPU time", ...both("cpuSeconds"), unit: "s" },
+    figure(`${ours.what}, mean error`, "errorMs"),
+    figure("… calculated over all phases", "expectedMs"),
+    figure("… width of the error bar", "widthMs"),
+    figure("… CPU time", "cpuSeconds", "s"),
   ];
 }
 
@@ -120,8 +120,10 @@ const scores = tools.map(({ name, everyMs }, index) => score(watched[index]!, tr
 const [ours100, ours10, peer1000, peer100, peer10] = scores as [Score, Score, Score, Score, Score];
 printFigures([
   ...compare(ours100, peer1000),
-  ...compare(ours100, peer100, 1.25),
-  ...compare(ours10, peer10, 1.25),
+  ...compare(ours10, peer1000, { errorMs: 0.1 }),
+  // At the same interval, chance decides whose error is smaller, so the limit is on the bar, which bounds it.
+  ...compare(ours100, peer100, { widthMs: 1.25 }),
+  ...compare(ours10, peer10, { widthMs: 1.25 }),
   ...[ours100, ours10].flatMap(({ what, missed, outside }): Figure[] => [
     { what: `${what}, missed of ${truth.length}`, measured: missed, unit: "outages", limit: 0 },
     { what: "… truth outside the error bar", measured: outside, unit: "outages", limit: 0 },
