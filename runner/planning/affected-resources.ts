@@ -1,11 +1,11 @@
 import {
-  advice,
   nameInRef,
   ownerLabelsOf,
   ownerRefsOf,
   shortName,
   unknownOwner,
   type Cluster,
+  type Instance,
   type Inventory,
   type Labels,
   type PlannedFault,
@@ -13,9 +13,8 @@ import {
   type Target,
   type Workload,
 } from "../core/index.ts";
-import { inCluster, type Environment } from "../environment/index.ts";
-import { isNodeOf, isOwnPod, machinesIn } from "../kinds/index.ts";
-import { membersByPod, type OwnPlace } from "../platform/index.ts";
+import { isNodeOf, isOwnPod, machinesIn, targetOf } from "../kinds/index.ts";
+import { membersByPod } from "../platform/index.ts";
 import { indexPods } from "../targets/index.ts";
 
 /** A resource that a fault touches: a target, or something that goes down with one. */
@@ -125,15 +124,36 @@ export function affectedBy(
   const named = groups.map((name) => groupThing(name, inventory));
   for (const { kind, id, name, tags } of resources)
     named.push({ kind, says: `${kind.replace("-", " ")} ${name}`, names: [name, id], marks: tags });
-  const hosts = [...all.values()].flatMap((target) => (target.kind === "process" ? hostThings(target, inventory) : []));
+  const hosts = [...all.values()].flatMap((target) => hostThings(target, inventory));
   return { things: withoutDoubles([...things, ...named, ...hosts]), opaque: machines.map(({ name }) => name) };
 }
 
-/** The group and the node of a process's machine. Its pods keep running. */
+/** The group and the node of the machine that a process, an etcd member or a node runs on. */
 function hostThings(target: Target, inventory: Inventory): AffectedResource[] {
-  return machineThings({ ...target, kind: "instance", id: target.machine ?? target.id }, inventory)
+  const host = hostOf(target, inventory);
+  return (host ? machineThings(host, inventory) : [])
     .filter(({ kind }) => kind === "group" || kind === "node")
     .map((thing) => ({ ...thing, because: "process" }));
+}
+
+function hostOf(target: Target, inventory: Inventory): Target | undefined {
+  if (target.kind === "process") return { ...target, kind: "instance", id: target.machine ?? target.id };
+  const isOnMachine = target.kind === "node" || (target.kind === "member" && !podOfMember(target, inventory));
+  const machine = isOnMachine ? machineOf(target, inventory) : undefined;
+  return machine && targetOf(machine, inventory);
+}
+
+/** The machine of a node or of an etcd member. */
+function machineOf({ kind, id }: Target, inventory: Inventory): Instance | undefined {
+  const { kubernetes, etcd } = inventory;
+  const guest =
+    kind === "node" ? kubernetes?.nodes.find(({ uid }) => uid === id) : etcd?.members.find((one) => one.id === id);
+  return machinesIn(inventory).instances.find((one) => one.id === guest?.instanceId);
+}
+
+function podOfMember({ id }: Target, inventory: Inventory): Pod | undefined {
+  const inPods = membersByPod(inventory);
+  return inventory.kubernetes?.pods.find(({ uid }) => inPods.get(uid) === id);
 }
 
 function machineThings(target: Target, inventory: Inventory): AffectedResource[] {
@@ -185,12 +205,9 @@ function clusterThings({ name, id, zone, tags }: Target, { kubernetes }: Invento
 
 /** An etcd member is matched by its pod's labels or its machine's tags. */
 function memberThing(target: Target, inventory: Inventory): AffectedResource {
-  const { kubernetes, etcd } = inventory;
-  const inPods = membersByPod(inventory);
-  const pod = kubernetes?.pods.find(({ uid }) => inPods.get(uid) === target.id);
-  if (pod) return podThing(undefined, pod, kubernetes);
-  const host = etcd?.members.find(({ id }) => id === target.id)?.instanceId;
-  const machine = machinesIn(inventory).instances.find(({ id }) => id === host);
+  const pod = podOfMember(target, inventory);
+  if (pod) return podThing(undefined, pod, inventory.kubernetes);
+  const machine = machineOf(target, inventory);
   return {
     kind: "member",
     says: `etcd member ${target.name}`,
@@ -287,97 +304,4 @@ function withoutDoubles(things: readonly AffectedResource[]): AffectedResource[]
     if (!before || (thing.because !== undefined && thing.kind === "pod")) known.set(key, thing);
   }
   return [...known.values()];
-}
-
-/**
- * Whether the harness may be running in the cluster that drills break. If so, the cluster is read before anything is
- * broken, whatever the drill is about.
- */
-export function mayStandIn(place: OwnPlace | undefined, { kubernetes }: Pick<Environment, "kubernetes">): boolean {
-  return place !== undefined && kubernetes !== undefined;
-}
-
-/** The zone that the harness runs in; undefined if it is outside this platform, or unknown. */
-export function ownZone(place: OwnPlace | undefined, inventory: Inventory): string | undefined {
-  if (!place) return undefined;
-  const node = ownNode(place, inventory.kubernetes);
-  return node?.zone || ownMachine(place, inventory)?.zone || place.zone || undefined;
-}
-
-/**
- * Why a fault must not be injected if it would hit the harness itself: its pod, its node or its zone. Doesn't apply if
- * its node is outside this cluster.
- */
-export function hitsItself(
-  fault: PlannedFault,
-  zonesLost: readonly string[],
-  place: OwnPlace | undefined,
-  environment: Environment,
-  inventory: Inventory,
-): string[] {
-  if (!place) return [];
-  const { kubernetes } = inventory;
-  const isIn = environment.kubernetes?.kubeconfig === inCluster;
-  const node = ownNode(place, kubernetes);
-  const machine = ownMachine(place, inventory);
-  if (isIn && (!place.node || !place.pod || !place.namespace)) {
-    return [
-      "firedrill runs in the cluster that it breaks, but does not know where: give it POD_NAME, POD_NAMESPACE and NODE_NAME through the downward API, as --emit kubernetes does",
-    ];
-  }
-  if (isIn && kubernetes && !kubernetes.namespaced && !node)
-    return [
-      `firedrill runs in the cluster that it breaks, but its node ${place.node} is not in that cluster; check NODE_NAME, and look again: ${advice("plan")}`,
-    ];
-  if (!node && !machine && !kubernetes?.namespaced) return [];
-  const zone = ownZone(place, inventory);
-  const { things } = affectedBy(fault, inventory, environment.aws !== undefined);
-  const isOwnNode = things.some(
-    ({ kind, names, because }) =>
-      (kind === "node" && because !== "process" && node !== undefined && names.includes(node.name)) ||
-      (kind === "instance" && machine !== undefined && names.includes(machine.id)),
-  );
-  const isOwnPod = things.some(
-    ({ kind, names, namespace }) =>
-      kind === "pod" && place.pod !== undefined && names[0] === place.pod && namespace === place.namespace,
-  );
-  const zones = new Set([...zonesLost, ...(fault.hitsZone ? fault.targets.map((target) => target.zone) : [])]);
-  return [
-    ...(isOwnNode
-      ? [
-          `fault ${fault.id} would hit node ${place.node}, on which firedrill itself runs; select another, or run it elsewhere`,
-        ]
-      : []),
-    ...(isOwnPod && !isOwnNode
-      ? [`fault ${fault.id} would hit pod ${place.pod} in ${place.namespace}, which is firedrill itself; select others`]
-      : []),
-    ...(zone === undefined && zones.size > 0
-      ? [
-          `fault ${fault.id} would hit zone ${[...zones].join(", ")}, and the zone that firedrill itself runs in is unknown; look again: ${advice("plan")}`,
-        ]
-      : []),
-    ...(zone !== undefined && zones.has(zone)
-      ? [
-          `fault ${fault.id} would hit zone ${zone}, in which firedrill itself runs; choose another zone, or run it elsewhere`,
-        ]
-      : []),
-  ];
-}
-
-function ownNode({ node }: OwnPlace, cluster: Cluster | undefined): Cluster["nodes"][number] | undefined {
-  return cluster?.nodes.find(({ name }) => name === node);
-}
-
-/** The node's machine: from the cluster if it knows, otherwise by the node's name, which is the machine's. */
-function ownMachine(place: OwnPlace, { instances, kubernetes }: Inventory): Inventory["instances"][number] | undefined {
-  const id = ownNode(place, kubernetes)?.instanceId;
-  if (id !== undefined) return instances.find((instance) => instance.id === id);
-  if (place.node === undefined) return undefined;
-  const byAddress = /^ip-(\d+)-(\d+)-(\d+)-(\d+)(?:\.|$)/.exec(place.node)?.slice(1).join(".");
-  return instances.find(
-    ({ id: own, name, address, addresses = [] }) =>
-      own === place.node ||
-      name === place.node ||
-      (byAddress !== undefined && [address, ...addresses].includes(byAddress)),
-  );
 }

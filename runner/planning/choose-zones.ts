@@ -14,7 +14,7 @@ import type { World } from "../platform/index.ts";
 import { selectableBy } from "./opted-in.ts";
 import { ownMachines, withOwnPod } from "./own-machine.ts";
 import { scopeHint } from "./scope.ts";
-import { ownZone } from "./affected-resources.ts";
+import { ownZone } from "./own-place.ts";
 
 interface ZonesInput {
   readonly scenario: Scenario;

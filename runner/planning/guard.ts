@@ -28,7 +28,7 @@ import {
   type UnverifiedLink,
 } from "../platform/index.ts";
 import type { Unproven } from "../targets/index.ts";
-import { hitsItself } from "./affected-resources.ts";
+import { hitsItself } from "./own-place.ts";
 import { isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { groupSums, missingTargets, mostDown, passesShare, takenFromZones, workloadSums } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";

@@ -31,7 +31,7 @@ import {
   type World,
   withOneManifest,
 } from "../platform/index.ts";
-import { mayStandIn } from "./affected-resources.ts";
+import { mayStandIn } from "./own-place.ts";
 import { fingerprint, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";

@@ -21,6 +21,8 @@ describe("an environment's target policy", () => {
   const machines = (...numbers: number[]) => faultOn(machinesOf(sample, ...numbers));
   const processOn = (n: number) =>
     faultOn(machinesOf(sample, n).map((one) => ({ ...one, kind: "process", id: `${one.id}/etcd`, machine: one.id })));
+  const member = (n: number) =>
+    faultOn(machinesOf(sample, n).map((one) => ({ ...one, kind: "member", id: one.etcdMember!, group: undefined })));
   const pods = (...names: string[]) => faultOn(podsOf(sample, ...names));
   const node = (n: number) => faultOn(nodesOf(sample, n));
   const deployment = faultOn([workloadTarget(sample.kubernetes.workloads[0]!, 6)]);
@@ -47,6 +49,9 @@ describe("an environment's target policy", () => {
     ],
     ["a machine beside the one with the pod that is denied", machines(1), { deny: { names: ["web-2"] } }],
     ["a process beside a denied pod", processOn(1), { deny: { namespaces: ["shop"] } }],
+    ["an etcd member beside a denied pod", member(1), { deny: { namespaces: ["shop"] } }],
+    ["an etcd member by its machine's opt-in", member(1), { optIn: { tags: { role: "peer-*" } } }],
+    ["a node by its own opt-in", node(1), { optIn: { labels: { "topology.kubernetes.io/zone": "*" } } }],
     ["a process by its machine's opt-in", processOn(1), { optIn: { tags: { role: "peer-*" } } }],
     ["a pod on the node of a pod that is denied", pods("web-7", "agent-7"), { deny: { names: ["db"] } }],
     ["a machine that carries the opt-in, for all that is on it", machines(1), { optIn: { tags: { role: "peer-*" } } }],
@@ -92,6 +97,9 @@ describe("an environment's target policy", () => {
     ],
     ["a process by its machine's group", processOn(3), { deny: { tags: { team: "payments" } } }, /hit group peer-3,/],
     ["a process by its machine's node", processOn(1), { deny: { names: ["node-1"] } }, /hit node node-1,/],
+    ["an etcd member by its machine's group", member(3), { deny: { tags: { team: "payments" } } }, /hit group peer-3,/],
+    ["an etcd member by its machine's node", member(1), { deny: { names: ["node-1"] } }, /hit node node-1,/],
+    ["a node by its machine's group", node(3), { deny: { tags: { team: "payments" } } }, /hit group peer-3,/],
     ["a machine by its id", machines(3), { deny: { names: ["i-3"] } }, /would hit peer-3 \(i-3\), which/],
     [
       "a machine by its group",
@@ -141,7 +149,7 @@ describe("an environment's target policy", () => {
       "a node by its machine",
       node(1),
       { deny: { tags: { role: "peer-1.*" } } },
-      /would hit the machine of node node-1, which/,
+      /would hit the machine of node node-1, group peer-1, which/,
     ],
     [
       "a workload by the labels of its pods",
