@@ -64,6 +64,7 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
    * - `gone`: its address may be another pod's by now.
    */
   let state: "new" | "kept" | "away" | "recycling" | "gone" = "new";
+  /** Since it last closed a new connection. */
   let hasReturned = false;
   /** Undefined until the server has answered a slow request. */
   let delayed: Delayed | undefined;
@@ -120,8 +121,12 @@ function followPod(pod: PodAddress, options: PerPodOptions, onFailure: (failure:
 
   async function sendSlow(request: HttpRequest): Promise<void> {
     const isTrial = delayed === undefined;
+    const wasRecycling = state === "recycling";
     const result = await exchange(request, delayed ?? "body");
+    if (result.outcome === "answered" && !result.keepsAlive) hasReturned = false;
     if (state === "recycling") state = result.outcome === "answered" && result.keepsAlive ? "kept" : "away";
+    // It was draining after all, so no caller would have sent this one.
+    if (wasRecycling && !hasReturned) return;
     if (result.wasHeld) {
       // The server has waited for it, and its own timeout may have ended it. So it only counts if the pod is gone.
       if (result.outcome === "answered") delayed ??= "body";

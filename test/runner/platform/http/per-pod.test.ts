@@ -228,6 +228,24 @@ describe("requests on connections that are kept to each pod", () => {
     assert.deepEqual(await asked.failures(), []);
   });
 
+  it("succeed if such a pod drops only a slow request that began after it asked us to leave", async () => {
+    let [isDraining, leftMs] = [false, Infinity];
+    const server = createServer(({ headers }, response) => {
+      // Only a slow request has no such header.
+      if (isDraining && headers.connection) leftMs = Math.min(leftMs, clock.now());
+      response.writeHead(200, leftMs < Infinity ? { connection: "close" } : {}).end();
+    });
+    const old = await podOf(Object.assign(server, { maxRequestsPerSocket: 5 }));
+    const asked = await ask(old);
+    await eventually("it was left several times", () => asked.count("ok at old") >= 20);
+    isDraining = true;
+    await eventually("the earlier ones have ended", () => leftMs < Math.min(...old.sockets.values()));
+    await clock.sleep(100);
+    old.exit();
+    await clock.sleep(3_000);
+    assert.deepEqual(await asked.failures(), []);
+  });
+
   it("are sent again if they meet an idle connection's close, but not if the server had read them, or is stopping", async () => {
     for (const [close, stops, expected] of [
       ["resetAndDestroy", false, []],
