@@ -144,11 +144,13 @@ function hostOf(target: Target, inventory: Inventory): Target | undefined {
 }
 
 /** The machine of a node or of an etcd member. */
-function machineOf({ kind, id }: Target, inventory: Inventory): Instance | undefined {
-  const { kubernetes, etcd } = inventory;
+function machineOf(
+  { kind, id }: Target,
+  { kubernetes, etcd, instances, machines = [] }: Inventory,
+): Instance | undefined {
   const guest =
     kind === "node" ? kubernetes?.nodes.find(({ uid }) => uid === id) : etcd?.members.find((one) => one.id === id);
-  return machinesIn(inventory).instances.find((one) => one.id === guest?.instanceId);
+  return [...machines, ...instances].find((one) => one.id === guest?.instanceId);
 }
 
 function podOfMember({ id }: Target, inventory: Inventory): Pod | undefined {

@@ -365,6 +365,11 @@ describe("an environment's target policy", () => {
     assert.doesNotMatch(said, /pods running there are unknown/);
   });
 
+  it("knows the group of an etcd member whose machine can't be reached", () => {
+    const said = refusals(member(3), { deny: { names: ["i-3", "peer-3"] } }, (all) => ({ ...all, machines: [] }));
+    assert.match(said.join("\n"), /group peer-3, which .* denies/);
+  });
+
   it("reads Kubernetes only if pods matter", () => {
     const asks = (rules: object): boolean => asksForPods(sampleEnvironment({ kubernetes, ...rules }));
     assert.deepEqual(
