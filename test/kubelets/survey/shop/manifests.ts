@@ -86,6 +86,8 @@ error_log stderr;
 events {}
 http {
   access_log off;
+  # Traefik may open a connection that it never uses. By default, a stopping nginx waits a minute for its request.
+  client_header_timeout 10s;
   ${["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((use) => `${use}_temp_path /tmp/${use};`).join("\n  ")}
   proxy_http_version 1.1;
   proxy_set_header Connection "";
