@@ -50,8 +50,9 @@ export function writeDay(folder: string, day: JudgedDay): ReturnType<typeof writ
 async function filledIn(path: string): Promise<string | undefined> {
   if (!lstatSync(path, { throwIfNoEntry: false })?.isFile()) return undefined;
   const text = await readFile(path, { encoding: "utf8", flag: constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) });
-  const at = text.indexOf(`${keptFrom}\n`);
-  return at === -1 ? undefined : text.slice(at + keptFrom.length + 1);
+  const at = text.indexOf(keptFrom);
+  // An editor may have changed the line's end.
+  return at === -1 ? undefined : text.slice(at + keptFrom.length).replace(/^[ \t]*\r?\n/, "");
 }
 
 /** Judges runs by name, from their journals as they are now; null without one. */
