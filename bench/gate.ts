@@ -15,6 +15,8 @@ import { buildPackage, byTurns, main, max, mean, scratch, scratchFile, start, su
 
 const program = process.argv.includes("checkout") ? main : buildPackage();
 const drills = ["pod-evict", "pod-kill", "rollout-under-load"];
+const repeat = 2;
+const gateRuns = drills.length * repeat;
 const rounds = 4;
 /** The others need more than a namespace's rights. */
 const cells = ["evicted", "pod-killed", "rollout"];
@@ -71,7 +73,7 @@ try {
   });
   const set = { namespace: shop.name, workload: "deployment/web" };
   const flags = Object.entries(set).flatMap(([name, value]) => ["--set", `${name}=${value}`]);
-  const suite = scratchFile("suite.yaml", { name: "bench", drills: drills.map((drill) => ({ drill, set })) });
+  const suite = scratchFile("suite.yaml", { name: "bench", drills: drills.map((drill) => ({ drill, set, repeat })) });
 
   const only = cells.flatMap((cell) => ["--only", cell]);
   const candidate =
@@ -82,7 +84,7 @@ try {
       return { ...overhead, observers: (await observersCreated(shop.name)) - before };
     };
   const candidates = {
-    gate: candidate(drills.length, "gate", suite, "--retries", "0"),
+    gate: candidate(gateRuns, "gate", suite, "--retries", "0"),
     run: candidate(1, "run", "pod-kill", ...flags),
     survey: candidate(cells.length, "survey", ...only, "--retries", "0"),
   };
@@ -98,7 +100,7 @@ try {
     },
     { what: "… at most", measured: of("gate", "longest", max), unit: "s" },
     { what: "before the first run and after the last", measured: of("gate", "around", mean), unit: "s" },
-    { what: `all of it, for each of ${drills.length} runs`, measured: of("gate", "perRun", mean), unit: "s", beside },
+    { what: `all of it, for each of ${gateRuns} runs`, measured: of("gate", "perRun", mean), unit: "s", beside },
     { what: "observers created", measured: of("gate", "observers", max), unit: "pods", limit: 1 },
     {
       what: "overhead between two cells of a survey, on average",
