@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeDay } from "../../../cli/gameday/report.ts";
 import { judgeDay } from "../../judged.ts";
 import { sampleDay } from "../../reports/gameday/sample-day.ts";
-import { tempFolder } from "../../scratch.ts";
+import { tempFolder, textAt } from "../../scratch.ts";
 
 describe("a game day's report that is written again", () => {
   for (const [how, lineEnd] of Object.entries({ LF: "\n", CRLF: "\r\n", "trailing spaces": "  \n" }))
@@ -12,9 +12,9 @@ describe("a game day's report that is written again", () => {
       const [folder, day] = [tempFolder(), judgeDay(sampleDay())];
       const path = join(folder, "report.md");
       await writeDay(folder, day);
-      const edited = `${readFileSync(path, "utf8")}The alarm came late.\n`;
+      const edited = `${textAt(path)}The alarm came late.\n`;
       writeFileSync(path, edited.replaceAll("\n", lineEnd));
       assert.deepEqual((await writeDay(folder, day)).failures, []);
-      assert.equal(readFileSync(path, "utf8").replaceAll(lineEnd, "\n"), edited);
+      assert.equal(textAt(path).replaceAll(lineEnd, "\n"), edited);
     });
 });
