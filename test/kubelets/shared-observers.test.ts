@@ -3,6 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CoreV1EventList } from "@kubernetes/client-node";
 import { createClusterCertificates } from "../../lab/kubernetes/certificates.ts";
+import { unansweredCallersOf } from "./cluster/conntrack.ts";
 import { api, createNamespace, images, newUser, until, useCluster, type Namespace } from "./cluster/index.ts";
 import { dnsAddress } from "./cluster/layout.ts";
 import { installMesh } from "./mesh/index.ts";
@@ -112,6 +113,28 @@ describe("the observers of a gate", () => {
     );
     assert.equal(await created(), 1);
     await expectNothingLeft();
+  });
+
+  it("don't blame a rollout for the connections that an earlier freeze left unanswered", async function () {
+    this.timeout("5m");
+    const shop = await createNamespace("overhead");
+    const { user, gate, created } = await teamOf(shop);
+    await shop.kubectl("create", "role", "freeze", "--verb=patch", "--resource=pods/ephemeralcontainers");
+    await shop.kubectl("create", "rolebinding", "freeze", "--role=freeze", `--serviceaccount=${shop.name}:team`);
+    // The frozen pod keeps its share of the connections, and soon has no room for more.
+    await shop.deploy("api", {
+      container: { readinessProbe: { httpGet: { path: "/", port: 8080 }, periodSeconds: 1, failureThreshold: 60 } },
+      args: ["--backlog=100"],
+    });
+    const set = { namespace: shop.name, workload: "deployment/api", service: "api", rate: "100/s" };
+    const drills = [
+      { drill: "survey-pod-frozen", set: { ...set, "frozen-for": "20s" } },
+      { drill: "survey-rollout", set: { ...set, "stable-for": "15s" } },
+    ];
+    const { stdout } = await user.expectExit(1, ...gate(user.write("suite.yaml", { name: "both", drills })));
+    const { run, verdict } = user.report();
+    assert.deepEqual([run.drill, verdict.value, await created()], ["survey-rollout", "held", 1], stdout);
+    assert.ok((await unansweredCallersOf(shop.name)).length > 300, "the freeze left too little to run into");
   });
 
   it("are replaced when one dies, and the next run uses the replacement", async () => {

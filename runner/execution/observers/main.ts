@@ -14,6 +14,7 @@ import { observerKinds } from "../../probes/index.ts";
 import { host, isSameSecret } from "./host.ts";
 import { observer } from "./observer.ts";
 import { ordersFile, type Call, type Handover, type Orders } from "./protocol.ts";
+import { portReserver } from "./stale-ports.ts";
 import { serveHost, startThread } from "./thread.ts";
 
 const [, program = "", address = ""] = process.argv;
@@ -95,6 +96,7 @@ function serve(handle: (body: never) => Promise<unknown>, limitBytes: number): v
 if (!isMainThread) serveHost(start);
 else if (existsSync(hostFile)) {
   const settings = JSON.parse(readFileSync(hostFile, "utf8")) as HostSettings;
-  const newGuest = () => startThread(program, console.error);
+  const reservePorts = portReserver(clock, console.error);
+  const newGuest = () => startThread(program, console.error, reservePorts);
   serve(host({ ...settings, clock, newGuest, exit: () => exit(0) }), maxBytes.host);
 } else serve(start(JSON.parse(readFileSync(ordersFile, "utf8")) as Orders), maxBytes.observer);

@@ -1,9 +1,10 @@
 /** An observer as a worker thread: it has its own heap, and its timers and connections end with it. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { parentPort, Worker } from "node:worker_threads";
+import { parentPort, Worker, workerData } from "node:worker_threads";
 import { privateFile } from "../../core/index.ts";
 import type { Guest } from "./host.ts";
 import { ordersFile, type Call, type Orders } from "./protocol.ts";
+import { countUnanswered, newUnansweredCounts, type UnansweredCounts } from "./stale-ports.ts";
 
 /** In memory, and writable even with a read-only root. An emptyDir would make `kubectl drain` refuse the node. */
 const sharedMemory = "/dev/shm";
@@ -14,8 +15,13 @@ interface Message {
 }
 
 /** @param program calls {@link serveHost} when it runs as a thread */
-export function startThread(program: string, onError: (error: unknown) => void): Guest {
-  const worker = new Worker(program).on("error", onError);
+export function startThread(
+  program: string,
+  onError: (error: unknown) => void,
+  reservePorts: (counts: UnansweredCounts) => void,
+): Guest {
+  const unanswered = newUnansweredCounts();
+  const worker = new Worker(program, { workerData: unanswered }).on("error", onError);
   const pending = new Map<number, (answer: unknown) => void>();
   let calls = 0;
   let folder: string | undefined;
@@ -25,6 +31,7 @@ export function startThread(program: string, onError: (error: unknown) => void):
   });
   const ended = new Promise((resolve) => worker.once("exit", resolve)).then(() => {
     for (const resolve of pending.values()) resolve(undefined);
+    reservePorts(unanswered);
     if (folder === undefined) return;
     process.chdir(sharedMemory);
     rmSync(folder, { recursive: true });
@@ -56,6 +63,7 @@ export function startThread(program: string, onError: (error: unknown) => void):
 /** The thread's side: the first message has its orders, and each later one a call. */
 export function serveHost(start: (orders: Orders) => (call: Call) => Promise<unknown>): void {
   const port = parentPort!;
+  countUnanswered(workerData as UnansweredCounts);
   port.once("message", (orders: Orders) => {
     const handle = start(orders);
     port.on("message", ({ id, body }: Message) => {

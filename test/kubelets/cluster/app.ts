@@ -7,6 +7,8 @@ import { parseArgs } from "node:util";
 const { values: flags } = parseArgs({
   options: {
     port: { type: "string", default: "8080" },
+    /** How many connections the kernel accepts while it hangs. */
+    backlog: { type: "string", default: "511" },
     /** How long it serves after SIGTERM. With 0 it stops listening while requests are still routed to it. */
     "drain-ms": { type: "string", default: "4000" },
     /** How long it takes to listen. Without a readiness probe, it is ready before that. */
@@ -78,7 +80,7 @@ const server = createServer((request, response) => {
     (error: Error) => response.writeHead(500).end(`${error.message}\n`),
   );
 });
-setTimeout(() => server.listen(Number(flags.port)), Number(flags["start-ms"]));
+setTimeout(() => server.listen(Number(flags.port), Number(flags.backlog)), Number(flags["start-ms"]));
 process.on("SIGTERM", () => {
   draining = true;
   const drainMs = Number(flags["drain-ms"]);
