@@ -3,7 +3,9 @@ import type { V1PodList } from "@kubernetes/client-node";
 import { afterTest } from "../../../scratch.ts";
 import type { Answer } from "../../cluster/client-program.ts";
 import { isGood } from "../../cluster/client.ts";
+import { unansweredCallersOf } from "../../cluster/conntrack.ts";
 import { api, until } from "../../cluster/index.ts";
+import { controlPlaneAddress } from "../../cluster/layout.ts";
 import { shopHost, type Shop } from "./index.ts";
 
 /** A pod that Kubernetes listed as terminating, with the first and the last time that it did. */
@@ -21,6 +23,13 @@ export interface Testimony {
 
 /** What a pod's end does to its callers shows within the requests' timeout. */
 const afterLastPodMs = 3000;
+
+/** What an earlier survey's freeze left unanswered on the witness's way would cost it a request now and then. */
+async function untilEarlierFaultsEnd(shop: Shop): Promise<void> {
+  const callers = new Set([controlPlaneAddress, ...(await shop.pods("app")).map(({ status }) => status!.podIP)]);
+  const isOver = async () => !(await unansweredCallersOf(shop.name)).some((caller) => callers.has(caller));
+  await until("the nodes to forget unanswered connections", isOver, 4 * 60_000);
+}
 
 /** Posts to `path` through the front door, on kept connections. `stop` waits until no pod has been terminating for a while. */
 export async function startWitness(shop: Shop, path: string): Promise<{ stop(): Promise<Testimony> }> {
@@ -44,6 +53,7 @@ export async function startWitness(shop: Shop, path: string): Promise<{ stop(): 
   };
   afterTest(stopWatching);
 
+  await untilEarlierFaultsEnd(shop);
   await atRest();
   const client = await shop.client("edge", {
     path,
