@@ -130,12 +130,12 @@ function failuresOf(probe: JudgedProbe, slos: readonly SloFacts[], run: RunFacts
   const outages = outagesOf(probe);
   const hasEnded = outages.length > 0 && outages.every(({ end }) => end);
   const longest = hasEnded ? longestOf(lengthsOf(slos, outages)) : undefined;
-  // A failure shows an outage, however short. A late answer alone may not.
-  const several = probe.streams.some(
-    (stream) => outagesOf({ streams: [stream] }).filter(({ length, late }) => length.min > 0 || !late).length > 1,
-  );
+  const countsFailures = traitsOf(probe.name, run).countsRequests && bad > 0;
+  // An outage that is only possible adds to the time, but holds none of the failed requests.
+  const counts = ({ length, late }: Outage): boolean => !countsFailures || length.min > 0 || !late;
+  const several = probe.streams.some((stream) => outagesOf({ streams: [stream] }).filter(counts).length > 1);
   const lasted = longest && (several ? `up to ${roughTime(longest.max, "up")} at a time` : atMost(longest));
-  if (traitsOf(probe.name, run).countsRequests && bad > 0)
+  if (countsFailures)
     return `${bad} of ${count(good + bad, "request")} failed${label}${lasted ? `, in ${several ? "outages" : "an outage"} of ${lasted}` : ""}`;
   if (lasted && (bad > 0 || certainOutages(outages).length > 0 || lengthsOf(slos, []).length > 0))
     return `${failed}${label} for ${lasted}`;

@@ -108,6 +108,16 @@ describe("what a headline says that users noticed", () => {
     assert.match(failingAt(100), /writes failed for \d+ ms at most/);
   });
 
+  it("isn't given as all that there was if late answers could hide more", () => {
+    const checks: RawObservation[] = [...answers(0, 200, "b"), ...answers(200, 800), ...waiting(800).slice(0, 2)];
+    const run = runWith("etcd-write", checks);
+    assert.deepEqual(
+      run.probes[0]!.streams[0]!.outages.map(({ length }) => length.min > 0),
+      [true, false],
+    );
+    assert.match(run.verdict.summary, /writes failed for up to \d+ ms at a time/);
+  });
+
   it("has how long requests failed, besides how many", () => {
     assert.match(
       judge(stored("outage-ended-by-undo")).verdict.summary,
