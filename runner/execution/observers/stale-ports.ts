@@ -45,7 +45,7 @@ function sparePorts(): number {
   const read = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
   const [first = 0, last = Infinity] = read("/proc/sys/net/ipv4/ip_local_port_range").match(/\d+/g) ?? [];
   const [, descriptors = Infinity] = /Max open files +(\d+)/.exec(read("/proc/self/limits")) ?? [];
-  return Math.min(maxReserved, (Number(last) - Number(first)) / 4, Number(descriptors) / 4);
+  return Math.floor(Math.min(maxReserved, (Number(last) - Number(first)) / 4, Number(descriptors) / 4));
 }
 
 /**

@@ -1,20 +1,17 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
+import { createServer } from "node:net";
 import { Worker } from "node:worker_threads";
 import { newUnansweredCounts, portReserver } from "../../../runner/execution/observers/stale-ports.ts";
+import { knock } from "../../../runner/platform/network.ts";
 import { freePort, freePorts, listen } from "../../scratch.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
-async function isBound(port: number): Promise<boolean> {
-  const socket = connect(port, "127.0.0.1");
-  return once(socket, "connect")
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy());
-}
+const isBound = (port: number): Promise<boolean> =>
+  knock("127.0.0.1", port, new AbortController().signal).then(
+    () => true,
+    () => false,
+  );
 
 describe("the source ports of unanswered connections", () => {
   it("are known after their thread has ended, without those that connected", async () => {
