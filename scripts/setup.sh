@@ -82,6 +82,7 @@ chromium chromium chromium chromium
 prometheus prometheus prometheus prometheus
 nats nats-server nats-server nats-server
 kcat kcat kcat kcat
+conntrack conntrack conntrack conntrack-tools
 nginx nginx nginx nginx
 sshd sshd openssh-server openssh-server
 systemd systemctl systemd systemd

@@ -8,7 +8,7 @@ const quick = [...cluster, "kcat", "nginx", "coredns"];
 const endToEnd = [...quick, "chromium", "postgres", "seaweedfs"];
 const hosts = [...machines, "postgres", "databases", "prometheus"];
 /** That cluster fetches its own Kubernetes: test/kubelets/cluster/install.ts. */
-const kubelets = [...basic, "kubernetes", "nginx", "postgres", "java"];
+const kubelets = [...basic, "kubernetes", "conntrack", "nginx", "postgres", "java"];
 
 export const programsFor = {
   machines,
