@@ -130,16 +130,40 @@ function failuresOf(probe: JudgedProbe, slos: readonly SloFacts[], run: RunFacts
   const outages = outagesOf(probe);
   const hasEnded = outages.length > 0 && outages.every(({ end }) => end);
   const longest = hasEnded ? longestOf(lengthsOf(slos, outages)) : undefined;
-  const countsFailures = traitsOf(probe.name, run).countsRequests && bad > 0;
-  // An outage that is only possible adds to the time, but holds none of the failed requests.
-  const counts = ({ length, late }: Outage): boolean => !countsFailures || length.min > 0 || !late;
-  const several = probe.streams.some((stream) => outagesOf({ streams: [stream] }).filter(counts).length > 1);
-  const lasted = longest && (several ? `up to ${roughTime(longest.max, "up")} at a time` : atMost(longest));
-  if (countsFailures)
-    return `${bad} of ${count(good + bad, "request")} failed${label}${lasted ? `, in ${several ? "outages" : "an outage"} of ${lasted}` : ""}`;
+  if (traitsOf(probe.name, run).countsRequests && bad > 0)
+    return `${bad} of ${count(good + bad, "request")} failed${label}${longest ? inWhichOutages(probe, longest) : ""}`;
+  const several = hasSeveralOutages(probe) || hasScatteredFailures(probe);
+  const lasted = longest && (several ? atATime(longest) : atMost(longest));
   if (lasted && (bad > 0 || certainOutages(outages).length > 0 || lengthsOf(slos, []).length > 0))
     return `${failed}${label} for ${lasted}`;
   return bad > 0 ? `${failed}${label} in ${bad} of ${count(good + bad, "check")}` : undefined;
+}
+
+const atATime = ({ max }: Bar): string => `up to ${roughTime(max, "up")} at a time`;
+
+function hasSeveralOutages({ streams }: JudgedProbe, counts: (outage: Outage) => boolean = () => true): boolean {
+  return streams.some((stream) => outagesOf({ streams: [stream] }).filter(counts).length > 1);
+}
+
+/** Failures since the first fault that were too short to be an outage. */
+function hasScatteredFailures({ streams }: JudgedProbe): boolean {
+  return streams.some(({ segments, outages }) =>
+    segments
+      .filter(({ value, toMs }) => value === "bad" && toMs > 0)
+      .some(
+        ({ fromMs, toMs }) => !outages.some(({ start, end }) => start.min <= toMs && fromMs <= (end?.max ?? Infinity)),
+      ),
+  );
+}
+
+/** What follows the number of failed requests. */
+function inWhichOutages(probe: JudgedProbe, longest: Bar): string {
+  const isScattered = hasScatteredFailures(probe);
+  if (isScattered && certainOutages(outagesOf(probe)).length === 0) return "";
+  // A failure shows an outage, however short. A late answer alone may not.
+  const several = hasSeveralOutages(probe, ({ length, late }) => length.min > 0 || !late);
+  const outages = several ? `outages of ${atATime(longest)}` : `an outage of ${atMost(longest)}`;
+  return `, ${isScattered ? "some " : ""}in ${outages}`;
 }
 
 function isKindFine({ kind }: JudgedProbe, { probes, loads = [] }: RunFacts): boolean {

@@ -118,6 +118,13 @@ describe("what a headline says that users noticed", () => {
     assert.match(run.verdict.summary, /writes failed for up to \d+ ms at a time/);
   });
 
+  it("doesn't put scattered failures into an outage", () => {
+    const blip = [...answers(0, 100), ...answers(100, 120, "b"), ...answers(120, 600)];
+    const run = runWith("http", [...blip, ...answers(600, 1_000, "b")]);
+    assert.equal(run.probes[0]!.streams[0]!.outages.length, 1);
+    assert.match(run.verdict.summary, /21 of \d+ requests failed, some in an outage of \d+ ms/);
+  });
+
   it("has how long requests failed, besides how many", () => {
     assert.match(
       judge(stored("outage-ended-by-undo")).verdict.summary,
