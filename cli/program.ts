@@ -3,7 +3,7 @@ import { nearest, suggestOne } from "../scenarios/nearest.ts";
 import { commands, declarationOf, firstScreen, renamed } from "./commands.ts";
 import { flagOf, type AnyCommand, type Group, type Option } from "./options.ts";
 import { uploadQueued } from "./store/upload-queued.ts";
-import { findPage, manualPage } from "./terminal/manual.ts";
+import { findPage, manualPage, manualTopics } from "./terminal/manual.ts";
 import { version } from "./version.js";
 
 interface Work {
@@ -22,8 +22,9 @@ export async function runProgram(args: readonly string[]): Promise<number> {
   let work: Work;
   try {
     if (named !== undefined && named !== "help" && !commands.some(({ name }) => name === named)) {
-      const page = first === "help" ? manualPage(named) : undefined;
-      if (page === undefined) throw unknown(named);
+      if (first !== "help") throw unknown(named);
+      const page = manualPage(named);
+      if (page === undefined) throw unknownTopic(named);
       await new Promise((written) => void process.stdout.on("error", written).write(page, written));
       return 0;
     }
@@ -154,7 +155,7 @@ function throwing(parser: Parser): Parser {
       what === "command"
         ? parser.commands.map((one) => one.name())
         : [...parser.options.map(({ long }) => long!.slice(2)), "help"];
-    const near = what && (nearest(word, known) ?? known.find((name) => word.length > 2 && name.startsWith(word)));
+    const near = what && nearestOrLonger(word, known);
     const hint = near ? `did you mean ${what === "option" ? "--" : ""}${near}?` : `see ${pathOf(parser)} --help`;
     const usage =
       error.code === "commander.missingArgument"
@@ -166,6 +167,19 @@ function throwing(parser: Parser): Parser {
 
 function pathOf(parser: Parser): string {
   return parser.parent ? `${pathOf(parser.parent)} ${parser.name()}` : parser.name();
+}
+
+function nearestOrLonger(word: string, known: readonly string[]): string | undefined {
+  return nearest(word, known) ?? known.find((name) => word.length > 2 && name.startsWith(word));
+}
+
+function unknownTopic(word: string): UsageError {
+  const near = nearestOrLonger(word, [...commands.map(({ name }) => name), ...manualTopics()]);
+  const hint =
+    near === undefined
+      ? "see firedrill help --all, or firedrill help manual"
+      : `did you mean ${renamed[near] ?? near}?`;
+  return new UsageError(`unknown command or page '${word}'; ${hint}`);
 }
 
 function unknown(word: string): UsageError {

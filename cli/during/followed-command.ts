@@ -37,8 +37,11 @@ export function followCommand(
   let said = "";
   const given = maskForProgram(words, env);
   const program = words[0]!;
-  if (program.includes("/") ? !existsSync(program) : findProgram(program) === undefined)
-    throw new ExpectedError(`there is no program ${program}; give one, with its arguments, after --`);
+  if (program.includes("/") ? !existsSync(program) : findProgram(program) === undefined) {
+    // Not about a run: a hint for a mistyped command line.
+    const hint = existsSync(program) ? `did you mean ./${program}?` : "give one, with its arguments, after --";
+    throw new ExpectedError(`there is no program ${program}; ${hint}`);
+  }
 
   const run = async (note: (line: string) => void, abandoned: AbortSignal): Promise<void> => {
     const startMs = performance.now();

@@ -235,6 +235,8 @@ function asProbe(text: string, index: number, kinds: Kinds): [string, { kind: st
 }
 
 function objectiveIn(text: string): object {
+  const [, key, limit] = /^(\w+)[= ]+([^:= ][^:]*)$/.exec(text) ?? [];
+  if (limit) throw new ExpectedError(`--objective is "${text}"; write it with a colon: '${key}: ${limit}'`);
   const value: unknown = parse(text.includes(":") ? text : `${text}: true`);
   const isMapping = typeof value === "object" && value !== null && !Array.isArray(value);
   const hint = isMapping

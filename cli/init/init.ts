@@ -28,7 +28,7 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   if (existsSync(path)) {
     if (options.url)
       throw new ExpectedError(
-        `${path} already exists; add the URL to its traffic.urls and its host to traffic.hosts, or give another name: firedrill init <file> …`,
+        `${path} already exists; add the URL to its traffic.urls and its host to traffic.hosts, remove it to start again, or give another name: firedrill init <file> …`,
       );
     const fits = shellWords(["firedrill", "list", "drills", "--fits", ...envWords(path)]);
     throw new ExpectedError(
@@ -74,7 +74,8 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   if (hasTargets) process.stdout.write(visibleLines(nextText(await fittingDrills(written), path)));
   if (options.url) {
     const during = shellWords(["firedrill", "during", ...envWords(path)]);
-    print(`watch    ${during} --for 10s\nmeasure  ${during} -- <your deploy or restart command>`);
+    print(`watch    ${during} --for 10s  # no URL has been tried yet`);
+    print(`measure  ${during} --objective 'longestOutage: 5s' -- <your deploy or restart command>`);
   }
   return exitCodes.held;
 }

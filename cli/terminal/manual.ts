@@ -1,4 +1,5 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { installation } from "../version.js";
 
@@ -22,6 +23,11 @@ function pathOf(page: string): string {
 export function findPage(topic: string): string | undefined {
   if (!/^(?:[a-z-]+\/)?[a-z-]+$/.test(topic)) return undefined;
   return folders.map((folder) => pathOf(folder + (aliases.get(topic) ?? topic))).find((path) => existsSync(path));
+}
+
+export function manualTopics(): string[] {
+  const files = folders.flatMap((folder) => readdirSync(dirname(pathOf(`${folder}README`))));
+  return files.map((file) => basename(file, ".md")).filter((topic) => findPage(topic));
 }
 
 /** The path of a topic's page, or else of the index. */

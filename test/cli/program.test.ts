@@ -60,6 +60,18 @@ describe("a mistake on the command line", () => {
     });
   }
 
+  for (const [topic, hint] of [
+    ["mesh", "did you mean meshes?"],
+    ["exit", "did you mean exit-codes?"],
+    ["rnu", "did you mean run?"],
+    ["giraffes", "see firedrill help --all, or firedrill help manual"],
+  ] as const) {
+    it(`leads on from help ${topic}`, async () => {
+      const stderr = `unknown command or page '${topic}'; ${hint}\n`;
+      assert.deepEqual(await firedrill("help", topic), { code: 2, stdout: "", stderr });
+    });
+  }
+
   it("suggests the new name when it is close to a former one", async () => {
     const stderr = "unknown command 'obsreve'; did you mean during --for?\n";
     assert.deepEqual(await firedrill("obsreve", "2h"), { code: 2, stdout: "", stderr });

@@ -94,6 +94,7 @@ describe("init --url", () => {
     await expectExit(0, "init", file, "--url", `http://127.0.0.1:${await listen(server)}/health`);
     await expectExit(0, "during", "--env", file, "--out", tempFolder(), "--", "true");
     assert.deepEqual([...paths], ["/health"]);
+    assert.match((await answers(2, "during", "--env", file, "--", "README.md")).stderr, /mean \.\/README\.md\?/);
     assert.match((await answers(2, "init", file, "--url", "http://localhost/")).stderr, /to its traffic\.urls/);
   }).timeout("3m");
 
