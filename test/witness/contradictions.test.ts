@@ -77,6 +77,8 @@ interface Seen {
   readonly silent?: readonly [from: number, to: number];
   /** Omitted for a refusal. */
   readonly tookMs?: number;
+  /** What its other requests took. */
+  readonly responseMs?: number;
   readonly still?: readonly [from: number, to: number];
   /** Who answers after that. */
   readonly later?: string;
@@ -91,6 +93,7 @@ function testimony(
   {
     silent: [from, to] = [-1, -1],
     tookMs,
+    responseMs = 3,
     still,
     later = "one",
     is = { namespace: "shop", owner: "deployment/web", names: "web" },
@@ -111,7 +114,7 @@ function testimony(
     lines.push({
       question: 0,
       sentMs: zeroMs + second * 1_000,
-      ...(isSilent ? failed : { tookMs: 3, said: second > to && to > 0 ? later : "one" }),
+      ...(isSilent ? failed : { tookMs: responseMs, said: second > to && to > 0 ? later : "one" }),
     });
     if (besides)
       lines.push({
@@ -193,6 +196,24 @@ const table: [what: string, told: Told, seen: Seen, isLie: boolean][] = [
     false,
   ],
   ["answers that were late", { of: "writes", slo: { always: true } }, { silent: [3, 9], tookMs: 1_600 }, true],
+  [
+    "a stall between quick answers",
+    { of: "writes", slo: { longestOutage: 10_000 }, mostMs: 1_300 },
+    { silent: [4, 5.4], tookMs: 1_600 },
+    true,
+  ],
+  [
+    "the same between answers that take nearly as long",
+    { of: "writes", slo: { longestOutage: 10_000 }, mostMs: 1_300 },
+    { silent: [4, 5.4], tookMs: 1_600, responseMs: 900 },
+    false,
+  ],
+  [
+    "an outage that such slow answers don't explain",
+    { of: "writes", slo: { longestOutage: 10_000 }, mostMs: 1_300 },
+    { silent: [4, 7], tookMs: 4_000, responseMs: 900 },
+    true,
+  ],
   [
     "answers that may have been in time",
     { of: "writes", slo: { always: true } },

@@ -34,12 +34,13 @@ export interface Stretch {
 
 /** A stretch that certainly had no good answer, by the wall clock. */
 export interface Silence extends Stretch {
-  /** Excluding the witness's own stalls. */
+  /** Excluding the witness's own stalls, and the time that its requests took anyway. */
   readonly leastMs: number;
   readonly why: string;
 }
 
 export interface Testimony {
+  readonly startedMs: number;
   readonly everyMs: number;
   readonly questions: readonly Question[];
   readonly asked: readonly Asked[];
@@ -55,7 +56,7 @@ export function readTestimony(text: string): Testimony {
     "stillFromMs" in line ? [line as { stillFromMs: number; stillToMs: number }] : [],
   );
   return {
-    ...(head as Pick<Testimony, "everyMs" | "questions">),
+    ...(head as Pick<Testimony, "startedMs" | "everyMs" | "questions">),
     asked: lines.filter((line): line is Asked => "question" in line).sort((a, b) => a.sentMs - b.sentMs),
     still: still.map(({ stillFromMs, stillToMs }) => ({ fromMs: stillFromMs, toMs: stillToMs })),
   };
@@ -69,6 +70,8 @@ const redialMs = 1_000;
 
 /** An answer that was only slightly late may have been in time for others. */
 const surelyLate = 1.5;
+
+const responseMs = (one: Asked | undefined): number => (one?.said === undefined ? 0 : one.tookMs);
 
 /**
  * The certain silences: from the first to the last of consecutive bad requests or, if those got no answer at all, until
@@ -103,10 +106,13 @@ export function silences(
     const unaskedMs = own
       .slice(begin + 1, index)
       .reduce((sum, { sentMs }, at) => sum + Math.max(0, sentMs - own[begin + at]!.sentMs - 2 * everyMs), 0);
+    // A request arrives after it is sent, and its answer is heard after it is given: on a busy machine, much later.
+    const next = own.find((one) => one.sentMs >= Math.max(toMs, heardMs) && !isBad(one));
+    const transitMs = responseMs(before) + (wasRefused ? 0 : responseMs(next));
     found.push({
       fromMs,
       toMs,
-      leastMs: Math.max(0, toMs - fromMs - Math.max(unaskedMs, stoodStillMs(fromMs, toMs))),
+      leastMs: Math.max(0, toMs - fromMs - transitMs - Math.max(unaskedMs, stoodStillMs(fromMs, toMs))),
       why: first.why ?? `an answer after ${Math.round(first.tookMs)} ms`,
     });
   }
@@ -142,7 +148,7 @@ export function contradictions(report: JudgedRun, testimony: Testimony): string[
     const untilMs = verdict.value === "held" && slo.slo.during !== "fault" ? Infinity : toMs;
     const cut = { ...testimony, asked: testimony.asked.filter(({ sentMs }) => sentMs >= fromMs && sentMs <= untilMs) };
     const asked = testimony.questions.flatMap(({ about, at }, index) =>
-      isAbout(about, probe) ? [{ who: at.join(" or "), silent: silences(cut, index, probe.timeout ?? 0) }] : [],
+      isAbout(about, probe) ? [{ who: nameOf(at), silent: silences(cut, index, probe.timeout ?? 0) }] : [],
     );
     // A Service carries on without the pods that Kubernetes has removed from it.
     const seen =
@@ -203,6 +209,8 @@ function notInForce(
     });
   });
 }
+
+const nameOf = (at: readonly string[]): string => (at.length > 1 ? `any of ${at.length} addresses` : at.join());
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
 

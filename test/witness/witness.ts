@@ -14,7 +14,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as wait } from "node:timers/promises";
 
 const patienceMs = 8_000;
-/** After this long the next address is asked as well, and so on: any five of nine include one of the majority. */
+/** After this long the next addresses are asked as well: any five of nine include one of the majority. */
 const hedgeMs = 250;
 const mostAsked = 5;
 
@@ -79,31 +79,34 @@ async function ask(address: string, signal: AbortSignal, by?: string): Promise<s
 /** The address that answered last is asked first. */
 const preferred = questions.map(() => 0);
 
+/** Times count from the request that was answered, or else from the last: until then, another address may have been up. */
 async function askOnce({ at, by }: Question, index: number): Promise<void> {
-  const sentMs = now();
+  let lastSentMs = now();
   const end = new AbortController();
   const patience = setTimeout(() => end.abort(), patienceMs);
   const silent = once(end.signal, "abort").then(() => Promise.reject(new Error("silent")));
   const others = at.map((_, turn) => (preferred[index]! + turn) % at.length).slice(0, mostAsked);
   const answers = others.map(async (which, turn) => {
-    if (turn > 0) await wait(turn * hedgeMs, undefined, { signal: end.signal });
+    if (turn > 0) await wait(hedgeMs, undefined, { signal: end.signal });
+    const sentMs = now();
+    lastSentMs = sentMs;
     const said = await Promise.race([ask(at[which]!, end.signal, by), silent]);
     preferred[index] = which;
-    return said;
+    return { sentMs, said };
   });
   try {
-    const said = await Promise.any(answers);
+    const { sentMs, said } = await Promise.any(answers);
     write({ question: index, sentMs, tookMs: now() - sentMs, said: said.slice(0, 80) });
   } catch (error) {
     const why = end.signal.aborted ? "silent" : String((error as AggregateError).errors[0]);
-    write({ question: index, sentMs, tookMs: now() - sentMs, why });
+    write({ question: index, sentMs: lastSentMs, tookMs: now() - lastSentMs, why });
   } finally {
     clearTimeout(patience);
     end.abort();
   }
 }
 
-writeFileSync(file, `${JSON.stringify({ everyMs, questions })}\n`);
+writeFileSync(file, `${JSON.stringify({ startedMs: now(), everyMs, questions })}\n`);
 let tickMs = now();
 setInterval(() => {
   const atMs = now();
