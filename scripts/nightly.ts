@@ -15,7 +15,7 @@ function jobs(): { name: string; command: string }[] {
       .trim()
       .split("\n")
       .map((name) => ({ name: `bench-${name}`, command: `${setUp} && npm run bench -- ${name}` })),
-    { name: "package", command: ".ci/fresh-clone" },
+    { name: "package", command: ".ci/fresh-clone --all" },
     { name: "audit", command: "npm audit --omit=dev" },
   ];
 }

@@ -3,14 +3,12 @@
 //   npm test                    the shard quick
 //   npm test -- moto kubelets   those shards; `kubelets` stands for every `kubelets-…`, and `all` for all
 //   npm test -- --list
-import { spawnSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import type { Note } from "../test/notes.ts";
 import { root, shards, shardsNamed, stagesOf, type Step } from "./test/shards.ts";
-import { runStep } from "./test/steps.ts";
+import { runStep, succeeds } from "./test/steps.ts";
 import { heading, summary, type FinishedStep } from "./test/summary.ts";
 import { lockMachine } from "./test/machine-lock.ts";
 import { unexpectedGaps } from "./test/left-out.ts";
@@ -30,11 +28,14 @@ async function takeMachine(): Promise<boolean> {
   return true;
 }
 
-async function install(programs: ReadonlySet<string>): Promise<boolean> {
-  if (programs.size === 0) return true;
-  // The first stage's scripts need only Node: let them start, and work during the downloads.
-  await setImmediate();
-  return spawnSync("sh", ["scripts/setup.sh", ...programs], { cwd: root, stdio: "inherit" }).status === 0;
+/** Whether the programs could be installed, and `dist/` built if a shard needs it. */
+async function setUp(programs: ReadonlySet<string>, needsBuild: boolean): Promise<boolean> {
+  const options = { output: "inherit", env: process.env } as const;
+  const results = await Promise.all([
+    programs.size === 0 || succeeds(["sh", "scripts/setup.sh", ...programs], options),
+    !needsBuild || succeeds(["npm", "run", "--silent", "build"], options),
+  ]);
+  return results.every(Boolean);
 }
 
 /** The first step's output is shown live, the others' once all have ended. */
@@ -42,13 +43,14 @@ async function runStage(
   steps: readonly Step[],
   env: NodeJS.ProcessEnv,
   folder: string,
-  installed: Promise<boolean>,
+  ready: Promise<boolean>,
 ): Promise<FinishedStep[]> {
   process.stdout.write(heading(steps[0]!.title));
   const logs: string[] = [];
   const finished = await Promise.all(
     steps.map(async (step, index) => {
-      if ("files" in step && !(await installed)) return [];
+      // Scripts need only Node, so they work during the downloads.
+      if ("files" in step && !(await ready)) return [];
       const scratch = mkdtempSync(join(folder, "step-"));
       const log = join(scratch, "output");
       const output = index === 0 ? "inherit" : openSync(log, "w");
@@ -65,19 +67,24 @@ async function runStage(
   return finished.flat();
 }
 
-async function runShards(names: readonly string[], folder: string, installed: Promise<boolean>): Promise<boolean> {
+async function runShards(names: readonly string[], folder: string, ready: Promise<boolean>): Promise<boolean> {
   const startedAt = performance.now();
   const notesFile = join(folder, "notes");
   writeFileSync(notesFile, "");
   const finished: FinishedStep[] = [];
   const notes: Note[] = [];
   for (const name of names) {
-    const { sampled, untested = [] } = shards[name]!;
-    const env = { ...process.env, FIREDRILL_TEST_NOTES: notesFile, ...(sampled ? {} : { FIREDRILL_TEST_ALL: "1" }) };
+    const { sampled, built, untested = [] } = shards[name]!;
+    const env = {
+      ...(built && { FIREDRILL_TEST_MAIN: join(root, "dist/cli/main.js") }),
+      ...process.env,
+      FIREDRILL_TEST_NOTES: notesFile,
+      ...(sampled ? {} : { FIREDRILL_TEST_ALL: "1" }),
+    };
     notes.push(...untested.map((text) => ({ type: "untested" as const, text })));
     for (const steps of stagesOf(name)) {
-      finished.push(...(await runStage(steps, env, folder, installed)));
-      if (!(await installed)) return false;
+      finished.push(...(await runStage(steps, env, folder, ready)));
+      if (!(await ready)) return false;
     }
   }
   for (const line of readFileSync(notesFile, "utf8").split("\n")) if (line) notes.push(JSON.parse(line) as Note);
@@ -99,10 +106,11 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const names = args.length === 0 ? ["quick"] : [...new Set(args.flatMap(shardsNamed))];
   const programs = new Set(names.flatMap((name) => shards[name]!.programs));
+  const needsBuild = names.some((name) => shards[name]!.built);
   if (programs.size > 0 && !(await takeMachine())) return 1;
   const folder = mkdtempSync(join(tmpdir(), "firedrill-test-"));
   try {
-    return (await runShards(names, folder, install(programs))) ? 0 : 1;
+    return (await runShards(names, folder, setUp(programs, needsBuild))) ? 0 : 1;
   } finally {
     rmSync(folder, { recursive: true });
   }

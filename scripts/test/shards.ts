@@ -40,6 +40,8 @@ interface ShardTests {
   readonly description: string;
   /** Runs only a sample of each long table (`test/e2e/sample.ts`), and no `@nightly` tests. */
   readonly sampled?: boolean;
+  /** Runs commands from `dist/`, which is built first. That is what users install, and it starts in half the time. */
+  readonly built?: boolean;
   /** These run in turn. The steps of an inner list run at the same time. */
   readonly stages: readonly (Step | readonly Step[])[];
   readonly untested?: readonly string[];
@@ -210,6 +212,7 @@ function faultShard(): ShardTests {
   const tests = [...rows.flatMap(([, row]) => ("file" in row ? [row] : [])), ...verdictTests];
   return {
     description: "every fault kind, two witnessed drills, a survey, a failover, the tutorial, and long simulations",
+    built: true,
     stages: [...Map.groupBy(tests, ({ file }) => platformOf(file))].map(([folder, its]) => [
       {
         title: folder,
@@ -230,6 +233,7 @@ export const shards: Readonly<Record<string, Shard>> = {
     quick: {
       description: "checks, unit tests, and most simulated and end-to-end tests (the default)",
       sampled: true,
+      built: true,
       stages: [
         [
           { title: "Unit and contract tests", files: unit, jobs: 4 },
@@ -252,6 +256,7 @@ export const shards: Readonly<Record<string, Shard>> = {
     safety: {
       description: "refusals, trust, shared locks, stop, killed runs, records, and reports in a browser",
       sampled: true,
+      built: true,
       stages: [
         { title: "In labs", files: testFiles("in-lab/{runs,stop,watchdog}", "in-cluster/{killed-run,refusals}") },
         [

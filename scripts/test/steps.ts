@@ -35,7 +35,10 @@ const failure = (text: string): Result => ({ passed: [], failures: [text], fileM
 export const runStep = (step: Step, options: StepOptions): Promise<Result> =>
   "script" in step ? runScript(step, options) : runTests(step, options);
 
-async function succeeds([program, ...args]: readonly string[], { output, env }: StepOptions): Promise<boolean> {
+export async function succeeds(
+  [program, ...args]: readonly string[],
+  { output, env }: Pick<StepOptions, "output" | "env">,
+): Promise<boolean> {
   const child = spawn(program!, args, { cwd: root, env, stdio: ["ignore", output, output] });
   const [code] = (await once(child, "close")) as [number | null];
   return code === 0;

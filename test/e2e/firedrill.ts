@@ -8,7 +8,8 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { root, failedRunsKeeper } from "../scratch.ts";
 
 export { root };
-export const main = join(root, "cli/main.js");
+/** The command line under test: the source, unless a built or installed one is named. */
+export const main = process.env["FIREDRILL_TEST_MAIN"] || join(root, "cli/main.js");
 
 /** The URL and the stop token in the output of `watch --serve`. */
 export const livePage = /(?<url>http:\S+)[^]*token for the stop button: (?<token>\w+)/;

@@ -37,7 +37,7 @@ export async function followPage(page: string, reader: Reader): Promise<string> 
   if (installed) cpSync(installed, join(home, "lib/node_modules/firedrill"), { recursive: true });
   for (const path of globSync("examples/**", { cwd: root }).filter((one) => statSync(join(root, one)).isFile()))
     for (const folder of [home, join(home, "lib/node_modules/firedrill")]) put(folder, path, adapted(path));
-  const firedrill = `node '${installed ? join(installed, "dist/cli/main.js") : process.env["FIREDRILL_TEST_MAIN"] || main}'`;
+  const firedrill = `node '${installed ? join(installed, "dist/cli/main.js") : main}'`;
   for (const [name, command] of Object.entries({ firedrill, ...programs }))
     put(home, `bin/${name}`, `#!/bin/sh\nexec ${command} "$@"\n`, 0o755);
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { eventually } from "../eventually.ts";
 import { textAt } from "../scratch.ts";
 import { dueOnce } from "./due-once.ts";
-import { collect, root, type Running } from "./firedrill.ts";
+import { collect, main, type Running } from "./firedrill.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
 describe("ending a series of runs", function () {
@@ -40,7 +40,6 @@ describe("ending a series of runs", function () {
         stdio: ["ignore", "pipe", "pipe"],
       }),
     );
-  const main = join(root, "cli/main.js");
 
   it("stop on another machine ends a gate, and the job that waits for its lock", async () => {
     mkdirSync(at("shared"));

@@ -22,14 +22,10 @@ function newUser(servers: readonly Server[]) {
   put(folder, "env.yaml", JSON.stringify(environment));
   const start = (...args: string[]) => {
     const running = collect(
-      spawn(
-        process.execPath,
-        [process.env["FIREDRILL_TEST_MAIN"] ?? main, ...args.toSpliced(1, 0, "--env", "env.yaml")],
-        {
-          cwd: folder,
-          stdio: ["ignore", "pipe", "pipe"],
-        },
-      ),
+      spawn(process.execPath, [main, ...args.toSpliced(1, 0, "--env", "env.yaml")], {
+        cwd: folder,
+        stdio: ["ignore", "pipe", "pipe"],
+      }),
     );
     afterTest(() => running.child.kill("SIGKILL"));
     return running;

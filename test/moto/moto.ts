@@ -114,7 +114,7 @@ function newUser(environment: object): User {
   put(home, "env.yaml", stringify({ ...defaults, ...environment }));
   const start = (...args: string[]): Running => {
     const running = collect(
-      spawn(process.execPath, [process.env["FIREDRILL_TEST_MAIN"] || main, ...args], {
+      spawn(process.execPath, [main, ...args], {
         stdio: ["ignore", "pipe", "pipe"],
         cwd: home,
         env: variablesFor(home),

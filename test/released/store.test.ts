@@ -19,7 +19,7 @@ describe("a team's store of 0.3.0", () => {
   });
 
   async function printed(code: number, ...args: string[]): Promise<string> {
-    const words = [process.env["FIREDRILL_TEST_MAIN"] || main, ...args, "--env", "staging.yaml"];
+    const words = [main, ...args, "--env", "staging.yaml"];
     const { ended } = collect(spawn(process.execPath, words, { cwd: folder, stdio: ["ignore", "pipe", "pipe"] }));
     return expectEnded(code, args, await ended).stdout;
   }

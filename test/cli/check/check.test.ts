@@ -4,8 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { recordLine } from "../../../runner/consistency/records.ts";
 import { tempFolder, put } from "../../scratch.ts";
-
-const main = join(import.meta.dirname, "../../../cli/main.js");
+import { main } from "../../e2e/firedrill.ts";
 
 describe("firedrill check", () => {
   const check = (text: string, ...options: string[]) => {

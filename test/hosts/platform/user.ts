@@ -35,7 +35,7 @@ export function newUser(hosts: Hosts, environment: object = {}, exported: Record
     .map(([name, value]) => `${name}='${value}'`)
     .join(" ");
   const cache = `NODE_COMPILE_CACHE='${ownFolder("cache", process.env) ?? ""}'`;
-  const program = `'${process.execPath}' '${process.env["FIREDRILL_TEST_MAIN"] || main}'`;
+  const program = `'${process.execPath}' '${main}'`;
   const script = `#!/bin/sh\ncd '${home}'\nexec '${hosts.folder}/on' laptop env -i ${variables} ${more} ${cache} ${program} "$@"\n`;
   const firedrill = put(home, "firedrill", script, 0o755);
   const start: User["start"] = (...args) => {

@@ -38,7 +38,7 @@ export function newUser({
     AWS_EC2_METADATA_DISABLED: "true",
   };
   function start(...args: string[]): Running {
-    const [program, ...rest] = from(place, process.execPath, process.env["FIREDRILL_TEST_MAIN"] || main, ...args);
+    const [program, ...rest] = from(place, process.execPath, main, ...args);
     const running = collect(spawn(program, rest, { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] }));
     afterTest(() => running.child.kill() && running.ended);
     return running;

@@ -96,7 +96,7 @@ function exitCodeFor(services: readonly ExpectedService[]): number {
 export async function survey(user: User, out: string, line: string): Promise<{ result: SurveyResult; output: string }> {
   const results = () => globSync("*/survey.json", { cwd: out });
   const before = results();
-  const program = quoted(process.env["FIREDRILL_TEST_MAIN"] || main);
+  const program = quoted(main);
   // The exit code is in the result.
   const output = await user.shell(`firedrill() { node ${program} "$@" --yes; }; ${line} 2>&1 || true`);
   put(out, `output-${before.length}.txt`, `$ ${line}\n${output}`);
