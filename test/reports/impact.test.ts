@@ -125,6 +125,16 @@ describe("what a headline says that users noticed", () => {
     assert.match(run.verdict.summary, /21 of \d+ requests failed, some in an outage of \d+ ms/);
   });
 
+  it("only counts scattered failures if no outage is certain", () => {
+    const blip = [...answers(0, 100), ...answers(100, 120, "b"), ...answers(120, 600)];
+    const run = runWith("http", [...blip, [600, 601, "b"]]);
+    assert.deepEqual(
+      run.probes[0]!.streams[0]!.outages.map(({ length }) => length.min),
+      [0],
+    );
+    assert.match(run.verdict.summary, / 2 of \d+ requests failed\./);
+  });
+
   it("has how long requests failed, besides how many", () => {
     assert.match(
       judge(stored("outage-ended-by-undo")).verdict.summary,
