@@ -86,7 +86,7 @@ const kafkaEvents = inFolder("kafka", "events settings settings-nats");
 const machines = inFolder(
   "e2e",
   `clock-skew disk-fill faults-by-every-way given-up-services network-slow own-kernel-ways pressure process-kill
-  packet-delay service-stop`,
+  packet-delay service-stop disk-slow network-cut machine-changes`,
 );
 const workflows = inFolder(
   "e2e",
@@ -99,7 +99,8 @@ const servers = inFolder(
 );
 const commands = inFolder(
   "e2e",
-  "command-probe advice surge signed-run library writes kube-object forecast-change history-progress",
+  `command-probe advice surge signed-run library writes kube-object forecast-change history-progress fitting-drills
+  plan-probes retry gate-change`,
 );
 const clients = inFolder("e2e", "client-settings-*");
 /** `quick` and `safety` run samples of these. */
@@ -120,8 +121,8 @@ const simulationsBeside: Readonly<Record<string, string[]>> = {
 /** Too slow for `quick`; CI runs them in `safety`. The longest start first, so that none runs alone at the end. */
 const slowEndToEnd = inFolder(
   "e2e",
-  `unhealthy lock-servers report-html store command-fault hold trust stop shared-machine recover-guards lost-runner
-  record schedule-processes hostile-pull-request lock-released least-rights during-signals`,
+  `lock-servers report-html unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
+  shared-machine recover-guards lost-runner record schedule-processes events lock-released least-rights during-signals`,
 );
 const matrix = inFolder("simulation", "matrix");
 const slowSimulations = inFolder("simulation", "groups fault-duration brokers imported");

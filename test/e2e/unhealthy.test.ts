@@ -70,7 +70,7 @@ describe("a drill whose fault has a lasting side effect", function () {
     assert.doesNotMatch(stdout, /missed/);
   });
 
-  it("ends a margin", async () => {
+  it("ends a margin @nightly", async () => {
     await expectStop("margin", "margin", "short.json", "--vary", "faults.away.for=500ms..3s", "--yes");
   });
 });

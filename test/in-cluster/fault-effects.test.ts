@@ -1,10 +1,14 @@
 import { basename } from "node:path";
 import type { V1NodeList, V1PodList } from "@kubernetes/client-node";
+import { parse, stringify } from "yaml";
+import { labEnvironmentFile } from "../../lab/index.ts";
 import { brokerHosts, brokers } from "../../lab/kubernetes/names.ts";
 import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
+import { startFiredrill } from "../e2e/firedrill.ts";
 import { changes, injectAndUndo, type Effect } from "../e2e/inject-and-undo.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
 import { sharedEventsLab } from "../e2e/shared-lab.ts";
+import { put, textAt } from "../scratch.ts";
 
 const edge = "api.bank.eu-west-1.i.lab.example.com";
 const url = `http://${edge}/accounts/acc_1`;
@@ -21,8 +25,14 @@ const latency = {
 describe("the effects of faults on the lab's bank:", () => {
   const cluster = clusterUnderTest(sharedEventsLab);
   const probe = { kind: "pods-ready", select: accounts };
-  const expectEffect = (fault: object, effect: Effect & { response?: object }) =>
-    injectAndUndo((file) => cluster.start(file), { faults: [fault], probe, ...effect });
+
+  async function expectEffect(fault: object, effect: Effect & { response?: object }): Promise<void> {
+    // None of these faults logs in. With ssh, each run would first wait for the vault, which lets nobody in.
+    const lab = parse(textAt(await labEnvironmentFile(cluster.lab))) as object;
+    const env = put(cluster.runs.drills(), "env.yaml", stringify({ ...lab, reach: undefined, walls: undefined }));
+    const start = (file: string) => startFiredrill(["run", file, "--env", env, "--out", cluster.runs.path, "--yes"]);
+    await injectAndUndo(start, { faults: [fault], probe, ...effect });
+  }
 
   /** The status is 0 if there was no answer. */
   async function request(...args: string[]): Promise<{ status: number; seconds: number }> {

@@ -53,6 +53,7 @@ describe("the shards of tests", () => {
       "test/e2e/command-fault.test.ts": 1, // CI runs it in `faults`
       "test/e2e/hold.test.ts": 1, // a hold that is set with kubectl
       "test/e2e/store.test.ts": 4, // advice, more commands while the store hangs, and 20 runs at once
+      "test/e2e/unhealthy.test.ts": 1, // a margin, which test/contracts/campaigns.test.ts has as well
       "test/in-lab/watchdog.test.ts": 1, // a run that needs no watchdog
       "test/simulation/team.test.ts": 1, // the simulation is repeatable
     });
