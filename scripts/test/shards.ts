@@ -113,9 +113,21 @@ const tables = inFolder(
   "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
 );
 
+/** Unit tests that go through the whole catalogue, many generated cases, or long runs in simulated time. */
+const slowUnit = [
+  ...testFiles("cli/described-lab", "contracts/listing-order", "reports/formats"),
+  ...inFolder(
+    "runner",
+    `planning/{fits,printed-policy,guard-properties} campaigns/{schedule/scheduler,margin/search} history/differences
+    execution/taken-by-others faults/aws/fis-power-interruption forecast/{terraform/plan,smallest}
+    consistency/linearizability`,
+  ),
+];
+
 /** Too slow for `quick`. `faults` runs them beside its tests in these folders, which leave a core idle. */
-const simulationsBeside: Readonly<Record<string, string[]>> = {
+const inMemoryBeside: Readonly<Record<string, string[]>> = {
   "test/e2e": inFolder("simulation", "catalogue released-catalogue"),
+  "test/hosts": slowUnit,
   "test/moto": inFolder("simulation", "karpenter late-effects simulation"),
 };
 /** Too slow for `quick`; CI runs them in `safety`. The longest start first, so that none runs alone at the end. */
@@ -127,11 +139,12 @@ const slowEndToEnd = inFolder(
 const matrix = inFolder("simulation", "matrix");
 const slowSimulations = inFolder("simulation", "groups fault-duration brokers imported");
 
-const quickSimulations = restOf("simulation", matrix, slowSimulations, ...Object.values(simulationsBeside));
+const quickUnit = unit.filter((file) => !slowUnit.includes(file));
+const quickSimulations = restOf("simulation", matrix, slowSimulations, ...Object.values(inMemoryBeside));
 const quickEndToEnd = restOf("e2e", machines, workflows, servers, commands, clients, tables, slowEndToEnd);
 
 /** Of the files that no other shard runs whole. */
-const withNightlyTests = [...unit, ...quickEndToEnd, ...slowEndToEnd, ...restOf("simulation")].filter(
+const withNightlyTests = [...quickUnit, ...quickEndToEnd, ...slowEndToEnd, ...restOf("simulation")].filter(
   (file) => !sampledTables.includes(file) && readFileSync(join(root, file), "utf8").includes(" @nightly"),
 );
 
@@ -220,9 +233,7 @@ function faultShard(): ShardTests {
         files: [...new Set(its.map(({ file }) => file))].sort(),
         only: its.map(({ title }) => title),
       },
-      ...(folder in simulationsBeside
-        ? [{ title: "In simulated time", files: simulationsBeside[folder]!, lowPriority: true }]
-        : []),
+      ...(folder in inMemoryBeside ? [{ title: "In memory", files: inMemoryBeside[folder]!, lowPriority: true }] : []),
     ]),
     untested: rows.flatMap(([kind, row]) => ("untested" in row ? [`the fault ${kind}: ${row.untested}`] : [])),
   };
@@ -232,14 +243,15 @@ function faultShard(): ShardTests {
 export const shards: Readonly<Record<string, Shard>> = {
   ...needing(programsFor.quick, {
     quick: {
-      description: "checks, unit tests, and most simulated and end-to-end tests (the default)",
+      description: "checks, and most unit, simulated and end-to-end tests (the default)",
       sampled: true,
       built: true,
       stages: [
         [
-          { title: "Unit and contract tests", files: unit, jobs: 4 },
+          { title: "Unit and contract tests", files: quickUnit, jobs: 4 },
           { title: "Types", script: ["typecheck"] },
           { title: "Format, lint and imports", script: ["lint"] },
+          { title: "Drills in simulated time", files: quickSimulations },
         ],
         [
           {
@@ -247,7 +259,6 @@ export const shards: Readonly<Record<string, Shard>> = {
             files: quickEndToEnd,
             jobs: 3,
           },
-          { title: "Drills in simulated time", files: quickSimulations, lowPriority: true },
           { title: "10 random drills", script: ["simulate", "10"] },
         ],
       ],
@@ -413,7 +424,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
 };
 
-/** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out `unit`, a part of `quick`. */
+/** The shards with this name, or whose names begin with it and a hyphen. `all` leaves out `unit`, which others cover. */
 export function shardsNamed(name: string): string[] {
   const names = Object.keys(shards);
   if (name === "all") return names.filter((one) => one !== "unit");
