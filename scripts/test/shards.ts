@@ -134,7 +134,8 @@ const inMemoryBeside: Readonly<Record<string, string[]>> = {
 const slowEndToEnd = inFolder(
   "e2e",
   `lock-servers report-html unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
-  shared-machine recover-guards lost-runner record schedule-processes events lock-released least-rights during-signals`,
+  shared-machine recover-guards lost-runner record schedule-processes events lock-released least-rights during-signals
+  command-children`,
 );
 const matrix = inFolder("simulation", "matrix");
 const slowSimulations = inFolder("simulation", "groups fault-duration brokers imported");

@@ -44,7 +44,7 @@ interface ExecuteOptions {
   readonly signal?: AbortSignal | undefined;
   readonly mark?: CommandMark | undefined;
   /** Also ends what it leaves in the background when it exits by itself. */
-  readonly killsLeftovers?: true;
+  readonly killsLeftovers?: "always" | "on-failure" | undefined;
   listen(stdout: Readable, stderr: Readable): void;
 }
 
@@ -62,7 +62,7 @@ export interface CommandsClient {
    * Runs it to completion. It never outlives this process or `signal`: it and its children are then asked to exit, and
    * killed a few seconds later.
    *
-   * @param mark written to disk before it starts
+   * @param mark written to disk before it starts. Its children then include those in other process groups of its session
    * @returns its exit code, and the end of its output
    * @throws ExpectedError when it can't be started, or took too long; the signal's reason
    */
@@ -71,6 +71,8 @@ export interface CommandsClient {
     options?: {
       readonly signal?: AbortSignal;
       readonly mark?: CommandMark;
+      /** Also kills its children if it exits by itself, but not with 0. */
+      readonly killsLeftovers?: "on-failure" | undefined;
       heard?(line: string): void;
       /** Takes its standard output unchanged, which is then left out of `said`. */
       readonly stdout?: (text: string) => void;
@@ -96,18 +98,30 @@ export interface CommandsClient {
 /**
  * Starts the command on request, and kills it and its children when its input closes, so that neither firedrill's exit
  * nor a deadline leaves something running that keeps breaking things during the undo.
+ *
+ * `timeout` and shells with job control move children into other process groups, which only `/proc` shows. The request
+ * says whether to end those too, and when to kill leftovers. To keep the exit code, it leaves its own group to the caller.
  */
 const guard = `exec 3<&0 < /dev/null
 ending=
-read -r begin <&3 || exit 125
+read -r kill_scope kills_leftovers <&3 || exit 125
+other_groups() {
+  [ "$kill_scope" = session ] || return
+  for stat in /proc/[0-9]*/stat; do
+    read -r line < "$stat" || continue
+    set -- \${line##*) }
+    if [ "$4" = $$ ] && [ "$3" != $$ ]; then echo "-$3"; fi
+  done
+} 2> /dev/null
 trap ending=yes TERM
 "$@" 3<&- &
 command=$!
-{ read -r end <&3; trap '' TERM; kill -TERM 0; sleep 3; kill -KILL 0; } > /dev/null 2>&1 &
+{ read -r end <&3; trap '' TERM; kill -TERM 0 $(other_groups); sleep 3; kill -KILL $(other_groups) 0; } > /dev/null 2>&1 &
 watcher=$!
 wait "$command"; code=$?
 while kill -0 "$command" 2> /dev/null; do wait "$command"; code=$?; done
-[ -z "$ending" ] || kill -KILL 0
+[ -z "$ending" ] || kill -KILL $(other_groups) 0 2> /dev/null
+[ "$code" = 0 ] || [ -z "$kills_leftovers" ] || kill -KILL $(other_groups) 2> /dev/null
 kill -KILL "$watcher"
 exit "$code"`;
 
@@ -185,15 +199,17 @@ export function connectCommands({
         const started = seesProcesses() ? startTimeOf(pid) : undefined;
         await writeFile(fileOf(mark.key), JSON.stringify({ ...mark, pid, started }), { ...privateFile, flush: true });
       }
-      if (child.stdin.writable) child.stdin.write("begin\n");
+      const scope = mark && seesProcesses() ? "session" : "group";
+      if (child.stdin.writable) child.stdin.write(`${scope} ${killsLeftovers ?? ""}\n`);
       const [code, killedBy] = await exited;
       const exit = stoppedBy ?? code ?? killedBy;
-      if (killsLeftovers) killGroup(pid);
+      const kills = killsLeftovers === "always" || (killsLeftovers === "on-failure" && exit !== 0);
+      if (kills) killGroup(pid);
       // Processes it leaves running may keep its outputs open forever.
-      const stopWaiting = clock.schedule(clock.now() + (killsLeftovers ? drainMs : lookAgainMs), drained.resolve);
+      const stopWaiting = clock.schedule(clock.now() + (kills ? drainMs : lookAgainMs), drained.resolve);
       await drained.promise;
       stopWaiting();
-      if (killsLeftovers) for (const stream of child.stdio) stream?.destroy();
+      if (kills) for (const stream of child.stdio) stream?.destroy();
       return exit;
     } catch (error) {
       cancel();
@@ -218,7 +234,7 @@ export function connectCommands({
       return (await isRunnable(where)) ? undefined : `there is no folder ${where}`;
     },
 
-    async run(command, { signal, mark, stdout, heard } = {}) {
+    async run(command, { signal, mark, killsLeftovers, stdout, heard } = {}) {
       const text = command.words.map(quoted).join(" ");
       const lines: string[] = [];
       const hide = maskOf(command);
@@ -233,7 +249,7 @@ export function connectCommands({
         if (stdout) out.setEncoding("utf8").on("data", stdout);
         for (const input of stdout ? [errors] : [out, errors]) createInterface({ input }).on("line", onLine);
       };
-      const exit = await asChange(() => execute(command, { signal, mark, listen }));
+      const exit = await asChange(() => execute(command, { signal, mark, killsLeftovers, listen }));
       signal?.throwIfAborted();
       const said = lastLines(lines.join("\n"));
       if (exit === "timeout")
@@ -248,7 +264,7 @@ export function connectCommands({
       const [out, errors] = [new OutputTail(), new OutputTail()];
       const exit = await execute(command, {
         signal,
-        killsLeftovers: true,
+        killsLeftovers: "always",
         listen(stdout, stderr) {
           out.follow(stdout);
           errors.follow(stderr);

@@ -95,7 +95,9 @@ export default faultKind(
     inject(_settings, context) {
       const { fault, lastsMs, state, run } = context;
       const mark = { key: changeKey(run.id, fault), tags: ownershipTagsFor(fault, lastsMs, state, context) };
-      return runCommand(state.command, commandOf(context), state.targets, mark, context);
+      const command = commandOf(context);
+      // Its children could break the target after the undo. Without an undo, one may be the server that it has restarted.
+      return runCommand(state.command, command, state.targets, mark, context, command.undo && "on-failure");
     },
 
     isActive: async (_settings, context) =>

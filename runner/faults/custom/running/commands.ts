@@ -78,12 +78,14 @@ export async function runCommand(
   given: Given,
   mark: { readonly key: string; readonly tags: Readonly<Record<string, string>> },
   { world, note, signal, stopping }: Pick<FaultContext, "world" | "note" | "signal" | "stopping">,
+  killsLeftovers?: "on-failure",
 ): Promise<void> {
   const client = await world.commands();
   let lines = 0;
   const { exitCode, said } = await client.run(asOwn(command, command.run, given), {
     signal: stopping ? AbortSignal.any([signal, stopping]) : signal,
     mark,
+    killsLeftovers,
     heard: (line) => void ((lines += 1) <= maxLines && note(`${name}: ${line}`)),
   });
   if (exitCode !== 0) throw new Error(`${name} exited with code ${exitCode}${said && `: ${said}`}`);
