@@ -128,9 +128,10 @@ function named({ things, ...found }: Swept["undone"][number]): object {
 }
 
 function tellOfRest(
-  { forHuman, elsewhere, notDue = [] }: Omit<SweepResult, "undone">,
+  { forHuman, elsewhere, notDue = [], skipped = [] }: Omit<SweepResult, "undone">,
   say: (text: string, line: object) => void,
 ): void {
+  for (const one of skipped) warn(statusWords.notSearched(one));
   for (const one of elsewhere)
     say(sweepWords.leftAlone(one), {
       type: "elsewhere",

@@ -53,7 +53,7 @@ export type SweepNote =
   | { readonly code: "no-lock"; readonly where: string; readonly why: string }
   | { readonly code: "recorded"; readonly text: string };
 
-export interface Swept {
+export interface Swept extends Pick<Look, "skipped"> {
   readonly undone: readonly FoundFault[];
   readonly forHuman: readonly Stuck[];
   /** Faults that were left alone because they are not overdue; only in a sweep of expired faults. */
@@ -171,6 +171,7 @@ export async function sweep({
         undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])),
         forHuman,
         elsewhere: sorted.elsewhere,
+        ...(look.skipped && { skipped: look.skipped }),
         ...(expiredOnly && { notDue: sorted.notDue }),
       };
     }
@@ -188,7 +189,7 @@ export async function previewSweep(
   await requireAccount(world);
   const look = await findTaggedResources(world, () => checkCluster(world));
   const { strange, ...rest } = await sortOut(look.seen, scope);
-  return { ...rest, forHuman: [...strange, ...notSearched(look)] };
+  return { ...rest, forHuman: [...strange, ...notSearched(look)], ...(look.skipped && { skipped: look.skipped }) };
 }
 
 function notSearched({ unseen }: Look): Stuck[] {

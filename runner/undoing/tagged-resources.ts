@@ -1,5 +1,14 @@
 import { quoted } from "../../scenarios/shell.ts";
-import { exitCodes, ExpectedError, messageOf, realClock } from "../core/index.ts";
+import {
+  count,
+  exitCodes,
+  ExpectedError,
+  listed,
+  messageOf,
+  realClock,
+  shortName,
+  type Instance,
+} from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { openMarkers, type TaggedResource, type Permissions } from "../kinds/index.ts";
 import {
@@ -25,6 +34,7 @@ import { activeExperiments, experimentType } from "./experiments.ts";
 import { listReadable, type Search } from "./list-readable.ts";
 import { lookThroughAddOn, lookThroughRoutes } from "./optional-kinds.ts";
 import { denial, denialOfMachine } from "./denied.ts";
+import { rolelessInstances, type RolelessInstances } from "./roleless-instances.ts";
 import {
   activeShifts,
   alarmKey,
@@ -71,6 +81,8 @@ export interface Look {
   readonly unseen: readonly Unseen[];
   /** The Kubernetes namespaces that these credentials may search; omitted if they may search all. */
   readonly only?: readonly string[];
+  /** What a drill may have hit, but is left out on purpose; omitted if nothing. */
+  readonly skipped?: readonly Pick<Unseen, "what" | "why">[];
 }
 
 /** What may carry ownership tags in Kubernetes: everything that faults change, and what they could change one day. */
@@ -132,10 +144,12 @@ function asOnAws(look: Look): Look {
 
 function together(looks: readonly Look[]): Look {
   const only = new Set(looks.flatMap((look) => look.only ?? []));
+  const skipped = looks.flatMap((look) => look.skipped ?? []);
   return {
     seen: looks.flatMap(({ seen }) => seen),
     unseen: looks.flatMap(({ unseen }) => unseen),
     ...(only.size > 0 ? { only: [...only].sort() } : {}),
+    ...(skipped.length > 0 && { skipped }),
   };
 }
 
@@ -239,7 +253,14 @@ const machine = "machine";
 /** Changes that machines revert by themselves when their time is up. Machines that are denied aren't contacted. */
 async function seenOnMachines(world: World, max: number): Promise<Look> {
   const client = await world.machines();
-  const allowed = (await reachedMachines(world)).filter((one) => !denialOfMachine(world.environment, one));
+  const reached = (await reachedMachines(world)).filter((one) => !denialOfMachine(world.environment, one));
+  let roleless: RolelessInstances = {};
+  const listing = await part("instances without a role", async () => {
+    roleless = await rolelessInstances(world);
+    return [];
+  });
+  const { optedIn = [], strangers = [] } = roleless;
+  const allowed = [...reached, ...optedIn];
   const looks = allowed.slice(0, max).map((one) =>
     part(`${machine} ${one.name}`, async () =>
       (await client.marks(one)).flatMap(({ key, tags }) =>
@@ -252,7 +273,15 @@ async function seenOnMachines(world: World, max: number): Promise<Look> {
   );
   const why = `only the first ${max} are; firedrill status searches all`;
   const unseen = allowed.slice(max).map(({ name }) => ({ what: `${machine} ${name}`, why, passing: false }));
-  return together([...(await Promise.all(looks)), { seen: [], unseen }]);
+  return together([...(await Promise.all(looks)), listing, { seen: [], unseen, skipped: asSkipped(strangers) }]);
+}
+
+function asSkipped(strangers: readonly Instance[]): NonNullable<Look["skipped"]> {
+  if (strangers.length === 0) return [];
+  const names = strangers.map(({ name }) => shortName(name));
+  const why =
+    "a sweep only logs in to those that have a role or have opted in; if a drill hit one, give it a role or the tag chaos: allowed, and sweep again";
+  return [{ what: `${count(names.length, "instance")} without a role (${listed(names, 10)})`, why }];
 }
 
 const command = "command";
