@@ -1,7 +1,7 @@
 // The files in a workspace that an undo needs: the environment file, its commands' scripts, and how to log in.
-import { constants, existsSync, statSync } from "node:fs";
+import { constants, existsSync, readdirSync, statSync } from "node:fs";
 import { copyFile, mkdir, readdir } from "node:fs/promises";
-import { dirname, join, resolve, sep } from "node:path";
+import { dirname, isAbsolute, join, resolve, sep } from "node:path";
 import { privateFolder } from "../core/index.ts";
 import { eachValue, isScriptName, settingsIn, type CommandSettings, type Environment } from "../environment/index.ts";
 
@@ -51,18 +51,36 @@ function isSmallFile(path: string): boolean {
   return found !== undefined && found.isFile() && found.size <= maxFileBytes;
 }
 
+/** Whether the originals of all copies are gone. A fault may remove one of them, but not the environment file too. */
+function isWiped(copy: string): boolean {
+  const root = pathInCopy(copy, sep);
+  return readdirSync(root, { recursive: true, encoding: "utf8" }).every(
+    (path) => statSync(join(root, path)).isDirectory() || !existsSync(join(sep, path)),
+  );
+}
+
 /** The environment with the copy of each file that is gone. What still exists is used, as somebody may have fixed it. */
 export function withCopiedFiles(environment: Environment, copy: string): Environment {
   const orCopy = (path: string): string =>
     existsSync(path) || !existsSync(pathInCopy(copy, path)) ? path : pathInCopy(copy, path);
   const relocated = (command: CommandSettings): CommandSettings => {
     const { folder = ".", undo, inForce } = command;
+    const isOnlyInCopy = (word: string): boolean => orCopy(resolve(folder, word)) !== resolve(folder, word);
     // Any other argument may be the very file that the fault has removed.
-    const moved = (word: string, index: number): string => {
-      const path = resolve(folder, word);
-      return (index === 0 ? word.includes("/") : isScriptName(word)) && orCopy(path) !== path ? orCopy(path) : word;
+    const moved = (word: string, index: number): string =>
+      (index === 0 ? word.includes("/") : isScriptName(word)) && isOnlyInCopy(word)
+        ? orCopy(resolve(folder, word))
+        : word;
+    const words = { undo: undo?.map(moved), inForce: inForce?.map(moved) };
+    // CI may empty a workspace and keep its folder. Only a lack of data is a reason to leave that: what the undo has to
+    // remove may still be there.
+    const lacksData =
+      words.undo && [...words.undo, ...(words.inForce ?? [])].some((word) => !isAbsolute(word) && isOnlyInCopy(word));
+    const next = {
+      ...command,
+      ...words,
+      folder: lacksData && isWiped(copy) ? pathInCopy(copy, folder) : orCopy(folder),
     };
-    const next = { ...command, folder: orCopy(folder), undo: undo?.map(moved), inForce: inForce?.map(moved) };
     // The hashes of a command's scripts belong to the object.
     return JSON.stringify(next) === JSON.stringify(command) ? command : next;
   };

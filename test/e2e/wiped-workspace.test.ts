@@ -84,6 +84,19 @@ describe("a run whose checkout is deleted", function () {
       );
     });
 
+  it("is undone with the copy of a data file if the checkout's folder is only emptied", async () => {
+    const given = (action: string) => ["sh", "-c", `xargs ${action} < "$1"`, "sh", "data/files.txt"];
+    checkOut({
+      commands: { down: { run: given("touch"), undo: given("rm -f"), inForce: ["test", "-e", at("down")] } },
+    });
+    put(at("checkout"), "data/files.txt", at("down"));
+    put(at("checkout"), ".git/HEAD", "");
+    await kill(await start("--no-watchdog", "--undo-timeout", "5s"));
+    for (const name of globSync(at("checkout/*"))) rmSync(name, { recursive: true });
+    await service.expect(0, "recover", "--out", "checkout/runs");
+    assert.deepEqual([service.isDown(), readdirSync(at("checkout"))], [false, [".git"]]);
+  });
+
   it("is undone by its watchdog if the state folder goes too, and the cleanup step fails until then", async () => {
     checkOut();
     put(service.folder, "stuck", "");

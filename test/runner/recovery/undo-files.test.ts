@@ -46,6 +46,22 @@ describe("the copies of the files that an undo needs", () => {
     assert.deepEqual([kubernetes!.kubeconfig, commands!["cut"]!.folder], [copyOf("kubeconfig"), copyOf("")]);
   });
 
+  it("stand in for a checkout that is emptied, but not while one of the originals is left", () => {
+    const folder = (): string | undefined => withCopiedFiles(environment, copy).commands!["cut"]!.folder;
+    for (const name of ["env.json", "flag", "mend.sh", "kubeconfig"]) rmSync(join(checkout, name));
+    assert.equal(folder(), checkout);
+    rmSync(join(checkout, "lib.sh"));
+    assert.equal(folder(), copyOf(""));
+  });
+
+  it("leave an undo that names no data file in its emptied folder, where what it removes may be left", async () => {
+    const keys = { name: "staging", commands: { cut: { run: ["touch", ".down"], undo: ["sh", "mend.sh", ".down"] } } };
+    const file = put(checkout, "env.json", JSON.stringify(keys));
+    const withoutData = await readEnvironment(file, { variables: {}, mask: createMask() });
+    for (const name of globSync(join(checkout, "*"))) rmSync(name);
+    assert.equal(withCopiedFiles(withoutData, copy).commands!["cut"]!.folder, checkout);
+  });
+
   it("don't count as a changed undo command, unlike other arguments", () => {
     assert.ok(isSameCommand("/a/mend.sh m1", "'/my builds/mend.sh' m1"));
     assert.ok(isSameCommand("sh bin/mend.sh", "sh /copy/bin/mend.sh"));
