@@ -115,6 +115,7 @@ export {
   type MeshKind,
   type PodMesh,
 } from "./inventory.ts";
+export { machineOfNode, nodeOfMachine, runsNode, type NodeIdentity } from "./node-machines.ts";
 export { createMask, hidden, masked, maskForProgram, quoteFor, whyNotMaskable, type Mask, type Quote } from "./mask.ts";
 export {
   appendHere,

@@ -73,6 +73,7 @@ export const targetSchema = z
       "The id of an instance, the name of a machine that the environment lists, a uid in Kubernetes or an etcd member's id; for a process, its machine's id and what identifies it there",
     ),
     machine: text.optional().describe("The id of a process's machine"),
+    address: text.optional().describe("The address of an instance, or of a process's machine"),
     addsVoter: flag.describe("This etcd member stays up, and its cluster gets one more voter"),
     unit: text.optional().describe("The systemd unit, if all of its processes are hit"),
     processes: number.optional().describe("How many processes are hit, if there are several"),

@@ -12,7 +12,7 @@ import {
   type WatchedSlice,
 } from "../core/index.ts";
 import type { Detail, Milestone, RunNote } from "../journal/index.ts";
-import { labelSelectorOf, workloadKey } from "../kinds/index.ts";
+import { isNodeOf, labelSelectorOf, workloadKey } from "../kinds/index.ts";
 
 export interface FollowInput extends ClusterHistoryInput {
   readonly cluster: ClusterWatch;
@@ -226,8 +226,7 @@ class ClusterHistory {
   hitNodes(nodes: Iterable<WatchedNode>, seenMs: number): void {
     for (const node of nodes) {
       const isHit = this.#hits.some(
-        ({ kind, id, node: name }) =>
-          kind !== "pod" && (id === node.uid || id === node.instanceId || name === node.name),
+        (target) => isNodeOf(target, node) || (target.kind !== "pod" && target.node === node.name),
       );
       if (!isHit || this.#nodes.has(node.uid)) continue;
       this.#nodes.add(node.uid);

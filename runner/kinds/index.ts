@@ -35,6 +35,7 @@ export { leftByPlugin, targetsForPlugin } from "./plugins/faults/undo.ts";
 export {
   clusterOf,
   isNodeOf,
+  isOnMachineOf,
   isOwnPod,
   labelSelectorOf,
   matchNodes,

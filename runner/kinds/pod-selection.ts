@@ -5,14 +5,15 @@ import {
   isOwnedBy,
   matchesPatterns,
   NothingSelected,
+  runsNode,
   type Cluster,
   type Inventory,
   type Labels,
   type Node,
+  type NodeIdentity,
   type Pod,
   type TagPatterns,
   type Target,
-  type WatchedNode,
   type Workload,
 } from "../core/index.ts";
 import { isActivePod } from "../kubernetes-model/index.ts";
@@ -236,12 +237,18 @@ export function isOwnPod({ labels = {} }: { readonly labels?: Labels | undefined
 }
 
 /** Whether a fault on the target hits this node, for example because the target is its machine. */
-export function isNodeOf(
-  { kind, id, node }: Target,
-  { uid, instanceId, name }: Pick<WatchedNode, "uid" | "instanceId" | "name">,
+export function isNodeOf(target: Target, node: NodeIdentity): boolean {
+  if (target.kind === "node") return node.uid === target.id;
+  return target.kind === "instance" && (node.name === target.node || isOnMachineOf(target, node));
+}
+
+/** Whether the target is this node's machine, or a process on it. */
+export function isOnMachineOf(
+  { kind, id, name, host = name, machine = id, address }: Target,
+  node: NodeIdentity,
 ): boolean {
-  if (kind !== "node" && kind !== "instance") return false;
-  return uid === id || instanceId === id || (kind === "instance" && (name === node || name === id));
+  if (kind === "process") return runsNode({ id: machine, name: machine, address }, node);
+  return kind === "instance" && runsNode({ id, name: host, address }, node);
 }
 
 type AnyPod = Pick<Pod, "namespace" | "workload" | "uid" | "node">;
@@ -265,7 +272,7 @@ export function workloadKey({
  */
 export function podsAtRisk(
   targets: readonly Target[],
-  nodes: readonly Pick<WatchedNode, "uid" | "instanceId" | "name">[],
+  nodes: readonly NodeIdentity[],
   pods: Iterable<AnyPod>,
 ): (pod: AnyPod) => boolean {
   const lost = new Set(

@@ -202,6 +202,7 @@ export function targetOf(instance: Instance, inventory: Inventory, member = memb
     name: shortName(instance.name),
     ...(instance.name.includes(".") ? { host: instance.name } : {}),
     id: instance.id,
+    ...(instance.address !== undefined && { address: instance.address }),
     zone: instance.zone,
     roles: instance.roles,
     group: instance.group,

@@ -1,7 +1,9 @@
 import {
+  machineOfNode,
   nameInRef,
   ownerLabelsOf,
   ownerRefsOf,
+  runsNode,
   shortName,
   unknownOwner,
   type Cluster,
@@ -13,8 +15,9 @@ import {
   type Target,
   type Workload,
 } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
 import { isNodeOf, isOwnPod, machinesIn, targetOf } from "../kinds/index.ts";
-import { membersByPod } from "../platform/index.ts";
+import { allMachines, listedMachines, membersByPod } from "../platform/index.ts";
 import { indexPods } from "../targets/index.ts";
 
 /** A resource that a fault touches: a target, or something that goes down with one. */
@@ -42,12 +45,14 @@ interface AffectedResources {
   readonly opaque: readonly string[];
 }
 
-/** @param onAws whether the cluster's nodes are machines of this AWS account */
 export function affectedBy(
   { targets, bystanders = [], loadedPods = [], groups = [], resources = [] }: PlannedFault,
-  inventory: Inventory,
-  onAws: boolean,
+  seen: Inventory,
+  environment: Environment,
 ): AffectedResources {
+  // Without `reach`, an inventory lacks the machines that the environment lists, but `deny` may still name them.
+  const inventory =
+    seen.machines || !environment.machines ? seen : { ...seen, machines: allMachines({ environment }, seen.instances) };
   const all = new Map([...targets, ...bystanders, ...loadedPods].map((target) => [target.id, target]));
   const { kubernetes } = inventory;
   const things = [...all.values()].flatMap((target): readonly AffectedResource[] => {
@@ -73,7 +78,7 @@ export function affectedBy(
       case "member":
         return [memberThing(target, inventory)];
       case "node":
-        return nodeThings(target, inventory, onAws);
+        return nodeThings(target, inventory, environment);
       case "pod":
         return [podThing(target, kubernetes && indexPods(kubernetes).byUid.get(target.id), kubernetes)];
       case "load-balancer":
@@ -137,7 +142,10 @@ function hostThings(target: Target, inventory: Inventory): AffectedResource[] {
 }
 
 function hostOf(target: Target, inventory: Inventory): Target | undefined {
-  if (target.kind === "process") return { ...target, kind: "instance", id: target.machine ?? target.id };
+  if (target.kind === "process") {
+    const { machine = target.id } = target;
+    return { ...target, kind: "instance", id: machine, name: machine };
+  }
   const isOnMachine = target.kind === "node" || (target.kind === "member" && !podOfMember(target, inventory));
   const machine = isOnMachine ? machineOf(target, inventory) : undefined;
   return machine && targetOf(machine, inventory);
@@ -148,9 +156,14 @@ function machineOf(
   { kind, id }: Target,
   { kubernetes, etcd, instances, machines = [] }: Inventory,
 ): Instance | undefined {
-  const guest =
-    kind === "node" ? kubernetes?.nodes.find(({ uid }) => uid === id) : etcd?.members.find((one) => one.id === id);
-  return [...machines, ...instances].find((one) => one.id === guest?.instanceId);
+  const all = [...machines, ...instances];
+  if (kind === "node")
+    return machineOfNode(
+      kubernetes?.nodes.find(({ uid }) => uid === id),
+      all,
+    );
+  const member = etcd?.members.find((one) => one.id === id);
+  return all.find((one) => one.id === member?.instanceId);
 }
 
 function podOfMember({ id }: Target, inventory: Inventory): Pod | undefined {
@@ -219,22 +232,25 @@ function memberThing(target: Target, inventory: Inventory): AffectedResource {
 }
 
 /** A node and its machine. The pods that a fault removes from a node are separate targets. */
-function nodeThings(target: Target, { instances, kubernetes }: Inventory, onAws: boolean): AffectedResource[] {
+function nodeThings(
+  target: Target,
+  { instances, kubernetes }: Inventory,
+  environment: Environment,
+): AffectedResource[] {
   const node = kubernetes?.nodes.find(({ uid }) => uid === target.id);
-  const instance = instances.find(({ id }) => id === node?.instanceId);
+  const machineThing = (says: string, machine: Instance | undefined): AffectedResource => ({
+    kind: "instance",
+    says,
+    names: machine ? [machine.id, machine.name, shortName(machine.name)] : [],
+    marks: machine?.tags,
+    because: "node",
+  });
+  const listed = listedMachines(environment).filter((machine) => node && runsNode(machine, node));
   return [
     { kind: "node", says: `node ${target.name}`, names: [target.name, target.id], marks: node?.labels },
-    ...(!onAws
-      ? []
-      : [
-          {
-            kind: "instance" as const,
-            says: `the machine of node ${target.name}`,
-            names: instance ? [instance.id, instance.name, shortName(instance.name)] : [],
-            marks: instance?.tags,
-            because: "node" as const,
-          },
-        ]),
+    // On AWS every node has an instance, so one that wasn't found is unknown.
+    ...(environment.aws ? [machineThing(`the machine of node ${target.name}`, machineOfNode(node, instances))] : []),
+    ...listed.map((machine) => machineThing(`machine ${machine.name} of node ${target.name}`, machine)),
   ];
 }
 

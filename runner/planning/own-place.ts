@@ -46,7 +46,7 @@ export function hitsItself(
     ];
   if (!node && !machine && !kubernetes?.namespaced) return [];
   const zone = ownZone(place, inventory);
-  const { things } = affectedBy(fault, inventory, environment.aws !== undefined);
+  const { things } = affectedBy(fault, inventory, environment);
   const isOwnNode = things.some(
     ({ kind, names, because }) =>
       (kind === "node" && because !== "process" && node !== undefined && names.includes(node.name)) ||

@@ -181,7 +181,7 @@ const toBeGiven = { chaos: "allowed" };
 function proposeOptIn({ environment, inventory, drawn }: BoundsInput, stillRuns: (optIn: OptIn) => boolean): string {
   const faults = drawn.flatMap(({ plan }) => plan.faults);
   const hit = faults.flatMap((fault) =>
-    affectedBy(fault, inventory, environment.aws !== undefined).things.filter(({ because }) => because === undefined),
+    affectedBy(fault, inventory, environment).things.filter(({ because }) => because === undefined),
   );
   const hitsManaged = faults.some(({ targets }) => targets.some(isManaged));
   const roles = new Set(faults.flatMap(({ targets }) => targets.flatMap((target) => target.roles)));

@@ -1,6 +1,14 @@
 /** What else lives in the zones that a drill aims at. A real outage would take it too. */
 import type { FaultSpec } from "../../scenarios/schema.ts";
-import { byName, shortName, type Inventory, type Plan, type SparedInZone } from "../core/index.ts";
+import {
+  byName,
+  machineOfNode,
+  shortName,
+  type Inventory,
+  type Node,
+  type Plan,
+  type SparedInZone,
+} from "../core/index.ts";
 import { runningInstances } from "../kinds/index.ts";
 import { allMachines } from "../platform/index.ts";
 import { machineOf } from "./blast-radius.ts";
@@ -49,12 +57,13 @@ function zonesAimedAt(spec: FaultSpec, { faults, zones, blastRadius }: Plan, { k
 
 function sparedMachines(inventory: Inventory, { ids }: Hit): Resident[] {
   const nodes = inventory.kubernetes?.nodes ?? [];
-  const hitAsNodes = new Set(nodes.flatMap(({ uid, instanceId, name }) => (ids.has(uid) ? (instanceId ?? name) : [])));
+  const idOf = (node: Node): string => machineOfNode(node, inventory.instances)?.id ?? node.instanceId ?? node.name;
+  const hitAsNodes = new Set(nodes.filter(({ uid }) => ids.has(uid)).map(idOf));
   const known = new Set(inventory.instances.map(({ id }) => id));
   return [
     ...runningInstances(inventory).map(({ id, name, zone }) => ({ type: "machine", id, name: shortName(name), zone })),
     ...nodes
-      .map(({ name, instanceId: id = name, zone }) => ({ type: "node", id, name: shortName(name), zone }))
+      .map((node) => ({ type: "node", id: idOf(node), name: shortName(node.name), zone: node.zone }))
       .filter(({ id }) => !known.has(id)),
   ].filter(({ id }) => !ids.has(id) && !hitAsNodes.has(id));
 }

@@ -61,7 +61,7 @@ export function targetPolicyRefusals(
   const ofManaged = managedPolicyRefusals(fault.targets, environment, who);
   // Nobody knows what is behind a URL, so traffic.hosts is its opt-in.
   if ((!optIn && !deny) || (fault.surge && !fault.loadedPods)) return ofManaged;
-  const { things, opaque } = affectedBy(fault, inventory, environment.aws !== undefined);
+  const { things, opaque } = affectedBy(fault, inventory, environment);
   if (things.length === 0 && !fault.targets.some(isManaged))
     return [
       `fault ${fault.id} does not report what it would hit, but environment ${environment.name} restricts what may be hit; if it is a command, say what it hits with "hits" in the environment file`,
@@ -74,9 +74,7 @@ export function targetPolicyRefusals(
     if (thing.hasUnknownOwner) add(whyOwnerMatters(environment), thing);
     else for (const why of [whyDenied, whyOptInUnknown]) add(why(thing, environment), thing);
   }
-  if (asksForPods(environment))
-    for (const machine of opaque)
-      add("and the pods running there are unknown; try again when the Kubernetes API answers", { says: machine });
+  if (asksForPods(environment)) for (const machine of opaque) add(whyPodsUnknown(inventory), { says: machine });
   const unmarked = Map.groupBy(
     things.filter((thing) => lacksOptIn(thing, environment)),
     marksOf,
@@ -94,12 +92,18 @@ export function targetPolicyRefusals(
 
 /** The commands that opt a fault's targets in; empty if they already are, or no command can do it. */
 export function optInCommandsFor(fault: PlannedFault, environment: Environment, inventory: Inventory): string[] {
-  const { things } = affectedBy(fault, inventory, environment.aws !== undefined);
+  const { things } = affectedBy(fault, inventory, environment);
   return optInCommands(
     things.filter((thing) => lacksOptIn(thing, environment)),
     environment,
     inventory,
   );
+}
+
+function whyPodsUnknown({ kubernetes }: Inventory): string {
+  return kubernetes && !kubernetes.namespaced
+    ? "and the pods running there are unknown, as no node has that name or address; if it is a node, list it under machines with the node's name or InternalIP, and otherwise use an environment file without kubernetes"
+    : "and the pods running there are unknown; try again when the Kubernetes API answers";
 }
 
 function whyOwnerMatters({ optIn, deny, name }: TargetPolicy): string | undefined {

@@ -1,4 +1,5 @@
 import {
+  machineOfNode,
   matchesPatterns,
   rolesOf,
   type Cluster,
@@ -99,11 +100,10 @@ export async function reachedAmong(
   const { reach, roles } = world.environment;
   if (!reach?.kubernetes) return [...machines];
   const nodes = known ?? (await (await world.kubernetes()).nodes());
-  return nodes.map(
-    ({ name, instanceId, address, zone, labels, ready }) =>
-      machines.find(
-        (one) => one.id === instanceId || one.name === name || (address !== undefined && one.address === address),
-      ) ?? {
+  return nodes.map((node) => {
+    const { name, address, zone, labels, ready } = node;
+    return (
+      machineOfNode(node, machines) ?? {
         id: name,
         name,
         address,
@@ -113,8 +113,9 @@ export async function reachedAmong(
         state: ready ? "running" : "not ready",
         group: undefined,
         volumes: [],
-      },
-  );
+      }
+    );
+  });
 }
 
 /** The machines that only the environment file lists. */

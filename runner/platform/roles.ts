@@ -13,7 +13,7 @@ import {
   type Clock,
   type Labels,
   type Mask,
-  type WatchedNode,
+  type NodeIdentity,
 } from "../core/index.ts";
 import {
   candidateFields,
@@ -36,7 +36,7 @@ export interface Candidate {
   readonly namespace?: string;
   readonly node?: string | undefined;
   /** What links a pod's node to a machine, if the nodes were read. */
-  readonly nodeIdentity?: Pick<WatchedNode, "uid" | "instanceId" | "name"> | undefined;
+  readonly nodeIdentity?: NodeIdentity | undefined;
   readonly workload?: string | undefined;
   readonly labels?: Labels;
 }

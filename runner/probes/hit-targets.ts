@@ -1,6 +1,6 @@
 import type { Select } from "../../scenarios/select.ts";
-import { isDaemon, type Target } from "../core/index.ts";
-import { isNodeOf, matchesNode, matchInstances, matchPods, type PlannedHits } from "../kinds/index.ts";
+import { isDaemon, type NodeIdentity, type Target } from "../core/index.ts";
+import { isNodeOf, isOnMachineOf, matchesNode, matchInstances, matchPods, type PlannedHits } from "../kinds/index.ts";
 import { membersByPod } from "../platform/index.ts";
 
 // Implementations of `Probe.watchesTargets`. With `atLeast`, a probe can do without some of what it counts.
@@ -52,6 +52,6 @@ export function hitsEveryNodeProxy({ select = {} }: Spec, { hit, inventory }: Pl
 }
 
 /** The node itself, or a process on its machine, such as its kubelet. */
-function isOnNode(target: Target, node: Parameters<typeof isNodeOf>[1]): boolean {
-  return isNodeOf(target.machine === undefined ? target : { ...target, kind: "instance", id: target.machine }, node);
+function isOnNode(target: Target, node: NodeIdentity): boolean {
+  return isNodeOf(target, node) || isOnMachineOf(target, node);
 }

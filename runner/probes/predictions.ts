@@ -1,6 +1,6 @@
 import type { Select } from "../../scenarios/select.ts";
 import { count, type Target } from "../core/index.ts";
-import { leaderOf, matchPods, type PredictionInput, type Prediction } from "../kinds/index.ts";
+import { isNodeOf, leaderOf, matchPods, type Prediction, type PredictionInput } from "../kinds/index.ts";
 import { namesOf, wantedOfThoseThere, type AtLeast } from "./counts.ts";
 
 /**
@@ -81,7 +81,8 @@ export function podsPrediction(
         kind === "node" ? [name] : kind === "instance" && node !== undefined ? [node] : [],
       ),
     );
-    for (const { name, instanceId = "" } of inventory.kubernetes?.nodes ?? []) if (ids.has(instanceId)) nodes.add(name);
+    for (const node of inventory.kubernetes?.nodes ?? [])
+      if (targets.some((target) => isNodeOf(target, node))) nodes.add(node.name);
     return pods.filter(({ uid, node }) => !ids.has(uid) && !nodes.has(node ?? "")).length;
   };
   const wanted = wantedOfThoseThere(atLeast, pods.length);

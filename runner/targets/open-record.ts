@@ -10,7 +10,7 @@ import {
   type Target,
 } from "../core/index.ts";
 import type { NotReplaced, Requirement, TargetRecord } from "../journal/index.ts";
-import { isNodeOf, isOutOfService, isOwnPod } from "../kinds/index.ts";
+import { isNodeOf, isOnMachineOf, isOutOfService, isOwnPod } from "../kinds/index.ts";
 import { replacingProcesses, membersByPod, membersThere, unitsOf } from "../platform/index.ts";
 import { podOwnerOf } from "./check-record.ts";
 import { managedRequirements } from "./managed.ts";
@@ -158,10 +158,7 @@ function group(target: Target, { baseline, live }: OpenInput): Requirement[] {
 
 function nodeOf(target: Target, { baseline, live }: OpenInput): Node | undefined {
   return [baseline, live].flatMap(
-    ({ kubernetes }) =>
-      kubernetes?.nodes.find(
-        (one) => isNodeOf(target, one) || [one.name, one.instanceId].includes(target.machine ?? target.id),
-      ) ?? [],
+    ({ kubernetes }) => kubernetes?.nodes.find((one) => isNodeOf(target, one) || isOnMachineOf(target, one)) ?? [],
   )[0];
 }
 

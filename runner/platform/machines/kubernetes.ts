@@ -1,5 +1,13 @@
 import { randomBytes } from "node:crypto";
-import { advice, ExpectedError, matchesPatterns, messageOf, type Clock, type Node } from "../../core/index.ts";
+import {
+  advice,
+  ExpectedError,
+  matchesPatterns,
+  messageOf,
+  nodeOfMachine,
+  type Clock,
+  type Node,
+} from "../../core/index.ts";
 import { isTerminalPhase } from "../../kubernetes-model/index.ts";
 import {
   isGone,
@@ -56,12 +64,7 @@ export function reachByKubernetes(
 
   const nodeOf = async (machine: MachineRef): Promise<string> => {
     nodes ??= connect().then((client) => client.nodes());
-    const node = (await nodes).find(
-      ({ name, instanceId, address }) =>
-        [name, instanceId].includes(machine.id) ||
-        name === machine.name ||
-        (address !== undefined && address === machine.address),
-    );
+    const node = nodeOfMachine(machine, await nodes);
     if (!node)
       throw new MachineUnreachable(
         `${machine.name} is not a node of the cluster, and reach.kubernetes only works for nodes`,

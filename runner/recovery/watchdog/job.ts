@@ -9,11 +9,10 @@ import {
   type Clock,
   type Inventory,
   type Labels,
-  type Node,
   type Plan,
 } from "../../core/index.ts";
 import { inCluster, undoSettings, type Environment } from "../../environment/index.ts";
-import { staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
+import { isNodeOf, staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
 import {
   meshOptOut,
   requestFor,
@@ -278,12 +277,9 @@ export async function nodesHitBy(
     fault.targets.filter(({ kind }) => kind === "node" || kind === "instance"),
   );
   if (targets.length === 0) return [];
-  const hit = new Set(targets.flatMap(({ id, node }) => [id, ...(node === undefined ? [] : [node])]));
-  const isHit = ({ name, uid, instanceId }: Node): boolean =>
-    [name, uid, instanceId].some((one) => one !== undefined && hit.has(one));
   try {
     const nodes = inventory.kubernetes?.nodes ?? (await (await world.kubernetes()).nodes());
-    return nodes.filter(isHit).map(({ name }) => name);
+    return nodes.filter((node) => targets.some((target) => isNodeOf(target, node))).map(({ name }) => name);
   } catch (error) {
     tell({ code: "watchdog-anywhere", why: messageOf(error) });
     return [];

@@ -345,7 +345,7 @@ describe("an environment's target policy", () => {
       "machines while a node does not tell its own",
       machines(1),
       withoutMachines,
-      /would hit peer-1, and the pods running there are unknown/,
+      /would hit peer-1, and the pods running there are unknown, as no node has that name or address/,
     ],
     [
       "pods while Kubernetes was not looked at",

@@ -133,6 +133,21 @@ describe("the nodes that a watchdog avoids", () => {
     });
   }
 
+  it("include one that names no instance, by its address", async () => {
+    const one = tested("instance-stop");
+    const seen = one.aws.inventory();
+    const nodes = seen.kubernetes.nodes.map((node) => ({
+      ...node,
+      instanceId: undefined,
+      address: seen.instances.find(({ id }) => id === node.instanceId)!.address!,
+    }));
+    const plan = { faults: [{ ...(await one.plan(selecting("peer-2"))), id: "f", kind: "k", when: "0s" }] };
+    const inventory = { ...seen, kubernetes: { ...seen.kubernetes, nodes } };
+    assert.deepEqual(await nodesHitBy({ plan, inventory }, one.aws.world(), ({ code }) => assert.fail(code)), [
+      "node-2",
+    ]);
+  });
+
   it("are reported as unknown if the API doesn't say", async () => {
     const one = tested("instance-terminate");
     const { kubernetes: _unread, ...inventory } = one.aws.inventory();

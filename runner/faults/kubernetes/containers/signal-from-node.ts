@@ -1,4 +1,4 @@
-import { ExpectedError } from "../../../core/index.ts";
+import { ExpectedError, machineOfNode } from "../../../core/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import {
   onMachineByHand,
@@ -22,7 +22,7 @@ import {
   runtimeIdOf,
   signalScript,
 } from "./container-cgroup.ts";
-import { machineOfNode } from "../objects/pods.ts";
+import { machineOfPod } from "../objects/pods.ts";
 import type { Freeze, SignalTarget, SignalWay } from "./signal-way.ts";
 
 /** The kernel delivers STOP and KILL to a container's PID 1 if they come from the node. */
@@ -33,7 +33,7 @@ export const fromNode: SignalWay = {
       return {
         refused: `add reach: { kubernetes: {} } to the environment file, which starts a privileged pod there${inventory.kubernetes?.namespaced ? " and needs rights beyond your namespace" : ""}`,
       };
-    const found = machineOfNode(pod.node, inventory.kubernetes?.nodes, inventory.machines);
+    const found = machineOfPod(pod, inventory);
     if (!found) return { refused: `${pod.node} is not among the machines that reach covers` };
     const denied = denialOfMachine(world.environment, found);
     if (denied !== undefined) return { refused: `it runs on ${found.name}, ${denied}` };
@@ -105,7 +105,8 @@ function changeOf({ runtimeId = "" }: SignalTarget, { fault }: Freeze, run: Faul
 
 /** A pod's annotations name no machine: whoever can edit them could name any. */
 async function machineUnder({ spec }: V1Pod, world: World): Promise<MachineRef> {
-  const found = machineOfNode(spec?.nodeName, await (await world.kubernetes()).nodes(), await reachedMachines(world));
+  const node = (await (await world.kubernetes()).nodes()).find(({ name }) => name === spec?.nodeName);
+  const found = machineOfNode(node, await reachedMachines(world));
   if (!found || denialOfMachine(world.environment, found) !== undefined)
     throw new Error(`${spec?.nodeName} is not among the machines that this environment may reach`);
   return refOfMachine(found);

@@ -4,8 +4,9 @@ import {
   ExpectedError,
   isDaemon,
   listed,
+  machineOfNode,
   type Instance,
-  type Node,
+  type Inventory,
   type Pod,
   type Target,
 } from "../../../core/index.ts";
@@ -262,17 +263,10 @@ export function containerNames(
     .join(" and ");
 }
 
-export function machineOfNode(
-  nodeName: string | undefined,
-  nodes: readonly Node[] = [],
-  machines: readonly Instance[] = [],
-): Instance | undefined {
-  const node = nodes.find(({ name }) => name === nodeName);
-  return (
-    node &&
-    machines.find(
-      ({ id, name, address }) =>
-        id === node.instanceId || name === node.name || (address !== undefined && address === node.address),
-    )
+/** The machine that a pod runs on, among those that `reach` covers. */
+export function machineOfPod(pod: Pick<Pod, "node">, { kubernetes, machines }: Inventory): Instance | undefined {
+  return machineOfNode(
+    kubernetes?.nodes.find(({ name }) => name === pod.node),
+    machines,
   );
 }

@@ -18,7 +18,7 @@ import {
   type World,
 } from "../../../platform/index.ts";
 import { machineRef, refOfMachine } from "../../undo-records.ts";
-import { machineOfNode } from "../objects/pods.ts";
+import { machineOfPod } from "../objects/pods.ts";
 
 interface Selected {
   readonly namespace: string;
@@ -207,8 +207,8 @@ export async function findCheck(
       ...(to && { to }),
     };
     if (await works(check)) return check;
-    const machine = machineOf(from, inventory);
-    if (machine) helpless.push({ ...check, onNode: { uid: from.uid, machine } });
+    const machine = machineOfPod(from, inventory);
+    if (machine) helpless.push({ ...check, onNode: { uid: from.uid, machine: refOfMachine(machine) } });
   }
   // One node is as good as another.
   for (const check of helpless.slice(0, 1)) if (await works(check)) return check;
@@ -239,11 +239,6 @@ function portsOf({ ports = [], readinessProbe, livenessProbe }: V1Container): nu
     ...ports.flatMap(({ protocol = "TCP", containerPort }) => (protocol === "TCP" ? [containerPort] : [])),
     ...asked.filter((port) => typeof port === "number"),
   ];
-}
-
-function machineOf(pod: Pod, { kubernetes, machines = [] }: Inventory): MachineRef | undefined {
-  const found = machineOfNode(pod.node, kubernetes?.nodes, machines);
-  return found && refOfMachine(found);
 }
 
 /**
