@@ -95,6 +95,12 @@ export async function openJournal({
   let seq = (after?.seq ?? -1) + 1;
   let queued: Entry[] = [];
   let writing: Promise<void> = Promise.resolve();
+  let isClosed = false;
+
+  // Entries may still come while a run's connections close. A sink would take the error for a failure of its disk.
+  const requireOpen = (): void => {
+    if (isClosed) throw new Error("it is closed");
+  };
 
   const drain = async (): Promise<void> => {
     const batch = queued;
@@ -102,6 +108,7 @@ export async function openJournal({
     if (batch.length === 0) return;
     if (!failure.signal.aborted) {
       try {
+        requireOpen();
         await sink.write(batch.map(lineOf).join(""));
         return;
       } catch (error) {
@@ -143,6 +150,7 @@ export async function openJournal({
       await writing;
       failure.signal.throwIfAborted();
       try {
+        requireOpen();
         await sink.sync();
       } catch (error) {
         const failed = new JournalFailed(path, error);
@@ -153,6 +161,7 @@ export async function openJournal({
     openBeside: (name) => (given ?? openFile)(join(folder, name)),
     async close() {
       await writing;
+      isClosed = true;
       if (!failure.signal.aborted) await sink.sync();
       await sink.close();
     },

@@ -70,7 +70,8 @@ describe("a machine that the environment file calls something else than its node
     const isThrottled = async (): Promise<boolean> => /tbf|htb/.test(await run(onNode(node, "tc", "qdisc")));
     await Promise.race([running, until("the node to be throttled", isThrottled)]);
     await shop.kubectl("label", "pods", "--selector=app=db", "synced-");
-    await running;
+    // The pod that reached the node is deleted after the journal is closed.
+    assert.doesNotMatch((await running).stderr, /undo records have no copy/);
     assert.match(user.report().verdict.headline, /fails health check synced/);
     assert.ok(!(await isThrottled()));
   });
