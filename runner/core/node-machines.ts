@@ -1,4 +1,4 @@
-import { shortName, type Node } from "./inventory.ts";
+import type { Node } from "./inventory.ts";
 
 interface Machine {
   readonly id: string;
@@ -36,14 +36,13 @@ function bestMatch<T>(candidates: readonly T[], scoreOf: (candidate: T) => numbe
   return best;
 }
 
-/** Higher is more certain; 0 is no match. */
+/** Higher is more certain; 0 is no match. A short name is none, as `web-1.dr.example.com` may not be `web-1`. */
 function matchScore({ id, name, address }: Machine, node: NodeIdentity): number {
   if (id === node.instanceId || id === node.name) return 4;
   // Instances may share a name, and an address with one in another VPC.
   if (node.instanceId !== undefined && /^i-[0-9a-z]+$/.test(id)) return 0;
   // The kubelet lowercases the host name.
   const hosts = [name, ...(address === undefined ? [] : [address])].map((host) => host.toLowerCase());
-  if (hosts.includes(node.name)) return 3;
-  if (node.address !== undefined && hosts.includes(node.address)) return 2;
-  return hosts.some((host) => host === shortName(node.name) || shortName(host) === node.name) ? 1 : 0;
+  const hasAddress = node.address !== undefined && hosts.includes(node.address);
+  return (hasAddress ? 2 : 0) + (hosts.includes(node.name) ? 1 : 0);
 }

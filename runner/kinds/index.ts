@@ -35,7 +35,7 @@ export { leftByPlugin, targetsForPlugin } from "./plugins/faults/undo.ts";
 export {
   clusterOf,
   isNodeOf,
-  isOnMachineOf,
+  nodeOfTarget,
   isOwnPod,
   labelSelectorOf,
   matchNodes,

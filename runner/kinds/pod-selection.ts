@@ -4,8 +4,8 @@ import {
   ExpectedError,
   isOwnedBy,
   matchesPatterns,
+  nodeOfMachine,
   NothingSelected,
-  runsNode,
   type Cluster,
   type Inventory,
   type Labels,
@@ -238,17 +238,16 @@ export function isOwnPod({ labels = {} }: { readonly labels?: Labels | undefined
 
 /** Whether a fault on the target hits this node, for example because the target is its machine. */
 export function isNodeOf(target: Target, node: NodeIdentity): boolean {
-  if (target.kind === "node") return node.uid === target.id;
-  return target.kind === "instance" && (node.name === target.node || isOnMachineOf(target, node));
+  return target.kind !== "process" && nodeOfTarget(target, [node]) !== undefined;
 }
 
-/** Whether the target is this node's machine, or a process on it. */
-export function isOnMachineOf(
-  { kind, id, name, host = name, machine = id, address }: Target,
-  node: NodeIdentity,
-): boolean {
-  if (kind === "process") return runsNode({ id: machine, name: machine, address }, node);
-  return kind === "instance" && runsNode({ id, name: host, address }, node);
+/** The target if it is a node, or the node of a machine or of a process's machine. */
+export function nodeOfTarget<T extends NodeIdentity>(target: Target, nodes: readonly T[] = []): T | undefined {
+  const { kind, id, name, host = name, machine = id, address, node } = target;
+  if (kind === "node") return nodes.find(({ uid }) => uid === id);
+  if (kind === "process") return nodeOfMachine({ id: machine, name: machine, address }, nodes);
+  if (kind !== "instance") return undefined;
+  return nodes.find((one) => one.name === node) ?? nodeOfMachine({ id, name: host, address }, nodes);
 }
 
 type AnyPod = Pick<Pod, "namespace" | "workload" | "uid" | "node">;

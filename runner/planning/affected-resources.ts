@@ -144,7 +144,8 @@ function hostThings(target: Target, inventory: Inventory): AffectedResource[] {
 function hostOf(target: Target, inventory: Inventory): Target | undefined {
   if (target.kind === "process") {
     const { machine = target.id } = target;
-    return { ...target, kind: "instance", id: machine, name: machine };
+    const name = machinesIn(inventory).instances.find(({ id }) => id === machine)?.name ?? machine;
+    return { ...target, kind: "instance", id: machine, name };
   }
   const isOnMachine = target.kind === "node" || (target.kind === "member" && !podOfMember(target, inventory));
   const machine = isOnMachine ? machineOf(target, inventory) : undefined;
@@ -245,11 +246,12 @@ function nodeThings(
     marks: machine?.tags,
     because: "node",
   });
+  const instance = instances.find(({ id }) => id === node?.instanceId);
   const listed = listedMachines(environment).filter((machine) => node && runsNode(machine, node));
   return [
     { kind: "node", says: `node ${target.name}`, names: [target.name, target.id], marks: node?.labels },
-    // On AWS every node has an instance, so one that wasn't found is unknown.
-    ...(environment.aws ? [machineThing(`the machine of node ${target.name}`, machineOfNode(node, instances))] : []),
+    // Only its id says for certain which instance it is: the inventory may lack the right one, and have a namesake.
+    ...(environment.aws ? [machineThing(`the machine of node ${target.name}`, instance)] : []),
     ...listed.map((machine) => machineThing(`machine ${machine.name} of node ${target.name}`, machine)),
   ];
 }

@@ -1,6 +1,6 @@
 import type { Select } from "../../scenarios/select.ts";
-import { isDaemon, type NodeIdentity, type Target } from "../core/index.ts";
-import { isNodeOf, isOnMachineOf, matchesNode, matchInstances, matchPods, type PlannedHits } from "../kinds/index.ts";
+import { isDaemon } from "../core/index.ts";
+import { isNodeOf, matchesNode, matchInstances, matchPods, nodeOfTarget, type PlannedHits } from "../kinds/index.ts";
 import { membersByPod } from "../platform/index.ts";
 
 // Implementations of `Probe.watchesTargets`. With `atLeast`, a probe can do without some of what it counts.
@@ -21,7 +21,7 @@ export function hitsInstance({ select = {} }: Spec, { hit, inventory }: PlannedH
 
 export function hitsNode({ select = {}, atLeast }: Spec, { hit, inventory }: PlannedHits): boolean {
   const nodes = inventory.kubernetes?.nodes.filter((node) => matchesNode(node, select)) ?? [];
-  return atLeast === undefined && nodes.some((node) => hit.some((target) => isOnNode(target, node)));
+  return atLeast === undefined && hit.some((target) => nodeOfTarget(target, nodes) !== undefined);
 }
 
 export function hitsPod({ select = {}, atLeast }: Spec, { hit, inventory: { kubernetes } }: PlannedHits): boolean {
@@ -49,9 +49,4 @@ export function hitsEveryNodeProxy({ select = {} }: Spec, { hit, inventory }: Pl
   const isHit = (node: (typeof nodes)[number]): boolean =>
     daemons.some((daemon) => daemon.node === node.name) || hit.some((one) => one.silenced && isNodeOf(one, node));
   return nodes.length > 0 && nodes.every(isHit);
-}
-
-/** The node itself, or a process on its machine, such as its kubelet. */
-function isOnNode(target: Target, node: NodeIdentity): boolean {
-  return isNodeOf(target, node) || isOnMachineOf(target, node);
 }

@@ -109,7 +109,13 @@ export class BrokerChecks {
       const pods = brokerPods([member], kubernetes).map(podCandidate);
       const nodes = (kubernetes?.nodes ?? [])
         .filter(({ name }) => pods.some(({ node }) => node === name))
-        .map(({ name, instanceId = name }) => ({ id: instanceId, name, address: undefined, node: name }));
+        .map((node) => ({
+          id: node.instanceId ?? node.name,
+          name: node.name,
+          address: undefined,
+          node: node.name,
+          nodeIdentity: node,
+        }));
       for (const place of [...pods, ...nodes, ...hosts.filter((host) => runsOn(member, host))])
         this.#places.push({ member: member.name, place });
     }

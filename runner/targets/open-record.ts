@@ -10,7 +10,7 @@ import {
   type Target,
 } from "../core/index.ts";
 import type { NotReplaced, Requirement, TargetRecord } from "../journal/index.ts";
-import { isNodeOf, isOnMachineOf, isOutOfService, isOwnPod } from "../kinds/index.ts";
+import { isOutOfService, isOwnPod, nodeOfTarget } from "../kinds/index.ts";
 import { replacingProcesses, membersByPod, membersThere, unitsOf } from "../platform/index.ts";
 import { podOwnerOf } from "./check-record.ts";
 import { managedRequirements } from "./managed.ts";
@@ -157,9 +157,7 @@ function group(target: Target, { baseline, live }: OpenInput): Requirement[] {
 }
 
 function nodeOf(target: Target, { baseline, live }: OpenInput): Node | undefined {
-  return [baseline, live].flatMap(
-    ({ kubernetes }) => kubernetes?.nodes.find((one) => isNodeOf(target, one) || isOnMachineOf(target, one)) ?? [],
-  )[0];
+  return nodeOfTarget(target, baseline.kubernetes?.nodes) ?? nodeOfTarget(target, live.kubernetes?.nodes);
 }
 
 function node(target: Target, input: OpenInput): Requirement[] {

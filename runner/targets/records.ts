@@ -18,7 +18,7 @@ import {
   type TargetCheck,
   type TargetRecord,
 } from "../journal/index.ts";
-import { isNodeOf, type Kinds, type MissingTarget } from "../kinds/index.ts";
+import { nodeOfTarget, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
@@ -418,6 +418,6 @@ function isKilled({ target, tracked }: Hit): boolean {
 }
 
 function podsOn(target: Target, cluster: Inventory["kubernetes"]): string[] {
-  const node = target.kind === "instance" ? cluster?.nodes.find((one) => isNodeOf(target, one)) : undefined;
+  const node = target.kind === "instance" ? nodeOfTarget(target, cluster?.nodes) : undefined;
   return node ? cluster!.pods.flatMap((pod) => (pod.node === node.name ? [pod.uid] : [])) : [];
 }

@@ -2,7 +2,7 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
 import type { Clock, Inventory, Plan, Pod, Target } from "../../core/index.ts";
 import { askedService, breaksNothing } from "../../judging/index.ts";
-import { destinationOf, isNodeOf } from "../../kinds/index.ts";
+import { destinationOf, nodeOfTarget } from "../../kinds/index.ts";
 import { unlessForbidden, watchCluster, type World } from "../../platform/index.ts";
 
 export interface ScopeInput {
@@ -37,7 +37,7 @@ export async function scopeOf({ scenario, plan, inventory, world, clock }: Scope
   const targets = plan.faults.flatMap((fault) => fault.targets);
   const nodes = Object.fromEntries(
     targets.flatMap((target) => {
-      const node = inventory.kubernetes?.nodes.find((one) => isNodeOf(target, one));
+      const node = target.kind === "process" ? undefined : nodeOfTarget(target, inventory.kubernetes?.nodes);
       return node ? [[target.id, node.name]] : [];
     }),
   );

@@ -23,24 +23,29 @@ describe("the machine of a Kubernetes node", () => {
     ["its address as the machine's name", listed(address), node("web", { address })],
     ["its address, if it names no instance", instance("i-7", "worker", address), node("web", { address })],
     ["its address, if the file lists its instance", listed("m1", address), onAws],
-    ["its short name", listed("web", "192.168.0.7"), node("web.example.com", { address })],
-    ["its full name", listed("m1", "web.example.com"), node("web")],
   ] as const)
     it(`is found by ${how}`, () => assert.ok(runsNode(machine, its)));
 
   for (const [what, machine, its] of [
     ["another instance with its name and address", instance("i-8", "web", address), onAws],
-    ["a namesake in another domain", listed("web.us.example.com"), node("web.eu.example.com")],
+    ["a namesake in another domain", listed("web.dr.example.com"), node("web")],
     ["one that also has no address", listed("db"), node("web")],
-    ["one whose address begins like its name", listed("db", "10.0.0.8"), node("10")],
   ] as const)
     it(`is not ${what}`, () => assert.ok(!runsNode(machine, its)));
 
-  it("is the most certain of several, in any order", () => {
-    const machines = [listed("web"), listed("m1", address), listed("web.example.com")];
-    const full = node("web.example.com", { address });
-    for (const order of [machines, machines.toReversed()]) assert.equal(machineOfNode(full, order), machines[2]);
-    assert.equal(machineOfNode(full, machines.slice(0, 2)), machines[1]);
-    assert.equal(nodeOfMachine(machines[2]!, [node("web"), full]), full);
+  it("is the most certain of several instances, in any order", () => {
+    const web = node("web", { address });
+    const ranked = [
+      instance("i-1", "web", address),
+      instance("i-2", "other", address),
+      instance("i-3", "web", "10.9.0.7"),
+    ];
+    for (const machines of [ranked, ranked.slice(1)])
+      for (const order of [machines, machines.toReversed()]) assert.equal(machineOfNode(web, order), machines[0]);
+  });
+
+  it("has the node of its name, even if another has its address", () => {
+    const nodes = [node("db", { address }), node("web", { address })];
+    assert.equal(nodeOfMachine(listed("web", address), nodes), nodes[1]);
   });
 });

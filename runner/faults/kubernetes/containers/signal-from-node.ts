@@ -10,7 +10,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { deletePodsByHand, denialOfMachine, ownershipTagsFor } from "../../../undoing/index.ts";
+import { deletePodsByHand, denial, denialOfMachine, ownershipTagsFor } from "../../../undoing/index.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { isEnded } from "../../machines/selection/processes.ts";
 import { refOfMachine } from "../../undo-records.ts";
@@ -35,7 +35,7 @@ export const fromNode: SignalWay = {
       };
     const found = machineOfPod(pod, inventory);
     if (!found) return { refused: `${pod.node} is not among the machines that reach covers` };
-    const denied = denialOfMachine(world.environment, found);
+    const denied = denialOfMachine(world.environment, found) ?? denial(world.environment, { names: [pod.node!] });
     if (denied !== undefined) return { refused: `it runs on ${found.name}, ${denied}` };
     const runtimeId = runtimeIdOf(live, container);
     if (runtimeId === undefined) return { refused: "its kubelet reports no usable container id" };

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
-import type { WatchedNode } from "../../../core/index.ts";
+import { machineOfNode, type WatchedNode } from "../../../core/index.ts";
 import { defineProbe, heartbeatRule, inCluster, labelSelectorOf, matchesNode } from "../../../kinds/index.ts";
 import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts";
 import { answerOf, countOf, Standings } from "../watching/standing.ts";
@@ -39,7 +39,10 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       new Set(
         input.inventory.kubernetes?.nodes
           .filter((node) => matchesNode(node, select))
-          .flatMap(({ uid, instanceId = uid }) => [uid, instanceId]),
+          .flatMap((node) => [
+            node.uid,
+            machineOfNode(node, input.inventory.machines)?.id ?? node.instanceId ?? node.uid,
+          ]),
       ),
       input,
       ({ silenced, kind }) => silenced === true && kind !== "process",
