@@ -12,6 +12,8 @@ export function explainWaiting(
   say: (line: string) => void,
 ): (entry: Entry) => void {
   const troubles = new Map<string, Trouble>();
+  /** By stream: the errors of its requests that have not been shown yet. */
+  const errors = new Map<string, string[]>();
   let [lagMs, nextMs, deadlineMs] = [0, Infinity, 0];
   let probes = written;
   let kinds: KindTraits | undefined;
@@ -29,7 +31,8 @@ export function explainWaiting(
     } else if (entry.type === "observations") {
       const { probe, stream, raw, t } = entry;
       const kind = probes[probe]?.kind ?? "";
-      for (const [, , letter, why = ""] of raw) {
+      for (const [, , letter, why = "", , requests] of raw) {
+        if (requests?.errors) errors.set(stream, Object.values(requests.errors));
         const value = valueOf[letter];
         if (value !== "good") troubles.set(stream, { stream, kind, wording: kinds?.probes[kind]?.wording, value, why });
         else troubles.delete(stream);
@@ -37,6 +40,8 @@ export function explainWaiting(
       if (t < nextMs || t >= deadlineMs || troubles.size === 0) return;
       nextMs = t + repeatEveryMs;
       say(waitingInWords([...troubles.values()], deadlineMs - t));
+      for (const name of troubles.keys())
+        for (const error of errors.get(name)?.splice(0) ?? []) say(`probe ${name}: ${error}`);
     }
   };
 }

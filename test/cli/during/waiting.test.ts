@@ -31,5 +31,19 @@ describe("firedrill during, with a probe that fails for 50 s", () => {
     assert.match(saidIn("recover")[0]!, /^waiting up to .*min.* more/);
   });
 
+  it("shows the error of a request once, as it may have the remedy", () => {
+    const said: string[] = [];
+    const follow = explainWaiting(drill, (line) => said.push(line));
+    follow({ type: "phase", phase: "baseline", t: 0 } as never);
+    for (let t = 0; t < 50_000; t += 1_000) {
+      const raw = [[t, t, "b", "302", {}, t === 0 ? { errors: { 302: "redirects are not followed" } } : {}]];
+      follow({ type: "observations", probe: "web", stream: "web", raw, t } as never);
+    }
+    assert.deepEqual(
+      said.filter((line) => !line.startsWith("waiting")),
+      ["probe web: redirects are not followed"],
+    );
+  });
+
   it("is silent while the command runs", () => assert.deepEqual(saidIn("inject"), []));
 });
