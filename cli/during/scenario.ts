@@ -7,6 +7,7 @@ import { formatDuration } from "../../scenarios/duration.ts";
 import { observersNeed } from "../../scenarios/observers.ts";
 import { loadScenario, valueOf } from "../../scenarios/load.ts";
 import { meant } from "../../scenarios/nearest.ts";
+import { ScenarioError } from "../../scenarios/problem.ts";
 import { kindNamed, sloForms, type Scenario, type Slo } from "../../scenarios/schema.ts";
 import { parseService, serviceSchema } from "../../scenarios/service.ts";
 import { longestMs } from "./followed-command.ts";
@@ -52,7 +53,9 @@ export function scenarioFor(
   kinds: Kinds,
 ): Scenario {
   for (const text of probes) {
-    const hint = meant(text.trim().split(/\s/)[0]!, Object.keys(kinds.probes));
+    const hint = /^\s*https?:\/\//.test(text)
+      ? `put its kind first: 'http ${text.trim()}'`
+      : meant(text.trim().split(/\s/)[0]!, Object.keys(kinds.probes));
     if (hint) throw new ExpectedError(`--probe is "${text}"; ${hint}`);
   }
   const watched: Probes =
@@ -91,8 +94,8 @@ export function scenarioFor(
     // Not about a run: a drill.
     why: "Changes ship every day, and each has a cost. This shows what was down, and for how long.",
     probes: { ...watched, ...atEnd },
-    // Short, so as not to hold up the work.
-    baseline: { for: "5s", within: "command" in work ? "2m" : "30s" },
+    // Short, so as not to hold up a command. Other people don't wait for it at all.
+    baseline: "command" in work ? { for: "5s", within: "2m" } : { for: "1s", within: "30s" },
     ...("command" in work
       ? { faults: [{ ...workOfCommand, at: "0s" }] }
       : { faults: [], observe: formatDuration(work.forMs) }),
@@ -103,13 +106,18 @@ export function scenarioFor(
     ],
     recovery: { timeout: longest, stableFor: "5s" },
   };
-  return withDefaults(
-    loadScenario(JSON.stringify(drill), {
-      file: "firedrill during",
-      vocabulary: kinds,
-    }),
-    kinds,
-  );
+  return withDefaults(loadGenerated(drill, kinds), kinds);
+}
+
+/** Its problems have no line and column: the user gave options, and no file. */
+function loadGenerated(drill: object, kinds: Kinds): Scenario {
+  try {
+    return loadScenario(JSON.stringify(drill), { file: "firedrill during", vocabulary: kinds });
+  } catch (error) {
+    if (!(error instanceof ScenarioError)) throw error;
+    const problems = error.problems.map(({ text }) => ({ at: null, text }));
+    throw new ScenarioError(error.file, problems, { cause: error });
+  }
 }
 
 /** Responses go too: they change the platform, and `during` asks for no confirmation. */

@@ -19,10 +19,16 @@ import { sparedInWords } from "./spared.ts";
 import { abandonedSizes, killedPods, lastingChanges } from "./targets.ts";
 import { clock } from "./times.ts";
 import { untilUndoInWords } from "./until-undo.ts";
+import { longestEarlyOutage } from "./verdicts.ts";
 import { writesInHeadline } from "./writes.ts";
 import { failoversInWords, silentCandidates } from "./roles.ts";
 
 const verdictWords = { held: "Held", broken: "Broken", inconclusive: "Inconclusive" } as const;
+const nothingDone = {
+  faults: "nothing was broken",
+  command: "the command was not run",
+  measurement: "nothing was measured",
+} as const;
 
 /**
  * What a colleague would write in the incident channel: what was hit, what users noticed, and which checks
@@ -141,7 +147,7 @@ function storyOf(run: RunFacts): string[] {
         ...brokenBesides(run, "by then"),
       ];
     case "no-baseline": {
-      const so = `so ${{ faults: "nothing was broken", command: "the command was not run", measurement: "nothing was measured" }[basis.of]}`;
+      const so = `so ${nothingDone[basis.of]}`;
       return [
         sentence(
           ending?.code === "no-baseline"
@@ -207,6 +213,7 @@ function held(run: RunFacts, withinMs = 0): string[] {
     ...[clause, ...failoversInWords(run)].map(sentence),
     ...outcome,
     ...[
+      ...earlyOutageInWords(run),
       ...untilUndoInWords(run.slos, run),
       ...lastingChanges(run),
       ...causes,
@@ -217,6 +224,13 @@ function held(run: RunFacts, withinMs = 0): string[] {
       ),
     ].map(sentence),
   ];
+}
+
+function earlyOutageInWords(run: RunFacts): string[] {
+  const outage = longestEarlyOutage(run);
+  return outage
+    ? [`an outage of ${roughTime(outage.lengthMs)} before the measurement began isn't counted (probe ${outage.stream})`]
+    : [];
 }
 
 function workOf({ of, fromMs, toMs }: NonNullable<RunFacts["measured"]>, { faults }: RunFacts): string {
@@ -287,9 +301,9 @@ function hitSoFar(run: RunFacts, basis: Parameters<typeof leftBehind>[1]): strin
  */
 function leftBehind(
   run: RunFacts,
-  { wasUndone, notBack, stillBad = [], watched }: Extract<RunFacts["verdict"]["basis"], { code: "ended-early" }>,
+  { of, wasUndone, notBack, stillBad = [], watched }: Extract<RunFacts["verdict"]["basis"], { code: "ended-early" }>,
 ): string {
-  if (actsOf(run).length === 0) return "nothing was broken";
+  if (actsOf(run).length === 0) return nothingDone[of ?? "faults"];
   const restored = wasUndone ? "all faults were undone" : "there was nothing to undo";
   if (notBack.length === 0 && run.waterfall.every(({ until }) => until)) return restored;
   if (notBack.length > 0)

@@ -208,6 +208,8 @@ function basisOf(slo: SloFacts): string {
       return "the run ended before the fault was seen to be over";
     case "down-before":
       return `checks were already failing when the measurement began (probe ${basis.stream}${because(basis.why)})`;
+    case "outage-before":
+      return `an outage came before the measurement began, and wasn't measured (probe ${basis.stream}${because(basis.why)})`;
     case "login-failed":
       return `firedrill's login to ${basis.origin} failed`;
     case "unwatched":

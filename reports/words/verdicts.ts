@@ -6,6 +6,7 @@ import type {
   JudgedSlo,
   JudgedStream,
   Outage,
+  RunFacts,
   ScoreFacts,
   VerdictValue,
 } from "../../runner/judging/index.ts";
@@ -106,8 +107,22 @@ export function segmentInWords({ value, late, firing, why }: JudgedStream["segme
 }
 
 /** Names the kinds of probe: the default ones may not watch the service that the reader has in mind. */
-export function noOutageSeen({ probes }: JudgedRun): string {
-  return `No outage was seen by the probes (${listed([...new Set(probes.map(({ kind }) => kind))])}).`;
+export function noOutageSeen(run: JudgedRun): string {
+  const kinds = listed([...new Set(run.probes.map(({ kind }) => kind))]);
+  return `No outage was seen by the probes (${kinds})${longestEarlyOutage(run) ? " once the measurement had begun" : ""}.`;
+}
+
+/** The longest failure that was over when the measurement of other people's work began. */
+export function longestEarlyOutage({
+  measured,
+  probes,
+}: Pick<RunFacts, "measured" | "probes">): (Outage & { stream: string }) | undefined {
+  if (measured?.of !== "others") return undefined;
+  return probes
+    .flatMap(({ streams }) => streams)
+    .flatMap(({ name, outages }) => certainOutages(outages).map((outage) => ({ ...outage, stream: name })))
+    .filter(({ end, late }) => !late && end !== null && end.min <= 0)
+    .toSorted((a, b) => b.lengthMs - a.lengthMs)[0];
 }
 
 /** A stream in one sentence, for screen readers. */

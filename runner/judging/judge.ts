@@ -28,6 +28,7 @@ import { scoreOf } from "./score.ts";
 import { surgeOf } from "./surges.ts";
 import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
+import { allowingForEarlyOutage } from "./slo/early-outage.ts";
 import { allowingForExercise } from "./slo/exercise.ts";
 import { allowingForNoLeases } from "./slo/node-leases.ts";
 import { judgeOnce } from "./slo/once.ts";
@@ -180,6 +181,7 @@ function judgeSlos(
       allowingForUnrest,
       (facts) => allowingForExercise(facts, probe, history),
       (facts) => allowingForNoLeases(facts, probe, history),
+      (facts) => allowingForEarlyOutage(facts, probe, history),
       (facts) => noBetterThanTable(facts, probe, history, recoveries),
       allowingForLogins,
       unwatched,

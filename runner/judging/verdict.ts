@@ -142,19 +142,18 @@ function endOf(history: History, records: readonly TargetFacts[]): VerdictBasis 
   if (all.some(isOpen)) return { code: "not-undone" };
   if (ended.outcome === "not-undone") return { code: wasUndone ? "undone-later" : "not-undone" };
   if (ended.outcome === "finished") return undefined;
+  const [first] = started.scenario.faults;
+  const of = first === undefined ? "measurement" : first.kind === workOfCommand.kind ? "command" : "faults";
   if (ended.outcome !== "no-baseline")
     return {
       code: "ended-early",
+      ...(of !== "faults" && { of }),
       wasUndone,
       notBack: notBackOf(records),
       stillBad: stillBad(history, windowOf(history).toMs).map(({ stream }) => stream),
       ...watchedAfterAbort(history),
     };
-  const [first] = started.scenario.faults;
-  return {
-    code: "no-baseline",
-    of: first === undefined ? "measurement" : first.kind === workOfCommand.kind ? "command" : "faults",
-  };
+  return { code: "no-baseline", of };
 }
 
 function watchedAfterAbort(history: History): { watched?: Window & { back: Bar | null } } {

@@ -187,6 +187,7 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
     "ended-early",
     "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't come back",
     {
+      of: z.enum(["command", "measurement"]).optional().describe("What it had in place of faults"),
       wasUndone: z.boolean(),
       notBack: list(text),
       stillBad: list(text).optional().describe("The probes that were still failing"),

@@ -198,6 +198,8 @@ describe("the drill around a command", () => {
     assert.throws(() => of({ etcd }, { probes: ["http"] }), /--probe is "http"; give 'http <url>'/);
     assert.throws(() => of({ etcd }, { probes: ["etcd-rite"] }), /is "etcd-rite"; did you mean etcd-write\?$/);
     assert.throws(() => of({ etcd }, { objectives: ["longestOutge: 5s"] }), /5s"; did you mean longestOutage\?$/);
+    assert.throws(() => of({}, { probes: ["https://shop/"] }), /put its kind first: 'http https:\/\/shop\/'$/);
+    assert.throws(() => of({ etcd }, { objectives: ["longestOutage: 5"] }), { message: /^slos.* its unit is missing/ });
     for (const objective of ["longestOutage 5s", "longestOutage=5s"])
       assert.throws(() => of({ etcd }, { objectives: [objective] }), /with a colon: 'longestOutage: 5s'$/);
   });

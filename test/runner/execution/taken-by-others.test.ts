@@ -117,6 +117,29 @@ describe("a drill without faults", () => {
     assert.equal(judge(entries).verdict.exitCode, 1);
   });
 
+  for (const [what, atMs, forMs, exitCode, headline] of [
+    ["over the limit is inconclusive", 500, 12_000, 4, /An outage came before the measurement began/],
+    [
+      "within the limit is mentioned",
+      500,
+      3_000,
+      0,
+      /An outage of 3(\.\d)? s before the measurement began isn't counted/,
+    ],
+    ["from its first check on is mentioned", 0, 12_000, 0, /An outage of 12 s before the measurement began/],
+  ] as const)
+    it(`says so if an outage is over before it measures: one ${what}`, async () => {
+      if (atMs === 0) service.broken.add("others");
+      const { entries } = await runDrill(
+        service,
+        { ...observing, baseline: { for: 1_000, within: 30_000 } },
+        { during: (clock) => breakFor(clock, atMs, forMs) },
+      );
+      const { verdict } = judge(entries);
+      assert.equal(verdict.exitCode, exitCode);
+      assert.match(verdict.headline, headline);
+    });
+
   for (const [what, brokenMs, exitCode] of [
     ["all is good", 10_000, 0],
     ["something is down, which nobody knows the length of", 60_000, 4],
@@ -145,7 +168,9 @@ describe("a drill without faults", () => {
       during: (clock, interrupt) =>
         void clock.schedule(clock.now() + 300, () => interrupt.abort(new ExpectedError("interrupted by SIGINT"))),
     });
-    assert.equal(judge(entries).verdict.exitCode, 130);
+    const { exitCode, headline } = judge(entries).verdict;
+    assert.equal(exitCode, 130);
+    assert.match(headline, /Nothing was measured\./);
   });
 
   it("measures the rest if something is already down, and doesn't blame the change for it", async () => {
