@@ -89,7 +89,9 @@ function work(run: JudgedRun, style: Style, max: number): string[] {
   const says = `${run.measured.of === "command" ? "The command" : "The measurement"} ${endOfWork(run.measured)}`;
   return [
     style.strong(visible(says)),
-    ...(rows.length > 0 ? indented(rows, style) : [`  ${visible(noOutageSeen(run))}`]),
+    ...(rows.length > 0
+      ? indented(rows, style)
+      : sentenceLines(visible(noOutageSeen(run)), style.columns && style.columns - 2).map((line) => `  ${line}`)),
     ...rest(more, "time"),
   ];
 }
