@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, globSync, statSync } from "node:fs";
+import { cpSync, globSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ownFolder } from "../../runner/core/own-folder.js";
 import { eventually } from "../eventually.ts";
@@ -34,12 +34,16 @@ export async function followPage(page: string, reader: Reader): Promise<string> 
   const pattern = new RegExp(Object.keys(replace).map(escaped).join("|") || "(?!)", "g");
   const adapted = (path: string): string => textAt(root, path).replaceAll(pattern, (text) => String(replace[text]));
   const home = tempFolder();
-  if (installed) cpSync(installed, join(home, "lib/node_modules/firedrill"), { recursive: true });
+  // Not under npm's global prefix, as after an install without root.
+  const copy = join(home, ".local/lib/node_modules/firedrill");
+  if (installed) cpSync(installed, copy, { recursive: true });
   for (const path of globSync("examples/**", { cwd: root }).filter((one) => statSync(join(root, one)).isFile()))
-    for (const folder of [home, join(home, "lib/node_modules/firedrill")]) put(folder, path, adapted(path));
+    for (const folder of [home, copy]) put(folder, path, adapted(path));
   const firedrill = `node '${installed ? join(installed, "dist/cli/main.js") : main}'`;
+  // Pages find the package by the manual's path, which has to lead to the adapted examples.
+  const help = `[ "$*" != "help manual" ] || { ${firedrill} "$@" | sed 's|^${realpathSync(installed ?? root)}/|${copy}/|'; exit; }\n`;
   for (const [name, command] of Object.entries({ firedrill, ...programs }))
-    put(home, `bin/${name}`, `#!/bin/sh\nexec ${command} "$@"\n`, 0o755);
+    put(home, `bin/${name}`, `#!/bin/sh\n${name === "firedrill" ? help : ""}exec ${command} "$@"\n`, 0o755);
 
   const cwd = page.startsWith("examples/") ? join(home, dirname(page)) : home;
   const sources = adapted(page).match(/(?<=^```(?:ts|js|yaml)\n).*?(?=^```)/gms);
