@@ -34,6 +34,8 @@ interface Command<O extends Options = Options> {
   readonly takes?: string;
   readonly usage?: string;
   readonly choices?: readonly string[];
+  /** What to try if its first argument is missing, or is nothing like its `choices`. */
+  readonly hint?: (args: readonly string[]) => string;
   readonly completes?: "drills" | "kinds";
   /** It runs drills into `--out`, so `recover --job` has to be able to stop it. */
   readonly runsDrills?: true;

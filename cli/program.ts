@@ -73,15 +73,15 @@ function printer(stream: NodeJS.WriteStream): (text: string) => void {
 }
 
 function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Work) => void): void {
-  throwing(parser).description(declared.help);
+  throwing(parser, "commands" in declared ? undefined : declared.hint).description(declared.help);
   if ("commands" in declared) {
     for (const [name, one] of Object.entries(declared.commands)) declare(parser.command(name), one, choose);
     return;
   }
-  const { takes, usage, choices, options } = declared;
+  const { takes, usage, choices, hint, options } = declared;
   if (usage) parser.usage(usage);
   if (takes) parser.arguments(takes);
-  if (choices) parser.registeredArguments[0]!.argParser(oneOf("the argument", choices));
+  if (choices) parser.registeredArguments[0]!.argParser(oneOf("the argument", choices, () => hint?.(parser.args)));
   for (const [name, option] of Object.entries(options)) {
     parser.addOption(optionOf(name, option));
     if (option.repeats && option.default) parser.setOptionValueWithSource(name, [], "default");
@@ -132,10 +132,11 @@ function optionOf(name: string, option: Option): ParsedOption {
   return parsed;
 }
 
-function oneOf(what: string, choices: readonly string[]): (text: string) => string {
+function oneOf(what: string, choices: readonly string[], hint?: () => string | undefined): (text: string) => string {
   return (text) => {
     if (choices.includes(text)) return text;
-    throw new UsageError(`${what} is "${text}"; ${suggestOne(text, choices)}`);
+    const more = nearest(text, choices) === undefined ? hint?.() : undefined;
+    throw new UsageError(`${what} is "${text}"; ${suggestOne(text, choices)}${more ? `; ${more}` : ""}`);
   };
 }
 
@@ -147,7 +148,7 @@ function wholeNumber(flag: string, [least, most]: readonly [number, number]): (t
 }
 
 /** Makes a parser throw instead of exiting, and suggest only the closest word. */
-function throwing(parser: Parser): Parser {
+function throwing(parser: Parser, ifMissing?: AnyCommand["hint"]): Parser {
   return parser.exitOverride((error) => {
     if (!error.message.startsWith("error: ")) throw error;
     const [, what, word = ""] = /^error: unknown (command|option) '(?:--)?([^=']*)/.exec(error.message) ?? [];
@@ -156,11 +157,10 @@ function throwing(parser: Parser): Parser {
         ? parser.commands.map((one) => one.name())
         : [...parser.options.map(({ long }) => long!.slice(2)), "help"];
     const near = what && nearestOrLonger(word, known);
-    const hint = near ? `did you mean ${what === "option" ? "--" : ""}${near}?` : `see ${pathOf(parser)} --help`;
-    const usage =
-      error.code === "commander.missingArgument"
-        ? `\n\nUsage: ${pathOf(parser)} ${parser.usage()}\n${parser.description()}`
-        : "";
+    const isMissing = error.code === "commander.missingArgument";
+    const otherwise = isMissing && ifMissing ? ifMissing([]) : `see ${pathOf(parser)} --help`;
+    const hint = near ? `did you mean ${what === "option" ? "--" : ""}${near}?` : otherwise;
+    const usage = isMissing ? `\n\nUsage: ${pathOf(parser)} ${parser.usage()}\n${parser.description()}` : "";
     throw new UsageError(`${error.message.replace(/^error: |\.$/g, "")}; ${hint}${usage}`);
   });
 }

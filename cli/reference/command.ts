@@ -1,3 +1,4 @@
+import { quoted } from "../../scenarios/shell.ts";
 import { command, env, json, lab } from "../options.ts";
 
 export const schemaKinds = ["drill", "environment", "gameday", "suite", "report"] as const;
@@ -6,6 +7,7 @@ export type SchemaKind = (typeof schemaKinds)[number];
 export const list = command({
   takes: "<faults|probes|drills> [words...]",
   choices: ["faults", "probes", "drills"],
+  hint: (words) => ["to find a drill: firedrill list drills", ...words.map(quoted)].join(" "),
   help: "list faults, probes or drills, with a line on each; words narrow the list: firedrill list drills etcd leader",
   options: {
     tag: { value: "<tag>", help: "for drills: only those with this tag", repeats: true },

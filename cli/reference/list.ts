@@ -32,6 +32,12 @@ async function listKinds(what: "faults" | "probes", words: readonly string[], op
   process.stdout.write(listText(found, terminalColumns(process.stdout)));
 }
 
+/** The catalogue names few products, and none of these depends on one. */
+const forAnyServer = [
+  "To kill or pause any server's process: firedrill explain process-kill, firedrill explain process-pause",
+  "To measure a URL during your own restart or deploy: firedrill help during",
+];
+
 async function listDrills(query: string, options: ListOptions): Promise<void> {
   const { tag: tags = [], all, fits, json, env } = options;
   if (env !== undefined && !fits)
@@ -42,7 +48,11 @@ async function listDrills(query: string, options: ListOptions): Promise<void> {
   const manual = topic === undefined ? [] : [`The manual has a page on it: firedrill help ${topic}`];
   if (found.length === 0 && !json)
     throw new ExpectedError(
-      [`no drills match "${[query, ...tags].join(" ").trim()}"; see firedrill list drills`, ...manual].join("\n"),
+      [
+        `no drills match "${[query, ...tags].join(" ").trim()}"; see firedrill list drills`,
+        ...manual,
+        ...forAnyServer,
+      ].join("\n"),
     );
   const usual = found.filter(({ group }) => !group.isHidden);
   const shown = all || json || usual.length === 0 ? found : usual;

@@ -2,6 +2,7 @@ import { command, storeEnv } from "../options.ts";
 
 export const report = command({
   takes: "<run>",
+  hint: () => "to list the runs: firedrill history",
   help: "show the result of a run, gate or survey, given its folder or its name in runs or in the store, and regenerate its reports from its journal, in all formats or in one",
   options: {
     format: {

@@ -3,8 +3,8 @@ import { basename, dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { loadFormats, type Format } from "../../reports/format.ts";
-import { ExpectedError, messageOf, writeNamedFile } from "../../runner/core/index.ts";
-import { journalFileName } from "../../runner/journal/index.ts";
+import { advice, ExpectedError, messageOf, writeNamedFile } from "../../runner/core/index.ts";
+import { journalFileName, partsOfRunName } from "../../runner/journal/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { isGateFolder } from "../results/gate-record.ts";
 import { surveyFile } from "../results/survey-record.ts";
@@ -27,8 +27,7 @@ export async function reportCommand(given: string, { format, out, env }: Options
   const folder =
     [run, join(runs.default, run)].find((path) => existsSync(path)) ??
     (await (await import("../store/download.ts")).downloadRun(run, runs.default, { env }));
-  if (folder === undefined)
-    throw noSuchRun(run, runs.default, "give its folder, or a name that firedrill history shows");
+  if (folder === undefined) throw noSuchRun(run, runs.default, await howToNameRun());
   if (existsSync(join(folder, surveyFile)))
     return (await import("../survey/formats.ts")).reportSurvey(folder, format, out);
   if (isGateFolder(folder)) return (await import("../gate/report.ts")).reportGate(folder, format, out);
@@ -43,6 +42,14 @@ export async function reportCommand(given: string, { format, out, env }: Options
   if (chosen === undefined) await writeAll(folder.endsWith(".ndjson") ? dirname(folder) : folder, out, judged);
   else await writeOne(chosen, out, judged);
   return judged.verdict.exitCode;
+}
+
+async function howToNameRun(): Promise<string> {
+  const { runNames } = await import("../../runner/recovery/index.ts");
+  const newest = (await runNames(runs.default)).find(
+    (name) => partsOfRunName(name) && existsSync(join(runs.default, name, journalFileName)),
+  );
+  return `give its folder, or a name that ${advice("history")} shows${newest === undefined ? "" : `; for the newest: ${advice("report", newest)}`}`;
 }
 
 async function writeAll(folder: string, out: string | undefined, judged: JudgedRun): Promise<void> {

@@ -48,6 +48,10 @@ describe("a mistake on the command line", () => {
     ["run pod-kill --colour", "unknown option '--colour'; see firedrill run --help"],
     ["lab dwon", "unknown command 'dwon'; did you mean down?"],
     ["list falts", 'the argument is "falts"; did you mean faults?'],
+    [
+      "list web server",
+      'the argument is "web"; give one of faults, probes, drills; to find a drill: firedrill list drills web server',
+    ],
     ["history --verdict hled", '--verdict is "hled"; did you mean held?'],
     ["history --verdict fine", '--verdict is "fine"; give one of held, broken, inconclusive'],
     ["history --baseline main", "--baseline only applies together with --compare"],

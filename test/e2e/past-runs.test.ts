@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tempFolder, textAt } from "../scratch.ts";
 import { root } from "./firedrill.ts";
-import { answers } from "./in-process.ts";
+import { answers, expectAnswer } from "./in-process.ts";
 
 const journals = {
   "20261127T071000Z-node-loss-9cc6": "node-loss",
@@ -45,6 +45,14 @@ describe("past runs on the command line", () => {
     );
     const trend = await answers(0, "trend", "node-loss", "--out", runs);
     assert.match(trend.stdout, /^2026-11-27 07:10 +✓ +█/m);
+  });
+
+  it("are pointed to if report is given none of them", async () => {
+    assert.match((await answers(2, "report")).stderr, /^missing .*; to list the runs: firedrill history$/m);
+    const cwd = tempFolder();
+    cpSync(runs, join(cwd, "runs"), { recursive: true });
+    const { stderr } = await expectAnswer(2, ["report", "last"], cwd);
+    assert.match(stderr, /; for the newest: firedrill report 20261127T071000Z-node-loss-9cc6$/m);
   });
 
   it("are reported in one format, to stdout or a file, with the verdict's exit code", async () => {

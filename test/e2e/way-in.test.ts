@@ -68,6 +68,13 @@ describe("the list of drills", () => {
     assert.match((await answers(2, "list", "drills", "--tag", "leadr")).stderr, /did you mean leader/);
   });
 
+  it("leads on to what works with any server", async () => {
+    const { stderr } = await answers(2, "list", "drills", "web", "server");
+    const commands = stderr.match(/(?<=firedrill )(?:explain|help) [\w-]+/g)!;
+    assert.deepEqual(commands, ["explain process-kill", "explain process-pause", "help during"]);
+    for (const command of commands) await printed(...command.split(" "));
+  });
+
   it("has a page of the manual for each group", async () => {
     for (const [{ page }] of byGroup(await catalogueEntries()))
       assert.equal(await printed("help", page), manualPage(page));
