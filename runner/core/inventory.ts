@@ -14,6 +14,8 @@ export interface Inventory {
    * ids, and the instances above. Absent without `reach`.
    */
   readonly machines?: readonly Instance[];
+  /** The environment lists machines, and `machines` is absent for want of `reach`. For messages. */
+  readonly lacksReach?: true;
   /** The environment's `aws.scope`, for messages. Absent without one. */
   readonly scope?: string;
   /** Of AWS, it has only what one drill concerns. */

@@ -317,9 +317,7 @@ const valuesOf: {
 export function whatIsThere(select: Select = {}, there: Inventory | readonly Selectable[]): string {
   const all = ("instances" in there ? runningIn(there) : there).filter(({ isOutOfScope }) => !isOutOfScope);
   if (all.length === 0)
-    return "instances" in there
-      ? (membersAstray(there) ?? `there is no machine: ${howToList}, and say under reach how they are reached`)
-      : "there are none at all";
+    return "instances" in there ? (membersAstray(there) ?? whyNoMachine(there)) : "there are none at all";
   const offers = (Object.keys(valuesOf) as (keyof typeof valuesOf)[]).flatMap((key) => {
     if (select[key] === undefined) return [];
     const values = all
@@ -331,6 +329,12 @@ export function whatIsThere(select: Select = {}, there: Inventory | readonly Sel
 }
 
 const howToList = "add machines that no API reports to the environment file, under machines";
+
+function whyNoMachine({ machines, lacksReach }: Inventory): string {
+  if (lacksReach)
+    return "the environment file has machines, but no reach: add reach: { ssh: { user: <user> } }, or reach: { local: {} } for this computer";
+  return `there is no machine: ${howToList}${machines ? "" : ", and say under reach how they are reached"}`;
+}
 
 /**
  * Why no etcd member can be hit through its machine: none of their machines is known. Undefined if one is, or if there

@@ -64,6 +64,7 @@ export async function takeInventory(world: World, needs: Needs, signal?: AbortSi
     etcd: etcd && { ...etcd, members: withInstances(etcd.members, [...new Set([...machines, ...reached])]) },
     ...(cluster ? { kubernetes: cluster } : {}),
     ...(hasMachines ? { machines: reached } : {}),
+    ...(!hasMachines && machines.length > platform.instances.length && { lacksReach: true }),
   };
 }
 
