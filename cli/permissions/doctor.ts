@@ -151,14 +151,18 @@ async function boundsOf(
   const says = openLimits(world.environment);
   if (says === undefined) return "";
   const later = (why: string): string =>
-    boundsText({ says, add: `# nothing to propose yet: ${why.replaceAll(/\s+/g, " ")}\n` }, file);
+    boundsText({ says, add: `# nothing to propose yet: ${why.replaceAll(/\s+/g, " ")}\n` }, world.environment, file);
   if (!isGranted) return later("grant what is missing first");
   try {
     const seen = await discover(world, realClock, {
       kubernetes: world.environment.kubernetes !== undefined,
       namespaces: "readable",
     });
-    return boundsText((await proposedBounds({ ...seen, scenarios, world, kinds, seed: randomSeed() }))!, file);
+    return boundsText(
+      (await proposedBounds({ ...seen, scenarios, world, kinds, seed: randomSeed() }))!,
+      world.environment,
+      file,
+    );
   } catch (error) {
     if (error instanceof ExpectedError) return later(messageOf(error));
     throw error;

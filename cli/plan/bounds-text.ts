@@ -1,4 +1,6 @@
+import { hasLimitsKey, type Environment } from "../../runner/environment/index.ts";
 import { proposeLimits, openLimits } from "../../runner/planning/index.ts";
+import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { visibleLines } from "../terminal/output.ts";
 
 interface ProposedBounds {
@@ -12,7 +14,12 @@ export async function proposedBounds(input: Parameters<typeof proposeLimits>[0])
   return says === undefined ? undefined : { says, add: await proposeLimits(input) };
 }
 
-/** Ends with the YAML to copy into the file. */
-export function boundsText({ says, add }: ProposedBounds, file: string): string {
-  return visibleLines(`\nwarning: ${says}\n\nAdd to ${file}:\n\n${add}`);
+/** Ends with the YAML to copy into the file, or with why there is none. */
+export function boundsText({ says, add }: ProposedBounds, environment: Environment, file: string): string {
+  const proposal = readYaml(add).value;
+  if (!isMapping(proposal)) return visibleLines(`\nwarning: ${says}\n\n${add.replace(/^# /, "")}`);
+  const replaces = "limits" in proposal && hasLimitsKey(environment);
+  return visibleLines(
+    `\nwarning: ${says}\n\n${replaces ? `In ${file}, replace limits with` : `Add to ${file}`}:\n\n${add}`,
+  );
 }

@@ -133,7 +133,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   process.stdout.write(
     options.json
       ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
-      : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, file) : ""}`,
+      : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, environment, file) : ""}`,
   );
   for (const reason of refusals) warn(`refused: ${reason}`);
   for (const line of await howToGrant(prepared.deniedBy, environment, rights)) warn(line);

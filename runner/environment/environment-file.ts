@@ -69,6 +69,7 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
     for (const [name, one] of Object.entries(receivers))
       if (Object.values(one).includes(lacking)) delete receivers[name];
   rememberFile(limits, file);
+  if (valueAt(tree.value, ["limits"]) !== undefined) writtenLimits.add(limits);
   rememberLiterals(environment!, (path) => !String(valueAt(tree.value, path)).startsWith("${"));
   if (sources.withoutPlugins) delete environment!.plugins;
   await readCode(environment!, tree.value, dirname(file));
@@ -139,4 +140,11 @@ function refuseSecretAddresses(environment: Environment, report: Report): void {
       );
     }
   });
+}
+
+const writtenLimits = new WeakSet<object>();
+
+/** Whether its file has the key `limits`. Once parsed, `limits: {}` looks the same as none. */
+export function hasLimitsKey({ limits }: Environment): boolean {
+  return writtenLimits.has(limits);
 }

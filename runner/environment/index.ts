@@ -42,7 +42,13 @@ export {
   type HostCredentials,
 } from "./credential-settings.ts";
 export { entryProbesOf, probesOfEntryUrl } from "./entry-probes.ts";
-export { commandFolder, environmentLimitBytes, parseEnvironment, readEnvironment } from "./environment-file.ts";
+export {
+  hasLimitsKey,
+  commandFolder,
+  environmentLimitBytes,
+  parseEnvironment,
+  readEnvironment,
+} from "./environment-file.ts";
 export { eachValue, hideSecrets, lacking, maskSecrets, takesReference } from "./environment-values.ts";
 export {
   differenceOf,

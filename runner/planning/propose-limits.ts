@@ -65,8 +65,11 @@ export async function proposeLimits({
   }
   const planned = [...new Set(drawn.map(({ scenario }) => scenario.name))];
   const [why] = failed.values();
+  if (scenarios.length === 0) return comment("nothing to propose: there is no drill to plan");
   if (planned.length === 0)
-    return comment(`nothing to propose: ${listed([...failed.keys()], 3)} can't be planned here (${why})`);
+    return comment(
+      `nothing to propose: ${listed([...failed.keys()], 3)} can't be planned here (${why}); plan one that can, with its --set options`,
+    );
   const left =
     failed.size === 0 ? "" : comment(`not counted, as they can't be planned here: ${listed([...failed.keys()], 3)}`);
   return `${comment(`the tightest that still allows ${listed(planned, 3)}`)}${left}${boundsFor({ environment: world.environment, inventory, identity, drawn })}`;
@@ -111,6 +114,9 @@ function smallestLimits(
     const hit = Math.max(...drawn.map(({ plan }) => plan.blastRadius[key] ?? 0));
     if (hit > 0) limits[key] = hit;
   }
+  // Listed machines count as instances. Where no other limit applies, this one still keeps drills off machines.
+  if (environment.machines || Object.keys(limits).every((key) => key === "quorumLoss"))
+    limits.instances ??= smallest(0, (limit) => stillRuns({ instances: limit }));
   if (limits.tasks) limits.tasksOfService = smallest(1, (limit) => stillRuns({ tasksOfService: limit }));
   const percent =
     environment.aws && limits.instances !== 0
@@ -202,6 +208,9 @@ function proposeOptIn({ environment, inventory, drawn }: BoundsInput, stillRuns:
     ].find((marks) => Object.keys(marks).length > 0) ?? {};
 
   const optIn: OptIn = { ...((onAws.length > 0 || hitsManaged) && { tags }), ...(inCluster.length > 0 && { labels }) };
+  // An empty opt-in is not valid.
+  if (Object.keys(optIn).length === 0)
+    return `# these drills hit nothing that can be opted in: for others, add this to what they may hit\n${stringify({ optIn: { [environment.kubernetes ? "labels" : "tags"]: toBeGiven } })}`;
   const isWhole = Object.values(optIn).every((marks) => Object.keys(marks).length > 0);
   if (isWhole && stillRuns(optIn)) return stringify({ optIn });
   const given: OptIn = Object.fromEntries(Object.keys(optIn).map((kind) => [kind, toBeGiven]));

@@ -70,6 +70,11 @@ describe("the limits proposed for an environment without any", () => {
     assert.deepEqual((await withProposal(proposal)).limits, { zones: 1, instances: 5, etcdMembersDown: 5 });
   });
 
+  it("end the warning even if the drills hit nothing", async () => {
+    const proposal = bounds([planOf()], { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) });
+    assert.deepEqual(missingBounds(await withProposal(proposal)), []);
+  });
+
   it("cover only what is missing", () => {
     const having = (part: Record<string, unknown>) =>
       bounds([killing(inventory, 1)], { environment: sampleEnvironment(part) });
