@@ -10,6 +10,12 @@ import { loadSchema } from "./traffic.ts";
 export { faultBase, probeBase, responseBase };
 export { duration, identifier, percentage, positiveDuration } from "./values.ts";
 
+/** Gives an example if a mapping is missing, or is something else. */
+const mappingLike = (example: string) => ({
+  error: ({ code }: z.core.$ZodRawIssue) =>
+    code === "invalid_type" ? `give a mapping, such as ${example}` : undefined,
+});
+
 const latencyObjective = z
   .strictObject({
     p50: duration.optional(),
@@ -223,14 +229,17 @@ export const scenarioSchema = z.strictObject({
     .optional()
     .describe("Requests that are sent in the background for the whole drill, and not judged"),
   baseline: z
-    .strictObject({
-      for: positiveDuration.describe("Every probe must be good for this long before any fault is injected"),
-      within: positiveDuration
-        .default(60_000)
-        .describe(
-          "How long to wait for that before giving up; by default 60s, or 6m for faults that act through AWS, which may report changes minutes late",
-        ),
-    })
+    .strictObject(
+      {
+        for: positiveDuration.describe("Every probe must be good for this long before any fault is injected"),
+        within: positiveDuration
+          .default(60_000)
+          .describe(
+            "How long to wait for that before giving up; by default 60s, or 6m for faults that act through AWS, which may report changes minutes late",
+          ),
+      },
+      mappingLike("{ for: 3s }"),
+    )
     .describe("What must hold before anything is broken"),
   faults: z
     .array(faultBase.loose())
@@ -261,13 +270,16 @@ export const scenarioSchema = z.strictObject({
       "Undo the faults, and inject no more, as soon as an `always`, `longestOutage`, `availability` or `errorBudget` SLO is certain to be broken",
     ),
   limits: limitsSchema.prefault({}).describe("The blast radius that this drill may reach"),
-  recovery: z.strictObject({
-    timeout: positiveDuration.describe("How long to wait for recovery; the lag of monitoring probes is added"),
-    stableFor: duration.describe("How long everything must be good to count as recovered"),
-    undoTimeout: positiveDuration
-      .optional()
-      .describe("How long to retry the undo of a fault before calling for a human; by default 60s, or 6m on AWS"),
-  }),
+  recovery: z.strictObject(
+    {
+      timeout: positiveDuration.describe("How long to wait for recovery; the lag of monitoring probes is added"),
+      stableFor: duration.describe("How long everything must be good to count as recovered"),
+      undoTimeout: positiveDuration
+        .optional()
+        .describe("How long to retry the undo of a fault before calling for a human; by default 60s, or 6m on AWS"),
+    },
+    mappingLike("{ timeout: 2m, stableFor: 5s }"),
+  ),
   margin: z
     .strictObject({
       probes: z.record(identifier, probeBase.loose()).default({}).describe("Added to the drill's probes"),

@@ -115,6 +115,12 @@ describe("a drill whose values are wrong", () => {
       "16:18 limits.zones is -1; give at least 0",
     ],
     ["has no probes at all", change(/probes:\n.*\n.*\n/, ""), "1:1 probes is missing; give a mapping"],
+    ["has no baseline", change(/baseline:.*\n/, ""), "1:1 baseline is missing; give a mapping, such as { for: 3s }"],
+    [
+      "has no recovery",
+      change(/recovery:.*\n/, ""),
+      "1:1 recovery is missing; give a mapping, such as { timeout: 2m, stableFor: 5s }",
+    ],
     [
       "has an SLO without an objective",
       change(", longestOutage: 5s", ""),

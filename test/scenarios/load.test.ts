@@ -146,7 +146,7 @@ describe("a drill that is not YAML", () => {
     [
       "has such a space before its only key",
       change("baseline: { for: 3s }", "baseline:\n  for:\u00a03s"),
-      '10:3 baseline is "for:\u00a03s", with a no-break space in it; give a mapping',
+      '10:3 baseline is "for:\u00a03s", with a no-break space in it; give a mapping, such as { for: 3s }',
     ],
     ["comes from a word processor", change("Lose a zone", "“Lose: a zone”"), "2:8 “ is not a YAML quote; type \" or '"],
     ["has no space after a colon", change("title: ", "title:"), '2:7 there is no space after "title:"; type one'],
