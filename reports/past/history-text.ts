@@ -3,7 +3,7 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
-import { scoreText, signs } from "../words/verdicts.ts";
+import { scoreLegend, scoreText, signs } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
@@ -45,6 +45,7 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
       : [
           ...head!.map(style.faint),
           ...lines.flatMap(([line, ...more], index) => [coloured(line!, runs[index]!, style), ...more]),
+          ...sentenceLines(scoreLegend, style.columns).map(style.faint),
         ],
     areas.length === 0
       ? []

@@ -135,6 +135,9 @@ export function streamInWords(stream: JudgedStream): string {
   return `${stream.good} good, ${stream.bad} bad, ${stream.unknown} unknown; ${outages}`;
 }
 
+export const scoreLegend =
+  "score: the unused share of the tightest SLO's limit; negative if it was exceeded, down to −100%";
+
 /** A score as it is shown: `37%`, `−4%`, or that it is not known. */
 export function scoreText(value: number | null): string {
   return value === null ? "unknown" : `${Math.round(value * 100)}%`.replace("-", "−").replace("−0%", "0%");
