@@ -9,9 +9,10 @@ set -eu
 cd "$(dirname "$0")/.."
 
 programs=test/programs
-# One line per suite: its name, then the packages.
-wanted='bookworm user-mode-linux
-trixie etcd-server etcd-client
+# One line per suite: its name, then the packages. Debian 12's User-Mode Linux panics on processors with AMX, whose
+# registers don't fit its buffer.
+wanted='trixie etcd-server etcd-client
+forky user-mode-linux libc6
 sid etcd-server etcd-client kubectl nats-server'
 
 # A suite's folder gets its name once it is complete.
@@ -77,6 +78,9 @@ while read -r suite packages; do
     (cd "$own/$suite" && attempt "fetching $package of $suite" apt-get -c "$own/apt.conf" -q download "$package/$suite")
   done
   for file in "$own/$suite"/*.deb; do attempt "unpacking $file" dpkg-deb -x "$file" "$programs/.coming"; done
+  # It needs its suite's libc, and crashes if the loader is run by hand. So it gets the loader in its working folder.
+  kernel=$programs/.coming/usr/bin/linux.uml
+  if [ -f "$kernel" ]; then LC_ALL=C sed -i '0,\,/\(lib64/ld-linux-x86-64\.so\.2\),s,,\1\x00,' "$kernel"; fi
   mv "$programs/.coming" "$programs/$suite"
 done <<END
 $wanted

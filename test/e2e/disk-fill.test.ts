@@ -11,7 +11,7 @@ if (ownKernelFor("disk-fill")) {
   describe("disk-fill", () => {
     let machine: OwnMachine;
     before(async () => {
-      machine = await startOwnMachine({ modules: ["drivers/block/loop"] });
+      machine = await startOwnMachine({ modules: ["loop"] });
       await machine.sh(
         "mkdir /tmp/data && truncate -s 24M /tmp/image && mkfs.ext4 -q /tmp/image && mount -o loop /tmp/image /tmp/data && mount -t tmpfs -o size=10m home /home",
       );

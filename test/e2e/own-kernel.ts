@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -12,7 +12,7 @@ import { clientOf, type MachinesClient } from "../../runner/platform/machines/cl
 import { noteUntested } from "../notes.ts";
 import { withTools } from "../toolsets.ts";
 
-const usr = resolve(import.meta.dirname, "../programs/bookworm/usr");
+const usr = resolve(import.meta.dirname, "../programs/forky/usr");
 const program = join(usr, "bin/linux.uml");
 
 /** Whether User-mode Linux and systemd are installed. If not, the feature is recorded as untested. */
@@ -40,7 +40,7 @@ export interface OwnMachine {
 interface OwnMachineOptions {
   /** Extra systemd units, by name. */
   readonly units?: Readonly<Record<string, string>>;
-  /** Kernel modules in dependency order: `net/sched/sch_netem`. */
+  /** Kernel modules, such as `sch_netem`. Those that they depend on are loaded too. */
   readonly modules?: readonly string[];
   readonly lines?: number;
 }
@@ -48,8 +48,22 @@ interface OwnMachineOptions {
 const plain = "[Unit]\nDefaultDependencies=no\n";
 
 /** Loads a module without kmod, which few containers have: finit_module is call 313. */
-const load = (module: string): string =>
-  `perl -e 'open F, shift or die $!; syscall(313, fileno F, my $none = "", 0) == 0 or die "$!\\n"' ${usr}/lib/uml/modules/*/kernel/${module}.ko`;
+const load = (file: string): string =>
+  `perl -e 'open F, shift or die $!; syscall(313, fileno F, my $none = "", 0) == 0 or die "$!\\n"' ${file}`;
+
+/** The files of these modules, each after those that it depends on. A module that is built in has none. */
+function moduleFiles(names: readonly string[]): string[] {
+  const [folder = ""] = globSync(join(usr, "lib/uml/modules/*"));
+  const lines = ["modules.dep", "modules.builtin"].flatMap((list) =>
+    readFileSync(join(folder, list), "utf8").split("\n"),
+  );
+  const files = names.flatMap((name) => {
+    const line = lines.find((one) => one.split(":")[0]!.endsWith(`/${name}.ko`));
+    if (line === undefined) throw new Error(`User-mode Linux has no module ${name}`);
+    return line.includes(":") ? line.match(/[^\s:]+/g)!.toReversed() : [];
+  });
+  return [...new Set(files)].map((file) => join(folder, file));
+}
 
 /**
  * A User-mode Linux machine with its own kernel, clock, control groups, network and systemd, for faults that would
@@ -95,7 +109,7 @@ exec env -i container= PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
     "agent",
     `#!/bin/sh
 stty raw -echo
-{ ${["true", ...modules.map(load)].join(" && ")}; } 2> /run/shared/modules.out
+{ ${["true", ...moduleFiles(modules).map(load)].join(" && ")}; } 2> /run/shared/modules.out
 echo ready $?
 # Not before: the checkout may be in there.
 mount -t tmpfs tmp /tmp
@@ -106,7 +120,7 @@ systemctl poweroff --force --force
 `,
   );
 
-  const variables = { PATH: process.env["PATH"], TMPDIR: folder };
+  const variables = { PATH: process.env["PATH"], TMPDIR: folder, LD_LIBRARY_PATH: join(usr, "lib/x86_64-linux-gnu") };
   const more = Array.from({ length: lines }, (_, index) => index);
   const args = [
     "mem=256M",
@@ -123,6 +137,8 @@ systemctl poweroff --force --force
     `uml_dir=${folder}`,
   ];
   const child = spawn(program, args, {
+    // Its loader's path is relative: see scripts/newer-programs.sh.
+    cwd: usr,
     detached: true,
     env: variables,
     stdio: ["ignore", "pipe", "pipe", "pipe", ...more.map(() => "pipe" as const)],

@@ -32,9 +32,7 @@ print((sort { $a <=> $b } @times)[0])`;
 
 /** A machine whose only neighbour, a network namespace, echoes on both ports. */
 async function startMachine(...more: string[]): Promise<OwnMachine> {
-  const bridge = ["lib/crc-ccitt", "net/ipv6/ipv6", "net/llc/llc", "net/802/stp", "net/bridge/bridge"];
-  const modules = ["drivers/net/veth", "net/netfilter/nfnetlink", "net/netfilter/nf_tables", "net/sched/sch_htb"];
-  const machine = await startOwnMachine({ modules: [...bridge, ...modules, ...more] });
+  const machine = await startOwnMachine({ modules: ["bridge", "veth", "nf_tables", "sch_htb", ...more] });
   await machine.sh(`set -e
 ip netns add there
 ip link add eth0 type veth peer name eth0 netns there
@@ -80,7 +78,7 @@ if (ownKernelFor("packet delay, jitter and duplicates")) {
   const isDelayed = async (port: number): Promise<boolean> => (await roundTripMs(port)) > 0.9 * delayMs;
 
   describe("on a kernel with netem", () => {
-    before(async () => void (machine = await startMachine("net/sched/sch_netem", "net/netfilter/nft_limit")));
+    before(async () => void (machine = await startMachine("sch_netem", "nft_limit")));
     after(() => machine.end());
 
     for (const [title, fault, spec, delaysOthers] of [

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { root, tempFolder, put, textAt } from "../scratch.ts";
 
 const labCommands = ["etcd", "nft", "ip", "unshare", "nsenter", "mount"];
-const newerSuites = ["bookworm", "trixie", "sid"];
+const newerSuites = ["trixie", "forky", "sid"];
 const testPrograms = ["lab", "chromium", "aws", "newer", "seaweedfs", "coredns"];
 const testCommands = ["chromium", "aws"];
 
@@ -149,8 +149,8 @@ describe("the set-up script @linux", () => {
       assert.equal(status, 1);
       assert.match(said, /fetching etcd-server of sid failed:\nE: no such package/);
       assert.deepEqual(readdirSync(join(machine.checkout, "test/programs")), [
-        "bookworm",
         "coredns",
+        "forky",
         "seaweedfs",
         "trixie",
       ]);
