@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import cpuPressure from "../../runner/faults/machines/cpu-pressure/cpu-pressure.ts";
 import memoryPressure from "../../runner/faults/machines/memory-pressure/memory-pressure.ts";
 import type { FaultPlan } from "../../runner/core/index.ts";
+import { eventually, patiently } from "../eventually.ts";
 import type { UnderTest } from "../runner/faults/fault-under-test.ts";
 import { faultHere } from "./fault-here.ts";
 import { ownKernelFor, startOwnMachine, type OwnMachine } from "./own-kernel.ts";
@@ -43,7 +44,12 @@ if (ownKernelFor("cpu-pressure and memory-pressure")) {
       assert.equal(await seen(fault, plan), "peer-1: 1 of 1 busy loops are running");
       assert.equal(await machine.sh("cat /sys/fs/cgroup/firedrill*/cpu.max"), "30000 100000");
       await machine.sh("kill -KILL $(cat /sys/fs/cgroup/firedrill*/cgroup.procs)");
-      assert.equal((await fault.observe(plan))[0]!.inForce, false, "somebody else has ended them");
+      // A killed process needs CPU time to exit, and its group is throttled.
+      await eventually(
+        "the fault to be seen as ended by others",
+        async () => (await fault.observe(plan))[0]!.inForce === false,
+        patiently,
+      );
       await fault.undo(plan);
       assert.equal(await groups(), before);
     });
