@@ -26,7 +26,7 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
     ...merged,
     name,
     optIn: Object.keys(optIn!).length > 0 ? optIn : { tags: mark },
-    limits,
+    limits: Object.keys(limits!).length > 0 ? limits : { instances: 1 },
     maxFaultMinutes: 10,
   };
 }

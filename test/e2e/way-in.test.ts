@@ -4,6 +4,9 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { byGroup, catalogueEntries } from "../../cli/reference/catalogue.ts";
 import { manualPage } from "../../cli/terminal/manual.ts";
+import { createMask } from "../../runner/core/mask.ts";
+import { readEnvironment } from "../../runner/environment/environment-file.ts";
+import { openLimits } from "../../runner/planning/limits.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { afterTest, listen, put, tempFolder } from "../scratch.ts";
 import { expectExit } from "./firedrill.ts";
@@ -104,6 +107,12 @@ describe("init --url", () => {
     assert.match((await answers(2, "during", "--env", file, "--", "README.md")).stderr, /mean \.\/README\.md\?/);
     assert.match((await answers(2, "init", file, "--url", "http://localhost/")).stderr, /to its traffic\.urls/);
   }).timeout("3m");
+
+  it("writes the limits that a drill would otherwise warn about", async () => {
+    const file = join(tempFolder(), "env.yaml");
+    await answers(0, "init", file, "--url", "http://127.0.0.1:8080/health");
+    assert.equal(openLimits(await readEnvironment(file, { variables: {}, mask: createMask() })), undefined);
+  });
 
   for (const url of ["localhost:8080", "ftp://localhost/", "http://*.localhost/", "http://kim:hunter2@localhost/"])
     it(`writes nothing for ${url}`, async () => {
