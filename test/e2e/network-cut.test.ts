@@ -52,7 +52,11 @@ describe("network-cut", () => {
     assert.match(plan.says, /^cut here off from there \(both ways; /);
     await one.inject(plan);
     const [seen] = await one.observe(plan);
-    assert.match(seen!.says, /^here: [1-9]\d* packets were dropped$/, "though nobody else has sent anything");
+    assert.match(
+      seen!.says,
+      /^here: (1 packet was|([2-9]|[1-9]\d+) packets were) dropped$/,
+      "though nobody else has sent anything",
+    );
     assert.ok(!connects("here", 1) && !connects("there", 1));
     await one.undo(plan);
     assert.ok(connects("here") && connects("there"));

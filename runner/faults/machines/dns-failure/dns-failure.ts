@@ -7,6 +7,7 @@ import {
   checksLanes,
   checksRules,
   countsHits,
+  hitsInWords,
   countsLate,
   endsLanes,
   makesRules,
@@ -82,7 +83,7 @@ export default changesMachines<Settings>({
       begin: `${makesRules(key, packetsOf(settings), effects)}${delay === undefined ? "" : `\n${startsLanes(key, { delay }, undefined)}`}`,
       restore: `${removesRules(key)}\n${delay === undefined ? "" : endsLanes(key)}`,
       seen: `${countsHits(key, { absent: "names resolve", knocks: "timeout 1 getent ahosts firedrill.invalid.", ...(delay !== undefined && { more: countsLate(key) }) })}
-if [ "$hits" = 0 ]; then echo 'not no DNS lookup has been made yet'; else echo "took $hits responses were delayed, changed or dropped"; fi`,
+if [ "$hits" = 0 ]; then echo 'not no DNS lookup has been made yet'; else echo "took ${hitsInWords("response")} delayed, changed or dropped"; fi`,
     };
   },
 

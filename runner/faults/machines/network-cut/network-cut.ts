@@ -14,6 +14,7 @@ import {
   checksNames,
   checksRules,
   countsHits,
+  hitsInWords,
   knocksAt,
   makesRules,
   onPorts,
@@ -73,7 +74,7 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
     begin: makesRules(key, { hosts: cut.hosts ?? [], on: onPorts(cut.ports) }, effectsOf(cut)),
     restore: removesRules(key),
     seen: `${countsHits(key, { absent: "nothing is cut off", knocks: knocksAt(cut.hosts, cut.ports) })}
-if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers to drop'; else echo "took $hits packets were dropped"; fi`,
+if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers to drop'; else echo "took ${hitsInWords("packet")} dropped"; fi`,
   }),
 
   ports: ({ ports }) => ports,

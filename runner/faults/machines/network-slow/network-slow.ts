@@ -21,6 +21,7 @@ import {
   checksNames,
   checksRules,
   countsHits,
+  hitsInWords,
   countsLate,
   endsLanes,
   knocksAt,
@@ -101,7 +102,7 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
       begin: `${makesRules(key, { hosts: hosts ?? "everybody", known, on: onPorts(ports) }, effects)}\n${startsLanes(key, slowness, hosts)}`,
       restore: `${removesRules(key)}\n${endsLanes(key)}`,
       seen: `${countsHits(key, { absent: "the network is not slowed down", knocks: knocksAt(hosts ?? known, ports), more: countsLate(key) })}
-if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "took $hits packets were affected"; fi`,
+if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "took ${hitsInWords("packet")} affected"; fi`,
     };
   },
 

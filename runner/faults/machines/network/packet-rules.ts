@@ -180,6 +180,10 @@ if [ "$hits" = 0 ]; then
   hits=$(hits)
 fi`;
 
+/** After `countsHits`, for use inside double quotes: `1 packet was`, `2 packets were`. */
+export const hitsInWords = (noun: string): string =>
+  `$hits ${noun}$(if [ "$hits" = 1 ]; then echo ' was'; else echo 's were'; fi)`;
+
 export const bitRate = z
   .string()
   .regex(/^[1-9]\d*(\.\d+)?[kmg]bit$/, { error: "give bits per second, such as 512kbit, 10mbit or 1gbit" });
