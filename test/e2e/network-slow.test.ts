@@ -94,7 +94,7 @@ describe("network-slow", () => {
     assert.ok(!connects(1));
     const [{ took, says } = assert.fail()] = await one.observe(plan);
     assert.ok(took);
-    assert.ok(Number(/(\d+) packets/.exec(says)![1]) < 100, `strays are no proof: ${says}`);
+    assert.ok(Number(/(\d+) packet/.exec(says)![1]) < 100, `strays are no proof: ${says}`);
     await one.undo(plan);
     assert.ok(isAsBefore());
   });
