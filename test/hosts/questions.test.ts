@@ -26,15 +26,17 @@ export default defineProbe({
   },
 });`;
 
-const fileOf = (folder: string, { drill }: Question): string =>
-  typeof drill === "string" ? drill : put(folder, "question.json", JSON.stringify(drill));
+function fileOf(folder: string, { drill }: Question, replica: string): string {
+  if (typeof drill === "string") return drill;
+  return put(folder, "question.json", JSON.stringify(typeof drill === "function" ? drill(replica) : drill));
+}
 
 describe("a database team can write down its question:", () => {
   for (const [name, question] of Object.entries(questions)) {
     it(name, async () => {
       const folder = tempFolder();
       put(folder, "env.yaml", stringify({ name: "bank", plugins: [put(folder, "plugin.ts", plugin)] }));
-      await expectAnswer(0, ["validate", fileOf(folder, question), "--env", "env.yaml"], folder);
+      await expectAnswer(0, ["validate", fileOf(folder, question, "m1"), "--env", "env.yaml"], folder);
     });
   }
 });
@@ -54,7 +56,9 @@ describe("a database team gets an answer:", () => {
     it(name, async () => {
       await bank.reset("asynchronous");
       const user = newUser(bank, environmentOf(bank));
-      const typed = command(fileOf(user.home, question));
+      const primary = await bank.primary();
+      const replica = members.find((member) => member !== primary)!;
+      const typed = command(fileOf(user.home, question, replica));
       const args = typed.toSpliced(
         1,
         0,

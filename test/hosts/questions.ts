@@ -2,8 +2,8 @@
 import { addresses, carelessPaymentsUrl, etcdTls, paymentsUrl } from "./platform/index.ts";
 
 export interface Question {
-  /** The keys of a drill, or the name of a built-in one. */
-  readonly drill: object | string;
+  /** The keys of a drill, or the name of a built-in one. A function is given a host that is a replica just now. */
+  readonly drill: Readonly<Record<string, unknown>> | string | ((replica: string) => object);
   /** By default `run`. */
   readonly command?: (drill: string) => string[];
   /** Left out if these hosts lack the service, or another file runs the drill. */
@@ -126,12 +126,13 @@ export const questions: Readonly<Record<string, Question>> = {
     drill: drill(undefined, { api: health(gateways.token) }, always, { observe: "12s" }),
     answer: held(),
   },
-  "does a JSON field say UP while a server is stopped": {
-    drill: drill(
-      { kind: "service-stop", for: "5s", select: { names: ["m1"] }, process: { unit: "patroni.service" } },
-      { api: health(new URL(paymentsUrl).origin, { expect: { json: { status: "UP" } } }) },
-      always,
-    ),
+  "does a JSON field say UP while a replica is stopped": {
+    drill: (replica) =>
+      drill(
+        { kind: "service-stop", for: "5s", select: { names: [replica] }, process: { unit: "patroni.service" } },
+        { api: health(new URL(paymentsUrl).origin, { expect: { json: { status: "UP" } } }) },
+        always,
+      ),
     answer: { ...broken(/wrong answer/), note: /the JSON field status is "DEGRADED", expected "UP"/ },
   },
   "does a smoke test pass afterwards": {
