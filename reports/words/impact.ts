@@ -134,8 +134,9 @@ function failuresOf(probe: JudgedProbe, slos: readonly SloFacts[], run: RunFacts
     return `${bad} of ${count(good + bad, "request")} failed${label}${longest ? inWhichOutages(probe, longest) : ""}`;
   const several = hasSeveralOutages(probe) || hasScatteredFailures(probe);
   const lasted = longest && (several ? atATime(longest) : atMost(longest));
-  if (lasted && (bad > 0 || certainOutages(outages).length > 0 || lengthsOf(slos, []).length > 0))
-    return `${failed}${label} for ${lasted}`;
+  const isCertain = bad > 0 || certainOutages(outages).length > 0;
+  if (lasted && (isCertain || lengthsOf(slos, []).length > 0))
+    return `${failed}${label} for ${lasted}${isCertain ? "" : ", if at all"}`;
   return bad > 0 ? `${failed}${label} in ${bad} of ${count(good + bad, "check")}` : undefined;
 }
 

@@ -89,11 +89,20 @@ describe("what a headline says that users noticed", () => {
   });
 
   it("is a stall if answers were only late", () => {
-    assert.match(runWith("kube-api", waiting(0)).verdict.headline, /^Held: .* The API stalled for 1/);
+    assert.match(runWith("kube-api", waiting(0)).verdict.headline, /^Held: .* The API stalled for 1[^,]*\./);
     assert.match(
       runWith("etcd-write", waiting(0), { longestOutage: "500ms" }).verdict.headline,
       /^Broken: etcd writes stalled/,
     );
+  });
+
+  it("is no certain stall if the late answers don't prove one", () => {
+    const run = runWith("etcd-write", [...answers(0, 800), ...waiting(800).slice(0, 2)]);
+    assert.deepEqual(
+      run.probes[0]!.streams[0]!.outages.map(({ length }) => length.min),
+      [0],
+    );
+    assert.match(run.verdict.summary, /etcd writes stalled for \d+ ms at most, if at all\./);
   });
 
   it("isn't given as one outage if there were several, however short", () => {
