@@ -18,13 +18,13 @@ import { findingLines, type Finding } from "./findings.ts";
 import { cellsByService, findingsOf, verdictOf } from "./view.ts";
 
 /** CI counts a skipped test as passed, so a cell that should have run is an error instead. */
-const harmless: readonly SkipReason["code"][] = [
-  "exempt",
-  "not-applicable",
-  "scaled-to-zero",
-  "no-zones",
-  "needs-requests",
-];
+const harmless: readonly SkipReason["code"][] = ["exempt", "not-applicable", "scaled-to-zero", "no-zones"];
+
+function isHarmless({ id, skipped }: SurveyCell, { dependencies = [] }: SurveyResult): boolean {
+  // Its dependency stays unknown.
+  if (skipped?.code === "needs-requests") return !dependencies.some(({ cell }) => cell === id);
+  return skipped !== undefined && harmless.includes(skipped.code);
+}
 
 /** A test suite for each service with a test for each cell, and one for the survey itself. */
 export function surveyJunit(result: SurveyResult): string {
@@ -33,6 +33,7 @@ export function surveyJunit(result: SurveyResult): string {
     const own = findings.get(service.id) ?? [];
     const cases = cells.filter(isSelected).map((cell) =>
       testOf(
+        result,
         service,
         cell,
         own.filter(({ cellIds }) => cellIds.includes(cell.id)),
@@ -52,11 +53,16 @@ export function surveyJunit(result: SurveyResult): string {
   return junitDocument([...suites, surveySuite(result)]);
 }
 
-function testOf(service: SurveyService, cell: SurveyCell, findings: readonly Finding[]): TestCase {
-  const { state, skipped, tookMs = 0 } = cell;
+function testOf(
+  result: SurveyResult,
+  service: SurveyService,
+  cell: SurveyCell,
+  findings: readonly Finding[],
+): TestCase {
+  const { state, tookMs = 0 } = cell;
   const test = { name: cellTitle(cell, service), className: service.id, tookMs };
   if (state === "held") return test;
-  const kind = isWeakness(cell) ? "failure" : skipped && harmless.includes(skipped.code) ? "skipped" : "error";
+  const kind = isWeakness(cell) ? "failure" : isHarmless(cell, result) ? "skipped" : "error";
   const text = findings.flatMap((finding) => findingLines(finding, plainStyle)).join("\n");
   return { ...test, outcome: { kind, type: state, message: cellDescription(cell), text } };
 }

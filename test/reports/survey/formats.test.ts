@@ -167,6 +167,21 @@ describe("a survey in every format", () => {
       assert.match(format(result), /No requests are sent to db.*--set db\.path=/);
   });
 
+  it("is an error in JUnit if a dependency stays unknown for lack of requests @linux", () => {
+    const notRun = { state: "not-run", skipped: { code: "needs-requests" } } as const;
+    const cells = smallSurvey.cells.map((cell) =>
+      ["payments/without-db", "payments/pod-frozen"].includes(cell.id) ? { ...cell, ...notRun } : cell,
+    );
+    const testWith = (outcome: string): string =>
+      xmllint(
+        { ...smallSurvey, cells },
+        "--xpath",
+        `string(//${outcome}[contains(@message, 'only requests')]/../@name)`,
+      );
+    assert.match(testWith("error"), /db/);
+    assert.match(testWith("skipped"), /frozen/);
+  });
+
   it("fails a JUnit test for each weakness, and none if all held @linux", () => {
     assert.equal(xmllint(smallSurvey, "--xpath", "count(//failure[contains(., 'kubectl')])"), "6");
     assert.equal(xmllint(surveyOf([row("web")], { exitCode: 0 }), "--xpath", "count(//testcase/*)"), "0");
