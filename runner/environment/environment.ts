@@ -229,7 +229,7 @@ export const environmentSchema = z
               .string()
               .min(1)
               .describe(
-                "A service account with the permissions to undo the faults, and for Leases and Secrets in this namespace",
+                "A service account that may undo the faults, and use the lock's Lease and this namespace's Secrets",
               )
               .register(keys, { is: "plain" }),
           })
