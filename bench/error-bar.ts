@@ -140,6 +140,12 @@ async function measure(): Promise<Figure[]> {
   }
 }
 
+/** The loss of the leader, unless the witness's writes were stuck before it, as on a slow disk. */
+function earliestStartMs({ fromMs, toMs }: Loss, seen: readonly Seen[]): number {
+  const [sentMs, doneMs] = seen.findLast(([, ms]) => ms <= toMs) ?? [fromMs, fromMs];
+  return fromMs - doneMs > everyMs ? sentMs : fromMs;
+}
+
 function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonly Seen[]): Figure[] {
   const widths: number[] = [];
   let missed = 0;
@@ -156,8 +162,15 @@ function report(lost: readonly Loss[], outages: readonly Outage[], seen: readonl
       continue;
     }
     widths.push(one.length.max - one.length.min);
-    const isTrue = one.start.min <= loss.toMs && loss.fromMs <= one.start.max && one.end.min <= back[1];
-    if (!isTrue) outside += 1;
+    const fromMs = earliestStartMs(loss, seen);
+    const isTrue = one.start.min <= loss.toMs && fromMs <= one.start.max && one.end.min <= back[1];
+    if (isTrue) continue;
+    outside += 1;
+    const since = (...times: number[]): string => times.map((ms) => (ms - loss.fromMs).toFixed(0)).join(" to ");
+    process.stdout.write(
+      `writes stopped at ${since(fromMs, loss.toMs)} ms, the witness's next write ${since(...back)}; ` +
+        `the outage began at ${since(one.start.min, one.start.max)}, and ended at ${since(one.end.min, one.end.max)}\n`,
+    );
   }
   // Nobody else may have written while an outage was certain.
   const lies = outages.filter(
