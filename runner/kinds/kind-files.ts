@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
-import { sep } from "node:path";
+import { join, sep } from "node:path";
+import { fileURLToPath } from "node:url";
 
 /** The kind that a file is, by its path from the root: `runner/faults/aws/instance-stop/instance-stop.ts`. */
 export function kindAt(path: string): string | undefined {
@@ -8,10 +9,11 @@ export function kindAt(path: string): string | undefined {
 
 /** The built-in kinds, sorted by name, with their paths from the root. Loads none of them. */
 export function kindFiles(room: "faults" | "probes"): { name: string; path: string }[] {
-  const folder = new URL(`runner/${room}/`, import.meta.resolve("#own/package.json"));
-  return readdirSync(folder, { recursive: true, encoding: "utf8" })
+  const root = fileURLToPath(new URL(".", import.meta.resolve("#own/package.json")));
+  // Without file types, Node would stat every file to find the folders.
+  return readdirSync(join(root, "runner", room), { recursive: true, withFileTypes: true })
     .flatMap((file) => {
-      const path = `runner/${room}/${file.replaceAll(sep, "/")}`;
+      const path = `${file.parentPath.slice(root.length).replaceAll(sep, "/")}/${file.name}`;
       const name = kindAt(path);
       return name === undefined ? [] : [{ name, path }];
     })
