@@ -265,6 +265,8 @@ function judge(path: string, found: Import, dependencies: string[], tools: strin
   if (from === "reports" && UNITS.files.includes(target)) return undefined;
   // The judge and the words must agree on what a kind was in an older run.
   if (from === "reports" && target === "runner/core/recorded-traits.ts") return undefined;
+  // The exit code of a survey and its reports must agree on which cells pass.
+  if (from === "reports" && target === "runner/core/survey-cells.ts") return undefined;
   const wordless = WORDLESS.find((folder) => path.startsWith(folder));
   const unit =
     wordless && (roomOf(target) === "core" || to === "scenarios")

@@ -1,4 +1,5 @@
-import type { SkipReason, SurveyCell, SurveyResult, SurveyService } from "../../runner/campaigns/index.ts";
+import type { SurveyCell, SurveyResult, SurveyService } from "../../runner/campaigns/index.ts";
+import { cellPasses } from "../../runner/core/survey-cells.ts";
 import { plainStyle } from "../format.ts";
 import { junitDocument, retriedCase, type TestCase, type TestSuite } from "../junit.ts";
 import { retryWords } from "../words/retries.ts";
@@ -17,15 +18,6 @@ import {
 import { findingLines, type Finding } from "./findings.ts";
 import { cellsByService, findingsOf, verdictOf } from "./view.ts";
 
-/** CI counts a skipped test as passed, so a cell that should have run is an error instead. */
-const harmless: readonly SkipReason["code"][] = ["exempt", "not-applicable", "scaled-to-zero", "no-zones"];
-
-function isHarmless({ id, skipped }: SurveyCell, { dependencies = [] }: SurveyResult): boolean {
-  // Its dependency stays unknown.
-  if (skipped?.code === "needs-requests") return !dependencies.some(({ cell }) => cell === id);
-  return skipped !== undefined && harmless.includes(skipped.code);
-}
-
 /** A test suite for each service with a test for each cell, and one for the survey itself. */
 export function surveyJunit(result: SurveyResult): string {
   const findings = Map.groupBy(findingsOf(result), ({ service }) => service);
@@ -33,7 +25,6 @@ export function surveyJunit(result: SurveyResult): string {
     const own = findings.get(service.id) ?? [];
     const cases = cells.filter(isSelected).map((cell) =>
       testOf(
-        result,
         service,
         cell,
         own.filter(({ cellIds }) => cellIds.includes(cell.id)),
@@ -53,16 +44,12 @@ export function surveyJunit(result: SurveyResult): string {
   return junitDocument([...suites, surveySuite(result)]);
 }
 
-function testOf(
-  result: SurveyResult,
-  service: SurveyService,
-  cell: SurveyCell,
-  findings: readonly Finding[],
-): TestCase {
+function testOf(service: SurveyService, cell: SurveyCell, findings: readonly Finding[]): TestCase {
   const { state, tookMs = 0 } = cell;
   const test = { name: cellTitle(cell, service), className: service.id, tookMs };
   if (state === "held") return test;
-  const kind = isWeakness(cell) ? "failure" : isHarmless(cell, result) ? "skipped" : "error";
+  // CI counts a skipped test as passed, so a cell that should have run is an error instead.
+  const kind = isWeakness(cell) ? "failure" : cellPasses(cell) ? "skipped" : "error";
   const text = findings.flatMap((finding) => findingLines(finding, plainStyle)).join("\n");
   return { ...test, outcome: { kind, type: state, message: cellDescription(cell), text } };
 }

@@ -150,6 +150,7 @@ export {
   type UndoRecord,
 } from "./plan.ts";
 export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
+export { exitCodeOfCell, isAboutDependency, type DependencyFailure } from "./survey-cells.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,

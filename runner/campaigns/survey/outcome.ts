@@ -1,5 +1,5 @@
 /** From runs to cells, and from cells to the survey's exit code. */
-import { exitCodes, mostSevere, type Bar } from "../../core/index.ts";
+import { exitCodeOfCell, exitCodes, mostSevere, type Bar } from "../../core/index.ts";
 import { probesOfEntryUrl } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { EndedRun } from "../gate/result.ts";
@@ -7,7 +7,6 @@ import { groupSubject, workloadSubject, type Lack } from "../health.ts";
 import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
 import { firstToExit } from "./causes/helper-containers.ts";
 import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
-import { isAboutDependency } from "./dependencies/dependency.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
 
 export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "error" | "cutShortAfterMs">;
@@ -122,34 +121,6 @@ function keptOf({ probes }: JudgedRun): Pick<SurveyCell, "kept"> {
 function longest(bars: readonly Bar[]): Bar | undefined {
   if (bars.length === 0) return undefined;
   return { min: Math.max(...bars.map(({ min }) => min)), max: Math.max(...bars.map(({ max }) => max)) };
-}
-
-/** A cell only passes without a run if the user left it out, or if there is nothing to test. */
-const exitCodeOfSkipped: Readonly<Record<SkipReason["code"], number>> = {
-  exempt: exitCodes.held,
-  "not-selected": exitCodes.held,
-  "not-applicable": exitCodes.held,
-  "scaled-to-zero": exitCodes.held,
-  "no-zones": exitCodes.held,
-  "needs-requests": exitCodes.held,
-  "forecast-down": exitCodes.broken,
-  "budget-blocks": exitCodes.broken,
-  "not-opted-in": exitCodes.refused,
-  "over-limits": exitCodes.refused,
-  refused: exitCodes.refused,
-  "nodes-unreadable": exitCodes.refused,
-  unhealthy: exitCodes.inconclusive,
-  "out-of-time": exitCodes.inconclusive,
-  interrupted: exitCodes.inconclusive,
-  stopped: exitCodes.inconclusive,
-  pending: exitCodes.inconclusive,
-};
-
-function exitCodeOfCell({ state, skipped, failure }: SurveyCell): number {
-  // Its dependency stays unknown.
-  if (skipped?.code === "needs-requests" && isAboutDependency(failure)) return exitCodes.inconclusive;
-  if (skipped) return exitCodeOfSkipped[skipped.code];
-  return state === "held" || state === "broken" || state === "aborted" ? exitCodes[state] : exitCodes.inconclusive;
 }
 
 /** @param ofRuns the exit code of its runs as a gate */

@@ -1,8 +1,8 @@
 /** A survey as plain facts: services are its rows, failures its columns. `SurveyResult` is also survey.json. */
-import type { Bar, ScalingObstacle } from "../../core/index.ts";
+import type { Bar, DependencyFailure, ScalingObstacle } from "../../core/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { Cause } from "./causes/cause.ts";
-import type { Dependency, DependencyFailure, DependencySearch } from "./dependencies/dependency.ts";
+import type { Dependency, DependencySearch } from "./dependencies/dependency.ts";
 
 /** The standard failures of each kind of service, mildest first. */
 export const failuresOf = {

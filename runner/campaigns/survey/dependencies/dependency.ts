@@ -102,10 +102,3 @@ export interface DependencySearch {
 
 /** The share of requests that succeed without a soft dependency. */
 export const softAvailability = 0.99;
-
-/** With the dependency's name. These are no columns of the survey. */
-export type DependencyFailure = `without-${string}` | `starting-without-${string}`;
-
-export function isAboutDependency(failure: string): failure is DependencyFailure {
-  return /^(starting-)?without-/.test(failure);
-}

@@ -1,5 +1,6 @@
+import { isAboutDependency } from "../../../core/index.ts";
 import type { PlannedCell, SurveyPlan } from "../result.ts";
-import { isAboutDependency, softAvailability, type Dependency } from "./dependency.ts";
+import { softAvailability, type Dependency } from "./dependency.ts";
 
 /**
  * The plan for a gate, in which a dependency that was soft has to stay so. The other cells of dependencies are left out:

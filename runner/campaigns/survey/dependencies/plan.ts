@@ -1,13 +1,13 @@
 /** Adds the cells of `--dependencies` to a survey's rows. */
 import { suggest } from "../../../../scenarios/nearest.ts";
-import { fewAtOnce, realClock, type Clock } from "../../../core/index.ts";
+import { fewAtOnce, isAboutDependency, realClock, type Clock } from "../../../core/index.ts";
 import { resources, type V1Pod, type World } from "../../../platform/index.ts";
 import type { Platform } from "../planning/read.ts";
 import type { DraftCell, Row } from "../planning/row.ts";
 import { isExempt } from "../planning/settings.ts";
 import type { SkipReason, SurveyOptions, WorkloadService } from "../result.ts";
 import { lossCell, restartsBefore, startAllowanceMs, startCell } from "./cells.ts";
-import { isAboutDependency, type DependencyCandidate, type DependencySearch, type UnreadSource } from "./dependency.ts";
+import type { DependencyCandidate, DependencySearch, UnreadSource } from "./dependency.ts";
 import type { Directory } from "./directory.ts";
 import { findDependencies, leadsTo, readDirectory, withListed, type Found } from "./find.ts";
 

@@ -1,8 +1,7 @@
 /** From a platform to the cells of its survey, and from those to a suite. Only reads. */
 import { suggest, suggestOne } from "../../../../scenarios/nearest.ts";
-import { ExpectedError, fewAtOnce, realClock, type Clock } from "../../../core/index.ts";
+import { ExpectedError, fewAtOnce, isAboutDependency, realClock, type Clock } from "../../../core/index.ts";
 import type { World } from "../../../platform/index.ts";
-import { isAboutDependency } from "../dependencies/dependency.ts";
 import { withDependencies } from "../dependencies/plan.ts";
 import type { FailureId, PlannedCell, SkipReason, SuiteEntry, SurveyOptions, SurveyPlan } from "../result.ts";
 import { isZoneRun } from "../zone-cells.ts";
