@@ -14,6 +14,7 @@ import {
   type ProcessRef,
 } from "../selection/processes.ts";
 import { footprintSchema } from "../selection/process-tree.ts";
+import { unitLibrary } from "../selection/units.ts";
 import { machineRef } from "../../undo-records.ts";
 
 const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
@@ -32,6 +33,9 @@ export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string 
   summary: "kills processes, for their supervisor to restart",
   description:
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill needs `restartedBy`.",
+  notes: [
+    "If it kills a unit's main process, an etcd member in that unit, or in one that requires it, counts towards the limits and the quorum.",
+  ],
   example: { process: { unit: "payments.service" }, select: { pick: 1 } },
   schema: z.strictObject({
     process: processSchema
@@ -53,7 +57,8 @@ export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string 
       spec,
       context,
       { process: spec.process },
-      (process) => `${findsProcesses(process!)}\n${findsRestarters(spec.restartedBy === undefined)}`,
+      (process) =>
+        `${findsProcesses(process!)}\n${findsCollateral}\n${findsRestarters(spec.restartedBy === undefined)}`,
     );
     const { targets, places } = chosen;
     const restarters = [...new Set(places.flatMap(({ facts }) => facts["restarter"] ?? spec.restartedBy ?? []))];
@@ -123,6 +128,14 @@ ${each(processes, 'if runs "$pid" "$since"; then there="$there $pid"; fi')}
 [ -n "$there" ] || { echo gone; exit; }
 kill -KILL $there && exit
 ${each(processes, 'if runs "$pid" "$since" && ! kill -0 "$pid"; then exit 1; fi')}`;
+
+/** A unit ends with its main process. Needs `findsProcesses`. */
+const findsCollateral = `${unitLibrary}
+for service in $services; do
+  main=$(systemctl show --property=MainPID --value "$service" 2>/dev/null)
+  if echo "$found" | grep -q "^\${main:-none} "; then add_units "$service"; fi
+done
+print_collateral`;
 
 const seenToEnd = (processes: readonly string[]): string => `${identityLibrary}
 ${each(processes, 'if runs "$pid" "$since"; then echo "not is still running ($comm, $pid)"; exit; fi')}

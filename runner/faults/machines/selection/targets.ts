@@ -74,7 +74,8 @@ export interface Chosen {
  * Picks the machines that match a selection, or processes on them, and checks each.
  *
  * @param of for a fault on processes: those that the drill names; undefined for the selected etcd members
- * @param check a script that changes nothing, and prints `refused: …` if the fault is not possible
+ * @param check a script that changes nothing, and prints `refused: …` if the fault is not possible, and
+ *   `collateral: <pid>` for each process that it would take down too
  * @throws ExpectedError when the selection matches nothing, or a machine can't be reached
  */
 export async function choosePlaces(
@@ -145,14 +146,15 @@ export async function choosePlaces(
         [...output.matchAll(new RegExp(`^${what}: (.*)$`, "gm"))].map(([, text]) => text!);
       const processes = said("process");
       const tree = readTree(output);
-      const members = one.member
-        ? [one.member]
-        : (machines.etcd?.members ?? []).filter((member) => said("member").includes(member.id));
+      const [listeners, collateral] = [said("is"), said("collateral")];
+      const isHit = (member: EtcdMember): boolean =>
+        said("member").includes(member.id) || collateral.some((pid) => listeners.includes(`${member.id} ${pid}`));
+      const members = one.member ? [one.member] : (machines.etcd?.members ?? []).filter(isHit);
       const others = there.filter((member) => !members.includes(member));
       const refused = [
         ...said("refused").map((why) => withErrors(why, output)),
         ...severalMembers(members),
-        ...forwardsFor(others, processes, said("is")),
+        ...forwardsFor(others, processes, listeners),
       ];
       const facts = Object.fromEntries(
         said("fact").map((fact) => [fact.split(" ", 1)[0]!, fact.slice(fact.indexOf(" ") + 1)]),

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { changesMachines } from "../changes/change.ts";
 import { findsProcesses } from "../selection/processes.ts";
+import { unitLibrary } from "../selection/units.ts";
 
 /** Finds the units, those that would restart them, and those that are stopped with them but not started with them. */
 const findsUnits = `
@@ -10,21 +11,14 @@ if ! [ -d /run/systemd/system ]; then
   exit
 fi
 [ "$(id -u)" = 0 ] || echo 'refused: only root may stop units: log in as root, or as a user with passwordless sudo'
-units=
-add() {
-  for unit; do
-    case " $units " in *" $unit "*) continue ;; esac
-    systemctl is-active --quiet "$unit" || continue
-    units="$units\${units:+ }$unit"
-    add $(systemctl show --property=TriggeredBy --property=RequiredBy --property=BoundBy --property=ConsistsOf --value "$unit")
-  done
-}
+${unitLibrary}
 for pid in $(pids); do
   own=$(unit_of "$pid")
   [ -e "/proc/$pid" ] || continue
-  [ -z "$own" ] || add "$own"
+  [ -z "$own" ] || add_units "$own"
   case " $units " in *" \${own:-none} "*) ;; *) echo "refused: $(cat "/proc/$pid/comm") ($pid) is not part of a systemd service; use process-pause or process-kill" ;; esac
 done
+print_collateral
 [ -z "$units" ] || echo "fact: units $units"`;
 
 /**
@@ -47,6 +41,9 @@ is_up() {
 export default changesMachines<object>({
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that require them.",
+  notes: [
+    "An etcd member in one of those units counts towards the limits and the quorum. One in a container that ends with its runtime's service does not, as it is in none of them.",
+  ],
   undoneBy: "starting them again",
   example: { for: "30s", select: { leader: true } },
   schema: z.strictObject({}),
