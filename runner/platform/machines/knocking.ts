@@ -1,4 +1,5 @@
 /** A script that tries TCP connections from a machine or a pod. */
+import { isIP } from "node:net";
 import { quoted } from "../../../scenarios/shell.ts";
 import { answersFunction } from "../kubernetes/index.ts";
 import type { TcpResult } from "../tcp.ts";
@@ -57,6 +58,30 @@ try() {
   echo "$1 unknown $(echo "$said" | tail -n 1)"
 }`;
 
+/**
+ * Tries each address of a name. Given the name itself, a tool may spend all its time on the lookup, or on the first
+ * address, and that timeout would pass for a wall.
+ */
+const knockByName = `try_name() {
+  if ! has getent; then
+    said=$(try "$@")
+    case $said in *' shut timeout') said="$1 unknown it timed out, and without getent that may be its name's lookup" ;; esac
+    echo "$said"; return
+  fi
+  limit=
+  if has timeout; then limit='timeout ${connectSeconds}'; fi
+  $limit getent ahosts "$2" 2> /dev/null | {
+    tried=' '
+    while read -r address rest; do
+      case $tried in *" $address "*) continue ;; esac
+      tried="$tried$address "
+      try "$1" "$address" "$3" &
+    done
+    [ "$tried" != ' ' ] || echo "$1 unknown its name did not resolve"
+    wait
+  }
+}`;
+
 /** Silence behind a proxy is no wall: the far end may just not answer what it was sent. */
 const knockThroughProxy = `${answersFunction}
 try() {
@@ -69,32 +94,40 @@ try() {
 }`;
 
 export function knockingScript(ends: readonly FarEnd[], isMeshed = false): string {
-  const tries = ends.map(
-    ({ host, port }, index) => `try ${index} ${quoted(host)} ${port} &${index % atOnce === atOnce - 1 ? "\nwait" : ""}`,
-  );
-  return [isMeshed ? knockThroughProxy : knock, ...tries, "wait"].join("\n");
+  const tries = ends.map(({ host, port }, index) => {
+    const command = isMeshed || isIP(host) ? "try" : "try_name";
+    return `${command} ${index} ${quoted(host)} ${port} &${index % atOnce === atOnce - 1 ? "\nwait" : ""}`;
+  });
+  return [...(isMeshed ? [knockThroughProxy] : [knock, knockByName]), ...tries, "wait"].join("\n");
 }
 
-/** Parses the script's output. An end without a line was not tried. */
-export function knockedIn(output: string, ends: readonly FarEnd[]): Knocked {
-  const said = new Map(
-    [...output.matchAll(/^(\d+) (open|shut|unknown)\b ?(.*)$/gm)].map(([, index, what, why]) => [
-      Number(index),
-      { what, why },
-    ]),
-  );
-  const doubts = ends.flatMap(({ name, port }, index) => {
-    const { what, why = "" } = said.get(index) ?? { what: "unknown", why: "it was not tried" };
-    return what === "unknown"
-      ? [`could not check whether ${name} is reachable on port ${port}: ${why || "the tool gave no reason"}`]
-      : [];
+/** A name has a line for each of its addresses. It is only shut if all are, and only silent if none answered. */
+const precedence = ["open", "unknown", "shut refused", "shut"];
+
+/** The line of each end, without its index; undefined if it was not tried. */
+function linesIn(output: string, ends: readonly FarEnd[]): (string | undefined)[] {
+  const byEnd = Map.groupBy(output.matchAll(/^(\d+) (.*)$/gm), ([, index]) => Number(index));
+  return ends.map((_end, index) => {
+    const lines = (byEnd.get(index) ?? []).map(([, , line]) => line!);
+    return precedence.flatMap((start) => lines.filter((line) => line.startsWith(start)))[0];
   });
-  return { open: ends.filter((_end, index) => said.get(index)?.what === "open"), doubt: doubts[0] };
+}
+
+/** Parses the script's output. */
+export function knockedIn(output: string, ends: readonly FarEnd[]): Knocked {
+  const lines = linesIn(output, ends);
+  const doubts = ends.flatMap(({ name, port }, index) => {
+    const why = /^unknown ?(.*)/.exec(lines[index] ?? "unknown it was not tried")?.[1];
+    return why === undefined
+      ? []
+      : [`could not check whether ${name} is reachable on port ${port}: ${why || "the tool gave no reason"}`];
+  });
+  return { open: ends.filter((_end, index) => lines[index]?.startsWith("open")), doubt: doubts[0] };
 }
 
 /** The same output, with how each connection ended. */
 export function knockResults(output: string, ends: readonly FarEnd[]): TcpResult[] {
-  const lines = [...output.matchAll(/^(\d+) (?:shut )?(open|refused|timeout)\b/gm)];
-  const results = new Map(lines.map(([, index, result]) => [Number(index), result as TcpResult]));
-  return ends.map((_end, index) => results.get(index) ?? "error");
+  return linesIn(output, ends).map(
+    (line = "") => (/^(?:shut )?(open|refused|timeout)\b/.exec(line)?.[1] as TcpResult | undefined) ?? "error",
+  );
 }

@@ -18,9 +18,9 @@ type Audited = Change & { readonly requestId: string };
 export default defineProbe<{ patience?: number }>({
   summary: "checks that audit logs record the faults' API calls",
   description:
-    "Looks in CloudTrail and the Kubernetes audit log for firedrill's own successful calls that injected or undid a fault.",
+    "Looks in CloudTrail and the Kubernetes audit log for firedrill's own successful calls that injected or undid a fault. It is unknown if the faults end without any, as over ssh.",
   notes: [
-    "CloudTrail may take 15 minutes, so use `recoversWithin: 20m` with a longer `recovery.timeout`. AWS allows two lookups a second per account and region, so keep `every` at several seconds.",
+    "CloudTrail may take 15 minutes, so raise the example's `recoversWithin` to 20m for it, and `recovery.timeout` beyond that. AWS allows two lookups a second per account and region, so keep `every` at several seconds.",
     "For Kubernetes, the environment file needs `kubernetes.auditLog`.",
   ],
   example: { patience: "20m" },
@@ -52,9 +52,23 @@ export default defineProbe<{ patience?: number }>({
     if (aws) streams.push(await cloudTrailStream(context, patience ?? usualPatienceMs.cloudtrail, closing.signal));
     if (kubernetes)
       streams.push(await kubernetesStream(context, kubernetes.auditLog, patience ?? usualPatienceMs.kubernetes));
-    return { streams, close: async () => closing.abort(new Error("the probe is closed")) };
+    return {
+      streams: streams.map((stream) => unknownWithoutCalls(stream, context)),
+      close: async () => closing.abort(new Error("the probe is closed")),
+    };
   },
 });
+
+/** No call is missing if the faults made none, as over ssh, but that shows nothing about the logs. */
+function unknownWithoutCalls(stream: ProbeStream, { areFaultsOver, hit, changes }: ProbeContext): ProbeStream {
+  return {
+    ...stream,
+    check: async (signal) =>
+      areFaultsOver?.() && hit().length > 0 && audited(changes(), () => true).length === 0
+        ? { value: "unknown", why: "the faults made no API call that an audit log would record" }
+        : stream.check(signal),
+  };
+}
 
 function requireLogs(environment: Environment, probe: string): Pick<Environment, "aws" | "kubernetes"> {
   if (environment.aws || environment.kubernetes) return environment;

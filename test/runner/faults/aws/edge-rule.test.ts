@@ -23,6 +23,15 @@ describe("edge-rule", () => {
     assert.deepEqual(await one.took(plan), [false]);
   });
 
+  it("takes no effect at a URL that refuses every request", async () => {
+    const [one, plan] = await planned(edgeRule, spec);
+    one.aws.waf.blocks = () => true;
+    await one.inject(plan);
+    assert.deepEqual(await one.seen(plan), [
+      [false, "shop.example.com also refuses requests without the mark; give a url that it serves"],
+    ]);
+  });
+
   it("objects to a host that the environment does not allow", async () => {
     const one = underTest(edgeRule);
     const { objections } = await one.plan({ ...spec, url: "http://shop.example.org/" });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { done, type Change, type World } from "../../../../runner/platform/index.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import { ExpectedError } from "../../../../runner/core/errors.ts";
+import type { Target } from "../../../../runner/core/shapes.ts";
 import auditTrail from "../../../../runner/probes/security/audit-trail/audit-trail.ts";
 import type { OpenProbe } from "../../../../runner/kinds/probe.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
@@ -50,7 +51,7 @@ describe("audit-trail", () => {
     } as unknown as World;
     const probe: OpenProbe = await auditTrail.open(
       { kind: "audit-trail", ...(patience === null ? {} : { patience }) },
-      { ...context, world },
+      { ...context, world, areFaultsOver: () => true },
     );
     const make = (about: Partial<Change> = {}): void => void context.made.push(call(about, clock.now()));
     return {
@@ -59,6 +60,7 @@ describe("audit-trail", () => {
       delivered,
       asked,
       make,
+      hit: () => context.hits.push({ id: "i-1" } as Target),
       fail: (error: Error | undefined) => (failure = error),
       ask: () => check(probe.streams[0]!),
     };
@@ -68,6 +70,17 @@ describe("audit-trail", () => {
     it("is good without a query while no calls were made", async () => {
       const { ask, asked } = await setUp({ aws });
       assert.deepEqual([await ask(), asked], [{ value: "good" }, []]);
+    });
+
+    it("is unknown if the faults have ended without a call, but not if theirs belong in another log", async () => {
+      const { ask, hit, make } = await setUp({ aws });
+      hit();
+      assert.deepEqual(await ask(), {
+        value: "unknown",
+        why: "the faults made no API call that an audit log would record",
+      });
+      make({ service: "kubernetes" });
+      assert.deepEqual(await ask(), { value: "good" });
     });
 
     it("is unknown while a call is not delivered yet, and good when all are", async () => {

@@ -39,7 +39,7 @@ async function setUp(spec: object = {}) {
   const tried: string[] = [];
   const answerAt = (id: string, script: string): string => {
     asked.push(id);
-    const tries = [...script.matchAll(/^try (\d+) (\S+) (\d+) &$/gm)];
+    const tries = [...script.matchAll(/^try(?:_name)? (\d+) (\S+) (\d+) &$/gm)];
     tried.push(...tries.map(([, , host, port]) => `${host} ${port}`));
     return tries
       .map(([, index, host, port]) => `${index} ${holes.has(`${id} ${host} ${port}`) ? "open" : "shut"}`)

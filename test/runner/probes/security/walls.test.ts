@@ -93,6 +93,37 @@ describe("the script that tries connections @linux", () => {
     );
   });
 
+  describe("to a name", () => {
+    /** Tries an open port and a closed one. `scripts` stand in for programs. */
+    async function knockAt(host: string, scripts: Record<string, string> = {}, tools: readonly string[] = []) {
+      const PATH = folderWith(["bash", "timeout", "sleep", ...tools].filter((tool) => !(tool in scripts)));
+      for (const [name, script] of Object.entries(scripts))
+        await writeFile(join(PATH, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+      const named = ends.slice(0, 2).map((end) => ({ ...end, host }));
+      const { stdout } = await run("/bin/sh", ["-c", knockingScript(named)], { env: { PATH } });
+      const { open, doubt } = knockedIn(stdout, named);
+      return { open: open.map((end) => named.indexOf(end)), doubt };
+    }
+
+    it("distinguishes open from refused, with and without getent", async () => {
+      for (const tools of [["getent"], []])
+        assert.deepEqual(await knockAt("localhost", {}, tools), { open: [0], doubt: undefined });
+    });
+
+    it("finds the one address that is open", async () => {
+      const getent = "printf '%s STREAM\\n' 127.0.0.2 127.0.0.1 127.0.0.1 127.0.0.3";
+      assert.deepEqual(await knockAt("localhost", { getent }), { open: [0], doubt: undefined });
+    });
+
+    it("doesn't mistake a lookup that hangs for a wall", async () => {
+      assert.match((await knockAt("localhost", { getent: "exec sleep 20" })).doubt!, /its name did not resolve$/);
+    });
+
+    it("can't tell a timeout from a lookup that hangs without getent", async () => {
+      assert.match((await knockAt("localhost", { bash: "echo begun; exec sleep 20" })).doubt!, /its name's lookup$/);
+    });
+  });
+
   it("doesn't mistake a missing tool or a missing line for a wall", async () => {
     const folder = folderWith([]);
 
