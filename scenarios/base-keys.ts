@@ -13,7 +13,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "Undo it after this time, or up to a minute later if a fault that is to overlap with it is late. By default it stays for as long as an SLO allows an outage or an alert to take, up to `recovery.timeout`, and waits for the faults that are to overlap with it. With nothing to wait for, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps this, but a fault that keeps a group from replacing machines outlasts its `for` while others are in force on them",
+      "Undo it after this time, or up to a minute later if a fault that is to overlap with it is late. By default it stays for as long as an SLO allows an outage or an alert to take, up to `recovery.timeout`, and waits for the faults that are to overlap with it. With nothing to wait for, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and refuses a longer `for`. A fault that keeps a group from replacing machines outlasts its `for` while others are in force on them",
     ),
   minDuration: positiveDuration
     .optional()
@@ -28,7 +28,7 @@ export const faultBase = z.strictObject({
     .literal(true)
     .optional()
     .describe(
-      "Lets it hit the same targets as other faults of the drill; faults that have it and the same `select` pick the same ones. By default, a whole machine or a pod that an earlier fault targets is left out, unless it holds the selected `roleLookups` role",
+      "Lets it hit the same targets as other faults of the drill; faults that have it and the same `select` pick the same ones, but each `zone: any` is drawn separately unless it comes from one parameter. By default, a whole machine or a pod that an earlier fault targets is left out, unless it holds the selected `roleLookups` role",
     ),
   optional: z
     .boolean()

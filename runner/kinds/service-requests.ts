@@ -64,22 +64,26 @@ export const httpService: ServiceSupport = {
       .string()
       .regex(/^\/\S*$/, { error: "give a path such as /health" })
       .optional()
-      .describe("With `service`: the path and query; by default those of the port's readiness probe, or else `/`"),
+      .describe(
+        "With `service`: the path and query. The default is that of the port's readiness probe, where a redirect is good too, or else `/` with `anyStatus`",
+      ),
     perPod: z
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does; outside a mesh, to each pod that is ready at the start",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it asks each pod that is ready at the start. As a draining pod may fail its readiness check on purpose, any response to that check is good then, even a 503, unless `expect` is other than `status: 2xx`",
       ),
     anyStatus: z
       .boolean()
       .optional()
-      .describe("With `service`, for a `path` that is a guess: a redirect is good too, and so is a steady 404 or 401"),
+      .describe(
+        "With `service`, for a `path` that is a guess: in place of `expect.status`, 2xx and 3xx are good, and so is a steady 400, 401, 404, 405, 406, 415, 422 or, outside a mesh, 403",
+      ),
     tcpFallback: z
       .boolean()
       .optional()
       .describe(
-        "With `service` and no `path`, outside a mesh: only opens TCP connections if nothing shows that the port speaks HTTP, or if it speaks HTTPS and there is no `traffic.ca`",
+        "With `service` and no `path`, outside a mesh: only opens TCP connections if nothing shows that the port speaks HTTP, or if it speaks HTTPS and there is no `traffic.ca`. It is on by default for an `optional` probe",
       ),
   },
   validate(written) {

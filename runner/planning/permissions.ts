@@ -175,7 +175,7 @@ export function rightsOf(
       if (spec.optional && lacksCluster) continue;
       const required = new Set(platforms);
       const observers = observersNeed([spec]);
-      if (observers.pods || observers.machines) platforms.add("observers");
+      if (observers.pods || observers.machines || spec["mesh"] === true) platforms.add("observers");
       if (observers.machines) addReach();
       if (observers.pods || withLooks)
         for (const namespace of observerNamespaces(spec, kinds, environment)) {

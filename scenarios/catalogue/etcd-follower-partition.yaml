@@ -1,5 +1,5 @@
 name: etcd-follower-partition
-title: Cut an etcd follower off from the network
+title: Cut an etcd follower off from the other machines
 why: >-
   A member that is cut off keeps calling elections, and without pre-vote it unseats the leader when it returns. Writes must
   continue while it is away, and pause only briefly when it is back.

@@ -1,5 +1,5 @@
 name: etcd-leader-partition
-title: Cut the etcd leader off from the network
+title: Cut the etcd leader off from the other machines
 why: >-
   To its peers, this looks like a machine that has lost power: no connection is closed, and nothing answers. They must elect a new
   leader within seconds, and the old one must follow it when it returns.

@@ -1,5 +1,5 @@
 name: etcd-rolling-replacement
-title: Replace all nine etcd members, one at a time
+title: Replace all etcd members, one at a time
 why: >-
   This is how new images and certificates are rolled out: each machine is shut down cleanly, and the next only once the previous
   one has recovered. The cluster must carry its load throughout, and still have all its data when every machine has been replaced.

@@ -1,7 +1,7 @@
 name: etcd-total-loss
-title: Lose all nine etcd members at once
+title: Lose all etcd members at once
 why: >-
-  Only the volumes are left, and the cluster must still recover fully automatically. The groups launch nine machines, each
+  Only the volumes are left, and the cluster must still recover fully automatically. The groups launch new machines, each
   attaches its volume, and the cluster comes back on its own with every write it ever acknowledged.
 tags: [etcd, quorum]
 

@@ -1,5 +1,5 @@
 name: zone-power-loss
-title: Cut the power to the etcd machines of a zone
+title: Terminate a zone's etcd machines, and block launches there
 why: >-
   The zone's machines are gone, and nothing can be launched there until power returns: a volume and a group of one are tied to
   their zone. The other two zones keep quorum, and the zone must come back on its own as soon as it can.

@@ -61,7 +61,7 @@ function nested({ marks, ...exclusion }: ExclusionRecord) {
 export default definePlatformFault({
   summary: "makes launches fail in Auto Scaling Groups",
   description:
-    "Gives the groups a launch template whose spot price is too low. With `select.zone`, a group that has several zones, mixed instances or a launch configuration is kept out of that zone instead.",
+    "Gives the groups a launch template whose spot price is too low. With `select.zone`, a group that has several zones, mixed instances or a launch configuration is kept out of that zone instead. A balanced-only group then launches in no zone at all.",
   undoneBy: "restoring the original launch template, or zones and processes",
   triesUndo: true,
   example: { for: "2m", select: { role: "etcd", zone: "any" } },

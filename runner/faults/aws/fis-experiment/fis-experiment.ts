@@ -56,6 +56,7 @@ export default definePlatformFault<FisSettings>({
   undoneBy: "stopping the experiment, and starting the instances that it leaves stopped",
   notes: [
     "FIS chooses the targets, with the rights of the template's role. Everything that it could choose is counted, a volume or subnet with its machines. An experiment that chooses anything else is stopped at once.",
+    "A Spot interruption can't be withdrawn, and databases and caches are not failed back.",
     "A parameter or filter that firedrill can't evaluate is refused. In a template that only stops and reboots, such a filter excludes nothing.",
     "With `COUNT` and `PERCENT`, etcd's quorum is checked for the worst choice, and `limits.instances` for the largest. `limits.zones`, `limits.groupPercent` and `deny` apply to every candidate, and `optIn` to all but roles, volumes and subnets.",
   ],

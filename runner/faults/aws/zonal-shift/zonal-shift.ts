@@ -25,7 +25,9 @@ const schema = z.strictObject({
   resource: z
     .enum(["load-balancer", "group", "eks-cluster"])
     .optional()
-    .describe("What `select.names` names: load balancers (the default), Auto Scaling Groups or an EKS cluster"),
+    .describe(
+      "What `select.names` names, in full and without `*`: load balancers (the default), Auto Scaling Groups or an EKS cluster. Without names, all load balancers in the zone are shifted, except gateways",
+    ),
 });
 
 /** The shift itself records what it moves and from where. */

@@ -75,7 +75,9 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
         error: "give all, or tags such as { tier: data }",
       })
       .optional()
-      .describe("Also the zone's subnets without a selected machine, in the same VPC: `all`, or those with these tags"),
+      .describe(
+        "Also these subnets of the zone in the same VPC, even if `subnets` leaves them out: `all`, or those with these tags",
+      ),
     port: portSchema,
   }),
   selects: ["role", "zone", "tags", "names", "leader"],

@@ -30,7 +30,7 @@ const poolCheckMs = 3_000;
 export default definePlatformFault<{ machines?: PowerOff }>({
   summary: "cuts the power of a zone's instances, and blocks launches",
   description:
-    "The selected machines' Auto Scaling Groups and Karpenter node pools can't launch in the zone while it lasts. Those that have other zones refill there, except groups with a balanced-only distribution.",
+    "The Auto Scaling Groups that match the selection or have a selected machine can't launch in the zone while it lasts. If Karpenter runs a selected machine, neither can any node pool of its cluster that firedrill may change. Those that have other zones refill there, except groups with a balanced-only distribution.",
   notes: [
     "The drill can't hold if a machine that matches the selection starts in the zone while the fault lasts.",
     "With `machines: stop`, a group of one zone only gets its health checks back once its machines are healthy. The undo waits up to 15m for that.",

@@ -56,7 +56,7 @@ export default definePlatformFault<Spec>({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [
-    "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. A drill with no other fault can't hold if an SLO's probe selects pods on those nodes, by `namespace` or `owner`, and disruption budgets let none of them go. If it selects no pod there, the drill can still hold.",
+    "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. A drill with no other fault can't hold if an SLO's probe selects pods on those nodes, by `namespace` or `owner`, and disruption budgets let none of them go. The probe's `labels` are not considered, and if it selects no pod there, the drill can still hold.",
     "With `workloads`, the drill can't hold if a new pod of theirs is on a drained node at the end or, without `pick`, on a matching node that was added meanwhile.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },

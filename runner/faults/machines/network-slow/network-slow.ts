@@ -66,7 +66,7 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
     peers: peersSchema
       .optional()
       .describe(
-        "Only traffic between the selected machines and these; defaults to all traffic on the interfaces that have a default route or lead to the environment's other machines",
+        "Only traffic between the selected machines and these, not among the selected ones; defaults to all traffic on the interfaces that have a default route or lead to the environment's other machines",
       ),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),

@@ -15,7 +15,9 @@ export default changesMachines<{ pause?: number; every?: number }>({
   schema: z.strictObject({
     pause: positiveDuration
       .optional()
-      .describe("With `every`: how long each pause lasts, such as `300ms`; defaults to the whole fault"),
+      .describe(
+        "With `every`: how long each pause lasts, such as `300ms`. Without the two, one pause lasts for the whole fault",
+      ),
     every: positiveDuration
       .optional()
       .describe("With `pause`: the time from the start of one pause to the start of the next, such as `1s`"),

@@ -93,6 +93,8 @@ const proxyMs = 30_000;
 
 export default definePlatformFault<{ delay: number; of: string[]; share: string }>({
   summary: "makes node-local proxies delay requests",
+  description:
+    'The proxy has to support firedrill\'s delay annotations, and pods without `firedrill.dev/takes-delay: "true"` are refused. With Linkerd 2 or Istio, use `route-delay`.',
   undoneBy: "telling the proxies to stop",
   example: {
     delay: "300ms",

@@ -60,7 +60,12 @@ export const routeShape = {
     .default("20%")
     .describe("The share of the requests, a whole percentage from 5%"),
   service: z.string().min(1).optional().describe("The name of the Service, if the workload has several"),
-  port: z.int().min(1).max(65_535).optional().describe("The Service's port, if it has several"),
+  port: z
+    .int()
+    .min(1)
+    .max(65_535)
+    .optional()
+    .describe("The Service's port, if it has several. If an existing route also covers other ports, those are hit too"),
   path: z
     .string()
     .regex(/^\/[!-~]*$/, { error: "give a path such as /health" })

@@ -27,8 +27,8 @@ const about = {
   undoneBy: "removing the packet rules or the NetworkPolicy",
   notes: [
     "In pods, it needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
-    "Where that isn't allowed, `mode: hang` uses a NetworkPolicy. The network plugin has to enforce it, the pods must not be in a mesh or under another egress policy, and their image needs a shell with `nc`, `bash` or `curl`. The run is inconclusive if an open connection outlasts the policy.",
-    "On machines, it needs `reach` and nftables instead.",
+    "Where that isn't allowed, `mode: hang` uses a NetworkPolicy. The network plugin has to enforce it, the pods must not be in a mesh or under another egress policy, and their image needs a shell with `nc`, `bash` or `curl`, and `getent` for a host name. The run is inconclusive if an open connection outlasts the policy.",
+    "On machines, it needs `reach`, nftables, iproute2, `bash`, `getent`, `timeout` and util-linux's `setpriv` instead.",
     "The run is inconclusive if no target tries to reach the dependency, if that is seen at a new address (except with `unresolved`), or if a workload that is hit as a whole has a new pod running at the end.",
   ],
   example: {

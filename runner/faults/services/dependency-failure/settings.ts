@@ -37,7 +37,7 @@ export const failureSchema = z.strictObject({
     .enum(["refuse", "hang", "unresolved", "slow"])
     .default("refuse")
     .describe(
-      "`refuse` resets connections, `hang` drops packets, `unresolved` answers that the name doesn't exist (lookups over TCP or IPv6 get no answer), and `slow` delays or throttles packets",
+      "`refuse` resets connections, `hang` drops packets, `unresolved` resets open connections and answers that the name doesn't exist (lookups over TCP are reset, and those over IPv6 get no answer), and `slow` delays or throttles packets",
     ),
   delay: positiveDuration.optional().describe("For `slow`: how late each packet is sent; `200ms` without `bandwidth`"),
   bandwidth: bitRate.optional().describe("For `slow`: the limit in each direction, such as `64kbit`"),

@@ -12,7 +12,10 @@ import { eachPrediction } from "../../predictions.ts";
 export default defineProbe<HitGroups>({
   summary: "checks that Auto Scaling Groups are at full capacity",
   description:
-    "Good while each group's healthy, running instances make up its desired capacity from before the loss, or a lower one that someone else has set. While its launches fail, it needs the higher of its initial and current ones. A new or restarted instance must also be healthy in the target groups in which all members were healthy at the start, if elasticloadbalancing:DescribeTargetHealth is allowed. Target groups that are no longer in use don't count, nor do those that check a separate port from 30000 to 32767, as with `externalTrafficPolicy: Local`. A new one in a lost zone doesn't count. With `zone`, instances in other zones do not count; `notZone` leaves out every group that has that zone.",
+    "Good while each group's healthy, running instances make up its desired capacity from before the loss, or a lower one that someone else has set. While its launches fail, it needs the higher of its initial and current ones. A new or restarted instance must also be healthy in each target group that had a healthy member at the start, if elasticloadbalancing:DescribeTargetHealth is allowed; as many members may be unhealthy there as at the start. Target groups that are no longer in use don't count, nor do those that check a separate port from 30000 to 32767, as with `externalTrafficPolicy: Local`. A new instance in a lost zone doesn't count. With `zone`, instances in other zones do not count; `notZone` leaves out every group that has that zone.",
+  notes: [
+    "With `only: hit-multi-zone`, machines that are cut off don't count, and a group that was scaled in is unknown until it launches one. If the groups have refilled while the zone was lost, a dip after its return is not bad.",
+  ],
   example: { select: { role: "etcd" } },
   schema: hitGroupsSchema,
   traits: {

@@ -19,7 +19,7 @@ const leftover = z.object({ namespace: z.string().regex(/^[\w-]+$/), key: z.stri
 export default defineProbe<TrialSettings>({
   summary: "checks that a new pod can start",
   description:
-    "Each check starts a pod, which has to be admitted, scheduled, pulled, ready and meshed like its workload within the timeout. It must also be reached, if it names a TCP port, no network policy covers it, and `pods/proxy` is allowed.",
+    "Each check starts a pod, which has to be admitted, scheduled, pulled, ready and meshed like its workload within the timeout. It must also be reached, if it names a TCP port, no network policy covers it, and `pods/proxy` is allowed. In Linkerd, only containers with an HTTP readiness probe are asked.",
   notes: [
     "Its pods lack the workload's labels, so they get no traffic from its Services, and its controller and budgets don't apply to them. Quotas and namespace-wide network policies do.",
     "A copy runs your application with its secrets: it may consume messages, win an election or migrate a database. Its persistent volumes are replaced by empty ones.",

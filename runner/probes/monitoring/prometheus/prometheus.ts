@@ -19,7 +19,9 @@ const schema = z
       .describe(
         "How long data takes to reach Prometheus; defaults to the scrape interval, or two for the result of a rule, plus up to 10s for the scrape",
       ),
-    missingSeries: missingSeriesSchema,
+    missingSeries: missingSeriesSchema.describe(
+      `${missingSeriesSchema.description}. \`ignore\` also accepts stale samples`,
+    ),
   })
   .refine(({ alert, labels, query, is }) => (alert ? !query && !is : query && is && !labels), {
     error: "give either query and is, or alert with optional labels",
