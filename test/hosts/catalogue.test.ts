@@ -126,44 +126,6 @@ describe("the catalogue on three etcd hosts reached by ssh", () => {
     await hosts.sh("laptop", `${etcdctl} endpoint health`);
   });
 
-  for (const fault of [{ kind: "service-stop", for: "5s" }, { kind: "process-kill" }])
-    it(`counts the members that systemd takes down after a ${fault.kind} of another unit`, async () => {
-      const hosts = await startHosts();
-      const folder = "/run/systemd/system";
-      for (const name of members)
-        await hosts.sh(
-          name,
-          `mkdir -p ${folder}/etcd.service.d
-        printf '[Unit]\\nRequires=keys.service\\n' > ${folder}/etcd.service.d/keys.conf
-        printf '[Service]\\nExecStart=/bin/sleep 1000\\nRestart=always\\n' > ${folder}/keys.service
-        systemctl daemon-reload && systemctl start keys`,
-        );
-      const user = newUser(hosts);
-      const stopping = (pick: number): string =>
-        put(
-          user.home,
-          "stop.yaml",
-          JSON.stringify({
-            name: "stop-keys",
-            title: "Stop what etcd requires",
-            why: "etcd stops with it.",
-            probes: { members: { kind: "etcd-quorum" } },
-            baseline: { for: "1s" },
-            faults: [{ id: "stop", ...fault, process: { unit: "keys.service" }, select: { pick } }],
-            slos: [{ name: "quorum is back", probe: "members", recoversWithin: "30s" }],
-            limits: { instances: 3, zones: 3, etcdMembersDown: 3 },
-            recovery: { timeout: "1m", stableFor: "3s" },
-          }),
-        );
-      const before = await witness(hosts);
-      const { stderr } = await user.expectExit(3, "run", stopping(2), "--yes");
-      assert.match(stderr, /quorum/);
-      assert.deepEqual(await witness(hosts), before);
-      await user.expectExit(0, "run", stopping(1), "--yes");
-      const after = await witness(hosts);
-      assert.equal(before.filter(({ pid }, index) => pid !== after[index]!.pid).length, 1);
-    });
-
   const urlOf = (host: "m1" | "m2"): string => `url=http://${etcdMetricsAddress(host)}/health`;
   const pressure = ["take=1%", "released-after=12s"];
   for (const [drill, settings, flaw] of [

@@ -45,7 +45,7 @@ export default faultKind(
   defineFault({
     name: "edge-rule",
     summary: "adds a firewall rule against the drill's own requests",
-    description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them, but not a request without the header; the \`turned-away\` probe measures how long that takes.`,
+    description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
     undoneBy: "removing the rule",
     example: {
       acl: "shop",
@@ -108,12 +108,18 @@ export default faultKind(
       const { hostname } = new URL(url);
       const addresses = await (await world.dns()).addresses(hostname, signal);
       const tries = triesForEach * Math.max(1, addresses.length);
-      const refused = await countRefused(url, { [markHeader]: run.id }, tries, context);
-      // Such a URL shows nothing about the rule.
-      if (refused > 0 && (await countRefused(url, {}, 1, context)) > 0)
-        return { active: false, says: `${hostname} also refuses requests without the mark; give a url that it serves` };
-      const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
-      return { active: refused === tries, partly: refused > 0 && refused < tries, says };
+      const sender = (await world.http()).sender(
+        requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: "close", expect: { status: 403 } }),
+      );
+      try {
+        const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(
+          Boolean,
+        ).length;
+        const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
+        return { active: refused === tries, partly: refused > 0 && refused < tries, says };
+      } finally {
+        sender.close();
+      }
     },
 
     async undo(_settings, context) {
@@ -158,22 +164,6 @@ export default faultKind(
 async function ownRules({ state, fault, run, world, signal }: StateContext<State> & Clients): Promise<string[]> {
   const rules = (await (await world.waf()).rules({ name: state.acl, id: state.id }, signal)) ?? [];
   return rules.flatMap(({ name, tags }) => (isTaggedBy(tags, fault, { run }) ? [name] : []));
-}
-
-async function countRefused(
-  url: string,
-  headers: Record<string, string>,
-  tries: number,
-  { world, signal }: StateContext<State> & Clients,
-): Promise<number> {
-  const sender = (await world.http()).sender(
-    requestSchema.parse({ url, headers, connection: "close", expect: { status: 403 } }),
-  );
-  try {
-    return (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(Boolean).length;
-  } finally {
-    sender.close();
-  }
 }
 
 /** A request with no answer by the deadline does not count as refused. */

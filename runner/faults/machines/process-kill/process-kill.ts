@@ -14,7 +14,7 @@ import {
   type ProcessRef,
 } from "../selection/processes.ts";
 import { footprintSchema } from "../selection/process-tree.ts";
-import { unitLibrary } from "../selection/units.ts";
+import { dependents, unitLibrary } from "../selection/units.ts";
 import { machineRef } from "../../undo-records.ts";
 
 const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
@@ -34,7 +34,7 @@ export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string 
   description:
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill needs `restartedBy`.",
   notes: [
-    "If it kills a unit's main process, an etcd member in that unit, or in one that requires it, counts towards the limits and the quorum.",
+    "If it kills a unit's main process, an etcd member that systemd stops or restarts with it counts towards the limits and the quorum. One in a container does not, even if it ends with such a unit.",
   ],
   example: { process: { unit: "payments.service" }, select: { pick: 1 } },
   schema: z.strictObject({
@@ -129,11 +129,16 @@ ${each(processes, 'if runs "$pid" "$since"; then there="$there $pid"; fi')}
 kill -KILL $there && exit
 ${each(processes, 'if runs "$pid" "$since" && ! kill -0 "$pid"; then exit 1; fi')}`;
 
-/** A unit ends with its main process. Needs `findsProcesses`. */
-const findsCollateral = `${unitLibrary}
+/** A unit ends with its main process, but those that only require it go on until it is restarted. Needs `findsProcesses`. */
+const findsCollateral = `${unitLibrary(dependents)}
 for service in $services; do
-  main=$(systemctl show --property=MainPID --value "$service" 2>/dev/null)
-  if echo "$found" | grep -q "^\${main:-none} "; then add_units "$service"; fi
+  echo "$found" | grep -q "^$(related "$service" MainPID) " || continue
+  if [ "$(related "$service" Restart)" = no ]; then
+    units="$units $service"
+    add_units $(related "$service" BoundBy,PropagatesStopTo)
+  else
+    add_units "$service"
+  fi
 done
 print_collateral`;
 

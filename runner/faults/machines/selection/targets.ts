@@ -146,7 +146,8 @@ export async function choosePlaces(
         [...output.matchAll(new RegExp(`^${what}: (.*)$`, "gm"))].map(([, text]) => text!);
       const processes = said("process");
       const tree = readTree(output);
-      const [listeners, collateral] = [said("is"), said("collateral")];
+      const listeners = said("is");
+      const collateral = said("collateral").filter((pid) => !processes.some((own) => own.startsWith(`${pid} `)));
       const isHit = (member: EtcdMember): boolean =>
         said("member").includes(member.id) || collateral.some((pid) => listeners.includes(`${member.id} ${pid}`));
       const members = one.member ? [one.member] : (machines.etcd?.members ?? []).filter(isHit);

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { changesMachines } from "../changes/change.ts";
 import { findsProcesses } from "../selection/processes.ts";
-import { unitLibrary } from "../selection/units.ts";
+import { dependents, unitLibrary } from "../selection/units.ts";
 
 /** Finds the units, those that would restart them, and those that are stopped with them but not started with them. */
 const findsUnits = `
@@ -11,7 +11,7 @@ if ! [ -d /run/systemd/system ]; then
   exit
 fi
 [ "$(id -u)" = 0 ] || echo 'refused: only root may stop units: log in as root, or as a user with passwordless sudo'
-${unitLibrary}
+${unitLibrary(`TriggeredBy,${dependents}`)}
 for pid in $(pids); do
   own=$(unit_of "$pid")
   [ -e "/proc/$pid" ] || continue
@@ -19,7 +19,7 @@ for pid in $(pids); do
   case " $units " in *" \${own:-none} "*) ;; *) echo "refused: $(cat "/proc/$pid/comm") ($pid) is not part of a systemd service; use process-pause or process-kill" ;; esac
 done
 print_collateral
-[ -z "$units" ] || echo "fact: units $units"`;
+[ -z "$units" ] || printf 'fact: units %s\\n' "$units"`;
 
 /**
  * A start may take minutes, as with a database's state transfer. The undo only waits for five seconds, to report one
@@ -42,7 +42,7 @@ export default changesMachines<object>({
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that require them.",
   notes: [
-    "An etcd member in one of those units counts towards the limits and the quorum. One in a container that ends with its runtime's service does not, as it is in none of them.",
+    "An etcd member in one of those units counts towards the limits and the quorum. One in a container does not, even if it ends with such a unit, as with `docker run` in `ExecStart`.",
   ],
   undoneBy: "starting them again",
   example: { for: "30s", select: { leader: true } },
