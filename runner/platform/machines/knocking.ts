@@ -63,23 +63,19 @@ try() {
  * address, and that timeout would pass for a wall.
  */
 const knockByName = `try_name() {
-  if ! has getent; then
-    said=$(try "$@")
-    case $said in *' shut timeout') said="$1 unknown it timed out, and without getent that may be its name's lookup" ;; esac
-    echo "$said"; return
-  fi
   limit=
   if has timeout; then limit='timeout ${connectSeconds}'; fi
-  $limit getent ahosts "$2" 2> /dev/null | {
-    tried=' '
-    while read -r address rest; do
-      case $tried in *" $address "*) continue ;; esac
-      tried="$tried$address "
-      try "$1" "$address" "$3" &
-    done
-    [ "$tried" != ' ' ] || echo "$1 unknown its name did not resolve"
-    wait
-  }
+  tried=' '
+  for address in $($limit getent ahosts "$2" 2> /dev/null | while read -r first rest; do echo "$first"; done); do
+    case $tried in *" $address "*) continue ;; esac
+    tried="$tried$address "
+    try "$1" "$address" "$3" &
+  done
+  wait
+  [ "$tried" = ' ' ] || return 0
+  said=$(try "$@")
+  case $said in *' shut timeout') said="$1 unknown getent gave no address, so what timed out may be the name's lookup" ;; esac
+  echo "$said"
 }`;
 
 /** Silence behind a proxy is no wall: the far end may just not answer what it was sent. */

@@ -1,5 +1,5 @@
 import { requestSchema, requestShape } from "../../../../scenarios/traffic.ts";
-import { ExpectedError, listed } from "../../../core/index.ts";
+import { DeadlineExceeded, ExpectedError, listed, Refused, withDeadline, type FaultPlan } from "../../../core/index.ts";
 import {
   faultKind,
   inventoryRules,
@@ -8,6 +8,7 @@ import {
   workloadSelects,
   workloadTarget,
   type Clients,
+  type FaultPreflightContext,
 } from "../../../kinds/index.ts";
 import { defineFault, z, type StateContext } from "../../../kinds/plugin.ts";
 import { trafficRefusals } from "../../../planning/index.ts";
@@ -39,13 +40,15 @@ const triesForEach = 3;
 const perSecond = 40;
 /** A rule that was just added, with no response to the call, may not be visible yet. */
 const showsWithinMs = 15_000;
+/** A firewall refuses at once, so a slower answer is not waited for. */
+const refusesWithinMs = 3_000;
 
 /** What matters is how long a new rule takes to apply everywhere. */
 export default faultKind(
   defineFault({
     name: "edge-rule",
     summary: "adds a firewall rule against the drill's own requests",
-    description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes.`,
+    description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes. A run is refused if \`url\` answers 403 without the rule.`,
     undoneBy: "removing the rule",
     example: {
       acl: "shop",
@@ -144,6 +147,7 @@ export default faultKind(
     source: {
       selects: workloadSelects,
       pick: (spec, context) => ({ targets: pickWorkloads(spec, context).map((one) => workloadTarget(one, 0)) }),
+      preflight: requireNotRefused,
     },
     isKnownInactive: true,
     earlyEnd: "reported-late",
@@ -164,6 +168,23 @@ export default faultKind(
 async function ownRules({ state, fault, run, world, signal }: StateContext<State> & Clients): Promise<string[]> {
   const rules = (await (await world.waf()).rules({ name: state.acl, id: state.id }, signal)) ?? [];
   return rules.flatMap(({ name, tags }) => (isTaggedBy(tags, fault, { run }) ? [name] : []));
+}
+
+/** A URL that is refused anyway would pass for the rule's effect. */
+async function requireNotRefused({ settings }: FaultPlan, context: FaultPreflightContext): Promise<void> {
+  const { world, clock, signal } = context;
+  const { url } = z.object({ url: z.string() }).parse(settings);
+  const sender = (await world.http()).sender(
+    requestSchema.parse({ url, connection: "close", expect: { status: 403 } }),
+  );
+  try {
+    if (await withDeadline(clock, refusesWithinMs, "the request", (stop) => isRefused(sender, stop), signal))
+      throw new Refused(["its url answers 403 without the rule; give one that is served"]);
+  } catch (error) {
+    if (!(error instanceof DeadlineExceeded)) throw error;
+  } finally {
+    sender.close();
+  }
 }
 
 /** A request with no answer by the deadline does not count as refused. */

@@ -60,11 +60,14 @@ export default defineProbe<{ patience?: number }>({
 });
 
 /** No call is missing if the faults made none, as over ssh, but that shows nothing about the logs. */
-function unknownWithoutCalls(stream: ProbeStream, { areFaultsOver, hit, changes }: ProbeContext): ProbeStream {
+function unknownWithoutCalls(stream: ProbeStream, { areFaultsOver, changes }: ProbeContext): ProbeStream {
+  // Probes are opened before the first fault.
+  const hasFaults = areFaultsOver?.() === false;
+  if (!hasFaults) return stream;
   return {
     ...stream,
     check: async (signal) =>
-      areFaultsOver?.() && hit().length > 0 && audited(changes(), () => true).length === 0
+      areFaultsOver() && audited(changes(), () => true).length === 0
         ? { value: "unknown", why: "the faults made no API call that an audit log would record" }
         : stream.check(signal),
   };

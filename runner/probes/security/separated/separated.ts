@@ -29,8 +29,8 @@ export default defineProbe<Spec>({
   description:
     "Tries to connect to what must be out of reach, over IPv4 and IPv6. It tries from one of the selected machines or pods in each zone: `pick` is `one-per-zone` by default, and can otherwise only be `all`. Connections that are refused or time out are good, but unknown from a pod in a mesh. A successful connection is a breach: it leads the verdict, which is then never held.",
   notes: [
-    "Each address of a name in `hosts` is tried. The answer is unknown if the name doesn't resolve, or if it times out where `getent` is missing.",
-    "It tries 32 connections at a time, for up to 3s each. Raise `timeout` if more than 96 may get no answer.",
+    "Each address of a name in `hosts` is tried. The answer is unknown if the name doesn't resolve, or if it times out and `getent` is missing or gave no address.",
+    "It tries 32 pairs of host and port at a time, for up to 3s each. Raise `timeout` if more than 96 may get no answer.",
   ],
   example: { select: { role: "web" }, to: { role: "vault" }, ports: [22, 5432] },
   schema: outOfReachSchema,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import edgeRule from "../../../../runner/faults/aws/edge-rule/edge-rule.ts";
+import type { Sender } from "../../../../runner/platform/index.ts";
 import { planned, underTest } from "../fault-under-test.ts";
 
 const spec = { acl: "shop", url: "http://shop.example.com/", select: { namespace: "shop", owner: "deployment/web" } };
@@ -23,13 +24,13 @@ describe("edge-rule", () => {
     assert.deepEqual(await one.took(plan), [false]);
   });
 
-  it("takes no effect at a URL that refuses every request", async () => {
+  it("refuses a URL that answers 403 anyway, but not one that is served or silent", async () => {
     const [one, plan] = await planned(edgeRule, spec);
+    await one.preflight(plan);
     one.aws.waf.blocks = () => true;
-    await one.inject(plan);
-    assert.deepEqual(await one.seen(plan), [
-      [false, "shop.example.com also refuses requests without the mark; give a url that it serves"],
-    ]);
+    await assert.rejects(one.preflight(plan), /its url answers 403 without the rule/);
+    one.aws.waf.http = () => ({ sender: () => ({ send: () => () => {}, close() {} }) as unknown as Sender });
+    await one.preflight(plan);
   });
 
   it("objects to a host that the environment does not allow", async () => {

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { done, type Change, type World } from "../../../../runner/platform/index.ts";
 import { environmentSchema } from "../../../../runner/environment/environment.ts";
 import { ExpectedError } from "../../../../runner/core/errors.ts";
-import type { Target } from "../../../../runner/core/shapes.ts";
 import auditTrail from "../../../../runner/probes/security/audit-trail/audit-trail.ts";
 import type { OpenProbe } from "../../../../runner/kinds/probe.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
@@ -32,6 +31,7 @@ describe("audit-trail", () => {
     const clock = simulatedClock();
     const delivered = new Set<string>();
     const asked: string[] = [];
+    let isOver = false;
     let failure: Error | undefined;
     const trail = {
       requestIds: async (action: string, { fromMs, toMs }: { fromMs: number; toMs: number }) => {
@@ -51,7 +51,7 @@ describe("audit-trail", () => {
     } as unknown as World;
     const probe: OpenProbe = await auditTrail.open(
       { kind: "audit-trail", ...(patience === null ? {} : { patience }) },
-      { ...context, world, areFaultsOver: () => true },
+      { ...context, world, areFaultsOver: () => isOver },
     );
     const make = (about: Partial<Change> = {}): void => void context.made.push(call(about, clock.now()));
     return {
@@ -60,7 +60,7 @@ describe("audit-trail", () => {
       delivered,
       asked,
       make,
-      hit: () => context.hits.push({ id: "i-1" } as Target),
+      endFaults: () => (isOver = true),
       fail: (error: Error | undefined) => (failure = error),
       ask: () => check(probe.streams[0]!),
     };
@@ -73,8 +73,8 @@ describe("audit-trail", () => {
     });
 
     it("is unknown if the faults have ended without a call, but not if theirs belong in another log", async () => {
-      const { ask, hit, make } = await setUp({ aws });
-      hit();
+      const { ask, endFaults, make } = await setUp({ aws });
+      endFaults();
       assert.deepEqual(await ask(), {
         value: "unknown",
         why: "the faults made no API call that an audit log would record",

@@ -115,12 +115,14 @@ describe("the script that tries connections @linux", () => {
       assert.deepEqual(await knockAt("localhost", { getent }), { open: [0], doubt: undefined });
     });
 
-    it("doesn't mistake a lookup that hangs for a wall", async () => {
-      assert.match((await knockAt("localhost", { getent: "exec sleep 20" })).doubt!, /its name did not resolve$/);
+    it("finds it if getent fails", async () => {
+      assert.deepEqual(await knockAt("localhost", { getent: "exit 1" }), { open: [0], doubt: undefined });
     });
 
-    it("can't tell a timeout from a lookup that hangs without getent", async () => {
-      assert.match((await knockAt("localhost", { bash: "echo begun; exec sleep 20" })).doubt!, /its name's lookup$/);
+    it("doesn't mistake a lookup that hangs for a wall, with and without getent", async () => {
+      const bash = "echo begun; exec sleep 20";
+      const results = [{ bash }, { bash, getent: "exec sleep 20" }].map((scripts) => knockAt("localhost", scripts));
+      for (const { doubt } of await Promise.all(results)) assert.match(doubt!, /may be the name's lookup$/);
     });
   });
 
