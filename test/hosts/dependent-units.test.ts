@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { etcdEndpoints, members, newUser, startHosts, type Hosts, type User } from "./platform/index.ts";
+import { etcdEndpoints, members, newUser, startHosts, type Hosts, type Member, type User } from "./platform/index.ts";
 
 const folder = "/run/systemd/system";
 const stop = { kind: "service-stop", for: "5s" };
 const kill = { kind: "process-kill", restartedBy: "the test" };
 
 /** Starts `keys.service`, and gives etcd's unit this line. */
-async function depend(hosts: Hosts, host: string, line: string, restart = "always"): Promise<void> {
+async function depend(hosts: Hosts, host: Member, line: string, restart = "always"): Promise<void> {
   await hosts.sh(
     host,
     `mkdir -p ${folder}/etcd.service.d && cd ${folder}
@@ -28,7 +28,7 @@ const onKeys = (user: User, fault: object, select: object): string =>
     recovery: { timeout: "1m", stableFor: "3s" },
   });
 
-const pidOn = (hosts: Hosts, host: string): Promise<string> => hosts.sh(host, "systemctl show -p MainPID etcd");
+const pidOn = (hosts: Hosts, host: Member): Promise<string> => hosts.sh(host, "systemctl show -p MainPID etcd");
 
 describe("a fault on a unit that etcd's unit depends on", () => {
   for (const fault of [stop, kill])

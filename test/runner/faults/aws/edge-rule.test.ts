@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import edgeRule from "../../../../runner/faults/aws/edge-rule/edge-rule.ts";
-import type { Sender } from "../../../../runner/platform/index.ts";
 import { planned, underTest } from "../fault-under-test.ts";
 
 const spec = { acl: "shop", url: "http://shop.example.com/", select: { namespace: "shop", owner: "deployment/web" } };
@@ -29,7 +28,7 @@ describe("edge-rule", () => {
     await one.preflight(plan);
     one.aws.waf.blocks = () => true;
     await assert.rejects(one.preflight(plan), /its url answers 403 without the rule/);
-    one.aws.waf.http = () => ({ sender: () => ({ send: () => () => {}, close() {} }) as unknown as Sender });
+    one.aws.waf.http = () => ({ sender: () => ({ send: () => () => {}, close() {} }) });
     await one.preflight(plan);
   });
 

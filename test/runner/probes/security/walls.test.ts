@@ -121,7 +121,7 @@ describe("the script that tries connections @linux", () => {
 
     it("doesn't mistake a lookup that hangs for a wall, with and without getent", async () => {
       const bash = "echo begun; exec sleep 20";
-      const results = [{ bash }, { bash, getent: "exec sleep 20" }].map((scripts) => knockAt("localhost", scripts));
+      const results = [knockAt("localhost", { bash }), knockAt("localhost", { bash, getent: "exec sleep 20" })];
       for (const { doubt } of await Promise.all(results)) assert.match(doubt!, /may be the name's lookup$/);
     });
   });
