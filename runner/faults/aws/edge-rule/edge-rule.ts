@@ -1,5 +1,5 @@
 import { requestSchema, requestShape } from "../../../../scenarios/traffic.ts";
-import { DeadlineExceeded, ExpectedError, listed, Refused, withDeadline, type FaultPlan } from "../../../core/index.ts";
+import { DeadlineExceeded, ExpectedError, listed, Refused, withDeadline } from "../../../core/index.ts";
 import {
   faultKind,
   inventoryRules,
@@ -147,7 +147,7 @@ export default faultKind(
     source: {
       selects: workloadSelects,
       pick: (spec, context) => ({ targets: pickWorkloads(spec, context).map((one) => workloadTarget(one, 0)) }),
-      preflight: requireNotRefused,
+      preflight: ({ settings }, context) => requireNotRefused(requestShape.url.parse(settings?.["url"]), context),
     },
     isKnownInactive: true,
     earlyEnd: "reported-late",
@@ -171,9 +171,7 @@ async function ownRules({ state, fault, run, world, signal }: StateContext<State
 }
 
 /** A URL that is refused anyway would pass for the rule's effect. */
-async function requireNotRefused({ settings }: FaultPlan, context: FaultPreflightContext): Promise<void> {
-  const { world, clock, signal } = context;
-  const { url } = z.object({ url: z.string() }).parse(settings);
+async function requireNotRefused(url: string, { world, clock, signal }: FaultPreflightContext): Promise<void> {
   const sender = (await world.http()).sender(
     requestSchema.parse({ url, connection: "close", expect: { status: 403 } }),
   );
