@@ -40,8 +40,12 @@ if ! npm_packages_are_current; then
   echo 'setup: installing npm packages (half a minute)' >&2
   tools=--include=dev
   if [ "$purpose" = start ] || [ "$purpose" = node ]; then tools=--omit=dev; fi
+  # On two cores, Node's four file threads compete with the one that unpacks. With one, npm is about a tenth faster.
+  threads=4
+  if [ "$(getconf _NPROCESSORS_ONLN)" -le 2 ]; then threads=1; fi
   # The engine warnings are about the Node that runs npm, which may be older than the one that runs firedrill.
-  attempt 'npm ci' npm ci $tools --prefer-offline --no-audit --loglevel=error --no-progress
+  attempt 'npm ci' env UV_THREADPOOL_SIZE="${UV_THREADPOOL_SIZE:-$threads}" \
+    npm ci $tools --prefer-offline --no-audit --loglevel=error --no-progress
 fi
 
 # npm runs scripts with the programs of node_modules/.bin before those of the system. The program itself knows how old Node may be.

@@ -187,6 +187,18 @@ describe("the set-up script @linux", () => {
     assert.deepEqual(machine.setUp(...testPrograms), { status: 0, said: "" });
   });
 
+  for (const [cores, threads] of [
+    [2, 1],
+    [8, 4],
+  ])
+    it(`runs npm with UV_THREADPOOL_SIZE=${threads} on ${cores} cores`, () => {
+      machine.has("getconf", `echo ${cores}`);
+      machine.has("npm", 'echo "$UV_THREADPOOL_SIZE" >threads');
+      machine.makePackagesOlder();
+      assert.equal(machine.setUp("dev").status, 0);
+      assert.equal(textAt(machine.checkout, "threads"), `${threads}\n`);
+    });
+
   describe("where the system's Node is too old", () => {
     const fetchesNode = `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`;
     const tooOld = "firedrill needs a newer Node than 20.20.2; use 22.19 or newer";
@@ -271,6 +283,7 @@ function makeMachine() {
     "cat",
     "chmod",
     "dirname",
+    "env",
     "find",
     "ln",
     "mkdir",
@@ -287,12 +300,15 @@ function makeMachine() {
   }
   /** Puts a shell script on the machine's PATH. */
   const has = (command: string, script = ""): void => {
-    const record = ["id", "node", "systemctl"].includes(command) ? "" : `echo "${command} $*" >>'${callsFile}'\n`;
+    const record = ["getconf", "id", "node", "systemctl"].includes(command)
+      ? ""
+      : `echo "${command} $*" >>'${callsFile}'\n`;
     put(bin, command, `#!/bin/sh\n${record}${script}\n`, 0o755);
   };
   // As root with systemd the script calls systemctl, which must not be the real one.
   has("systemctl");
   has("node");
+  has("getconf", "echo 2");
   return {
     checkout,
     has,
