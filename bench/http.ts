@@ -4,6 +4,7 @@
  *
  *     node bench/http.ts --token             only requests with a token and a unique id, beside k6
  *     node bench/http.ts --ramp              only how closely a surge follows its ramp
+ *     node bench/http.ts --punctuality       only how late requests are sent, beside Node's sockets
  *     node bench/http.ts --against <folder>  only plain requests, beside another checkout
  */
 import { execFileSync } from "node:child_process";
@@ -22,6 +23,7 @@ const { values: only } = parseArgs({
   options: {
     ramp: { type: "boolean" },
     token: { type: "boolean" },
+    punctuality: { type: "boolean" },
     against: { type: "string" },
     rounds: { type: "string" },
   },
@@ -64,13 +66,16 @@ async function measure({ child, ended }: ReturnType<typeof start>) {
   const before = answered;
   const { cpuPercent } = await costOf(child.pid!, seconds);
   const perSecond = (answered - before) / seconds;
-  // Only ours and the bare sockets print how late they sent.
-  return { cpuPercent, perSecond, cpuMicros: (cpuPercent * 1e4) / perSecond, lateMs: Number((await ended).stdout) };
+  await ended;
+  return { cpuPercent, perSecond, cpuMicros: (cpuPercent * 1e4) / perSecond };
+}
+
+function startSender(checkout: string, name: string, rate: number, forSeconds: number, ...more: string[]) {
+  return start(process.execPath, [join(checkout, `bench/http/${name}.ts`), url, `${rate}`, `${forSeconds}`, ...more]);
 }
 
 function sender(checkout: string, name: string, rate: number, ...more: string[]) {
-  const args = [join(checkout, `bench/http/${name}.ts`), url, `${rate}`, `${lasts}`, ...more];
-  return () => measure(start(process.execPath, args));
+  return () => measure(startSender(checkout, name, rate, lasts, ...more));
 }
 
 /** @param params the source of the options of each request */
@@ -167,7 +172,7 @@ type Peer = (typeof peers)[number];
  * @param reference for the CPU limit. At a low rate much of the cost is waking up, which autocannon's bursts avoid, so
  *   its cost doesn't vary with the host as ours does. k6 spaces its requests too, but falls behind at a high rate.
  */
-async function compare(rate: number, reference: Peer, maxRatios: { cpu: number; lateness: number }): Promise<Figure[]> {
+async function compare(rate: number, reference: Peer, maxRatio: number): Promise<Figure[]> {
   const own = (name: string): Candidate => sender(root, name, rate);
   const candidates = { ours: own("firedrill"), k6: k6(rate), autocannon: own("autocannon"), sockets: own("sockets") };
   const of = await byTurns(Number(only.rounds ?? 7), candidates, { warmUp: false });
@@ -177,29 +182,43 @@ async function compare(rate: number, reference: Peer, maxRatios: { cpu: number; 
     measured: of("ours", "cpuPercent"),
     unit: "% of a core",
     beside: { what: `${peer} (sent ${of(peer, "perSecond").toFixed(0)}/s)`, measured: of(peer, "cpuPercent") },
-    ...(peer === reference && { maxRatio: maxRatios.cpu }),
+    ...(peer === reference && { maxRatio }),
   });
-  return [
-    ...peers.map(cpuBeside),
-    answeredShare(of("ours", "perSecond"), rate),
-    {
-      what: "… 99% sent within",
-      measured: of("ours", "lateMs"),
-      unit: "ms of their time",
-      beside: { what: "sockets", measured: of("sockets", "lateMs") },
-      maxRatio: maxRatios.lateness,
-    },
-  ];
+  return [...peers.map(cpuBeside), answeredShare(of("ours", "perSecond"), rate)];
 }
+
+/**
+ * At 20,000 requests a second, a full garbage collection delays some of them about twice a minute. A round has to last
+ * at least as long as that cycle: in a shorter one, the 99th percentile only says whether a collection fell into it.
+ */
+async function punctuality(rate: number, maxRatio: number): Promise<Figure> {
+  const roundSeconds = settleSeconds + 30;
+  const latenessOf = (name: string) => async () => ({
+    lateMs: Number((await startSender(root, name, rate, roundSeconds).ended).stdout),
+  });
+  const candidates = { ours: latenessOf("firedrill"), sockets: latenessOf("sockets") };
+  const of = await byTurns(Number(only.rounds ?? 3), candidates, { warmUp: false });
+  return {
+    what: `${rate.toLocaleString("en")} requests a second, 99% sent within`,
+    measured: of("ours", "lateMs"),
+    unit: "ms of their time",
+    beside: { what: "sockets", measured: of("sockets", "lateMs") },
+    maxRatio,
+  };
+}
+
+const punctualities = async () => [await punctuality(5_000, 1), await punctuality(20_000, 3)];
 
 if (only.against !== undefined) printFigures(await against(only.against));
 else if (only.ramp) printFigures(await ramp());
 else if (only.token) printFigures(await withToken());
+else if (only.punctuality) printFigures(await punctualities());
 else
   printFigures([
-    ...(await compare(5_000, "k6", { cpu: 0.27, lateness: 1 })),
+    ...(await compare(5_000, "k6", 0.27)),
     ...(await withToken()),
     ...(await ramp()),
-    ...(await compare(20_000, "autocannon", { cpu: 1.6, lateness: 3 })),
+    ...(await compare(20_000, "autocannon", 1.6)),
+    ...(await punctualities()),
   ]);
 server.close();

@@ -7,6 +7,7 @@ import { environmentSchema } from "../../runner/environment/environment.ts";
 import { arrivalsAt, startOpenLoop } from "../../runner/execution/traffic/open-loop.ts";
 import { connect } from "../../runner/platform/index.ts";
 import { requestSchema } from "../../scenarios/traffic.ts";
+import { recordLateness } from "./lateness.ts";
 
 const [url, perSecond, seconds, token, ramp] = process.argv.slice(2) as [string, string, string, string?, string?];
 const environment = environmentSchema.parse({
@@ -20,11 +21,9 @@ const sender = (await world.http()).sender(requestSchema.parse({ url, headers })
 await sender.ready?.();
 // As in a run.
 keepHeapSmall();
-// Kept cheap, as its cost counts as the sender's.
-const lateness: number[] = [];
-setTimeout(() => (lateness.length = 0), 3_000);
-const startAtMs = realClock.now() + 100;
 const peakRate = Number(perSecond);
+const lateness = recordLateness(peakRate, Number(seconds));
+const startAtMs = realClock.now() + 100;
 const [baseRate = peakRate, afterMs = 0, rampMs = 0] = ramp?.split(",").map(Number) ?? [];
 const surges = ramp ? [{ probe: "bench", baseRate, peakRate, rampMs, fromMs: startAtMs + afterMs }] : [];
 const loop = startOpenLoop({
@@ -37,9 +36,9 @@ const loop = startOpenLoop({
   clock: realClock,
   record: () => {},
   blind: () => {},
-  sent: (lateMs) => void lateness.push(Math.abs(lateMs)),
+  sent: (lateMs) => lateness.add(lateMs),
 });
 await realClock.sleep(Number(seconds) * 1e3);
 await loop.stop();
 await world.close();
-process.stdout.write(String(Float64Array.from(lateness).sort()[Math.floor(0.99 * lateness.length)]));
+process.stdout.write(String(lateness.p99()));

@@ -3,6 +3,7 @@
  * they were sent, in milliseconds.
  */
 import { connect, type Socket } from "node:net";
+import { recordLateness } from "./lateness.ts";
 
 const [url, perSecond, seconds] = process.argv.slice(2) as [string, string, string];
 const rate = Number(perSecond);
@@ -10,11 +11,10 @@ const { host, hostname, port } = new URL(url);
 const request = `GET / HTTP/1.1\r\nhost: ${host}\r\n\r\n`;
 const buffer = Buffer.allocUnsafeSlow(65_536);
 const idle: Socket[] = [];
+const lateness = recordLateness(rate, Number(seconds));
 const startMs = performance.now();
 const everyMs = 2;
 const tooLateSeconds = 0.05;
-const warmSeconds = 3;
-const lateMs: number[] = [];
 let sent = 0;
 
 function open(): Socket {
@@ -32,16 +32,10 @@ function tick(): void {
   sent = Math.max(sent, due - rate * tooLateSeconds);
   for (; sent < due; sent += 1) {
     (idle.pop() ?? open()).write(request, "latin1");
-    if (sent > warmSeconds * rate) lateMs.push(((due - sent) * 1_000) / rate);
+    lateness.add(((due - sent) * 1_000) / rate);
   }
   setTimeout(tick, everyMs);
 }
 
 tick();
-setTimeout(
-  () => {
-    const p99 = Float64Array.from(lateMs).sort()[Math.floor(0.99 * lateMs.length)];
-    process.stdout.write(String(p99), () => process.exit());
-  },
-  Number(seconds) * 1e3,
-);
+setTimeout(() => process.stdout.write(String(lateness.p99()), () => process.exit()), Number(seconds) * 1e3);
