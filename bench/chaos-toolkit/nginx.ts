@@ -1,25 +1,20 @@
 /** An nginx on loopback that can be made to answer 503, and curl as the witness of that. */
 import { readFileSync, rmSync } from "node:fs";
-import { userInfo } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../../test/scratch.ts";
 import { scratch, scratchFile, start } from "../measure.ts";
+import { nginxConfig } from "../nginx.ts";
 import type { Check } from "./tools.ts";
 
 export async function startNginx() {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}/`;
-  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
   const config = scratchFile(
     "nginx.conf",
-    `daemon off; master_process off; pid nginx.pid; user ${userInfo().username}; events {}
-    http {
-      ${temporary.join(" ")}
-      log_format times '$msec $status';
+    nginxConfig(`log_format times '$msec $status';
       access_log witness.log times if=$arg_witness;
-      server { listen 127.0.0.1:${port}; if (-f ${scratch}/down) { return 503; } return 200 ok; }
-    }`,
+      server { listen 127.0.0.1:${port}; if (-f ${scratch}/down) { return 503; } return 200 ok; }`),
   );
   const env = { PATH: `${process.env.PATH}:/usr/sbin` };
   const background = (...command: string[]) => start("setpriv", ["--pdeathsig", "KILL", ...command], { env });
