@@ -17,9 +17,10 @@ import type { Outage } from "../runner/judging/judged-run.ts";
 import { emptyStream, probesOf, readObservation } from "../runner/judging/stream-history.ts";
 import type { ProbeContext } from "../runner/kinds/probe.ts";
 import { connect } from "../runner/platform/clients.ts";
-import type { EtcdFleet } from "../runner/platform/etcd/client.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../runner/platform/etcd/client.ts";
 import etcdWrite from "../runner/probes/etcd/etcd-write/etcd-write.ts";
 import { startLocalEtcd, type LocalEtcd } from "../test/e2e/local-etcd.ts";
+import { eventually, patiently } from "../test/eventually.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import { monotonicMs, type Seen } from "./error-bar/witness.ts";
 
@@ -42,22 +43,29 @@ interface Loss {
   readonly toMs: number;
 }
 
-async function leaderOf(fleet: EtcdFleet): Promise<number> {
-  for (;;) {
-    const all = await Promise.allSettled(fleet.members.map((member) => member.status(1_000)));
-    const leader = all.findIndex((one) => one.status === "fulfilled" && one.value.leader === one.value.memberId);
-    if (leader >= 0 && all.every((one) => one.status === "fulfilled" && one.value.leader !== undefined)) return leader;
-    await sleep(50);
-  }
+/** Waits until one of these members leads, and all of them know it. */
+function leaderAmong(all: readonly EtcdMemberClient[]): Promise<EtcdMemberClient> {
+  const agreed = async (): Promise<EtcdMemberClient | undefined> => {
+    const statuses = await Promise.all(all.map((member) => member.status(1_000)));
+    return all.find((_, index) => statuses.every(({ leader }) => leader === statuses[index]!.memberId));
+  };
+  return eventually("a leader", agreed, { ...patiently, retryErrors: true });
 }
 
+/**
+ * Each loss makes one outage, which a new leader ends. An old leader that woke up during the election could commit a
+ * single write before it is deposed, and whether the probe or the witness gets that write is chance.
+ */
 async function loseLeader(etcd: LocalEtcd, fleet: EtcdFleet, how: "killed" | "hangs"): Promise<Loss> {
+  await leaderAmong(fleet.members);
   await sleep(calmMs + Math.random() * everyMs);
-  const leader = await leaderOf(fleet);
+  const leader = fleet.members.indexOf(await leaderAmong(fleet.members));
   const fromMs = monotonicMs();
   await (how === "killed" ? etcd.kill(leader) : etcd.pause(leader));
   const toMs = monotonicMs();
   await sleep(calmMs);
+  // Fewer members can't elect another.
+  if (members >= 3) await leaderAmong(fleet.members.toSpliced(leader, 1));
   if (how === "killed") etcd.start(leader);
   else etcd.resume(leader);
   return { fromMs, toMs };
