@@ -30,10 +30,8 @@ try {
     reach: { local: {} },
     limits: { instances: 1, etcdMembersDown: 1 },
   });
-  const suite = scratchFile("suite.yaml", {
-    name: "bench",
-    drills: [{ drill: "etcd-leader-paused", set: { "continues-after": "4s" } }],
-  });
+  // The leader hangs for the drill's default time: split votes can outlast a shorter hang, which is inconclusive.
+  const suite = scratchFile("suite.yaml", { name: "bench", drills: [{ drill: "etcd-leader-paused" }] });
   const loads: number[] = [];
   let [passed, retries] = [0, 0];
   for (let gate = 1; gate <= gates; gate += 1) {

@@ -47,10 +47,7 @@ describe("an etcd of three plain processes", function () {
     put(cwd, "environments/elsewhere.yaml", `${file}\nlock: { file: ../nowhere/it.lock }\n`);
     const { stderr } = await expect(2, "plan", "etcd-leader-paused", "--env", "environments/elsewhere.yaml");
     assert.match(stderr, /^the lock \S+nowhere\/it\.lock can't be taken: ENOENT/);
-    const ended = await retryAfterStall(
-      join(cwd, "runs"),
-      () => start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=3s").ended,
-    );
+    const ended = await retryAfterStall(join(cwd, "runs"), () => start("run", "etcd-leader-paused", "--yes").ended);
     assert.equal(ended.code, 0, ended.stdout + ended.stderr);
     assert.match(ended.stdout, /fault pause: undone: .*etcd resumed/);
   });
