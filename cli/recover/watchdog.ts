@@ -15,6 +15,8 @@ import {
   temporaryRun,
   undoUntilDone,
   watchOver,
+  watchRecords,
+  type Lifetime,
   type Locate,
   type SharedSecret,
 } from "../../runner/recovery/index.ts";
@@ -41,7 +43,7 @@ export async function watchdogCommand(
   const copied = platformOfCopy(folder);
   const { environment, file } = await requireEnvironment(copied?.envCopy ? copied : options, "of the run", "watchdog");
   stepInside(environment, file);
-  const isOver = watchPlatform();
+  const lifetime = lifetimeIn(environment, watchRecords(folder, process.env));
   const harness = process.ppid;
   const hearing = new Hearing(realClock);
   const end = (): void => hearing.end();
@@ -61,13 +63,13 @@ export async function watchdogCommand(
   try {
     const ended = await watchOver({ hearing, clock: realClock, left: journal.whileAlive, kill });
     if (ended === "farewell") return exitCodes.held;
-    await undoAllFaults(run, journal.locate, environment, isOver);
+    await undoAllFaults(run, journal.locate, environment, lifetime);
   } finally {
     await journal.close();
   }
   await withWorld(
     environment,
-    (world) => releaseUntilDone(lockStore(environment, world, realClock), run, realClock),
+    (world) => releaseUntilDone(lockStore(environment, world, realClock), run, lifetime),
     run,
   );
   return exitCodes.held;
@@ -123,17 +125,24 @@ async function follow(secret: SharedSecret): Promise<void> {
   const entries = (await secret.read())?.entries ?? [];
   if (!entries.some(({ type }) => type === "fault.intent")) return say(watchdogWords.brokeNothing);
   const folder = await temporaryRun(run, journalText(entries));
-  await undoAllFaults(run, async () => folder, environment);
+  await undoAllFaults(run, async () => folder, environment, lifetimeIn(environment));
 }
 
-/** @param isOver whether the platform is gone for good */
-function undoAllFaults(id: string, locate: Locate, environment: Environment, isOver = (): boolean => false) {
-  return undoUntilDone({
+function lifetimeIn({ name }: Environment, isAbandoned = (): boolean => false): Lifetime {
+  const hasEnded = watchPlatform();
+  return {
     clock: realClock,
-    locate,
+    isAbandoned,
     requirePlatform() {
-      if (isOver()) throw new ExpectedError(`${environment.name} has ended, and what was broken on it is gone with it`);
+      if (hasEnded()) throw new ExpectedError(`${name} has ended, and what was broken on it is gone with it`);
     },
+  };
+}
+
+function undoAllFaults(id: string, locate: Locate, environment: Environment, lifetime: Lifetime) {
+  return undoUntilDone({
+    ...lifetime,
+    locate,
     cleanUp(run) {
       const left = [...run.open, ...run.leftovers].map((one) => one.id);
       if (left.length > 0) say(watchdogWords.undoing(run.started.run, left));

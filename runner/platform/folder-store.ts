@@ -2,8 +2,8 @@ import { hash, randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
 import { chmod, chown, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ExpectedError, privateFile, privateFolder, type Clock } from "../core/index.ts";
-import type { SharedStore, StoredObject } from "./store.ts";
+import { privateFile, privateFolder, type Clock } from "../core/index.ts";
+import { NoSuchStore, type SharedStore, type StoredObject } from "./store.ts";
 import { moved, notEmpty, swapFile, unless } from "./swap-file.ts";
 
 /**
@@ -19,7 +19,7 @@ export function folderStore(root: string, clock: Clock): SharedStore {
       signal.throwIfAborted();
       // Creating it would give a machine that lacks the mount a lock of its own.
       const access = await unless(["ENOENT"], stat(root));
-      if (!access?.isDirectory()) throw new ExpectedError("there is no such folder; mount or create it");
+      if (!access?.isDirectory()) throw new NoSuchStore("there is no such folder; mount or create it");
       return work(access);
     });
     queues.set(root, call);

@@ -63,6 +63,11 @@ export class StoreUnavailable extends ExpectedError {
   }
 }
 
+/** The cause of a {@link StoreUnavailable} if the folder or the bucket itself doesn't exist. */
+export class NoSuchStore extends ExpectedError {
+  override readonly name = "NoSuchStore";
+}
+
 interface StoreCalls {
   readonly clock: Clock;
   /** Put before every key. */

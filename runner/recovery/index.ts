@@ -62,5 +62,12 @@ export { previewSweep, type FoundFault, type Stuck, type SweepNote, type Swept }
 export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, watchdogNeedsLease } from "./watchdog/job.ts";
 export { Hearing, startWatchdog, watchOver } from "./watchdog/process.ts";
 export { followHarness } from "./watchdog/follow.ts";
-export { holdJournal, releaseUntilDone, undoUntilDone, type Locate } from "./watchdog/undo-loop.ts";
+export {
+  holdJournal,
+  releaseUntilDone,
+  undoUntilDone,
+  watchRecords,
+  type Lifetime,
+  type Locate,
+} from "./watchdog/undo-loop.ts";
 export { copyTo, journalText, sharedSecret, type SharedSecret } from "./watchdog/secret.ts";

@@ -6,7 +6,7 @@ import { configuredRegion, profileName } from "./config-files.ts";
 import { linkToAws } from "./link.ts";
 import { openS3 } from "./s3.ts";
 import { ignoring, type AwsHooks } from "./sdk.ts";
-import { conditionCheckKey, type SharedStore, type Store } from "../store.ts";
+import { conditionCheckKey, NoSuchStore, type SharedStore, type Store } from "../store.ts";
 
 /** 412; 409, while another write is under way; and 404, if the object has been deleted since it was read. */
 const conflicts = ["PreconditionFailed", "ConditionalRequestConflict", "NoSuchKey"];
@@ -108,7 +108,8 @@ function noConditions(how: string): ExpectedError {
 
 function explain(error: unknown, bucket: string, rights: string, hint?: string): unknown {
   const expected = (text: string): ExpectedError => new ExpectedError(text, undefined, { cause: error });
-  if (codeOf(error) === "NoSuchBucket") return expected(`there is no bucket ${bucket}; check its name, or create it`);
+  if (codeOf(error) === "NoSuchBucket")
+    return new NoSuchStore(`there is no bucket ${bucket}; check its name, or create it`, undefined, { cause: error });
   if (codeOf(error) === "NotImplemented") return noConditions(`lacks a feature (${messageOf(error)})`);
   const { statusCode } = (error as { $response?: { statusCode?: number } }).$response ?? {};
   if (!isDenied(error))

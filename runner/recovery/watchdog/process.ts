@@ -199,11 +199,22 @@ async function isOverdue(left: WatchOverInput["left"], wallMs: number): Promise<
 
 const pause = { firstMs: 1_000, longestMs: 60_000 };
 
-/** Retries until it is done, however long that takes; the pauses grow to a minute. */
-export async function untilDone(clock: Clock, attempt: () => Promise<boolean>): Promise<void> {
+/**
+ * Retries until it is done, however long that takes; the pauses grow to a minute.
+ *
+ * @param requireUseful called every second between attempts; it throws to give up
+ */
+export async function untilDone(
+  clock: Clock,
+  attempt: () => Promise<boolean>,
+  requireUseful = (): void => {},
+): Promise<void> {
   let pauseMs = pause.firstMs;
   while (!(await attempt())) {
-    await clock.sleep(pauseMs);
+    for (let pausedMs = 0; pausedMs < pauseMs; pausedMs += pause.firstMs) {
+      await clock.sleep(pause.firstMs);
+      requireUseful();
+    }
     pauseMs = Math.min(2 * pauseMs, pause.longestMs);
   }
 }
