@@ -40,8 +40,8 @@ export interface DrillOptions {
 }
 
 /**
- * Runs a drill as `firedrill run` does, in a process of its own, so that a busy or dying test runner harms neither the
- * measurement nor the undoing. Nobody is asked for confirmation.
+ * Runs a drill as `firedrill run` does, in a process of its own, so that a busy test runner doesn't disturb the
+ * measurement. If the caller dies, the run ends and undoes its faults. Nobody is asked for confirmation.
  *
  * @param drill its name in the catalogue, or the path of its file
  * @returns the run as it was judged, even if its SLOs are broken: the content of its `report.json`
@@ -56,7 +56,11 @@ export async function runDrill(drill: string, options: DrillOptions = {}): Promi
   const id = await idFor(drill);
   const logs = await mkdtemp(join(tmpdir(), "firedrill-"));
   try {
-    const end = await runProcess({ program, out, logs }, words, { id, signal, onEntry });
+    const end = await runProcess({ program, owner: "the process that called runDrill()", out, logs }, words, {
+      id,
+      signal,
+      onEntry,
+    });
     if (end.judged) return end.judged;
     // A wrong option and a crash leave nothing but their output.
     const message = end.failure?.message ?? (await readFile(logOf(logs, id), "utf8")).trim();

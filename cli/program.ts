@@ -100,7 +100,8 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
         if (use || "envFrom" in given)
           await (await import("./settle-platform.ts")).settlePlatform(given, use, declared);
         (await import("./terminal/advice.ts")).adviseFor(given, declared, parser.processedArgs);
-        return (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
+        const action = async () => (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
+        return await (await import("./terminal/owner.ts")).underOwner(declared.runsDrills === true, action);
       } catch (error) {
         const shown = await (
           await import("./terminal/mistyped.ts")

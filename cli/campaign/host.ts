@@ -44,7 +44,7 @@ interface HostInput extends CampaignName {
 
 export function campaignHost(input: HostInput): CampaignHost {
   const { kind, id, folder, out, platforms, allowProtected, logs = folder, variables } = input;
-  const setup = { program: thisProgram(), variables, out, logs };
+  const setup = { program: thisProgram(), owner: `its ${kind} ${id}`, variables, out, logs };
   const platformOf = ({ environment = null }: DrillCall): Platform => platforms.get(environment)!;
   const wordsOf = (call: DrillCall): string[] => drillWords(call, platformOf(call).flags, allowProtected);
   const scenarioOf = async (call: DrillCall): Promise<Scenario> => {

@@ -1,6 +1,6 @@
 /**
- * Each run is a `firedrill run` process of its own: its crash can't hurt other runs, and it carries on and undoes its
- * faults if whoever started it is killed.
+ * Each run is a `firedrill run` process of its own: its crash can't hurt other runs, and it can still undo its faults
+ * if whoever started it is killed.
  */
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
@@ -22,11 +22,14 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { judgedJustNow } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
 import { takeErrorFile, type Failure } from "../terminal/error-file.ts";
+import { ownedBy } from "../terminal/owner.ts";
 import { childEnd, runExitCode } from "../terminal/processes.ts";
 
 export interface ProcessSetup {
   /** Node and its script. */
   readonly program: readonly string[];
+  /** What a run calls this process, should it die: `its gate 20260131T093000Z-gate-7f3a`. */
+  readonly owner: string;
   /** Added to those of this process. */
   readonly variables?: NodeJS.ProcessEnv | undefined;
   readonly out: string;
@@ -38,7 +41,7 @@ export const logOf = (logs: string, run: string): string => join(logs, `${run}.l
 
 /** Starts firedrill, and resolves with its exit code, its error, and what it printed if that went to a pipe. */
 async function execute(
-  { program: [node, ...script], variables, out, logs }: ProcessSetup,
+  { program: [node, ...script], owner, variables, out, logs }: ProcessSetup,
   words: readonly string[],
   { id, signal, to }: { id: string; signal: AbortSignal; to: "log" | "pipe" },
 ) {
@@ -47,7 +50,7 @@ async function execute(
   const log = to === "log" ? openSync(logOf(logs, id), "wx", privateFile.mode) : undefined;
   const child = spawn(node!, [...script, ...words, "--out", out, "--error-file", errorFile], {
     stdio: ["ignore", log ?? "pipe", log ?? "ignore"],
-    env: { ...process.env, ...variables },
+    env: { ...process.env, ...variables, ...ownedBy(owner) },
   });
   if (log !== undefined) closeSync(log);
   const [end, printed] = await Promise.all([childEnd(child, signal, "SIGINT"), child.stdout ? text(child.stdout) : ""]);
@@ -74,7 +77,7 @@ export async function runProcess(
 ): Promise<Omit<RunReport, "error"> & { failure: Failure | undefined }> {
   const folder = join(setup.out, id);
   const ended = new AbortController();
-  // A file, not a pipe, so that the run survives this process.
+  // A file, not a pipe, so that the run can still write if this process dies.
   const running = execute(setup, ["run", ...words, "--id", id, "--yes"], { id, signal, to: "log" })
     .catch((error: unknown) => {
       // The process could not be started, or the disk is full.

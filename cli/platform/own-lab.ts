@@ -5,6 +5,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { exitOf, onSignals, stopSignals } from "../terminal/processes.ts";
 import { ownLabMarker } from "../terminal/advice.ts";
 import { warn } from "../terminal/output.ts";
+import { ownedBy, ownerDeath } from "../terminal/owner.ts";
 
 export interface LabParts {
   readonly kubernetes: boolean;
@@ -35,12 +36,15 @@ export async function inOwnLab({ quiet, ...parts }: LabParts & { readonly quiet:
     // A terminal sends Ctrl-C to both of us; the child treats the second one as the same request.
     child?.kill(signal);
   };
+  ownerDeath().throwIfAborted();
+  ownerDeath().addEventListener("abort", () => onSignal("SIGINT"));
   return onSignals(stopSignals, onSignal, async () => {
     const { labForCaller } = await import("../../lab/index.ts");
     const lab = await labForCaller({ ...parts, onProgress: say, signal: interrupt.signal });
     try {
       const again = [...process.execArgv, ...process.argv.slice(1), "--env", lab.environmentFile];
-      child = spawn(process.execPath, again, { stdio: "inherit", env: { ...process.env, [ownLabMarker]: lab.name } });
+      const env = { ...process.env, [ownLabMarker]: lab.name, ...ownedBy("the process that started its lab") };
+      child = spawn(process.execPath, again, { stdio: "inherit", env });
       return await exitOf(child);
     } finally {
       await lab.end();

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { constants, getPriority, setPriority } from "node:os";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import { warn } from "./output.ts";
+import { ownerDeath } from "./owner.ts";
 
 /** What asks a command to end in good order: Ctrl-C, a supervisor or CI system, and a terminal that was closed. */
 export const stopSignals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
@@ -63,7 +64,10 @@ export function runExitCode(end: ChildEnd): number {
   return end.killedBy !== null && stopSignals.includes(end.killedBy) ? exitCodes.interrupted : exitNumber(end);
 }
 
-/** Aborts at the first of {@link stopSignals}. Later ones only print `meanwhile`: the undo must finish. */
+/**
+ * Aborts at the first of {@link stopSignals}, or when the owner of this process dies. Later signals only print
+ * `meanwhile`: the undo must finish.
+ */
 export function interruptSignal(meanwhile: string): AbortSignal {
   const controller = new AbortController();
   for (const signal of stopSignals) {
@@ -72,7 +76,7 @@ export function interruptSignal(meanwhile: string): AbortSignal {
       controller.abort(new ExpectedError(`interrupted by ${signal}`, exitCodes.interrupted));
     });
   }
-  return controller.signal;
+  return AbortSignal.any([controller.signal, ownerDeath()]);
 }
 
 /** Raises this process's priority, if allowed: a harness that waits for a CPU sees nothing, and then can't say held. */

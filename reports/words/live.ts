@@ -230,9 +230,7 @@ export const noticeWords: NoticeWords = {
     const why =
       entry.type === "fault.failed"
         ? `fault ${entry.fault} could not be injected: ${entry.error}`
-        : entry.type === "phase"
-          ? "it was interrupted, or could not go on"
-          : entry.reason;
+        : (entry.reason ?? "it was interrupted, or could not go on");
     return `The drill is ending early, and what it broke is being restored: ${why}`;
   },
   broken({ environment, run }, broken) {

@@ -135,7 +135,7 @@ export const slotWords = {
   noRun: (begun: OpenSlot["begun"]) =>
     `${!begun ? "none of its drills was running" : begun.run ? "it had not broken anything yet" : "its run was not recorded"}; to be sure that nothing is left broken: ${advice("recover --sweep")}`,
   stillRuns: (run: string, out: string) =>
-    `run ${run} is still running on its own, and will undo its faults; afterwards: ${recoverIn(run, out)}`,
+    `run ${run} is ending, and undoes its faults; afterwards: ${recoverIn(run, out)}`,
   leftNothing: (run: string, out: string) =>
     `run ${run} has left nothing to undo, according to its journal; to be sure: ${recoverIn(run, out)}`,
 };

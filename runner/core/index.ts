@@ -165,6 +165,7 @@ export {
   type Slot,
 } from "./fault-timing.ts";
 export { keepHeapSmall } from "./heap.js";
+export { whileOwned } from "./owner-process.ts";
 export { isProcessAlive, seesProcesses, startTimeOf, thisMachine } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
 export {

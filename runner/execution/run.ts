@@ -154,7 +154,7 @@ export async function run(input: RunInput): Promise<Outcome> {
     end = control.reason() ?? endOf(error);
   }
   if (injector.hasOpen()) {
-    enter(journal, "undo");
+    journal.append("phase", { phase: "undo", reason: words.ending(end.because) });
     await injector.undoAll();
   }
   await injector.stopLooking();
@@ -259,7 +259,8 @@ async function injectAndUndo(
     const { because } = endOf(error);
     if (!stopping.aborted && injector.hasBroken() && because.code !== "halted") control.fail(because);
     if (ending.aborted || !stopping.aborted) throw error;
-    if (control.reason() && injector.hasOpen()) enter(journal, "undo");
+    const end = control.reason();
+    if (end && injector.hasOpen()) journal.append("phase", { phase: "undo", reason: input.words.ending(end.because) });
   } finally {
     stopFollowing();
   }

@@ -250,7 +250,8 @@ const entrySchemas = {
     expects: list(expectationSchema).optional(),
     counterparts: list(counterpartSchema).optional(),
   }),
-  phase: z.object({ phase: phaseSchema }),
+  /** `reason`: why the run is ending early, for the phase `undo`. */
+  phase: z.object({ phase: phaseSchema, reason: text.optional() }),
   /**
    * `observed`: true if a `fault.effect` follows; otherwise why the effect can't be seen. `respondsTo`: marks a
    * response to that fault, which is otherwise treated like a fault.

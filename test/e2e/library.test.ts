@@ -63,18 +63,14 @@ describe("runDrill() in somebody's tests", function () {
     assert.match(wrongOption!, /^true 2 --seed is "-1"/);
   });
 
-  it("finishes the run, and undoes its fault, after the caller is killed", async () => {
-    put(
-      service.folder,
-      "short.json",
-      textAt(service.folder, "short.json").replace('"run":"down","for":"500ms"', '"run":"down","for":"3s"'),
-    );
-    const caller = startCaller(`await run("short.json");`);
+  it("ends the run, and undoes its fault, when the caller is killed", async () => {
+    const caller = startCaller(`await run("long.json");`);
     await eventually("the fault", () => service.isDown(), 120_000);
     caller.child.kill("SIGKILL");
     const folder = join(service.folder, "runs", service.runs()[0]!);
     await eventually("its report", () => readdirSync(folder).includes("report.json"), 120_000);
     const { run } = JSON.parse(textAt(folder, "report.json")) as { run: { outcome: string } };
-    assert.deepEqual([run.outcome, service.isDown()], ["finished", false]);
+    assert.deepEqual([run.outcome, service.isDown()], ["interrupted", false]);
+    assert.match(textAt(folder, "report.json"), /the process that called runDrill\(\) died/);
   });
 });

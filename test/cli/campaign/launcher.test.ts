@@ -18,6 +18,7 @@ describe("a campaign's run, in its own process", () => {
   const launcher = () =>
     processLauncher({
       program: [process.execPath, join(import.meta.dirname, "stand-in.ts")],
+      owner: "its gate",
       out,
       logs,
       wordsOf: ({ drill }) => [drill],

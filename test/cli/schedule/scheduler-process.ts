@@ -34,6 +34,7 @@ const host = fakeHost(
   realClock,
   processLauncher({
     program: [process.execPath, join(import.meta.dirname, "stand-in.ts")],
+    owner: "its scheduled slot",
     out,
     logs: join(folder, "logs"),
     wordsOf: (call) => drillWords(call, [], undefined),
