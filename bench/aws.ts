@@ -2,6 +2,7 @@
  * The same drill on one group, in an account of 25 instances and in one with 5,000 instances, 200 groups and 100 target
  * groups. The server counts the calls. `npm run bench -- aws <main.js>` measures another version of firedrill.
  */
+import "../test/isolation/script.ts";
 import { join } from "node:path";
 import { large, oneGroupDrill, small, startAccount } from "../test/e2e/large-account.ts";
 import { printFigures } from "./figures.ts";

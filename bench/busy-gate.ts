@@ -2,6 +2,7 @@
  * Whether a gate can be a required check on an overloaded runner: twenty gates pause the leader of three healthy etcd
  * processes, all on two cores beside four busy loops. `npm run bench -- busy-gate checkout` runs the source.
  */
+import "../test/isolation/script.ts";
 import { execFileSync, spawn } from "node:child_process";
 import { loadavg } from "node:os";
 import { startLocalEtcd } from "../test/e2e/local-etcd.ts";

@@ -2,6 +2,7 @@
  * The same outages of nginx, measured at the same time by firedrill, by Chaos Toolkit's continuous hypothesis, and by
  * a witness: `chaos-toolkit [rounds]`. Needs nginx, curl 7.84 and Python with venv.
  */
+import "../test/isolation/script.ts";
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";

@@ -2,6 +2,7 @@
  * The CPU time of the package's `firedrill check`, beside `node -e 0`, on histories that have to be searched for an
  * order. Each answer is compared with what was done to the history.
  */
+import "../test/isolation/script.ts";
 import { jepsenLog, registerHistory } from "../test/runner/consistency/register-log.ts";
 import { storeLog } from "../test/runner/consistency/store-log.ts";
 import { printFigures } from "./figures.ts";

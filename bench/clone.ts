@@ -3,11 +3,13 @@
  * report. The drill mostly waits, and takes as long on any host. The rest depends on the host's CPU, disk and registry,
  * so it is compared with npm installing one fixed package.
  */
+import "../test/isolation/script.ts";
 import { execFileSync } from "node:child_process";
 import { globSync, mkdtempSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { printFigures } from "./figures.ts";
 import { mean, root, scratch, start } from "./measure.ts";
+import { outside } from "../test/isolation/network.ts";
 
 /** It has about 4,800 files and no dependencies, so installing it is always the same work. */
 const referencePackage = "date-fns@3.6.0";
@@ -20,7 +22,8 @@ const withEmptyCache = () => ({ ...process.env, PATH, npm_config_cache: mkdtempS
 async function installReference(): Promise<number> {
   const folder = mkdtempSync(join(scratch, "reference-"));
   const args = ["install", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-update-notifier"];
-  return (await start("npm", [...args, referencePackage], { cwd: folder, env: withEmptyCache() }).ended).seconds;
+  return (await start(...outside("npm", ...args, referencePackage), { cwd: folder, env: withEmptyCache() }).ended)
+    .seconds;
 }
 
 const cwd = join(scratch, "clone");
@@ -28,7 +31,9 @@ execFileSync("git", ["clone", "--quiet", root, cwd], { stdio: "pipe" });
 const env = withEmptyCache();
 const system = (await start("node", ["--version"], { env }).ended).stdout.trim();
 const before = [await installReference(), await installReference()];
-const { seconds } = await start("npm", ["start"], { cwd, env }).ended;
+// `npm start` begins with this. Only the install may use the network, and the drill stays isolated.
+const installed = await start(...outside("sh", "scripts/setup.sh"), { cwd, env }).ended;
+const seconds = installed.seconds + (await start("npm", ["start"], { cwd, env }).ended).seconds;
 const after = [await installReference(), await installReference()];
 const [journal] = globSync(join(cwd, "{*,.*}/*/journal.ndjson"));
 const { t } = JSON.parse(readFileSync(journal!, "utf8").trimEnd().split("\n").at(-1)!) as { t: number };

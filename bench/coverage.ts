@@ -1,4 +1,5 @@
 /** `history --coverage` on a fresh runner, over 10,000 runs in SeaweedFS. A proxy counts what it reads. */
+import "../test/isolation/script.ts";
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { putObjects, startFront, startSeaweed, writer } from "../test/e2e/store-servers.ts";

@@ -2,6 +2,7 @@
  * The width of the error bar of an etcd outage, and whether it covers what an independent witness saw. Three members
  * keep losing their leader, killed or hung, while `etcd-write` checks every 20 ms: `error-bar [losses] [members]`.
  */
+import "../test/isolation/script.ts";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { constants, setPriority } from "node:os";

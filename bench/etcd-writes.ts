@@ -1,4 +1,5 @@
 /** What a run costs while it writes to each of nine etcd members every 20 ms, beside Node's HTTP/2 alone. */
+import "../test/isolation/script.ts";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startLocalEtcd } from "../test/e2e/local-etcd.ts";

@@ -2,6 +2,7 @@
  * What a run costs while it publishes and follows events, and how late they arrive; beside the client library alone.
  * Takes `nats` or `kafka`, and measures both by default.
  */
+import "../test/isolation/script.ts";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,6 +12,7 @@ import { makeStream, startLocalNats } from "../test/e2e/local-nats.ts";
 import { startLocalBrokers } from "../test/kafka/local-brokers.ts";
 import { printFigures } from "./figures.ts";
 import { byTurns, costOf, max, memoryFigure, probing, root, start } from "./measure.ts";
+import { outside } from "../test/isolation/network.ts";
 
 const [settleSeconds, seconds] = [4, 30];
 const rounds = 3;
@@ -30,7 +32,7 @@ if (isWanted("nats")) {
   }
 }
 if (isWanted("kafka")) {
-  await start("sh", ["scripts/setup.sh", "kafka"], { cwd: root }).ended;
+  await start(...outside("sh", "scripts/setup.sh", "kafka"), { cwd: root }).ended;
   const kafka = await startLocalBrokers(3);
   try {
     for (const name of ["bench", "bare"]) await kafka.createTopic(`${name}.events`, 6, { "min.insync.replicas": "2" });

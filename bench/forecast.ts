@@ -4,6 +4,7 @@
  * same ten times in a real lab. `forecast plan`: the cost of a plan that changes 5,000 resources. `forecast
  * manifests`: that of large releases.
  */
+import "../test/isolation/script.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";

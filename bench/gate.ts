@@ -3,6 +3,7 @@
  * baselines, faults and recoveries. It runs on real kubelets, from the laptop, with one namespace's rights, beside the
  * same drill as a command of its own. `npm run bench -- gate checkout` measures the source instead of the package.
  */
+import "../test/isolation/script.ts";
 import assert from "node:assert/strict";
 import { globSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";

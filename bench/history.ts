@@ -1,6 +1,7 @@
 /**
  * The package's commands that look at earlier runs, in a folder of 2,000 with one just added, beside an empty folder.
  */
+import "../test/isolation/script.ts";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { runStamp } from "../runner/journal/journal-file.ts";

@@ -7,6 +7,7 @@
  *     node bench/http.ts --punctuality       only how late requests are sent, beside Node's sockets
  *     node bench/http.ts --against <folder>  only plain requests, beside another checkout
  */
+import "../test/isolation/script.ts";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -18,6 +19,7 @@ import { ascending } from "../runner/core/answer.ts";
 import { eventually } from "../test/eventually.ts";
 import { printFigures, type Figure } from "./figures.ts";
 import { byTurns, costOf, root, scratchFile, start } from "./measure.ts";
+import { outside } from "../test/isolation/network.ts";
 
 const { values: only } = parseArgs({
   options: {
@@ -35,7 +37,7 @@ const lasts = settleSeconds + seconds + 1;
 const k6Folder = join(root, "test/programs/k6");
 if (!existsSync(join(k6Folder, "bin/k6"))) {
   const create = ["create", "--yes", "--quiet", "--prefix", k6Folder];
-  execFileSync("micromamba", [...create, "--override-channels", "--channel", "conda-forge", "k6"], {
+  execFileSync(...outside("micromamba", ...create, "--override-channels", "--channel", "conda-forge", "k6"), {
     stdio: "inherit",
   });
 }

@@ -1,4 +1,5 @@
 /** Judging an hour with 1,000 observations a second and writing all reports, beside only parsing its journal. */
+import "../test/isolation/script.ts";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { journalFileName } from "../runner/journal/read-journal.ts";

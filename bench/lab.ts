@@ -2,6 +2,7 @@
  * How long each kind of lab takes to come up, and its memory, beside nine plain etcd processes or a plain API server.
  * The Kubernetes programs should already be installed.
  */
+import "../test/isolation/script.ts";
 import { footprint } from "../lab/host/footprint.ts";
 import { labFootprint } from "../lab/index.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";

@@ -1,4 +1,5 @@
 /** How often a simulated search of twelve runs has the edge in its interval, and how wide that is. */
+import "../test/isolation/script.ts";
 import { confidence, mostNoise } from "../runner/campaigns/margin/search.ts";
 import { thousandSearches } from "../test/runner/campaigns/margin/searches.ts";
 import { printFigures, type Figure } from "./figures.ts";

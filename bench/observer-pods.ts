@@ -2,6 +2,7 @@
  * In the lab: what 12 observers cost at rest, and how evenly a load arrives at nginx from four, beside the same from
  * one. Needs root.
  */
+import "../test/isolation/script.ts";
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { setPriority } from "node:os";
@@ -12,6 +13,7 @@ import { printFigures, type Reference } from "./figures.ts";
 import { byTurns, costOf, drillIn, main, scratch, start, sum } from "./measure.ts";
 import { nginxConfig } from "./nginx.ts";
 import { eventually } from "../test/eventually.ts";
+import { fetchKubernetes } from "../test/isolation/kubernetes.ts";
 
 const rate = 20_000;
 const measuredSeconds = 10;
@@ -75,6 +77,7 @@ async function bareTimer(): Promise<Reference> {
   return { what: "a bare timer of 1 ms", measured: cpuPercent };
 }
 
+await fetchKubernetes();
 await lab("up", "--kubernetes");
 try {
   const command = ["sh", "-c", `echo "$0" > /tmp/nginx.conf; exec ${nginx}`, config];

@@ -3,6 +3,7 @@
  * journal on disk and judged, by one process, beside only parsing that journal. What they hand over is made up, with
  * real histograms. `observers <count>` runs another number of them, but the limits are for 1,000.
  */
+import "../test/isolation/script.ts";
 import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -2,6 +2,7 @@
  * What 10,000 pods on 1,000 nodes cost: to plan a drill with the package, beside `kubectl` fetching the pods without
  * parsing them, and to watch them all. The API server and etcd share the processors.
  */
+import "../test/isolation/script.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { environmentOf, fillCluster, podKills } from "./cluster.ts";
 import { printFigures } from "./figures.ts";

@@ -2,6 +2,7 @@
  * A whole run on 3,000 pods, 50 of which are killed at once: the longest gap in firedrill's checks while
  * pods change. The bare minimum is an idle process during the same time.
  */
+import "../test/isolation/script.ts";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,4 +1,5 @@
 /** Planning a survey of 500 workloads, beside listing the same objects with the same client and keeping nothing. */
+import "../test/isolation/script.ts";
 import { runChecks } from "../cli/survey/obstacles.ts";
 import { cellCheck, planSurvey } from "../runner/campaigns/index.ts";
 import { fewAtOnce } from "../runner/core/index.ts";

@@ -1,4 +1,5 @@
 /** How fast the package starts, beside `node -e 0`, and its size. */
+import "../test/isolation/script.ts";
 import { catalogue } from "../scenarios/find.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, byTurns, main, memoryFigure, node, root, start } from "./measure.ts";

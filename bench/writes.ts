@@ -1,4 +1,5 @@
 /** Judging a million writes, beside only parsing their journal. Both are timed once their code is loaded. */
+import "../test/isolation/script.ts";
 import { randomUUID } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";

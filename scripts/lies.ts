@@ -4,6 +4,7 @@
 //   npm run lies -- 0 100
 //
 // A run that could not tell (exit code 4) neither finds nor accuses; it is counted on its own.
+import "../test/isolation/script.ts";
 import { parseArgs } from "node:util";
 import { expectExit, firedrill, RunsFolder } from "../test/e2e/firedrill.ts";
 import { lies, writeLiesDrill, type Lost } from "../test/e2e/lies-drill.ts";

@@ -7,6 +7,7 @@
 //   npm run simulate -- --mutants    which seed shows each mistake of test/simulation/mutants.ts
 //   npm run simulate -- --mutants watchdog    only those with this in their name
 //   npm run simulate -- --team       only lives of several firedrills that share a store; also with a number, --seed or --mutants
+import "../test/isolation/script.ts";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";

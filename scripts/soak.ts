@@ -6,6 +6,7 @@
 //   npm run soak -- 3 --sabotage no-replacement       in a lab sabotaged on purpose: a pass is exit code 1
 //
 // `--recovery-timeout` and `--set` are passed on to every run.
+import "../test/isolation/script.ts";
 import { spawn } from "node:child_process";
 import { globSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -17,6 +18,7 @@ import { RunsFolder } from "../test/e2e/firedrill.ts";
 import { newerNats } from "../test/e2e/newer-nats.ts";
 import { labWitness } from "../test/witness/beside-witness.ts";
 import { compareWithWitness } from "../test/witness/witnessed.ts";
+import { fetchKubernetes } from "../test/isolation/kubernetes.ts";
 
 interface Arguments {
   rounds: number;
@@ -89,6 +91,7 @@ process.exitCode = interrupted ? 130 : allPassed ? 0 : 1;
 
 async function soak(names: readonly string[], ...flags: string[]): Promise<void> {
   if (names.length === 0 || interrupted) return;
+  if (flags.length > 0) await fetchKubernetes();
   await must("lab", "up", "--lab", lab, ...flags);
   try {
     for (let round = 1; round <= rounds && !interrupted; round++) await soakOnce(names, round);

@@ -4,6 +4,7 @@ import { existsSync, globSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Outage, RunFacts } from "../../runner/judging/index.ts";
 import { buildPackage, root, scratch, scratchFile, start } from "../measure.ts";
+import { outside } from "../../test/isolation/network.ts";
 
 export interface Watched {
   readonly outages: readonly Pick<Outage, "length" | "lengthMs">[];
@@ -36,7 +37,8 @@ export async function installChaosToolkit(): Promise<void> {
   if (existsSync(chaos)) return;
   process.stdout.write(`installing Chaos Toolkit ${version} from PyPI\n`);
   await start("python3", ["-m", "venv", venv]).ended;
-  await start(join(venv, "bin/pip"), ["install", "--disable-pip-version-check", `chaostoolkit==${version}`]).ended;
+  await start(...outside(join(venv, "bin/pip"), "install", "--disable-pip-version-check", `chaostoolkit==${version}`))
+    .ended;
 }
 
 /** Chaos Toolkit only reports whether the hypothesis was met, so the lengths come from the times in its journal. */

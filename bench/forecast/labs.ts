@@ -10,6 +10,7 @@ import type { Figure } from "../figures.ts";
 import type { Broken } from "./labs/break.ts";
 import { drawServices, namespace } from "./labs/draw.ts";
 import { count, figuresOf, newTally, tallyText, type Tally } from "./tally.ts";
+import { fetchKubernetes } from "../../test/isolation/kubernetes.ts";
 
 /**
  * In one lab with linkerd: each round deploys different services, runs `firedrill forecast`, and loses a node's
@@ -25,6 +26,7 @@ export async function calibrateLabs(times: number): Promise<Figure[]> {
   let upSeconds: number;
   try {
     const beganMs = performance.now();
+    await fetchKubernetes();
     await expectExit(0, "lab", "up", "--lab", lab, "--specimen");
     upSeconds = (performance.now() - beganMs) / 1e3;
     for (let time = 0; time < times; time += 1) {

@@ -41,6 +41,8 @@ export default class ResultReporter extends Mocha.reporters.Spec {
     const result: Result = { passed: [], failures: [], fileMs: {} };
     runner.on("pass", (test) => result.passed.push(test.fullTitle()));
     runner.on("fail", (test, error: unknown) => {
+      // A test that has passed still fails if it turns out to have left a process behind, or to have dialled out.
+      if (result.passed.at(-1) === test.fullTitle()) result.passed.pop();
       const lines = textOf(error).split("\n");
       result.failures.push(`${test.titlePath().join(": ")}\n${indented(inShort(lines, maxSummaryLines))}`);
       Mocha.reporters.Base.consoleLog("%s", indented(inShort(lines, maxLines)));

@@ -9,6 +9,8 @@ export function launchBrowser(): Promise<Browser> {
     "--disable-sync",
     "--disable-component-update",
     "--no-first-run",
+    // It still looks up its maker's hosts otherwise.
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
   ];
   return chromium.launch({ executablePath: "/usr/bin/chromium", args });
 }

@@ -13,6 +13,8 @@ import { pauseProcess, startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { freePorts } from "../scratch.ts";
 import { eventually } from "../eventually.ts";
 import { startControlPlane, type ControllerFlags, type Flags } from "../control-plane.ts";
+import { startShared } from "../isolation/processes.ts";
+import { fetchKubernetes } from "../isolation/kubernetes.ts";
 
 /** A real kube-apiserver on loopback with its own etcd, and no controllers until they are started. */
 export interface LocalApiServer extends Authority {
@@ -55,7 +57,8 @@ export const expiredName = "expired.test";
 const adminToken = "admin-token";
 const readyWithinMs = 150_000;
 let assets: Promise<KubeAssets> | undefined;
-const kubeAssets = (): Promise<KubeAssets> => (assets ??= findKubeAssets({ say: (line) => console.error(line) }));
+const kubeAssets = (): Promise<KubeAssets> =>
+  (assets ??= fetchKubernetes().then(() => findKubeAssets({ say: console.error })));
 
 /** Waits until the cluster has its default objects. Tests use `sharedApiServer`. */
 export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags = {}): Promise<LocalApiServer> {
@@ -220,7 +223,7 @@ const ofTheServer =
 /** The API server that this process's tests share, cleared of earlier tests' objects. */
 export async function sharedApiServer(): Promise<LocalApiServer> {
   const keysIn = ({ store }: LocalApiServer): Promise<string[]> => store.getAll().prefix("/registry/").keys();
-  const { server, keys } = await (shared ??= startLocalApiServer().then(async (started) => ({
+  const { server, keys } = await (shared ??= startShared(startLocalApiServer).then(async (started) => ({
     server: started,
     keys: new Set(await keysIn(started)),
   })));

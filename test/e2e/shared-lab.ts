@@ -2,6 +2,8 @@ import { labReset, labStatus, type LabStatus } from "../../lab/index.ts";
 import { waiter } from "../eventually.ts";
 import { expectExit, firedrill } from "./firedrill.ts";
 import { newerNats } from "./newer-nats.ts";
+import { startShared } from "../isolation/processes.ts";
+import { fetchKubernetes } from "../isolation/kubernetes.ts";
 
 interface SharedLab {
   readonly name: string;
@@ -52,7 +54,8 @@ async function only(lab: SharedLab): Promise<string> {
     await lab.up;
     await labReset(lab.name);
   } else {
-    lab.up = expectExit(0, "lab", "up", "--lab", lab.name, ...lab.flags);
+    if (lab !== plain) await fetchKubernetes();
+    lab.up = startShared(() => expectExit(0, "lab", "up", "--lab", lab.name, ...lab.flags));
     await lab.up;
   }
   return lab.name;

@@ -72,6 +72,8 @@ describe("the plan of a survey, on a real API server", function () {
       deny: { names: ["vault"] },
       limits: { podsOfWorkload: "50%" },
       traffic: { hosts: ["*.shop.svc"], maxRate: "200/s", maxRequests: 1_000_000 },
+      // Checks look up the names of Services, which must not go to this machine's name server.
+      dns: { server: "127.0.0.1:9" },
       ...keys,
     });
     try {

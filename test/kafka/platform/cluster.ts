@@ -7,6 +7,7 @@ import { addresses, bootHosts, hostsIn, members, type Hosts, type Member } from 
 import { root } from "../../scratch.ts";
 import { startClient, type Client } from "./client.ts";
 import { brokers, caFile, java, nodeFiles, secureBrokers } from "./nodes.ts";
+import { startShared } from "../../isolation/processes.ts";
 
 /** Of every login. */
 export const password = "not-a-real-secret";
@@ -123,7 +124,8 @@ let shared: Promise<Kafka> | undefined;
  */
 export function useKafka(): Kafka {
   const kafka = {} as Kafka;
-  before(async () => void Object.assign(kafka, await (shared ??= startKafka(process.env["FIREDRILL_KAFKA"]))));
+  const start = () => startKafka(process.env["FIREDRILL_KAFKA"]);
+  before(async () => void Object.assign(kafka, await (shared ??= startShared(start))));
   beforeEach(() => kafka.reset());
   return kafka;
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { usualRelease } from "../../../lab/host/fetch-kube-assets.ts";
 import { findProgram } from "../../../lab/programs.ts";
 import { inPrograms } from "./layout.ts";
-import { run } from "./processes.ts";
+import { run, runOutside } from "./processes.ts";
 
 const kubernetes = ["server", "node", "client"].map((part) => `kubernetes-${part}=${usualRelease.version}`);
 const sources = [
@@ -31,12 +31,12 @@ export async function fromCondaForge(packages: string[], folder: string, downloa
     throw new Error("the kubelets come from conda-forge: install micromamba, and try again");
   }
   const where = ["--root-prefix", downloads, "--prefix", folder, "--override-channels", "--channel", "conda-forge"];
-  await run(["micromamba", "create", "--yes", "--quiet", ...where, ...packages]);
+  await runOutside(["micromamba", "create", "--yes", "--quiet", ...where, ...packages]);
 }
 
 /** Only unpacked: installing containerd would start a daemon, and remove Docker's own build of it. */
 export async function fromDebian(packages: string[], folder: string, downloads: string): Promise<void> {
-  const download = () => run(["apt-get", "download", ...packages], { cwd: downloads });
-  await download().catch(() => run(["apt-get", "update"]).then(download));
+  const download = () => runOutside(["apt-get", "download", ...packages], { cwd: downloads });
+  await download().catch(() => runOutside(["apt-get", "update"]).then(download));
   for (const file of readdirSync(downloads)) await run(["dpkg-deb", "--extract", join(downloads, file), folder]);
 }

@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { put } from "../../scratch.ts";
 import { fromCondaForge, fromDebian } from "./install.ts";
 import { inPrograms } from "./layout.ts";
-import { run } from "./processes.ts";
+import { run, runOutside } from "./processes.ts";
 
 /** Its steps are taken in this order. It is built again when any of them changes. */
 export interface Layer {
@@ -57,7 +57,7 @@ async function fill(root: string, downloads: string, layer: Layer): Promise<void
     await fromCondaForge([`--relocate-prefix=${prefix}`, ...layer.conda], join(root, prefix), downloads);
   }
   for (const [path, content] of Object.entries(layer.files ?? {})) put(root, path, content, 0o755);
-  if (layer.fetch) await run(["sh", "-ec", layer.fetch], { cwd: root });
+  if (layer.fetch) await runOutside(["sh", "-ec", layer.fetch], { cwd: root });
   if (layer.run) {
     // Python's and Java's caches only count for files with the time that they will have in the image.
     await run(["find", root, "-exec", "touch", "--no-dereference", "--date=@0", "{}", "+"]);
@@ -74,7 +74,7 @@ async function withLibraries(packages: readonly string[]): Promise<string[]> {
   const onEmptySystem = ["--simulate", "--no-install-recommends", "--option=Dir::State::status=/dev/null"];
   const caches = ["pkgcache", "srcpkgcache"].map((name) => `--option=Dir::Cache::${name}=`);
   const simulate = () => run(["apt-get", "install", ...onEmptySystem, ...caches, ...packages]);
-  const plan = await simulate().catch(() => run(["apt-get", "update"]).then(simulate));
+  const plan = await simulate().catch(() => runOutside(["apt-get", "update"]).then(simulate));
   const libraries = plan.match(/(?<=^Inst )(z?lib|python3)\S*/gm) ?? [];
   return [...new Set([...packages, ...libraries.filter((name) => !unusedLibraries.test(name))])];
 }

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { inState, programPath } from "./layout.ts";
+import { outside } from "../../isolation/network.ts";
 
 export type Command = readonly [program: string, ...args: string[]];
 /** `laptop` reaches only the API server; `inside` also reaches nodes, pods and Services, by their addresses. */
@@ -17,6 +18,12 @@ export async function run(
   const running = promisify(execFile)(program, args, { env, maxBuffer: 2 ** 26, ...options });
   running.child.stdin!.end(input);
   return (await running).stdout;
+}
+
+/** Runs a package manager, which needs the machine's own network. */
+export function runOutside(command: Command, options: { cwd?: string } = {}): Promise<string> {
+  const [program, args] = outside(...command);
+  return run([program, ...args], options);
 }
 
 /** A line for a shell that still sees this machine's /proc, after which `pidOf(name)` finds it. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
+import { stop as stopEsbuild } from "esbuild";
 import type { Inventory, Plan } from "../../../runner/core/index.ts";
 import { withOtherAddresses } from "../../../runner/faults/machines/network/network-peers.ts";
 import {
@@ -13,6 +14,7 @@ import { observersJob } from "../../../runner/platform/observers/job.ts";
 import { observerKinds } from "../../../runner/probes/index.ts";
 import { selfExtracting } from "../../../runner/platform/observers/client.ts";
 import { bundleObserver } from "../../../scripts/build/observer.ts";
+import { afterTest } from "../../scratch.ts";
 import { sampleEnvironment, samplePlatform, zones } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 
@@ -81,6 +83,7 @@ describe("the observers of a plan", () => {
   });
 
   it("have a program that fits into a Secret", async () => {
+    afterTest(stopEsbuild);
     const { outputFiles } = await bundleObserver(process.cwd());
     assert.ok(selfExtracting(gzipSync(outputFiles[0]!.contents)).length < 2 ** 20);
   });

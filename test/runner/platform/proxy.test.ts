@@ -33,7 +33,8 @@ async function startProxy(answer: (socket: Duplex) => unknown) {
 }
 
 describe("with HTTPS_PROXY", () => {
-  const url = "https://server.invalid";
+  // Not loopback to firedrill, and yet on this machine: some clients still retry after their test, without the proxy.
+  const url = "https://0.0.0.0:9";
   const { signal } = new AbortController();
   const post = (variables: Variables, key: string) =>
     jsonPoster("test", variables)(url, { headers: {}, body: "" }, signal, key);
@@ -73,7 +74,7 @@ describe("with HTTPS_PROXY", () => {
       assert.ok(clients[key], "add its client to this test");
       const { asked, variables } = await startProxy((socket) => socket.destroy());
       assert.match(String(await clients[key](variables, key).catch(String)), /the proxy 127\.0\.0\.1/);
-      assert.equal(asked[0], "server.invalid:443");
+      assert.equal(asked[0], "0.0.0.0:9");
     });
   }
 
