@@ -12,7 +12,7 @@ export function earlyUndoInWords({
   verdict: { basis },
 }: RunFacts): string[] {
   if (!undoneEarly) return [];
-  const { slo, atMs } = undoneEarly;
+  const { slo, caller, atMs } = undoneEarly;
   const undone = faults.filter(
     (fault) => fault.injectedMs !== null && fault.undone?.verified && fault.undone.atMs >= atMs,
   );
@@ -26,9 +26,10 @@ export function earlyUndoInWords({
         ? "the fault was undone"
         : "the faults were undone";
   const which = basis.code === "slo" && basis.slo === slo && basis.others === 0 ? "the SLO" : `“${slo}”`;
+  const why = caller ? `too many calls from pod ${caller.pod} had failed` : `${which} was already broken`;
   const goOn = scenario.undoEarly ? "; to run the whole drill, add --no-undo-early" : "";
   return [
-    `${what} early, after ${roughTime(atMs)}, as ${which} was already broken${goOn}`,
+    `${what} early, after ${roughTime(atMs)}, as ${why}${goOn}`,
     ...(skipped.length === 0 ? [] : [`not injected: ${listedInProse(skipped)}`]),
   ];
 }

@@ -205,7 +205,9 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "undone-early":
-      return `“${note.slo}” is already broken, so the faults end now`;
+      return note.caller
+        ? `too many calls from pod ${note.caller.pod} to Service ${note.caller.service} are failing, so the faults end now`
+        : `“${note.slo}” is already broken, so the faults end now`;
     case "watching":
       return "watching for the service to come back; once the faults are undone, Ctrl-C or firedrill stop ends the run at once";
     case "waiting":

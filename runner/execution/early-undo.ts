@@ -1,7 +1,7 @@
 import { uptimeSlos, type Scenario, type Slo } from "../../scenarios/schema.ts";
 import { outageLimitMs, type Clock, type Plan } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
-import { letterOf, type Entry, type Journal } from "../journal/index.ts";
+import { letterOf, type EarlyBreach, type Entry, type Journal } from "../journal/index.ts";
 import { alreadyBroken } from "../judging/index.ts";
 import { undoMs, type Kinds } from "../kinds/index.ts";
 import { longestDrillMs, maxRecoveryMs, withLag } from "../planning/index.ts";
@@ -22,13 +22,13 @@ interface EarlyUndoInput {
   readonly clock: Clock;
   /** The run overloads the platform on purpose: any SLO counts, and no time is allowed for a slow recovery. */
   readonly isEager: boolean;
-  onBroken(slo: string): void;
+  onBroken(breach: EarlyBreach): void;
   onError(error: unknown): void;
 }
 
 /**
- * Judges the journal while the faults are in force, and reports the first SLO that is certain to be broken. Has to be
- * called before the journal's first entry.
+ * Judges the journal while the faults are in force, and reports the first SLO that is certain to be broken, for a probe
+ * or for a real caller. Has to be called before the journal's first entry.
  */
 export function watchSlos(input: EarlyUndoInput): void {
   const { journal, clock } = input;
@@ -44,10 +44,10 @@ export function watchSlos(input: EarlyUndoInput): void {
     cancel = undefined;
     const fromMs = clock.now();
     try {
-      const slo = findBroken();
-      if (slo !== undefined) {
+      const breach = findBroken();
+      if (breach) {
         stopListening();
-        input.onBroken(slo);
+        input.onBroken(breach);
       }
     } catch (error) {
       input.onError(error);
@@ -71,7 +71,7 @@ export function watchSlos(input: EarlyUndoInput): void {
     if (entry.type === "plan") findBroken();
     if (!isInjecting) return;
     // An SLO that broke before a fault was seen to take effect counts from then on.
-    const isNews = entry.type === "observations" ? mayBreak(entry) : isSuspect && entry.type.startsWith("fault.");
+    const isNews = mayBreak(entry) || (isSuspect && entry.type.startsWith("fault."));
     isSuspect ||= isNews;
     if (isNews) cancel ??= clock.schedule(Math.max(dueMs, clock.now()), check);
   });
@@ -83,9 +83,16 @@ function slosToWatch({ scenario, world, isEager }: EarlyUndoInput): Slo[] {
 }
 
 /** A cheap test for answers that could break an SLO, so that a failover within its limit is measured undisturbed. */
-function breachFilter(slos: readonly Slo[]): (entry: Extract<Entry, { type: "observations" }>) => boolean {
+function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
   const firstBadMs = new Map<string, number>();
-  return ({ probe, raw, t }) => {
+  let unanswered = 0;
+  return (entry) => {
+    if (entry.type === "callers") {
+      for (const { pending } of entry.calls) unanswered += pending;
+      return unanswered > 0 || entry.calls.some(({ failed }) => Object.keys(failed).length > 0);
+    }
+    if (entry.type !== "observations") return false;
+    const { probe, raw, t } = entry;
     const own = slos.filter((slo) => slo.probe === probe);
     if (own.some(({ never, latency }) => never ?? latency)) return true;
     const bad = raw.find(([, , letter]) => letter === letterOf.bad);
@@ -98,7 +105,7 @@ function breachFilter(slos: readonly Slo[]): (entry: Extract<Entry, { type: "obs
 }
 
 /** The longest that an SLO's part of the run could become if the drill went on. */
-function maxPartMs({ during }: Slo, soFarMs: number, input: EarlyUndoInput): number {
+function maxPartMs({ during }: Pick<Slo, "during">, soFarMs: number, input: EarlyUndoInput): number {
   const { scenario, plan, kinds, isEager } = input;
   if (isEager) {
     const plannedMs = Math.max(soFarMs, ...scenario.faults.map(({ id }) => plannedEndMs(id, scenario)));

@@ -1,5 +1,5 @@
 import { messageOf, type Clock } from "../core/index.ts";
-import type { Ending, Outcome } from "../journal/index.ts";
+import type { EarlyBreach, Ending, Outcome } from "../journal/index.ts";
 import { NoSingleHolder } from "../kinds/index.ts";
 import { noteFact, Stop, type Recording } from "./record.ts";
 import { StalePlan } from "./stalls.ts";
@@ -31,9 +31,9 @@ export class RunControl {
   }
 
   /** The run still finishes with a verdict, whatever stop condition follows. */
-  undoEarly(slo: string): void {
+  undoEarly(breach: EarlyBreach): void {
     if (this.stopping.aborted) return;
-    const fact = { code: "undone-early", slo } as const;
+    const fact = { code: "undone-early", ...breach } as const;
     noteFact(this.#input, fact);
     this.#stop(new Error(this.#input.words.note(fact)));
   }

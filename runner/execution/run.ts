@@ -93,8 +93,8 @@ export async function run(input: RunInput): Promise<Outcome> {
   watchSlos({
     ...input,
     isEager: beyond !== undefined,
-    onBroken(slo) {
-      if (injector.isUnfinished() && !breaksNothing(scenario)) control.undoEarly(slo);
+    onBroken(breach) {
+      if (injector.isUnfinished() && !breaksNothing(scenario)) control.undoEarly(breach);
     },
     onError: failRun,
   });

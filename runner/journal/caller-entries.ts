@@ -40,4 +40,14 @@ export const callerEntries = {
   "callers.ended": z.object({ proxies: number, unread: list(unreadCallersSchema) }),
 };
 
+/** Why the faults were ended early. */
+export const earlyBreachSchema = z.object({
+  slo: text.describe("The SLO that was already broken; empty if a caller had failures that no SLO allows for"),
+  caller: z
+    .object({ pod: text, service: text })
+    .optional()
+    .describe("The real caller whose calls broke it, unless a probe's answers did"),
+});
+
+export type EarlyBreach = z.output<typeof earlyBreachSchema>;
 export type UnreadCallers = z.output<typeof unreadCallersSchema>;

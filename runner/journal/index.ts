@@ -99,4 +99,4 @@ export {
   type Resize,
 } from "./target-facts.ts";
 export { notRead, writeOutcomes, type WriteOutcome } from "./write-entries.ts";
-export { unreadCallersSchema, type UnreadCallers } from "./caller-entries.ts";
+export { earlyBreachSchema, unreadCallersSchema, type EarlyBreach, type UnreadCallers } from "./caller-entries.ts";

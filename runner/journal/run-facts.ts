@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { fact, flag, list, number, oneOf, probeWordingSchema, text } from "../core/index.ts";
+import { earlyBreachSchema } from "./caller-entries.ts";
 
 // What a run records about itself, as codes and figures. `why` quotes a probe, a fault or the platform.
 
@@ -181,7 +182,7 @@ export const runNotes = [
     fault: text,
     lastedMs: number,
   }),
-  fact("undone-early", "The faults were ended early, because this SLO was already broken", { slo: text }),
+  fact("undone-early", "The faults were ended early, because the drill was already broken", earlyBreachSchema.shape),
   fact("watching", "A stop condition was met, and the run only watches the recovery, with as few requests as it can"),
   fact("waiting", "The probes are good, and the run waits for what was hit", { absent }),
   fact("load-step", "After the run proper, firedrill margin waited for recovery at this share of the load", {

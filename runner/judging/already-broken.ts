@@ -1,23 +1,44 @@
 // Judges a run that is still going on.
 import type { Slo } from "../../scenarios/schema.ts";
-import type { Entry } from "../journal/index.ts";
+import type { EarlyBreach, Entry } from "../journal/index.ts";
+import { brokenCaller } from "./callers/judge-callers.ts";
 import { tookHold } from "./effect.ts";
 import { readHistory } from "./history.ts";
 import { judgeHistory } from "./judge.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { History, StreamHistory } from "./run-history.ts";
 
-/**
- * The name of the first of these SLOs that is broken however well the rest of the run goes.
- *
- * @param maxPartMs the longest that an SLO's part of the run can become, given its length so far
- */
+/** The longest that an SLO's part of the run can become, given its length so far. */
+type MaxPartMs = (slo: Pick<Slo, "during">, soFarMs: number) => number;
+
+/** What is broken however well the rest of the run goes: one of these SLOs, for a probe or else for a real caller. */
 export function alreadyBroken(
   entries: readonly Entry[],
   slos: readonly Slo[],
-  maxPartMs: (slo: Slo, soFarMs: number) => number,
-): string | undefined {
+  maxPartMs: MaxPartMs,
+): EarlyBreach | undefined {
   const history = settledHistory(entries);
+  const slo = brokenForProbe(history, slos, maxPartMs);
+  return slo === undefined ? brokenForCaller(history, slos, maxPartMs) : { slo };
+}
+
+/** A caller's limits follow from all SLOs of the drill. It also has one if no SLO allows for any failure. */
+function brokenForCaller(history: History, slos: readonly Slo[], maxPartMs: MaxPartMs): EarlyBreach | undefined {
+  if (history.callers.rounds.length === 0 || !history.faults.some(tookHold)) return undefined;
+  const judged = judgeHistory(history, {});
+  if (judged.verdict.value !== "broken") return undefined;
+  const found = brokenCaller(history, judged.slos, ({ slo: name, fromMs, toMs }) => {
+    const slo = slos.find((one) => one.name === name);
+    if (name !== undefined && !slo) return undefined;
+    // A budget doesn't grow with the run.
+    if (slo?.errorBudget) return 1;
+    const soFarMs = Math.max(1, Math.min(history.endMs, toMs) - fromMs);
+    return soFarMs / maxPartMs(slo ?? {}, soFarMs);
+  });
+  return found && { slo: found.slo ?? "", caller: found.caller };
+}
+
+function brokenForProbe(history: History, slos: readonly Slo[], maxPartMs: MaxPartMs): string | undefined {
   const brokenOf = (some: readonly Slo[]): SloFacts[] => {
     const started = { ...history.started, scenario: { ...history.started.scenario, slos: [...some] } };
     const judged = judgeHistory({ ...history, started }, {});

@@ -29,6 +29,7 @@ import {
   outcomeSchema,
   phaseSchema,
   planSchema,
+  earlyBreachSchema,
   runBySchema,
   scenarioSchema,
   undoneSchema,
@@ -283,10 +284,10 @@ const run = z.object({
     .describe("Null if the journal stops before the end: the run was killed, or is still going on"),
   outcomeReason: text,
   ending: endingSchema.optional().describe("The facts behind `outcomeReason`; earlier versions recorded only the text"),
-  undoneEarly: z
-    .object({ slo: text, atMs: instant })
+  undoneEarly: earlyBreachSchema
+    .extend({ atMs: instant })
     .optional()
-    .describe("The faults were ended at this time, as this SLO was already broken; outages might have lasted longer"),
+    .describe("The faults were ended at this time, as the drill was already broken; outages might have lasted longer"),
   reportUrl: text.optional().describe("Where others can read the report"),
   platform: z.record(text, text).optional().describe("What distinguishes the platform from others with the same name"),
   by: runBySchema.optional(),

@@ -1,9 +1,11 @@
 import type { RunFacts, SloFacts } from "./judged-run.ts";
 import type { History } from "./run-history.ts";
 
-/** When the faults were ended early, and for which SLO; undefined if they weren't. */
+/** When the faults were ended early, and why; undefined if they weren't. */
 export function undoneEarlyIn({ notes }: Pick<History, "notes">): RunFacts["run"]["undoneEarly"] {
-  return notes.flatMap(({ atMs, fact }) => (fact.code === "undone-early" ? { slo: fact.slo, atMs } : []))[0];
+  return notes.flatMap(({ atMs, fact }) =>
+    fact.code === "undone-early" ? { slo: fact.slo, ...(fact.caller && { caller: fact.caller }), atMs } : [],
+  )[0];
 }
 
 /** What held under shortened faults wasn't tested, and neither was what only broke because they were gone. */

@@ -17,6 +17,11 @@ export interface Interval extends Tally {
   readonly roundMs: number;
 }
 
+interface Reading extends Pick<Interval, "fromMs" | "toMs" | "roundMs" | "failed"> {
+  readonly ok: number;
+  readonly pending: number;
+}
+
 export interface Caller {
   readonly pod: string;
   readonly node: string | undefined;
@@ -30,6 +35,10 @@ export interface Caller {
 /** A caller has recovered once it has had next to no new failures for this long. */
 export const callersStableMs = 5_000;
 const strayShare = 0.02;
+/** What is less likely than this is not put down to chance. */
+const minChance = 0.001;
+/** Bounds the time at the end of a run in which a few lost requests go unnoticed. */
+const maxInARow = 10;
 /** The most that earlier server errors excuse, if the baseline had none. */
 const rareShare = 0.01;
 
@@ -42,14 +51,18 @@ export function totalOf(all: readonly Tally[]): Tally {
   return { sent: sum(all.map(({ sent }) => sent)), failed };
 }
 
-/** @param zeroMs when the first fault began, on the clock of the rounds */
-export function callersIn(rounds: readonly CallerRound[], zeroMs: number): Caller[] {
+/**
+ * @param zeroMs when the first fault began, on the clock of the rounds
+ * @param minWaitMs for a run that goes on: a request only counts as unanswered if it is certain to have waited so long
+ */
+export function callersIn(rounds: readonly CallerRound[], zeroMs: number, minWaitMs = 0): Caller[] {
   const rows = rounds.flatMap(({ t, calls }) =>
     calls.map((one) => ({ ...one, toMs: (one.to ?? t) - zeroMs, roundMs: t - zeroMs })),
   );
+  const lastMs = (rounds.at(-1)?.t ?? zeroMs) - zeroMs;
   return [...Map.groupBy(rows, ({ pod, service }) => `${pod} ${service}`).values()].map((own) => {
     const timed = own.flatMap(({ from, ...one }) => (from === undefined ? [] : { ...one, fromMs: from - zeroMs }));
-    const unanswered = unansweredIn(timed);
+    const unanswered = withoutRecent(unansweredIn(timed, lastMs), timed, lastMs - minWaitMs);
     const all = timed.map(({ fromMs, toMs, roundMs, ...one }, at) => ({
       fromMs,
       toMs,
@@ -74,7 +87,7 @@ function tallyOf({ ok, failed }: Pick<Tally, "failed"> & { readonly ok: number }
 }
 
 /** Tells requests that were never answered from those in flight: only the first raise the pending ones for good. */
-function unansweredIn(rows: readonly { ok: number; pending: number; fromMs: number; toMs: number }[]): number[] {
+function unansweredIn(rows: readonly Reading[], lastRoundMs: number): number[] {
   const rises = rows.map(() => 0);
   const inFlightAt: number[] = [];
   let answeredLater = 0;
@@ -90,14 +103,36 @@ function unansweredIn(rows: readonly { ok: number; pending: number; fromMs: numb
     if (sum(rises.slice(from, to)) <= max) rises.fill(0, from, to);
   };
   // What is in flight at the end of the baseline, or of the run, has no later reading to clear it.
-  const inFlight = (row: (typeof rows)[number] | undefined): number =>
+  const inFlight = (row: Reading | undefined): number =>
     row ? Math.ceil(1 + Math.sqrt((1_000 * row.ok) / Math.max(1_000, row.toMs - row.fromMs))) : 0;
   const before = rows.filter(({ toMs }) => toMs <= 0);
   ignoreUpTo(inFlight(before.at(-1)), 0, before.length);
   ignoreUpTo(inFlight(rows.at(-1)), -3);
+  // A caller without a row in the last round has stopped sending, perhaps because it is stuck.
+  if (rows.at(-1)?.roundMs === lastRoundMs) {
+    // Slow answers leave many in flight. Unlike in an outage, they keep coming, and the reading before has no rise.
+    if (!rises.at(-2)) ignoreUpTo(rows.at(-1)!.ok, -1);
+    // The more often a caller has a request in flight, the more readings in a row may each find another one.
+    const busyShare = inFlightAt.filter((n) => n > 0).length / rows.length;
+    const inARow = Math.floor(Math.log(minChance) / Math.log(busyShare));
+    if (inARow > 0) ignoreUpTo(inFlight(rows.at(-1)), -Math.min(inARow, maxInARow));
+  }
   // For a caller that nearly always has some in flight, a small rise may be chance.
   ignoreUpTo(3 * (inFlightAt.sort((a, b) => a - b)[rows.length >> 2] ?? 0), 0);
   return rises;
+}
+
+/** Counters don't tell which requests are still waiting. In the best case, they are the last ones that were sent. */
+function withoutRecent(unanswered: readonly number[], rows: readonly Reading[], sinceMs: number): number[] {
+  const recent = rows.filter(({ toMs }) => toMs > sinceMs);
+  let left = sum(recent.map((row) => Math.max(0, row.ok + failuresIn(row) + row.pending)));
+  const older = [...unanswered];
+  for (let at = rows.length - 1; at >= 0 && rows[at]!.toMs > 0; at--) {
+    const inFlight = Math.min(left, older[at]!);
+    older[at]! -= inFlight;
+    left -= inFlight;
+  }
+  return older;
 }
 
 /** An outage that ended during the baseline must not excuse the next. */

@@ -24,6 +24,8 @@ type Judged = Pick<CallerFacts, "verdict" | "finding">;
 
 /** Fewer failures may be a rare kind that the baseline was too short to show. */
 const minClear = 5;
+/** Until the run ends, a request may yet be answered. Few callers wait for longer than this. */
+const minWaitMs = 30_000;
 const worstFirst = (a: Judged, b: Judged): number => rank[a.verdict] - rank[b.verdict];
 const rank = { broken: 0, inconclusive: 1, held: 2 };
 
@@ -44,6 +46,38 @@ export function judgeCallers(history: History, slos: readonly SloFacts[]): Calle
   return { proxies: ended?.proxies ?? new Set(calls.map(({ pod }) => pod)).size, calls, unread: ended?.unread ?? [] };
 }
 
+/**
+ * In a run that goes on: a caller that breaks the drill even if all its further calls succeed.
+ *
+ * @param progressOf the share of a limit's time that has passed; undefined for a limit to leave out
+ */
+export function brokenCaller(
+  history: History,
+  slos: readonly SloFacts[],
+  progressOf: (limit: Limit) => number | undefined,
+): { readonly caller: Pick<Caller, "pod" | "service">; readonly slo: string | undefined } | undefined {
+  const { rounds, zeroMs } = history.callers;
+  for (const caller of callersIn(rounds, zeroMs, minWaitMs)) {
+    const broken = limitsOf(caller, history, slos).find((limit) => {
+      const progress = progressOf(limit);
+      return (
+        progress !== undefined && byLimit(withGoodRest(caller, limit, progress), limit, history)?.verdict === "broken"
+      );
+    });
+    if (broken) return { caller: { pod: caller.pod, service: caller.service }, slo: broken.slo };
+  }
+  return undefined;
+}
+
+/** Adds the calls that the rest of a limit's time would bring at the same rate, all successful. */
+function withGoodRest(caller: Caller, limit: Limit, progress: number): Caller {
+  const { sent } = totalOf(caller.intervals.filter((one) => overlaps(one, limit)));
+  // They take no time, so that they count for the limit but make no room for more injected failures.
+  const times = { fromMs: limit.fromMs, toMs: limit.fromMs, roundMs: limit.fromMs };
+  const rest = { ...times, sent: Math.ceil(sent * (1 / progress - 1)), failed: {} };
+  return { ...caller, intervals: [...caller.intervals, rest] };
+}
+
 function judgeCaller(caller: Caller, history: History, slos: readonly SloFacts[]): Judged {
   const { service, baseline } = caller;
   // In a whole mesh, something is always failing. That is listed as unchecked.
@@ -52,12 +86,19 @@ function judgeCaller(caller: Caller, history: History, slos: readonly SloFacts[]
       verdict: isSubject(service, history) ? "inconclusive" : "held",
       finding: { code: "failing-before", ...baseline },
     };
-  const limits = isHit(caller, history) ? [] : limitsFor(service, history, slos);
   const found = [
-    ...limits.map((limit) => ("share" in limit ? byShare(caller, limit, history) : byOutage(caller, limit))),
+    ...limitsOf(caller, history, slos).map((limit) => byLimit(caller, limit, history)),
     atEnd(caller, history),
   ];
   return found.filter((one) => one !== undefined).sort(worstFirst)[0] ?? { verdict: "held" };
+}
+
+function limitsOf(caller: Caller, history: History, slos: readonly SloFacts[]): Limit[] {
+  return isDown(caller.baseline) || isHit(caller, history) ? [] : limitsFor(caller.service, history, slos);
+}
+
+function byLimit(caller: Caller, limit: Limit, history: History): Judged | undefined {
+  return "share" in limit ? byShare(caller, limit, history) : byOutage(caller, limit);
 }
 
 /** A pod that is frozen or cut off is meant to fail. It only has to recover. */

@@ -12,6 +12,11 @@ const between =
   (at) =>
     at > from && at <= to ? failed : {};
 
+/** Every other reading finds a request in flight, and so do all from this time on. */
+const alwaysInFlightFrom =
+  (last: number): Failing =>
+  (at) => ({ pending: at > last ? 0 : at % 4 === 0 ? 1 : -1 });
+
 interface Setting {
   readonly kind?: string;
   readonly slo?: object;
@@ -21,6 +26,8 @@ interface Setting {
   readonly earlier?: Record<string, number>;
   /** How long each round after the fault waits for another proxy. */
   readonly lateMs?: number;
+  /** From this second on, its counters stay as they are. */
+  readonly silentAfter?: number;
   readonly unread?: UnreadCallers[];
 }
 
@@ -45,7 +52,9 @@ function runWith(failing: Failing, setting: Setting = {}) {
     const busy = { pod: "shop/busy", service, from, ok: 10_000, failed: {}, pending: 0 };
     const lateMs = at > 0 ? (setting.lateMs ?? 0) : 0;
     const own = { pod, service, from, ...(lateMs > 0 && { to: from + 2_000 }), ok, failed, pending };
-    journal.add(Math.min(60_000, at * 1_000 + lateMs), "callers", { calls: [busy, own] });
+    journal.add(Math.min(60_000, at * 1_000 + lateMs), "callers", {
+      calls: at > (setting.silentAfter ?? 60) ? [busy] : [busy, own],
+    });
   }
   journal.add(60_000, "callers.ended", { proxies: 2, unread: setting.unread ?? [] });
   return judge(journal.end(30_000, 60_000).entries);
@@ -54,6 +63,7 @@ function runWith(failing: Failing, setting: Setting = {}) {
 const delay = { kind: "route-delay", slo: { availability: "70%" } };
 const errors = { ...delay, kind: "route-error" };
 const strict = { slo: { always: true } };
+const stuck = { ...strict, silentAfter: 20 };
 const within20s = { slo: { recoversWithin: "20s" } };
 
 describe("a run whose probes saw nothing, with a real caller", () => {
@@ -68,6 +78,11 @@ describe("a run whose probes saw nothing, with a real caller", () => {
     ["held", "waits, and gets its answers", (at) => ({ pending: { 10: 10, 20: -10 }[at] ?? 0 }), strict],
     ["held", "is read between a request and its answer", (at) => ({ pending: { 10: -1, 12: 1 }[at] ?? 0 }), strict],
     ["held", "has requests in flight at the end", between(58, 60, { pending: 3 }), strict],
+    ["held", "has many slow requests in flight at the end", between(58, 60, { pending: 5 }), strict],
+    ["held", "often has a request in flight, as at its last five readings", alwaysInFlightFrom(52), strict],
+    ["inconclusive", "often has a request in flight, and loses one early on", alwaysInFlightFrom(36), strict],
+    ["broken", "gets no answer at all in the last seconds", between(56, 60, { pending: 10 }), strict],
+    ["broken", "gets stuck on many requests, and sends no more", between(18, 20, { pending: 5 }), stuck],
     ["held", "fails within the SLO", between(0, 2, { 502: 10 })],
     ["inconclusive", "fails just beyond the SLO", between(0, 4, { 502: 9 })],
     ["broken", "fails alone, beside a busy one", between(0, 20, { 503: 10 })],
