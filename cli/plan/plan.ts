@@ -19,6 +19,7 @@ import {
   requireVerifiedTls,
   withOtherRuns,
   rightsOf,
+  toleranceInWords,
   type InstancesFor,
   type Prepared,
 } from "../../runner/planning/index.ts";
@@ -311,6 +312,7 @@ export function planText(
       ...sparedByZone(plan, 12).map((line, index) => [index === 0 ? "not hit" : "", line]),
       ...(plan.skipped ?? []).map(({ id, why }, index) => [index === 0 ? "left out" : "", `fault ${id}: ${why}`]),
       ...(quorum ? [["quorum", `${describeSum(quorum)}: ${quorum.holds ? "kept" : "LOST"}`]] : []),
+      ...plan.faults.flatMap((fault) => toleranceInWords(fault) ?? []).map((line) => ["duration", line]),
       ...earlyUndoLines(resolved).map((line) => ["early undo", line]),
       ...expects.map((one, index) => [index === 0 ? "expected" : "", `${one.slo}: ${expectationText(one)}`]),
       ...(asks === undefined ? [] : [["asks", asks]]),

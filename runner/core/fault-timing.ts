@@ -17,6 +17,9 @@ export interface Slot {
   readonly endMs: number;
 }
 
+/** How long an injection may take, besides the `waitsMs` of its plan. */
+export const injectDeadlineMs = 30_000;
+
 /** How long a fault may stay beyond its `for`, to make up for others that were late. */
 const extensionMs = 60_000;
 

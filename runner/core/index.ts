@@ -147,6 +147,7 @@ export {
   type QuorumSum,
   type SkippedFault,
   type SparedInZone,
+  type Tolerance,
   type UndoRecord,
 } from "./plan.ts";
 export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
@@ -154,6 +155,7 @@ export { exitCodeOfCell, isAboutDependency, type DependencyFailure } from "./sur
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,
+  injectDeadlineMs,
   isInForceFor,
   isKill,
   maxExtensionMs,

@@ -16,6 +16,17 @@ export interface Draw {
 /** The role of a bystander whose owner can't be seen. */
 export const unknownOwner = "unknown-owners";
 
+/** How long the platform can bear a fault and still recover by itself. */
+export interface Tolerance {
+  readonly maxMs: number;
+  /** How much of that time the platform needs after the undo, to catch up. */
+  readonly resumesMs: number;
+  /** What runs out, as a clause. Faults with the same text use up the same time. */
+  readonly why: string;
+  /** The setting of the platform that `maxMs` is proportional to. */
+  readonly setting: { readonly name: string; readonly valueMs: number };
+}
+
 /** What one fault would do now. Plain data: it goes into the journal as it is. */
 export interface FaultPlan {
   readonly targets: readonly Target[];
@@ -75,6 +86,8 @@ export interface FaultPlan {
   readonly hitsZone?: true;
   /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
   readonly objections: readonly string[];
+  /** The guard refuses the fault if it could last longer. It is not part of the approval. */
+  readonly tolerance?: Tolerance;
   /** How else its share of the requests may fail on this platform, besides the trait `failsRequests`. */
   readonly alsoFailsRequests?: readonly string[];
   /** The outages that it foresees. Like `remedies`, they are not part of the approval. */
@@ -187,6 +200,8 @@ export interface PlannedFault extends FaultPlan {
   readonly sparesZone?: true;
   /** For a fault without `for`: how long it stays in force so that its SLOs can be judged. */
   readonly hold?: { readonly minMs: number; readonly maxMs: number };
+  /** For a fault with a tolerance: the longest time from the start of its injection until the platform has caught up. */
+  readonly longestMs?: number;
 }
 
 /** The targets that a rolling fault hits in turn. Pods that are lost with their machine go in its turn. */

@@ -1,6 +1,7 @@
 import { isResponse, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import {
   DeadlineExceeded,
+  injectDeadlineMs,
   messageOf,
   startsWithEffect,
   withDeadline,
@@ -20,7 +21,6 @@ import { noteFact, Stop } from "./record.ts";
 import { StalePlan } from "./stalls.ts";
 import { Strikes } from "./strikes.ts";
 
-const injectDeadlineMs = 30_000;
 /** Undoing waits for the injection, so once the run is stopping, an injection may only take this much longer. */
 const stoppedDeadlineMs = 5_000;
 /** The undo waits for this check. */

@@ -41,6 +41,7 @@ import { hitsOwnMachine, withOwnPod } from "./own-machine.ts";
 import { describeSum, isHealthy, quorumSum, reachOf, takenAtOnce } from "./plan.ts";
 import { outsideScope } from "./scope.ts";
 import { namespaceRefusals, targetPolicyRefusals } from "./target-policy.ts";
+import { whyNotTolerated } from "./tolerance.ts";
 
 /** All of it is live: just read from the platform. */
 export interface GuardInput {
@@ -98,6 +99,7 @@ const refusals: readonly Refusal[] = [
   outOfHours,
   objectionsOfFaults,
   lastsTooLong,
+  outlastsTolerance,
   bystandersHit,
   deniedOrNotOptedIn,
   outsideScope,
@@ -255,6 +257,10 @@ function lastsTooLong({ scenario, environment, faults }: GuardInput): string[] {
       `fault ${id} would last ${formatDuration(lasts)}, but environment ${environment.name} allows ${maxFaultMinutes} min (maxFaultMinutes); give the fault a shorter "${spec?.for === undefined ? "minDuration" : "for"}"`,
     ];
   });
+}
+
+function outlastsTolerance({ scenario, written = scenario, environment, faults }: GuardInput): string[] {
+  return faults.flatMap((fault) => whyNotTolerated(fault, written, environment) ?? []);
 }
 
 function bystandersHit({ scenario, faults }: GuardInput): string[] {

@@ -28,3 +28,4 @@ export { planFaults } from "./resolve-probes.ts";
 export { resolveService } from "./service-route.ts";
 export { compareRevisions, readRevisions, revisionsFor, workloadRevision, type RevisionChange } from "./revision.ts";
 export { eventRightsIn, eventRightsOf, examineEvents } from "./event-rights.ts";
+export { toleranceInWords } from "./tolerance.ts";

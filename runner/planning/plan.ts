@@ -31,6 +31,8 @@ import { mayHit, selectableBy, whyLeftOut } from "./opted-in.ts";
 import { notToChoose } from "./target-policy.ts";
 import { cutOffPods, largestDraw, machineOf, unlistedMachines, zonesLost } from "./blast-radius.ts";
 import { withHolds } from "./fault-duration.ts";
+import { withIssuerTolerances } from "./mesh-issuers.ts";
+import { withLongestTimes } from "./tolerance.ts";
 import { chooseZones } from "./choose-zones.ts";
 import { requireUsableRoles, resolveRoles, targetsBefore, type Earlier } from "./role-selection.ts";
 
@@ -140,8 +142,9 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
   const quorum = quorumSum(faults.flatMap(takenAtOnce), inventory);
   const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
   const blastRadius = { ...reachOf(faults, inventory), etcdMembersDown };
+  const limited = await withIssuerTolerances(faults, inventory.kubernetes, world);
   const plan = {
-    faults,
+    faults: withLongestTimes(limited, scenario, world.environment, kinds),
     ...(responses.length > 0 && { responses }),
     ...(skipped.length > 0 && { skipped }),
     zones,

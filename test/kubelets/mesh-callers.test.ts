@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { createNamespace, images, newUser, useCluster } from "./cluster/index.ts";
+import type { V1Deployment } from "@kubernetes/client-node";
+import { api, createNamespace, images, newUser, until, useCluster } from "./cluster/index.ts";
 import { installMesh, isRealLinkerd, meshedClient } from "./mesh/index.ts";
 
 /** Always healthy. After `/fail/403/20`, the next 20 requests for `/` get that status; with 0, no answer. */
@@ -63,6 +64,81 @@ describe("real callers in a mesh", function () {
     const sound = await during(0, 403, 0);
     assert.deepEqual([sound.counted, sound.witnessed], [{}, 0]);
     assert.match(sound.verdict.notChecked!, /real callers outside namespace callers-\w+ \(grant list pods/);
+  });
+
+  it("end mesh-identity-down early, which is refused while certificates last a minute", async () => {
+    const labels = { drills: "allowed" };
+    const shop = await createNamespace("issuer", { labels });
+    const { controlPlane, deployments, ready } = await installMesh("linkerd", { namespaces: [shop.name] });
+    await api(`/api/v1/namespaces/${controlPlane.name}`, "PATCH", { metadata: { labels } });
+    await shop.deploy("web", { replicas: 2, container: { image: images.node, command: ["node", "-e", server] } });
+    const user = newUser();
+    const [client] = await Promise.all([
+      meshedClient(shop, "web", { timeoutMs: 5_000 }),
+      user.expectExit(0, "init", "--namespace", shop.name),
+    ]);
+    const drill = ["mesh-identity-down", "--set", "workload=web", "--set", "down-for=3m"];
+    const path = `/apis/apps/v1/namespaces/${controlPlane.name}/deployments/${deployments.identity}`;
+    const issuer = () => api<V1Deployment>(path);
+    const { containers } = (await issuer()).spec!.template.spec!;
+    async function withFlags(...flags: string[]): Promise<void> {
+      const changed = containers.map((one) =>
+        one.name === "identity" ? { ...one, args: [...(one.args ?? []), ...flags] } : one,
+      );
+      const patch = [{ op: "replace", path: "/spec/template/spec/containers", value: changed }];
+      await controlPlane.kubectl(
+        "patch",
+        "deployment",
+        deployments.identity,
+        "--type=json",
+        "-p",
+        JSON.stringify(patch),
+      );
+      await ready();
+    }
+
+    await withFlags("-identity-issuance-lifetime=1m0s");
+    try {
+      const { generation } = (await issuer()).metadata!;
+      const { stderr } = await user.expectExit(3, "run", ...drill, "--yes");
+      assert.match(stderr.replaceAll(/\s+/g, " "), /only tolerates 18 s.* raise identity.issuer.issuanceLifetime/);
+      assert.equal((await issuer()).metadata!.generation, generation);
+    } finally {
+      await withFlags();
+    }
+
+    async function failCallerWhileDown(): Promise<number> {
+      const old = await shop.pods("app=web");
+      const survivors = async () =>
+        (await shop.pods("app=web")).filter(({ metadata }) => old.some((one) => one.metadata!.uid === metadata!.uid));
+      await until("the drill to kill a pod", async () => (await survivors()).length === 1, 300_000);
+      const pod = (await survivors())[0]!.metadata!.name!;
+      const fail = (requests: number) =>
+        shop.kubectl(
+          "exec",
+          pod,
+          "-c",
+          "app",
+          "--",
+          "node",
+          "-e",
+          `fetch("http://localhost:8080/fail/503/${requests}")`,
+        );
+      await fail(1e6);
+      const sinceMs = Date.now();
+      await until("the issuer to be scaled up", async () => (await issuer()).spec!.replicas! > 0, 300_000);
+      const downMs = Date.now() - sinceMs;
+      await fail(0);
+      assert.ok((await client.seen(sinceMs)).failed > 0);
+      return downMs;
+    }
+    const [downMs] = await Promise.all([failCallerWhileDown(), user.expectExit(1, "run", ...drill, "--yes")]);
+    const { run, verdict } = user.report();
+    console.log(
+      `      ${verdict.headline}\n      The issuer stayed down for ${downMs} ms after the caller began to fail.`,
+    );
+    assert.equal(run.undoneEarly?.caller?.pod, `${shop.name}/${client.pod}`, verdict.headline);
+    assert.ok(downMs < 60_000);
   });
 
   for (const kind of isRealLinkerd ? (["linkerd"] as const) : (["linkerd", "istio"] as const))

@@ -41,6 +41,7 @@ export {
 export { autoscalerStateOf, stuckAutoscalerWords, whyCannotScale } from "./autoscalers.ts";
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
+export * from "./mesh-certificates.ts";
 export { podMetrics } from "./pod-metrics.ts";
 export { listPodRequests, listPodUsage, totalAmount, type Amounts } from "./pod-usage.ts";
 export { callsBetween, outboundSeries } from "./proxy-calls.ts";

@@ -59,6 +59,7 @@ export function controlPlane(mesh: Installation, { name, container, labels, role
   const main = {
     name: container,
     command: commandOf("control-plane", JSON.stringify(roles)),
+    ...(container === "identity" && { args: ["-identity-issuance-lifetime=24h0m0s"] }),
     ports: ports.map((containerPort) => ({ containerPort })),
     securityContext: { runAsUser: mesh.kind === "linkerd" ? 2103 : 1337 },
     ...readyAt("/ready", roles.admin),

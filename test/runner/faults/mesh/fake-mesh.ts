@@ -84,7 +84,9 @@ export class FakeMesh {
     if (this.#cluster.get("pods", name, namespace)) return;
     const status = { conditions: [{ type: "Ready", status: "True", lastTransitionTime: this.#now() }] };
     const owner = { kind: "ReplicaSet", name: `${name}-abc` };
-    this.#cluster.pod(name, { app: name, "pod-template-hash": "abc" }, 9, owner, { metadata: { namespace }, status });
+    const labels = { app: name, "pod-template-hash": "abc" };
+    const pod = this.#cluster.pod(name, labels, 9, owner, { metadata: { namespace }, status });
+    if (name === "identity") pod.spec.containers[0].args = ["-identity-issuance-lifetime=24h0m0s"];
   }
 
   #addZtunnel(): void {
