@@ -13,7 +13,18 @@ import { workInWords, callOf, notesBesides, outagesByStep, purposeOf } from "./w
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
 import { remediesInWords } from "./words/remedies.ts";
 import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
-import { code, codeBlock, details, escaped, fitting, mostCharacters, table, textBlock } from "./words/untrusted.ts";
+import {
+  code,
+  codeBlock,
+  commandBlock,
+  details,
+  escaped,
+  fitting,
+  mostCharacters,
+  paragraphs,
+  table,
+  textBlock,
+} from "./words/untrusted.ts";
 import {
   criticalPath,
   inForceInWords,
@@ -87,11 +98,11 @@ function sections(run: JudgedRun): string[] {
   return [
     warning(run),
     `# ${signs[run.verdict.value]} ${run.verdict.value.toUpperCase()}: ${escaped(run.run.title)}`,
-    `**${escaped(run.verdict.summary, 2 * mostCharacters.sentence)}** Exit code ${run.verdict.exitCode} (${exitMeaning(run.verdict.exitCode)}).`,
+    headline(run),
     ...scalingLines(run).map((line) => escaped(line, 2 * mostCharacters.sentence)),
-    ...remediesInWords(run).flatMap(({ text, command }) => [
+    ...remediesInWords(run).flatMap(({ text, commands }) => [
       escaped(text, 2 * mostCharacters.sentence),
-      ...(command === undefined ? [] : [codeBlock(command)]),
+      ...(commands.length === 0 ? [] : [commandBlock(commands)]),
     ]),
     ...(run.verdict.notChecked ? [escaped(run.verdict.notChecked, 2 * mostCharacters.sentence)] : []),
     ...counterexample(run),
@@ -115,6 +126,11 @@ function sections(run: JudgedRun): string[] {
     "## Run it again",
     codeBlock(run.run.command),
   ];
+}
+
+function headline({ verdict: { summary, exitCode } }: JudgedRun): string {
+  const text = paragraphs(summary, 2 * mostCharacters.sentence, "", (first) => `**${first}**`);
+  return `${text}${text.includes("\n") ? "\n\n" : " "}Exit code ${exitCode} (${exitMeaning(exitCode)}).`;
 }
 
 function writes(run: JudgedRun): string[] {
@@ -153,7 +169,9 @@ function outputs(run: JudgedRun): string[] {
 function warning(run: JudgedRun): string {
   const open = openFaults(run);
   if (open.length === 0) return "";
-  const lines = open.map((fault) => `> - ${code(fault.id)} (${code(fault.kind)}): ${escaped(state(fault))}`);
+  const lines = open.map(
+    (fault) => `> - ${code(fault.id)} (${code(fault.kind)}): ${paragraphs(state(fault), mostCharacters.cell, ">   ")}`,
+  );
   const { shown, more } = fitting(lines, mostBytes.warning);
   return [
     "> [!CAUTION]",
@@ -367,7 +385,7 @@ function changes(all: readonly JudgedChange[]): string {
 
 function notes(run: JudgedRun): string {
   const { shown, more } = fitting(
-    notesBesides(run).map((note) => `- ${moment(note.atMs)} ${escaped(note.text)}`),
+    notesBesides(run).map((note) => `- ${moment(note.atMs)} ${paragraphs(note.text, mostCharacters.cell, "  ")}`),
     mostBytes.notes,
   );
   return (more === 0 ? shown : [...shown, `- … and ${more} more`]).join("\n");

@@ -76,10 +76,10 @@ export const CLI_LAYERS = {
 
 /**
  * The one place where each unit is put into words, and what the door of core calls them. Reports import the files: some
- * run in a browser.
+ * run in a browser. How a message holds its commands is shared in the same way.
  */
 const UNITS = {
-  files: ["durations", "counts"].map((name) => `runner/core/${name}.ts`),
+  files: ["durations", "counts", "command-lines"].map((name) => `runner/core/${name}.ts`),
   names: [
     "time",
     "roughTime",

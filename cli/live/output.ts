@@ -102,7 +102,10 @@ async function board(
       out.write(
         `${log
           .splice(0)
-          .flatMap((line) => (line.length > columns ? sentenceLines(line, columns) : line))
+          // Further lines of an entry are its commands, and what follows them.
+          .map((entry) =>
+            entry.replace(/^.*/, (line) => (line.length > columns ? sentenceLines(line, columns).join("\n") : line)),
+          )
           .join("\n")}\n`,
       );
     }

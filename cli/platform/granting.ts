@@ -1,8 +1,14 @@
-import { ErrorWithHints, realClock, type Grantor } from "../../runner/core/index.ts";
+import { commandLines, ErrorWithHints, outputOf, realClock, type Grantor } from "../../runner/core/index.ts";
 import { inCluster, type Environment } from "../../runner/environment/index.ts";
 import { lookActions, policyFor, requireVerifiedTls, type Subject } from "../../runner/planning/index.ts";
 import { nodeInventoryRules } from "../../runner/kinds/index.ts";
-import { askWhoWeAre, deniedBy, type KnownAs } from "../../runner/platform/index.ts";
+import {
+  askWhoWeAre,
+  awsCommand,
+  deniedBy,
+  kubectlAsAdministrator,
+  type KnownAs,
+} from "../../runner/platform/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { withWorld } from "./connect.ts";
 
@@ -30,7 +36,8 @@ export async function howToGrant(
   const { aws, kubernetes } = await whoWeAre(environment);
   const what = drill ? "everything it needs" : "read access";
   return by.map(
-    (one) => `to grant ${what}: ${one === "aws" ? atAws(aws, drill) : atKubernetes(kubernetes, environment, drill)}`,
+    (one) =>
+      `to grant ${what}:${one === "aws" ? atAws(aws, environment, drill) : atKubernetes(kubernetes, environment, drill)}`,
   );
 }
 
@@ -48,35 +55,47 @@ export function subjectOf(user: string): Subject {
 
 function atKubernetes(
   user: string | undefined,
-  { kubernetes }: Environment,
+  environment: Environment,
   drill: readonly string[] | undefined,
 ): string {
   const subject = subjectOf(user ?? "<user>");
   if (drill) {
     // Only in its pod can firedrill find out by itself who it is.
     const account =
-      kubernetes?.kubeconfig === inCluster && "namespace" in subject
+      environment.kubernetes?.kubeconfig === inCluster && "namespace" in subject
         ? ["--service-account", `${subject.namespace}/${subject.name}`]
         : [];
     // Unlike apply, this keeps what was granted for earlier drills.
-    return `${shellWords(["firedrill", "permissions", ...drill, ...account])} | kubectl auth reconcile -f -`;
+    return commandLines(
+      `${shellWords(["firedrill", "permissions", ...drill, ...account])} | ${kubectlAsAdministrator(environment, "auth", "reconcile", "-f", "-")}`,
+    );
   }
   const resources = nodeInventoryRules.flatMap(({ apiGroups: [group], resources: some }) =>
     some.map((one) => (group === "" ? one : `${one}.${group}`)),
   );
   const whom = "user" in subject ? `--user=${subject.user}` : `--serviceaccount=${subject.namespace}:${subject.name}`;
-  const role = shellWords([
-    "kubectl",
+  const role = kubectlAsAdministrator(
+    environment,
     "create",
     "clusterrole",
     "firedrill-look",
     "--verb=get,list",
     `--resource=${[...new Set(resources)].join()}`,
-  ]);
-  return `${role} && ${shellWords(["kubectl", "create", "clusterrolebinding", "firedrill-look", "--clusterrole=firedrill-look", whom])}`;
+  );
+  return commandLines(
+    role,
+    kubectlAsAdministrator(
+      environment,
+      "create",
+      "clusterrolebinding",
+      "firedrill-look",
+      "--clusterrole=firedrill-look",
+      whom,
+    ),
+  );
 }
 
-function atAws(arn = "", drill: readonly string[] | undefined): string {
+function atAws(arn = "", environment: Environment, drill: readonly string[] | undefined): string {
   const printed = drill && shellWords(["firedrill", "permissions", ...drill, "--only", "iam", "--json"]);
   const look = JSON.stringify(policyFor({ iam: lookActions }));
   const policy = printed ?? look;
@@ -84,15 +103,14 @@ function atAws(arn = "", drill: readonly string[] | undefined): string {
   const [, user] = /:user\/(?:.*\/)?([^/]+)$/.exec(arn) ?? [];
   const [, role] = /:assumed-role\/([^/]+)/.exec(arn) ?? [];
   if (/:root$/.test(arn))
-    return `nobody in this account can: these are the credentials of its root user, which only policies of the organization can restrict. Use a role, with this policy: ${policy}`;
+    return ` nobody in this account can: these are the credentials of its root user, which only policies of the organization can restrict. Use a role, with this policy: ${policy}`;
   const [, permissionSet] = /^AWSReservedSSO_(.+)_[0-9a-f]+$/.exec(role ?? "") ?? [];
   if (permissionSet !== undefined)
-    return `in IAM Identity Center, add this policy to the permission set ${permissionSet}: ${policy}`;
+    return ` in IAM Identity Center, add this policy to the permission set ${permissionSet}: ${policy}`;
   const name = user ?? role;
-  if (name === undefined) return `give ${arn || "these credentials"} this policy: ${policy}`;
+  if (name === undefined) return ` give ${arn || "these credentials"} this policy: ${policy}`;
   const one = user === undefined ? "role" : "user";
   const words = [
-    "aws",
     "iam",
     `put-${one}-policy`,
     `--${one}-name`,
@@ -101,7 +119,7 @@ function atAws(arn = "", drill: readonly string[] | undefined): string {
     `firedrill-${drill ? nameOf(drill[0]!) : "look"}`,
     "--policy-document",
   ];
-  return printed === undefined ? shellWords([...words, look]) : `${shellWords(words)} "$(${printed})"`;
+  return commandLines(awsCommand(environment, ...words, printed === undefined ? look : outputOf(printed)));
 }
 
 /** From a drill's name or file: IAM allows letters, digits and a few symbols. */

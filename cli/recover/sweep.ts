@@ -13,7 +13,7 @@ import { statusWords } from "../../reports/words/status.ts";
 import { exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import type { World } from "../../runner/platform/index.ts";
+import { kubectl, type World } from "../../runner/platform/index.ts";
 import {
   deleteLeftJobs,
   deleteLeftLeases,
@@ -28,7 +28,7 @@ import {
   type LeftLeases,
   type Swept,
 } from "../../runner/recovery/index.ts";
-import { dropLeftTables, kubectl, lateMs, leftObservers } from "../../runner/undoing/index.ts";
+import { dropLeftTables, lateMs, leftObservers } from "../../runner/undoing/index.ts";
 import { stepInside } from "../inside.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";

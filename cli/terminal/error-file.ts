@@ -19,9 +19,12 @@ export function writeErrorFile(path: string, error: unknown): void {
   }
 }
 
+/** A line break that neither starts nor ends a command, which belongs to the reason before it. */
+const betweenReasons = /\n(?!\t)(?<!\n\t.*\n)/;
+
 function linesOf(error: unknown): readonly string[] {
   if (error instanceof ErrorWithHints) return [...linesOf(error.cause), ...error.hints];
-  return error instanceof Refused ? error.reasons : messageOf(error).split("\n");
+  return error instanceof Refused ? error.reasons : messageOf(error).split(betweenReasons);
 }
 
 /** Reads and deletes it; undefined if none was written. */

@@ -2,6 +2,7 @@ import type { Writable } from "node:stream";
 import { visible, visibleJson } from "../../reports/words/untrusted.ts";
 import { createMask, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { installation } from "../version.js";
+import { sentenceLines } from "../../reports/words/columns.ts";
 import { exitNow } from "./exit.ts";
 
 /** Everything that this process writes goes through this one mask. */
@@ -45,7 +46,7 @@ function maskStream(stream: Stream): void {
  * its neighbours.
  */
 export function visibleLines(text: string): string {
-  return text.split("\n").map(visible).join("\n");
+  return sentenceLines(text, undefined).join("\n").split("\n").map(visible).join("\n");
 }
 
 /** Masks before escaping: an escaped secret would not be found. */

@@ -1,7 +1,7 @@
 import type { EndedRun, GateResult, Place } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { grownInWords } from "../words/differences.ts";
-import { code, escaped, visible } from "../words/untrusted.ts";
+import { code, escaped, visibleMessage } from "../words/untrusted.ts";
 import {
   baselineWords,
   gateLine,
@@ -15,6 +15,7 @@ import {
 import { trackedName } from "../words/slos.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords, reasonOf } from "../words/verdicts.ts";
+import { sentenceLines } from "../words/columns.ts";
 import { retriedLine } from "./text.ts";
 
 /** GitHub's limit per step. */
@@ -87,7 +88,7 @@ export function command(
 }
 
 function data(text: string): string {
-  return visible(text).replaceAll("%", "%25");
+  return sentenceLines(visibleMessage(text), undefined).join("\n").replaceAll("%", "%25").replaceAll("\n", "%0A");
 }
 
 function property(text: string): string {

@@ -3,7 +3,7 @@ import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
 import { grownInWords } from "../words/differences.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible, visibleMessage } from "../words/untrusted.ts";
 import {
   baselineWords,
   comparedInWords,
@@ -30,7 +30,7 @@ export function retriedLine(spoiled: EndedRun): string {
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
   const { exitCode, tookMs } = ended;
   const why = whyOf(ended);
-  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(retryWords.name(nameOfRun(ended), ended.retry))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${visible(why)}`}`;
+  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(retryWords.name(nameOfRun(ended), ended.retry))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${sentenceLines(visibleMessage(why), undefined).join("\n")}`}`;
 }
 
 /** The gate as a table, with the verdict last, where people look. */
@@ -60,7 +60,7 @@ function table(result: GateResult, style: Style): string[] {
         ...(notRun > 0 ? [`– ${notRun} not run`] : []),
       ].join(", "),
       runs.length === 0 ? "–" : time(runs.reduce((sum, { tookMs }) => sum + tookMs, 0) / runs.length),
-      worst ? visible(whyOf(worst)) : "",
+      worst ? visibleMessage(whyOf(worst)) : "",
     ];
   });
   const [head, ...lines] = tableLines(
@@ -95,7 +95,7 @@ function lacking({ notWhole }: GateResult, style: Style): string[] {
     ? []
     : [
         style.broken(plainWords.unhealthy),
-        ...indentedTable({ rows: notWhole.map((line) => [visible(line)]) }, style.columns),
+        ...indentedTable({ rows: notWhole.map((line) => [visibleMessage(line)]) }, style.columns),
       ];
 }
 
@@ -103,7 +103,7 @@ function verdict(result: GateResult, style: Style): string[] {
   const { exitCode, headline, notRun } = result;
   const slower = slowerTimes(result).length;
   return [
-    ...result.notes.flatMap((note) => sentenceLines(visible(note), style.columns)),
+    ...result.notes.flatMap((note) => sentenceLines(visibleMessage(note), style.columns)),
     ...result.retried.flatMap((run) => sentenceLines(`↻ ${visible(retriedLine(run))}`, style.columns)),
     `${tallyOf(result)}${slower > 0 ? `, ${slower} slower than the baseline` : ""}`,
     ...(notRun.length > 0
@@ -112,7 +112,7 @@ function verdict(result: GateResult, style: Style): string[] {
           style.columns,
         )
       : []),
-    ...sentenceLines(`${signOf(exitCode)} ${visible(headline)} (exit ${exitCode})`, style.columns).map((line) =>
+    ...sentenceLines(`${signOf(exitCode)} ${visibleMessage(headline)} (exit ${exitCode})`, style.columns).map((line) =>
       set(line, exitCode, style),
     ),
   ];

@@ -270,6 +270,7 @@ summary { cursor: pointer; color: var(--accent); font-weight: 550; }
 .block.write { stroke-width: 2; } .block.write.pending { stroke: var(--pending); }
 .ids { list-style: none; columns: 26rem; margin-top: 8px; font-size: 13px; font-variant-numeric: tabular-nums; overflow-wrap: anywhere; }
 .command { background: var(--ground); border: 1px solid var(--line); border-radius: 8px; padding: 12px 16px; white-space: pre-wrap; }
+code.paste { display: block; margin: 6px 0; padding: 6px 10px; border-radius: 6px; background: #0002; font-size: 13px; font-weight: 400; white-space: pre-wrap; overflow-wrap: anywhere; user-select: all; }
 footer { color: var(--faint); font-size: 13px; padding: 18px 4px 0; }
 :focus-visible { outline: 2px solid var(--accent); outline-offset: 2px; }
 a { color: var(--accent); }

@@ -1,5 +1,6 @@
 import { count } from "../../runner/core/counts.ts";
 import { visible } from "../words/untrusted.ts";
+import { messageParts } from "../../runner/core/command-lines.ts";
 
 /** HTML or SVG that is safe to put in a page as it is. Made only by {@link html}, so that nothing unescaped gets in. */
 export class Markup {
@@ -17,15 +18,22 @@ export function html(parts: TemplateStringsArray, ...values: readonly Content[])
   return new Markup(parts.reduce((text, part, index) => `${text}${written(values[index - 1])}${part}`));
 }
 
-/** Isolates a name from the platform, so that right-to-left letters can't reorder the words around it. */
+/** Isolates a name from the platform, so that right-to-left letters can't reorder the words around it. The commands of a message become blocks. */
 export function name(text: string): Markup {
-  return html`<bdi>${text}</bdi>`;
+  return withCommands(text, (words) => words);
+}
+
+function withCommands(message: string, typeset: (words: string) => string): Markup {
+  return html`${messageParts(message).map(
+    ({ text, commands }) =>
+      html`<bdi>${typeset(text)}</bdi>${commands.map((command) => html`<code class="paste">${command}</code>`)}`,
+  )}`;
 }
 
 /** Keeps figures on one line with their units and error bars. */
 export function figures(text: string): Markup {
-  return name(
-    text.replaceAll(/(?<=\d) (?=(?:ms|s|min|h|d|%)(?!\w))/g, "\u00a0").replaceAll(/(?<= ±) | (?=± )/g, "\u00a0"),
+  return withCommands(text, (words) =>
+    words.replaceAll(/(?<=\d) (?=(?:ms|s|min|h|d|%)(?!\w))/g, "\u00a0").replaceAll(/(?<= ±) | (?=± )/g, "\u00a0"),
   );
 }
 

@@ -43,8 +43,8 @@ export function alarm(run: JudgedRun): Markup | null {
 export function hero(run: JudgedRun): Markup {
   const { value, exitCode, notChecked } = run.verdict;
   const remedies = remediesInWords(run).map(
-    ({ text, command }) =>
-      html`<p class="unchecked">${text}</p>${command !== undefined && html`<pre class="command unchecked">${command}</pre>`}`,
+    ({ text, commands }) =>
+      html`<p class="unchecked">${text}</p>${commands.map((command) => html`<pre class="command unchecked">${command}</pre>`)}`,
   );
   const stages = scalingLines(run).map((line) => html`<p class="unchecked">${figures(line)}</p>`);
   return html`<section class="hero ${value}" aria-labelledby="verdict">

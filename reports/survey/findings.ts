@@ -3,7 +3,7 @@ import type { Style } from "../format.ts";
 import { figures, html, name, type Markup } from "../page/markup.ts";
 import { sentenceLines } from "../words/columns.ts";
 import { retryWords } from "../words/retries.ts";
-import { commandBlock, escaped, mostCharacters, visible } from "../words/untrusted.ts";
+import { commandBlock, escaped, mostCharacters, visible, visibleMessage } from "../words/untrusted.ts";
 import { anchorOf, copyable, searchable } from "./controls.ts";
 import { cellMarkup, type GridCell, type Tone } from "./grid.ts";
 
@@ -44,11 +44,12 @@ export function retryFinding(called: string, run: string, why: string, keywords:
 const indent = "  check   ".length;
 
 export function findingLines({ summary, evidence, steps, tone }: Finding, { columns, strong, faint }: Style): string[] {
-  const wrapped = (text: string): string[] => sentenceLines(visible(text), columns && Math.max(10, columns - indent));
+  const wrapped = (text: string): string[] =>
+    sentenceLines(visibleMessage(text), columns && Math.max(10, columns - indent));
   const labelled = (label: string, lines: readonly string[]): string[] =>
     lines.map((line, at) => (at === 0 ? faint(`  ${label}`.padEnd(indent)) : " ".repeat(indent)) + line);
   return [
-    ...sentenceLines(visible(summary), columns).map((line) => (tone === "not-run" ? line : strong(line))),
+    ...sentenceLines(visibleMessage(summary), columns).map((line) => (tone === "not-run" ? line : strong(line))),
     ...labelled(tone === "not-run" ? "cells" : "seen", evidence.flatMap(wrapped)),
     ...steps.flatMap(({ label, advice, commands }) =>
       labelled(label, [...(advice === undefined ? [] : wrapped(advice)), ...commands.map(visible)]),

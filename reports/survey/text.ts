@@ -21,7 +21,7 @@ import {
 } from "../words/survey.ts";
 import { cellWarnings } from "../words/survey-progress.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible, visibleMessage } from "../words/untrusted.ts";
 import { findingLines, type Finding } from "./findings.ts";
 import { gridLines, type Grid } from "./grid.ts";
 import {
@@ -130,7 +130,9 @@ function ending(result: SurveyResult, style: Style): string[] {
 }
 
 function wrapped(sentences: readonly string[], style: Style, look: Exclude<keyof Style, "columns">): string[] {
-  return sentences.flatMap((text) => sentenceLines(visible(text), style.columns)).map((line) => style[look](line));
+  return sentences
+    .flatMap((text) => sentenceLines(visibleMessage(text), style.columns))
+    .map((line) => style[look](line));
 }
 
 function paragraphs(all: readonly (readonly string[])[]): string {

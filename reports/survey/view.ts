@@ -270,7 +270,9 @@ export function skipsOf(plan: SurveyPlan, maxNames = 6): CellFinding[] {
         own.length > 2 ? [`${service} (${own.length} cells)`] : own.map(({ id }) => id),
       );
       const commands = [
-        ...new Set(cells.flatMap(({ skipped: why }) => (why?.code === "not-opted-in" && why.command) || [])),
+        ...new Set(
+          cells.flatMap(({ skipped: why }) => (why?.code === "not-opted-in" && why.command?.split("\n")) || []),
+        ),
       ];
       return {
         anchor: anchorOf("skipped", reason),

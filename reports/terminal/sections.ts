@@ -33,8 +33,9 @@ import { scalingLines } from "../words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
 import { clockOf, moment, nothing } from "../words/times.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible, visibleMessage } from "../words/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
+import { messageParts } from "../../runner/core/command-lines.ts";
 
 const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
 
@@ -91,7 +92,9 @@ function work(run: JudgedRun, style: Style, max: number): string[] {
     style.strong(visible(says)),
     ...(rows.length > 0
       ? indented(rows, style)
-      : sentenceLines(visible(noOutageSeen(run)), style.columns && style.columns - 2).map((line) => `  ${line}`)),
+      : sentenceLines(visibleMessage(noOutageSeen(run)), style.columns && style.columns - 2).map(
+          (line) => `  ${line}`,
+        )),
     ...rest(more, "time"),
   ];
 }
@@ -126,7 +129,7 @@ function responses(run: JudgedRun, style: Style): string[] {
 
 function faultState(fault: JudgedFault): string {
   const doubt = effectInWords(fault);
-  const failed = `${doubt === null ? "" : `; ${visible(doubt)}`}${fault.error === null ? "" : `, failed: ${visible(fault.error)}`}`;
+  const failed = `${doubt === null ? "" : `; ${visible(doubt)}`}${fault.error === null ? "" : `, failed: ${visibleMessage(fault.error)}`}`;
   if (fault.open) return `${failed}, STILL OPEN`;
   return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
 }
@@ -156,7 +159,7 @@ function recoveries(run: JudgedRun, style: Style, max: number): string[] {
 
 function writes(run: JudgedRun, style: Style): string[] {
   const lines = writesInLines(run, maxOf.ids).flatMap((line) =>
-    sentenceLines(visible(line), style.columns && style.columns - 2),
+    sentenceLines(visibleMessage(line), style.columns && style.columns - 2),
   );
   return lines.length > 0 ? [style.strong(writesTitle), ...lines.map((line) => `  ${line}`)] : [];
 }
@@ -174,7 +177,7 @@ function capacity(run: JudgedRun, style: Style, max: number): string[] {
     style.strong(capacityTitle),
     ...indentedTable({ heads: capacityHeads, rows, spare }, style.columns, widest),
     ...rest(more, "group"),
-    ...sentenceLines(visible(table.caption), style.columns && style.columns - 2).map(
+    ...sentenceLines(visibleMessage(table.caption), style.columns && style.columns - 2).map(
       (line) => `  ${style.faint(line)}`,
     ),
   ];
@@ -220,7 +223,7 @@ function notes(run: JudgedRun, style: Style, max: number): string[] {
   const all = notesBesides(run);
   if (all.length === 0) return [];
   const { shown, more } = cut(all, Math.min(max, maxOf.notes));
-  const rows = shown.map((note) => [moment(note.atMs), visible(note.text)]);
+  const rows = shown.map((note) => [moment(note.atMs), visibleMessage(note.text)]);
   const lines = style.columns === undefined ? rows.map((row) => `  ${row.join("  ")}`) : indented(rows, style);
   return [style.strong("Notes"), ...lines, ...rest(more, "note")];
 }
@@ -266,7 +269,9 @@ export function stillBroken(run: JudgedRun, style: Style): string[] {
   const open = openFaults(run);
   return [
     ...open.flatMap((fault) =>
-      sentenceLines(`${alarmWords.title}: ${visible(alarmWords.fault(fault))}.`, style.columns).map(style.broken),
+      sentenceLines(`${alarmWords.title}: ${visibleMessage(alarmWords.fault(fault))}.`, style.columns).map(
+        style.broken,
+      ),
     ),
     ...(open.length > 0 ? [style.broken(`Run: ${visible(recoverCommand(run))}`)] : []),
   ];
@@ -304,20 +309,21 @@ export function verdict(run: JudgedRun, style: Style): string[] {
   const { value, exitCode, notChecked } = run.verdict;
   const word = `${signs[value]} ${value.toUpperCase()}`;
   const exit = `(exit ${exitCode})`;
-  const [first, ...more] = sentenceLines(`${word} ${visible(run.verdict.summary)}`, style.columns);
+  const [first, ...more] = sentenceLines(`${word} ${visibleMessage(run.verdict.summary)}`, style.columns);
   const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
   const last = more.at(-1) ?? first!;
   const below = [
     ...scalingLines(run)
-      .flatMap((line) => sentenceLines(visible(line), style.columns && style.columns - 2))
+      .flatMap((line) => sentenceLines(visibleMessage(line), style.columns && style.columns - 2))
       .map((line) => `  ${line}`),
-    ...remediesInWords(run).flatMap(({ text, command }) => [
-      ...sentenceLines(visible(text), style.columns),
-      ...(command === undefined ? [] : [`  ${visible(command)}`]),
+    ...remediesInWords(run).flatMap(({ text, commands }) => [
+      ...sentenceLines(visibleMessage(text), style.columns),
+      ...commands.map((command) => `  ${visible(command)}`),
     ]),
-    ...(notChecked ? sentenceLines(visible(notChecked), style.columns) : []),
+    ...(notChecked ? sentenceLines(visibleMessage(notChecked), style.columns) : []),
   ];
-  return last.length + 1 + exit.length <= (style.columns ?? Infinity)
+  const endsInCommand = messageParts(run.verdict.summary).at(-1)!.commands.length > 0;
+  return !endsInCommand && last.length + 1 + exit.length <= (style.columns ?? Infinity)
     ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`, ...below]
     : [...lines, style.faint(exit), ...below];
 }
@@ -333,7 +339,7 @@ function why(slo: JudgedRun["slos"][number], style: Style): string[] {
 
 export function sentences(texts: readonly string[], { columns }: Style, indent = 2): string[] {
   return texts
-    .flatMap((text) => sentenceLines(visible(text), columns && columns - indent))
+    .flatMap((text) => sentenceLines(visibleMessage(text), columns && columns - indent))
     .map((line) => `${" ".repeat(indent)}${line}`);
 }
 

@@ -6,7 +6,8 @@ import type { Notice } from "../../runner/notifying/index.ts";
 import type { FoundFault, OpenFault, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
 import type { LeftTable, Undone } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { visible } from "./untrusted.ts";
+import { commandLines, stepLines } from "../../runner/core/command-lines.ts";
+import { visible, visibleMessage } from "./untrusted.ts";
 
 export interface ForHuman {
   readonly what: string;
@@ -29,7 +30,7 @@ export function stuckInWords(stuck: Stuck): ForHuman {
     return {
       what: titleOf(stuck.found),
       why: `it was undone, but ${stuck.things.join(", ")} still carries the ownership tags`,
-      todo: `check that it is healthy, then remove the ownership tags: ${stuck.untag.join("; ")}`,
+      todo: `check that it is healthy, then remove the ownership tags:${commandLines(...stuck.untag.flatMap(linesOf))}`,
     };
   if (stuck.code === "not-searched")
     return {
@@ -42,7 +43,7 @@ export function stuckInWords(stuck: Stuck): ForHuman {
   return {
     what: `${thing} (run ${run || "unknown"}, fault ${fault || "unknown"})`,
     why: whyUnswept(stuck),
-    todo: `restore it${journal} by hand; then remove the ownership tags: ${untag}`,
+    todo: `restore it${journal} by hand; then remove the ownership tags:${commandLines(...linesOf(untag))}`,
   };
 }
 
@@ -81,8 +82,10 @@ export function sweepNoteInWords(note: SweepNote): string {
   }
 }
 
+const linesOf = (commands: string): string[] => commands.split("\n");
+
 export function undoneText(what: string, { verified, said }: Undone): string {
-  return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visible(said)}`;
+  return `${verified ? "undone" : "NOT UNDONE"}: ${what}: ${visibleMessage(said)}`;
 }
 
 export const recoverWords = {
@@ -150,21 +153,21 @@ export const sweepWords = {
   }: Record<"run" | "fault" | "host" | "folder" | "byHand", string>): ForHuman => ({
     what: `fault ${fault} of run ${run}`,
     why: "what it changed carries no tags, so whether it is undone can't be seen here",
-    todo: `undo it on ${host}: firedrill recover ${quoted(folder)}${byHand === "" ? "" : `, or by hand: ${byHand}`}; once it is undone: ${advice("status --break-lock", run)}`,
+    todo: `undo it on ${host}:${commandLines(`firedrill recover ${quoted(folder)}`)}${byHand === "" ? "" : `or by hand:${stepLines(linesOf(byHand))}; `}once it is undone:${commandLines(advice("status --break-lock", run))}`,
   }),
   deleted: (one: Remnant) =>
     `deleted the ${one.kind} ${one.name} in namespace ${one.namespace}, left by ${ownerOf(one)}`,
   notDeleted: (one: Remnant, failure: string, todo: string): ForHuman => ({
     what: `${one.kind} ${one.namespace}/${one.name}`,
     why: `${one.kind === "Lease" || one.kind === "Job" ? "a probe" : ownerOf(one)} left it, and it could not be deleted: ${failure}`,
-    todo,
+    todo: `delete it with:${commandLines(todo)}`,
   }),
   dropped: ({ name, database, run }: LeftTable) =>
     `dropped the table ${name} in database ${database}, left by a probe of run ${run}`,
   notDropped: ({ name, database }: LeftTable, { why, todo }: NonNullable<LeftTable["failure"]>): ForHuman => ({
     what: `table ${name} in database ${database}`,
     why: `a probe left it, and it could not be dropped: ${why}`,
-    todo,
+    todo: `drop it with:${commandLines(todo)}`,
   }),
   notSearched: (what: "Leases" | "Jobs" | "Pods" | "tables" | "keys", why: string) =>
     `could not search for ${what} that ${what === "Pods" ? "firedrill" : "probes"} may have left${what === "keys" ? " in etcd" : ""}: ${why}`,
@@ -173,7 +176,7 @@ export const sweepWords = {
   /** A probe with other credentials may have had its Lease elsewhere. */
   searchedOnly: (namespaces: readonly string[]) =>
     `searched only ${namespaces.join(", ")} for Leases that probes may have left, as these credentials may not list them everywhere; ` +
-    "where a drill names another namespace for kube-api, look for firedrill-<run>-<probe> with: kubectl -n <namespace> get leases",
+    "where a drill names another namespace for kube-api, look there for a Lease named firedrill-<run>-<probe>",
   /** Finding no tags proves nothing for a run that died just now. */
   tagsMayBeLate: (nowMs: number, lateMs: number) =>
     `${lateTags(lateMs)}: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`,
@@ -191,7 +194,7 @@ export const sweepWords = {
   observersRemoved: (run: string, namespace: string): string =>
     `removed the observers of run ${run} from namespace ${namespace}`,
   keysLeft: (run: string, keys: number, todo: string) =>
-    `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with: ${todo}`,
+    `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with:${commandLines(todo)}`,
   moreWithKeys: (runs: number) => `${count(runs, "more run has", "more runs have")} keys in etcd`,
   conclusion({ undone, forHuman, elsewhere, notDue }: SweepResult, environment: string): string {
     const done = `undid ${count(undone.length, "fault")} of ${count(new Set(undone.map(({ run }) => run)).size, "run")}`;

@@ -1,5 +1,6 @@
 import type { Style } from "../format.ts";
 import { nothing } from "../../runner/core/durations.ts";
+import { messageParts, type MessagePart } from "../../runner/core/command-lines.ts";
 
 /**
  * Pads cells into columns, one line per row.
@@ -33,11 +34,22 @@ export interface Table {
  *
  * @param columns the terminal's width; without it, each row is one line, aligned as by {@link aligned}
  */
-export function tableLines(
-  { heads, rows, spare = [] }: Table,
-  columns: number | undefined,
-  widest = Infinity,
-): string[][] {
+export function tableLines(table: Table, columns: number | undefined, widest = Infinity): string[][] {
+  // A command can't share its line with other cells, so a cell continues below its row from its first command on.
+  const rows = table.rows.map((row) => row.map((cell) => messageParts(cell)[0]!.text));
+  const below = table.rows.map((row) =>
+    row.flatMap((cell) => {
+      const [first, ...rest] = messageParts(cell);
+      return [...first!.commands.map(indented), ...rest.flatMap((part) => partLines(part, columns))];
+    }),
+  );
+  return rowLines({ ...table, rows }, columns, widest).map((lines, index) => [
+    ...lines,
+    ...(below[index - (table.heads ? 1 : 0)] ?? []),
+  ]);
+}
+
+function rowLines({ heads, rows, spare = [] }: Table, columns: number | undefined, widest: number): string[][] {
   const all = heads ? [heads, ...rows] : rows;
   if (columns === undefined) return aligned(all, widest).map((line) => [line]);
   const cells = (all[0] ?? []).map((_, column) => rows.map((row) => row[column] ?? ""));
@@ -69,9 +81,17 @@ export function indentedTable(table: Table, columns: number | undefined, widest 
     .map((line) => `${" ".repeat(gap)}${line}`.trimEnd());
 }
 
-/** Wraps to the terminal's width; one line without a terminal. */
+/** Wraps to the terminal's width; one line without a terminal. Each command gets its own line, however long. */
 export function sentenceLines(text: string, columns: number | undefined): string[] {
-  return columns === undefined ? [text] : brokenUp(text, columns);
+  return messageParts(text).flatMap((part) => partLines(part, columns));
+}
+
+function partLines({ text, commands }: MessagePart, columns: number | undefined): string[] {
+  return [...(columns === undefined ? [text] : brokenUp(text, columns)), ...commands.map(indented)];
+}
+
+function indented(command: string): string {
+  return `${" ".repeat(gap)}${command}`;
 }
 
 /** A title with a note next to it, or below it on a narrow terminal. */

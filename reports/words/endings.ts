@@ -8,6 +8,7 @@ import type { Absence, Ending, JournalWords, Trouble } from "../../runner/journa
 import type { NoteFact, RunFacts } from "../../runner/judging/index.ts";
 import type { LeftRun, Obstacle, RecoveryWords, Remark } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
+import { commandLines } from "../../runner/core/command-lines.ts";
 import { wordingOf } from "./probes.ts";
 import { aside, because, clauses, firstClauses } from "./sentences.ts";
 import { failedLoginInWords } from "./logins.ts";
@@ -241,7 +242,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "proxies-unchecked":
       return `couldn't check whether new pods have their proxy: ${note.why}`;
     case "job-denied":
-      return `job/${note.name} in ${note.namespace} has lost a pod and may have given up, but these credentials may not get jobs; check with: kubectl -n ${quoted(note.namespace)} get job ${quoted(note.name)}`;
+      return `job/${note.name} in ${note.namespace} has lost a pod and may have given up, but these credentials may not get jobs; check it with other credentials`;
     case "services-unchecked":
       return note.skipped === undefined
         ? `couldn't check the ${note.what} of the machines that were hit: ${note.why ?? `these credentials lack ${note.what === "target groups" ? "elasticloadbalancing:DescribeTargetGroups or DescribeTargetHealth" : "ecs:List* or ecs:Describe*"}`}`
@@ -367,7 +368,7 @@ export function remarkInWords(remark: Remark): string {
     case "watchdog-silent":
       return `the watchdog has sent no heartbeat for ${time(remark.forMs)}; starting a new one`;
     case "watchdog-stays":
-      return `the watchdog could not be removed (${remark.why}): kubectl -n ${quoted(remark.namespace)} delete ${remark.objects.join(" ")}`;
+      return `the watchdog could not be removed (${remark.why}); remove it with:${commandLines(remark.command)}`;
     case "watchdog-anywhere":
       return `the watchdog may be scheduled on a machine that is hit, because the cluster's nodes can't be read: ${remark.why}`;
     case "watchdog-takes-over":

@@ -3,10 +3,11 @@ import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { NoticeWords } from "../../runner/notifying/index.ts";
+import { sentenceLines } from "./columns.ts";
 import { noteInWords } from "./endings.ts";
 import { signed } from "./lengths.ts";
 import { because } from "./sentences.ts";
-import { visible } from "./untrusted.ts";
+import { visibleMessage } from "./untrusted.ts";
 import { howToStop } from "./stop.ts";
 
 /** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
@@ -36,7 +37,7 @@ export function stamped(
   stamp: "date and time" | "time",
 ): string {
   const since = zeroMs === undefined ? "" : ` t+${signed((entry.t - zeroMs) / 1_000, 1)}s`;
-  return `${stamp === "time" ? entry.at.slice(11, 19) : entry.at}${since}  ${visible(said)}`;
+  return `${stamp === "time" ? entry.at.slice(11, 19) : entry.at}${since}  ${sentenceLines(visibleMessage(said), undefined).join("\n")}`;
 }
 
 /** @param called names a fault or response by its id */

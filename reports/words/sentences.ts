@@ -4,7 +4,7 @@ import { listed } from "../../runner/core/counts.ts";
 /** Don't begin the clause with a name: it would be capitalized. */
 export function sentence(clause: string): string {
   const begun = /^etcd\b/.test(clause) ? clause : `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}`;
-  return /[.!?…]$/.test(begun) ? begun : `${begun}.`;
+  return /[.!?…\n]$/.test(begun) ? begun : `${begun}.`;
 }
 
 export function because(why: string | undefined): string {

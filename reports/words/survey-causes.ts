@@ -274,7 +274,7 @@ function diagnosisWords(cause: Cause): CauseWords {
         label: "rollout is stuck",
         cause: "no node has room for an extra pod, so the rollout is still stuck",
         evidence: `the old pods go on serving, and ${cause.pod} is pending: ${cause.why}`,
-        fix: "add a node, or let one old pod stop first if the others can carry the load; kubectl rollout undo cancels this rollout",
+        fix: "add a node, or let one old pod stop first if the others can carry the load; or roll it back",
       };
     case "rollout-stops-all":
       return {

@@ -1,4 +1,5 @@
 import { count } from "../../runner/core/counts.ts";
+import { commandLines, messageParts } from "../../runner/core/command-lines.ts";
 import type { Cut } from "./sentences.ts";
 
 /**
@@ -14,6 +15,19 @@ const unseen =
  * spelled out (`\u202e`). Apply the format's own escaping afterwards.
  */
 export function visible(text: string): string {
+  if (!text.includes("\n\t")) return inOneLine(text);
+  const parts = messageParts(text).map((part) => [part.text, part.commands.join("; ")].filter(Boolean).join(" "));
+  return inOneLine(parts.join("; "));
+}
+
+/** The same for a message, whose commands keep their own lines. */
+export function visibleMessage(message: string): string {
+  return messageParts(message)
+    .map(({ text, commands }) => inOneLine(text) + commandLines(...commands.map(inOneLine)))
+    .join("");
+}
+
+function inOneLine(text: string): string {
   return text
     .replaceAll(/\s*[\r\n]+\s*/g, " ")
     .replaceAll("\t", " ")
@@ -68,10 +82,50 @@ export function fitting(texts: readonly string[], limitBytes: number): Cut<strin
   return tooMuch === -1 ? { shown: texts, more: 0 } : { shown: texts.slice(0, tooMuch), more: texts.length - tooMuch };
 }
 
-/** Escapes text for Markdown and HTML, on one line and truncated. */
-export function escaped(text: string, limit: number = mostCharacters.cell): string {
+/**
+ * Escapes text for Markdown and HTML, truncated and on one line of source, as a table's cell needs it. Its commands are
+ * shown on their own lines.
+ */
+export function escaped(message: string, limit: number = mostCharacters.cell): string {
+  return partsWithin(message, limit)
+    .flatMap(({ text, commands }) => [inert(text), ...commands.map((command) => `<code>${inert(command)}</code>`)])
+    .join("<br>");
+}
+
+/**
+ * A message as Markdown paragraphs, with its commands in fenced blocks.
+ *
+ * @param indent goes before each line but the first, inside a list item or a quote
+ * @param mark highlights the first paragraph
+ */
+export function paragraphs(message: string, limit: number, indent = "", mark = (text: string) => text): string {
+  return partsWithin(message, limit)
+    .flatMap(({ text, commands }, index) => [
+      index === 0 ? mark(inert(text)) : inert(text),
+      ...(commands.length > 0 ? [commandBlock(commands)] : []),
+    ])
+    .join("\n\n")
+    .replaceAll(/\n(.*)/g, (_line, rest: string) => `\n${rest === "" ? indent.trimEnd() : indent}${rest}`);
+}
+
+const mostCommandBytes = 3_000;
+
+/** Truncates the texts of a message. A command is never truncated: from the first that doesn't fit, the rest is left out. */
+function partsWithin(message: string, limit: number): { text: string; commands: readonly string[] }[] {
+  const parts = [];
+  let roomBytes = mostCommandBytes;
+  for (const { text, commands } of messageParts(message)) {
+    const { shown, more } = fitting(commands.map(visible), roomBytes);
+    parts.push({ text: short(text, limit), commands: shown });
+    roomBytes -= Buffer.byteLength(text + shown.join("\n"));
+    if (more > 0) return [...parts, { text: "… the remaining commands are in report.json.", commands: [] }];
+  }
+  return parts;
+}
+
+function inert(text: string): string {
   return (
-    short(text, limit)
+    text
       .replaceAll("&", "&amp;")
       .replaceAll("<", "&lt;")
       .replaceAll(">", "&gt;")

@@ -61,6 +61,15 @@ export type {
 } from "./cluster-watch.ts";
 export * from "./scaling.ts";
 export { advice, adviseOn, adviseWith, type TypedPlatform } from "./advice.ts";
+export {
+  commandLines,
+  messageParts,
+  outputOf,
+  shellCommand,
+  singleLine,
+  stepLines,
+  type Word,
+} from "./command-lines.ts";
 export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {

@@ -5,7 +5,7 @@ export const remedySchema = z.object({
   symptom: z.enum(["failed-requests", "slow-requests", "not-ready", "no-proxy"]),
   cause: z.string().describe("Why the platform probably behaved like that"),
   change: z.string().describe("What to set, and what to consider first"),
-  command: z.string().optional().describe("A shell command that sets it"),
+  command: z.string().optional().describe("The shell commands that set it, one per line"),
 });
 
 export type Remedy = z.output<typeof remedySchema>;

@@ -13,9 +13,8 @@ import { breaksNothing } from "../judging/index.ts";
 import { isOwnPod } from "../kinds/index.ts";
 import { isActivePod } from "../kubernetes-model/index.ts";
 import { patiently } from "../planning/index.ts";
-import { unlessForbidden, watchCluster, type World } from "../platform/index.ts";
+import { deletePodsByHand, unlessForbidden, watchCluster, type World } from "../platform/index.ts";
 import { missingContainersSince, onNode } from "../probes/index.ts";
-import { deletePodsByHand } from "../undoing/index.ts";
 import { noteFact, type Recording } from "./record.ts";
 
 interface ProxyCheckInput extends Recording {
@@ -77,7 +76,7 @@ export class ProxyCheck {
       const all = await withDeadline(clock, checkTimeoutMs, "listing pods", (signal) => this.#read(signal));
       const pods = all.filter(this.#hasLostProxy).map(({ namespace, name }) => ({ namespace, name }));
       if (pods.length > 0)
-        noteFact(this.#input, { code: "no-proxy", pods, byHand: deletePodsByHand(world.environment, pods) });
+        noteFact(this.#input, { code: "no-proxy", pods, byHand: deletePodsByHand(world.environment, pods).join("\n") });
     } catch (error) {
       noteFact(this.#input, { code: "proxies-unchecked", why: messageOf(error) });
     }

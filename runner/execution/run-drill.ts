@@ -7,6 +7,7 @@ import {
   keepHeapSmall,
   realClock,
   Refused,
+  singleLine,
   Teardown,
   type Counterpart,
   type Expectation,
@@ -325,7 +326,8 @@ function untaggedOf(
     scenario,
     environment,
   );
-  return { fault, byHand: byHand!(undo, environment, { id, drill }).join("; "), planned: { drill, kind, maxMs, undo } };
+  const commands = byHand!(undo, environment, { id, drill }, () => true);
+  return { fault, byHand: commands.map(singleLine).join("\n"), planned: { drill, kind, maxMs, undo } };
 }
 
 async function prepareSafely(input: DrillInput, { world, unverified }: Locked): Promise<Prepared> {

@@ -46,6 +46,21 @@ export interface EarlyEndCaveat {
   readonly isUnconfirmed?: true;
 }
 
+/**
+ * How far an undo has come, so that `byHand` can leave out what nobody has to do any more. A step's name is the fault's
+ * own choice: usually the id of the resource.
+ */
+export interface UndoProgress {
+  /** These steps are done, or can't be done because their resource is gone or no longer ours. */
+  done(...steps: readonly string[]): void;
+  /** For platforms that report late: the call of a step has succeeded. It is done once it is also seen as restored. */
+  requested(step: string): void;
+  seen(step: string, isRestored: boolean): void;
+}
+
+/** Whether a step of an undo is still to be done. */
+export type IsPending = (step: string) => boolean;
+
 /** The context for injecting and undoing. */
 export interface FaultContext {
   readonly world: World;
@@ -73,6 +88,8 @@ export interface FaultContext {
    * @param what a clause: `node-1 was uncordoned by someone else`
    */
   hadEnded?(what: string, caveat?: EarlyEndCaveat): void;
+  /** During undo. */
+  readonly progress?: UndoProgress;
   note(text: string): void;
   /**
    * These targets were not hit after all (a budget refused, or they were gone), and count as untouched from now on.

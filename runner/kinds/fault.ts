@@ -7,12 +7,13 @@ import type { AwsCapability } from "./families/aws.ts";
 import type { EtcdCapability, EtcdFaultRight } from "./families/etcd.ts";
 import type { EventsCapability } from "./families/events.ts";
 import type { KubernetesCapability } from "./families/kubernetes.ts";
-import type {
-  FaultContext,
-  FaultPreflightContext,
-  InjectContext,
-  ObserveContext,
-  PlanContext,
+import {
+  type FaultContext,
+  type FaultPreflightContext,
+  type InjectContext,
+  type IsPending,
+  type ObserveContext,
+  type PlanContext,
 } from "./fault-context.ts";
 import type { Involving } from "./involved.ts";
 import type { ConditionalPermissions, Permissions } from "./permissions.ts";
@@ -195,8 +196,16 @@ interface Undoable {
    * the same are refused if they overlap, and otherwise wait for each other.
    */
   claims?(record: UndoRecord): readonly string[];
-  /** The commands with which a person can restore the record, for when {@link undo} fails. */
-  byHand?(record: UndoRecord, environment: Environment, run: FaultContext["run"]): readonly string[];
+  /**
+   * The commands with which a person can restore the record, for when {@link undo} fails: one for each step that is
+   * still pending, going by what the undo has told its context's `progress`.
+   */
+  byHand?(
+    record: UndoRecord,
+    environment: Environment,
+    run: FaultContext["run"],
+    isPending: IsPending,
+  ): readonly string[];
 }
 
 /** For undoing a fault after the run that injected it has died. */

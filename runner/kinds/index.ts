@@ -14,6 +14,8 @@ export {
 export type { ConditionalPermissions, Permissions } from "./permissions.ts";
 export type {
   FaultContext,
+  IsPending,
+  UndoProgress,
   FaultPreflightContext,
   InjectContext,
   ObserveContext,

@@ -1,8 +1,10 @@
-import { truncated } from "../core/index.ts";
+import { messageParts, truncated } from "../core/index.ts";
 import type { Message, Notice } from "./notice.ts";
 
 /** Slack allows 3,000 characters in a section, and 50 blocks; a channel only wants a few lines. */
 const mostCharacters = 2_500;
+/** Leaves room for the title. */
+const mostWithCommands = 2_000;
 const mostSlos = 12;
 
 const signs: Readonly<Record<string, string>> = { held: "✅", broken: "❌", inconclusive: "❔" };
@@ -23,7 +25,10 @@ export function slackMessage(notice: Notice): Message {
       .map((slo) => `${signs[slo.verdict] ?? ""} ${plain(slo.name)}: ${plain(slo.measured)}`) ?? [];
   const more = (verdict?.slos.length ?? 0) - slos.length;
   // The one link that is ours.
-  const said = verdict?.report === undefined ? plain(says) : `${plain(verdict.headline)} Report: <${verdict.report}>`;
+  const said =
+    verdict?.report === undefined
+      ? withCommands(says)
+      : `${withCommands(verdict.headline)} Report: <${verdict.report}>`;
   const blocks = [
     section(`${sign} *${plain(run.title)}*\n${said}`),
     ...(slos.length > 0 ? [section([...slos, ...(more > 0 ? [`and ${more} more`] : [])].join("\n"))] : []),
@@ -46,6 +51,23 @@ export function slackMessage(notice: Notice): Message {
   };
 }
 
+/**
+ * Puts a message's commands in code blocks, without the zero-width spaces of {@link plain}, which would change them.
+ * A command that would end its block, or be truncated with the section, is left out with all that follow it.
+ */
+function withCommands(message: string): string {
+  let text = "";
+  for (const part of messageParts(message)) {
+    text += plain(part.text);
+    for (const command of part.commands) {
+      const block = `\n\`\`\`\n${entities(command)}\n\`\`\`\n`;
+      if (command.includes("```") || text.length + block.length > mostWithCommands) return `${text} …`;
+      text += block;
+    }
+  }
+  return text;
+}
+
 function section(text: string): object {
   return { type: "section", text: { type: "mrkdwn", text: truncated(text, mostCharacters), verbatim: true } };
 }
@@ -55,9 +77,9 @@ function section(text: string): object {
  * on a bare `@channel` or address, so a zero-width space goes into those.
  */
 function plain(text: string): string {
-  return text
-    .replaceAll("&", "&amp;")
-    .replaceAll("<", "&lt;")
-    .replaceAll(">", "&gt;")
-    .replaceAll(/[*_~`@]|:(?=\/\/)|www(?=\.)|\](?=\()/gi, "$&\u200b");
+  return entities(text).replaceAll(/[*_~`@]|:(?=\/\/)|www(?=\.)|\](?=\()/gi, "$&\u200b");
+}
+
+function entities(text: string): string {
+  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
 }

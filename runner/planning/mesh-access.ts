@@ -31,7 +31,7 @@ export async function requireMeshAccess(
   const account = mesh && (await podAccountIn(namespace, world.environment.observers ?? {}, client));
   const denial = linkerdDenial({ ...service, pod: service.pod! }, objects, account, requestOf(spec));
   // Why an optional probe is left out becomes a part of the verdict.
-  if (denial) throw new Refused([spec.optional ? denial.reason : await withManifest(denial)]);
+  if (denial) throw new Refused([spec.optional ? denial.reason : withManifest(denial, world.environment)]);
 }
 
 /** Undefined if the proxy sees only a connection. */

@@ -1,8 +1,8 @@
 import { observersNeed } from "../../scenarios/observers.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import {
   advice,
+  commandLines,
   isManaged,
   listed,
   matchesPattern,
@@ -27,8 +27,8 @@ import {
   type Kinds,
   type Permissions,
 } from "../kinds/index.ts";
-import type { Needs } from "../platform/index.ts";
-import { denial, kubectl } from "../undoing/index.ts";
+import { awsCommand, kubectl, type Needs } from "../platform/index.ts";
+import { denial } from "../undoing/index.ts";
 import { indexPods, isReady, ownerKeyOf } from "../targets/index.ts";
 import { affectedBy, podThing, type AffectedResource } from "./affected-resources.ts";
 import { cutOffPods, mostDown, workloadSums } from "./blast-radius.ts";
@@ -84,7 +84,7 @@ export function targetPolicyRefusals(
       .map(([key, value]) => `${key}: ${value}`)
       .join(", ");
     const commands = withCommands ? optInCommands(those, environment, inventory) : [];
-    const reason = `without the opt-in that environment ${environment.name} asks for (optIn.${what} ${asked}); select those that have it, or opt these in${commands.length === 0 ? "" : `: ${commands.join(" && ")}`}`;
+    const reason = `without the opt-in that environment ${environment.name} asks for (optIn.${what} ${asked}); select those that have it, or opt these in${commands.length === 0 ? "" : `:${commandLines(...commands)}`}`;
     for (const thing of those) add(reason, thing);
   }
   return [...bad].map(([reason, what]) => `${who} ${listed(what, 3)}, ${reason}`).concat(ofManaged);
@@ -402,18 +402,11 @@ function objectsToLabel(
 function awsCommands(
   things: readonly AffectedResource[],
   tags: Readonly<Record<string, string>>,
-  { aws }: Environment,
+  environment: Environment,
   inventory: Inventory,
 ): string[] {
-  if (!aws) return [];
-  const { region, profile, endpoint } = aws;
-  const to = [
-    "--region",
-    region,
-    ...(profile === undefined ? [] : ["--profile", profile]),
-    ...(endpoint === undefined ? [] : ["--endpoint-url", endpoint]),
-  ];
-  const command = (...words: readonly string[]): string => ["aws", ...words, ...to].map(quoted).join(" ");
+  if (!environment.aws) return [];
+  const command = (...words: readonly string[]): string => awsCommand(environment, ...words);
   // In this syntax, a comma ends an unquoted string.
   const part = (text: string): string => (/[,"'[\]{}]/.test(text) ? JSON.stringify(text) : text);
   const pairs = Object.entries(tags).map(([key, value]) => `Key=${part(key)},Value=${part(value)}`);

@@ -77,3 +77,4 @@ export const connectDescribed: typeof described.connectDescribed = async (...arg
 export const agentFor = async (...args: Parameters<typeof proxy.agentFor>) =>
   (await import("./proxy.ts")).agentFor(...args);
 export type { AskCandidate, Candidate, RoleAnswer } from "./roles.ts";
+export { awsCommand, byHandText, deletePodsByHand, etcdctl, kubectl, kubectlAsAdministrator } from "./commands.ts";

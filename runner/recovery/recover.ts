@@ -237,7 +237,7 @@ export type Remark =
   | RunNote
   | { readonly code: "undo-delayed"; readonly faults: readonly string[]; readonly byMs: number }
   | { readonly code: "watchdog-silent"; readonly forMs: number }
-  | { readonly code: "watchdog-stays"; readonly why: string; readonly namespace: string; readonly objects: string[] }
+  | { readonly code: "watchdog-stays"; readonly why: string; readonly command: string }
   | { readonly code: "watchdog-anywhere"; readonly why: string }
   | { readonly code: "watchdog-takes-over" | "no-marks" }
   | { readonly code: "no-copy"; readonly why: string }

@@ -5,6 +5,7 @@ import type { Environment } from "../environment/index.ts";
 import {
   anyMember,
   deleteJob,
+  etcdctl,
   isForbidden,
   resources,
   unlessGone,
@@ -13,7 +14,7 @@ import {
   type KubernetesObject,
   type World,
 } from "../platform/index.ts";
-import { annotationOf, environmentKey, etcdctl, listReadable, ownershipTagKeys, type Found } from "../undoing/index.ts";
+import { annotationOf, environmentKey, listReadable, ownershipTagKeys, type Found } from "../undoing/index.ts";
 import { environmentIn, secretPrefix, type SecretName } from "./watchdog/secret.ts";
 
 interface LeftLease {

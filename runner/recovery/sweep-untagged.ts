@@ -1,4 +1,4 @@
-import { messageOf, type UndoRecord } from "../core/index.ts";
+import { messageOf, singleLine, type UndoRecord } from "../core/index.ts";
 import type { Fault } from "../kinds/index.ts";
 import { expiryGraceMs, undoFault, whyNotToReach } from "../undoing/index.ts";
 import type { untaggedBy } from "./lock/record.ts";
@@ -30,7 +30,12 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
     const { marks: _marks, ...record } = planned?.undo ?? {};
     if (!planned || !fault || !(await isSeenInForce(fault, record, { id: run, drill: planned.drill }, input))) {
       // The lock's own text has the lost machine's paths.
-      const here = planned && fault?.byHand?.(record, world.environment, { id: run, drill: planned.drill }).join("; ");
+      const here =
+        planned &&
+        fault
+          ?.byHand?.(record, world.environment, { id: run, drill: planned.drill }, () => true)
+          .map(singleLine)
+          .join("\n");
       forHuman.push({ code: "untagged", untagged: { ...one, byHand: here || one.byHand } });
       continue;
     }

@@ -1,6 +1,5 @@
 /** What a fault needs to be undone, even without a journal: ownership tags, finding them again, and the undo itself. */
 export { denial, denialOfManaged, denialOfMachine, deniedOnAws, whyNotToReach } from "./denied.ts";
-export { deletePodsByHand, awsCommand, etcdctl, kubectl, outputOf } from "./by-hand.ts";
 export { experimentType, isExperimentOver, isOfExperiment } from "./experiments.ts";
 export { leftObservers, observersLeftover } from "./observers.ts";
 export {

@@ -108,7 +108,7 @@ interface OwnObject<T> {
 /**
  * The objects that carry the annotations of this run's fault. Excludes any that is gone, was replaced by one of the
  * same name, or was never changed. If there are none it keeps looking for a while, since an abandoned request may still
- * take effect. Objects that are gone, or that others restored, are reported.
+ * take effect. Objects that are gone, or that others restored, are reported, and the steps named by their uids are done.
  *
  * @param isHit whether an object is as the fault left it
  * @throws Error if one is, but somebody has removed its ownership tags
@@ -117,8 +117,8 @@ export async function ownAmong<T extends KubernetesObject>(
   client: KubernetesClient,
   refs: readonly (ObjectRef & { readonly uid: string })[],
   fault: string,
-  context: Pick<FaultContext, "run" | "clock" | "signal" | "notAsBefore" | "hadEnded">,
-  isHit: (object: T, uid: string) => boolean = () => false,
+  context: Pick<FaultContext, "run" | "clock" | "signal" | "notAsBefore" | "hadEnded" | "progress">,
+  isHit?: (object: T, uid: string) => boolean,
 ): Promise<OwnObject<T>[]> {
   const { value } = hitLabelOf(fault, context);
   const isOurs = ({ metadata }: T): boolean =>
@@ -136,8 +136,9 @@ export async function ownAmong<T extends KubernetesObject>(
     const found = there.find((one) => one.ref === ref);
     if (!found) context.notAsBefore?.(`${what} no longer exists`);
     else if (own.includes(found)) continue;
-    else if (isHit(found.object, ref.uid)) throw new Error(withoutMarks(what));
+    else if (isHit?.(found.object, ref.uid)) throw new Error(withoutMarks(what));
     else context.hadEnded?.(`${what} was already restored`);
+    if (!found || isHit) context.progress?.done(ref.uid);
   }
   return own;
 }

@@ -12,24 +12,26 @@ import {
 import type { Environment } from "../environment/index.ts";
 import { openMarkers, type TaggedResource, type Permissions } from "../kinds/index.ts";
 import {
+  awsCommand,
   chaosKinds,
   chaosResource,
+  etcdctl,
   groupOf,
   isDenied,
   isNotServed,
   isPassing,
+  kubectl,
   KubernetesFailure,
   onMachineByHand,
   reachedMachines,
   resources,
   restoringCommand,
-  writtenRouteTypes,
   seesCluster,
+  writtenRouteTypes,
   type Ec2Client,
   type Resource,
   type World,
 } from "../platform/index.ts";
-import { awsCommand, etcdctl, kubectl } from "./by-hand.ts";
 import { activeExperiments, experimentType } from "./experiments.ts";
 import { listReadable, type Search } from "./list-readable.ts";
 import { lookThroughAddOn, lookThroughRoutes } from "./optional-kinds.ts";
@@ -359,7 +361,7 @@ export function nameOf({ type, name, namespace }: Pick<SeenThing, "type" | "name
 /** The command to remove the ownership tags by hand, once everything is fixed. */
 export function untagByHand({ type, id, name, namespace, keys }: SeenThing, environment: Environment): string {
   if (type === machine)
-    return keys.map((key) => onMachineByHand(environment, { id, name }, restoringCommand(key))).join("; ");
+    return keys.map((key) => onMachineByHand(environment, { id, name }, restoringCommand(key))).join("\n");
   if (type === command || type === "plugin") return `rm ${quoted(id)}`;
   if (type === etcdAlarm)
     return etcdctl(environment, ...(keys.length > 0 ? ["del", alarmKey(environment, id)] : ["alarm", "disarm"]));

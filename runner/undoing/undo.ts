@@ -14,10 +14,12 @@ import {
   type Fault,
   type FaultContext,
   type HitMachine,
+  type IsPending,
   type MeshContext,
   type SurgeControl,
 } from "../kinds/index.ts";
-import { actFor, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
+import { actFor, byHandText, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
+import { trackProgress } from "./progress.ts";
 import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, waitUntil } from "./ownership-tags.ts";
 
 const retryAfterMs = 500;
@@ -142,6 +144,7 @@ export async function undoFault({
       ended.add(what);
   };
   const awaits = (what: string | undefined): void => void (awaited = what);
+  const progress = trackProgress(clock, lateMs);
   const unproxied = new Map<string, UnproxiedPod>();
   const uses = new Map<string, DependencyUse>();
   const found = () => ({
@@ -166,6 +169,7 @@ export async function undoFault({
             awaits,
             notAsBefore,
             hadEnded,
+            progress,
             aws: { hitMachines, markRestarted },
             mesh: { lostProxy: (pod) => void unproxied.set(`${pod.namespace}/${pod.name}`, pod) },
             services: { surges, recordUse: (use) => void uses.set(use.id, use) },
@@ -194,12 +198,10 @@ export async function undoFault({
     }
     await clock.sleep(retryAfterMs);
   }
-  const commands = fault.byHand?.(record, world.environment, run) ?? [];
-  return {
-    verified: false,
-    said: commands.length === 0 ? failure : `${failure}; by hand: ${commands.join("; ")}`,
-    ...found(),
-  };
+  const commandsFor = (isPending: IsPending) => fault.byHand?.(record, world.environment, run, isPending) ?? [];
+  const byHand = byHandText(world.environment, commandsFor(progress.isPending));
+  const isNoneLeft = byHand === "" && commandsFor(() => true).length > 0;
+  return { verified: false, said: failure + (isNoneLeft ? "; no command is left to run by hand" : byHand), ...found() };
 }
 
 /**
@@ -220,10 +222,14 @@ export type Standing =
   /** In transition, or not reported: the next poll will tell. */
   | "between"
   /** Changed by somebody else, or gone: it is left alone, with this message. `expected`: the plan predicted it. */
-  | { readonly left: string; readonly expected?: boolean };
+  | { readonly left: string; readonly expected?: boolean }
+  /** Its call has failed, which the caller reports; the others are restored without it. */
+  | "failed";
 
 export interface Restoring<T> {
   readonly things: readonly T[];
+  /** The names by which `byHand` asks whether it is still to be restored. */
+  stepsOf(thing: T): readonly string[];
   /** The current state of each, in the order of `things`. */
   look(): Promise<readonly Standing[]>;
   /**
@@ -251,9 +257,9 @@ const showsWithinMs = 5_000;
  */
 export async function restoreAll<T>(
   context: FaultContext,
-  { things, look, restore, otherwise, steadyMs = 0 }: Restoring<T>,
+  { things, stepsOf, look, restore, otherwise, steadyMs = 0 }: Restoring<T>,
 ): Promise<string[]> {
-  const { clock } = context;
+  const { clock, progress } = context;
   const said = new Map<T, string>();
   const changed = new Map<T, string>();
   /** When the call that restored it returned. */
@@ -262,6 +268,10 @@ export async function restoreAll<T>(
   let settledMs: number | undefined;
   await waitUntil(context, lateMs, otherwise, async () => {
     const standings = await look();
+    for (const [index, thing] of things.entries())
+      for (const step of stepsOf(thing))
+        if (typeof standings[index] === "object") progress?.done(step);
+        else progress?.seen(step, standings[index] === "as before");
     let settled = true;
     for (const [index, thing] of things.entries()) {
       const standing = standings[index] ?? "between";
@@ -271,6 +281,7 @@ export async function restoreAll<T>(
         if (!standing.expected) changed.set(thing, standing.left);
         continue;
       }
+      if (standing === "failed") continue;
       if (standing === "as before" && restored.has(thing)) continue;
       settled = false;
       // The response may predate the change, or the restoration.
@@ -279,6 +290,7 @@ export async function restoreAll<T>(
       const done = await restore(thing, standing);
       if (done === undefined) continue;
       restored.set(thing, clock.now());
+      for (const step of stepsOf(thing)) progress?.requested(step);
       said.set(thing, done);
     }
     settledMs = settled ? (settledMs ?? clock.now()) : undefined;

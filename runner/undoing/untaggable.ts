@@ -1,10 +1,11 @@
-import { jsonOf } from "../core/index.ts";
+import { jsonOf, outputOf, type Word } from "../core/index.ts";
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import type { Environment } from "../environment/index.ts";
 import type { FaultContext, InjectContext } from "../kinds/index.ts";
 import {
   anyMember,
+  awsCommand,
   codeOf,
   isDenied,
   isNotServed,
@@ -14,7 +15,6 @@ import {
   type World,
   type ZonalShift,
 } from "../platform/index.ts";
-import { awsCommand, outputOf, type Word } from "./by-hand.ts";
 import { ownershipTagKeys } from "./ownership-tags.ts";
 
 export const etcdAlarm = "etcd-alarm";

@@ -94,7 +94,7 @@ const workflows = inFolder(
 );
 const servers = inFolder(
   "e2e",
-  `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd specimen-mesh
+  `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd pasted-commands specimen-mesh
   specimen-programs kubernetes-model change-rules large-account teardown alerts plan-lists`,
 );
 const commands = inFolder(

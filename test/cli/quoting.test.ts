@@ -6,7 +6,6 @@ import { optionIn, shellWords } from "../../cli/terminal/arguments.ts";
 import { drillCommand } from "../../reports/forecast/words.ts";
 import { escaped } from "../../reports/words/untrusted.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
-import { groupsThatCannotReplace } from "../../runner/forecast/risks/machines.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
 import { slackMessage } from "../../runner/notifying/slack.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -32,11 +31,6 @@ describe("text from the platform", () => {
       drillCommand({ proof: { drill: "pod-kill-zone", set: { service: "web$(echo x)" } } } as unknown as Risk)!,
       /^# pod-kill-zone: no command is given[^$]*$/,
     );
-    const fixOf = (name: string): string =>
-      groupsThatCannotReplace({ snapshot: { groups: [{ name, suspended: ["Launch"], machines: [] }] } } as never)[0]!
-        .fix;
-    assert.match(fixOf("etcd; echo x"), /^Resume the group's processes \(no command is given/);
-    assert.match(fixOf("old (blue)"), /^aws autoscaling resume-processes --auto-scaling-group-name 'old \(blue\)';/);
   });
 
   it("is never taken for an option of a recorded command", () => {

@@ -76,7 +76,7 @@ export function expectReasons(
         named.length > 0,
         [verdict.headline, ...slos.map((one) => `${one.verdict}: ${one.name}: ${one.reason}`)].join("\n"),
       );
-    else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand: `), "what a human must do is told");
+    else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand:`), "what a human must do is told");
     // The headline also mentions responses that had no effect.
     const told = [
       ...named.flatMap(({ reason, cause = "" }) => [reason, cause]),

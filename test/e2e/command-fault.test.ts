@@ -180,7 +180,7 @@ recovery: { timeout: 1m, stableFor: 1s }
     const { stdout } = expectEnded(exitCodes.notUndone, sweep, await elsewhere.ended);
     assert.match(
       stdout,
-      /^A HUMAN IS NEEDED: fault away of run \S+-down-\w+: .* carries no tags, .*; undo it on \S+: firedrill recover \S+, or by hand: cd \S+ && rm -f down; once it is undone: firedrill status --break-lock \S+ --env \S+$/m,
+      /^A HUMAN IS NEEDED: fault away of run \S+-down-\w+: .* carries no tags, .*; undo it on \S+:\n +firedrill recover \S+\nor by hand:\n +cd \S+ && rm -f down\nonce it is undone:\n +firedrill status --break-lock \S+ --env \S+$/m,
     );
     assert.equal(isDown(), true);
     expectEnded(

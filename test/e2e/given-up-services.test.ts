@@ -158,7 +158,7 @@ if (ownKernelFor("services that systemd gives up on")) {
       const plan = await fault.plan({ process: { unit: "mail" } });
       await fault.inject(plan);
       await untilFailed("mail");
-      const [, command] = /^systemd has given up on mail\.service on peer-1 \(start it with: (.*)\)$/.exec(
+      const [, command] = /^systemd has given up on mail\.service on peer-1; start it with:\n\t(.*)\n$/.exec(
         (await fault.missing(plan)).join(),
       )!;
       await machine.sh(command!);

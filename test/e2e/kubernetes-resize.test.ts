@@ -143,10 +143,15 @@ describe("the resize of running pods on a real API server", () => {
       name: "here",
       kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
     } as unknown as Environment;
-    const [command] = cpuThrottle.byHand!({ fault: "slow", lastsMs: 0, pods: [one] }, environment, {
-      id: "run-1",
-      drill: "d",
-    });
+    const [command] = cpuThrottle.byHand!(
+      { fault: "slow", lastsMs: 0, pods: [one] },
+      environment,
+      {
+        id: "run-1",
+        drill: "d",
+      },
+      () => true,
+    );
     await promisify(execFile)("sh", ["-c", command!]);
     assert.deepEqual((await ask("GET", `${pods}/typed`)).body.spec.containers[0].resources, {
       limits: { cpu: "250m", memory: "64Mi" },

@@ -168,6 +168,7 @@ describe("lab AWS: the aws command line", () => {
       { fault: "shift", balancers: [balancer], zone: "eu-west-1a", zoneId: "euw1-az1", minutes: 5, own: [] },
       sampleEnvironment(),
       { id: "run-1", drill: "d" },
+      () => true,
     );
 
     await promisify(execFile)("sh", ["-c", `aws() { command aws --endpoint-url ${lab.endpoint} "$@"; }; ${command}`], {

@@ -265,8 +265,8 @@ describe("a harness with only the printed roles", function () {
   it("gets them when an administrator runs the command that plan shows", async () => {
     const env = join(folder, "staging.yaml");
     const { stderr } = await expectExit(2, "plan", "pod-kill", "--env", env);
-    const [, command] = /^to grant everything it needs: (.+)$/m.exec(stderr) ?? [];
-    assert.equal(command, `firedrill permissions pod-kill --env ${env} | kubectl auth reconcile -f -`);
+    const [, command = ""] = /^to grant everything it needs:\n +(.+)$/m.exec(stderr) ?? [];
+    assert.match(command, /^firedrill permissions pod-kill --env \S+ \| kubectl --context \S+ auth reconcile -f -$/);
     const shell = spawn(
       "bash",
       ["-c", `set -o pipefail; firedrill() { "${process.execPath}" "${main}" "$@"; }; ${command}`],

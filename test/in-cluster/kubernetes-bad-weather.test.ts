@@ -42,7 +42,10 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     await quorum.take();
     const { code, stdout } = await running.ended;
     assert.equal(code, 6, stdout);
-    assert.match(stdout, /by hand: kubectl --kubeconfig \S+ --context \S+ -n shop scale deployment\/web --replicas=6/);
+    assert.match(
+      stdout,
+      /by hand:\s+kubectl --kubeconfig \S+ --context \S+ -n shop scale deployment\/web --replicas=6/,
+    );
     await quorum.giveBack();
     const recovered = await expectExit(0, "recover", "--out", cluster.runs.path);
     assert.match(recovered.stdout, /undone: fault fewer: deployment\/web has 6 replicas again/);
@@ -65,7 +68,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     await quorum.take();
     const { code, stdout } = await running.ended;
     assert.equal(code, 6, stdout);
-    assert.match(stdout, /by hand: kubectl --kubeconfig \S+ --context \S+ uncordon ip-\S+/);
+    assert.match(stdout, /by hand:\s+kubectl --kubeconfig \S+ --context \S+ uncordon ip-\S+/);
     await quorum.giveBack();
     assert.match(
       (await expectExit(0, "recover", "--out", cluster.runs.path)).stdout,

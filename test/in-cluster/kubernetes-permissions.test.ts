@@ -104,7 +104,7 @@ describe("a harness's permissions in a cluster, in the lab", () => {
     assert.equal(await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name"), before);
     const plan = await expectExit(3, "plan", "pod-kill", "--env", env);
     assert.ok(
-      plan.stderr.includes(`to grant everything it needs: firedrill permissions pod-kill --env ${env}`),
+      plan.stderr.includes(`to grant everything it needs:\n  firedrill permissions pod-kill --env ${env}`),
       plan.stderr,
     );
   });

@@ -194,7 +194,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
     const kill = writeSmallDrill(runs, { faults: ["id: kill, kind: instance-terminate, select: { names: [peer-8] }"] });
     const { stderr } = await expectExit(3, "run", kill, "--lab", lab, "--out", runs.path);
     const [, command] =
-      /DeleteOnTermination: true and would be deleted with i-\w+; set it to false with: aws (.*)/.exec(stderr) ?? [];
+      /DeleteOnTermination: true and would be deleted with i-\w+; set it to false with:\s+aws (.*)/.exec(stderr) ?? [];
     assert.ok(command, stderr);
     await aws(...command.split(" ").map((word) => word.replaceAll("'", "")));
     await expectExit(0, "plan", kill, "--lab", lab);

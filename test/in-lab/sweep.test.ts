@@ -157,7 +157,7 @@ describe("recover --sweep, in the lab", () => {
     );
     const { stdout } = await sweep(6);
     const command =
-      /^A HUMAN IS NEEDED: volume (\S+) \(run of-the-future, fault f\): .*remove the ownership tags: (aws ec2 delete-tags .*)$/m.exec(
+      /^A HUMAN IS NEEDED: volume (\S+) \(run of-the-future, fault f\): .*remove the ownership tags:\n +(aws ec2 delete-tags .*)$/m.exec(
         stdout,
       );
     assert.equal(command?.[1], volume);

@@ -3,6 +3,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { V1Pod } from "@kubernetes/client-node";
 import { knockedIn, knockingScript } from "../../runner/platform/machines/knocking.ts";
+import { commandsIn } from "../printed-commands.ts";
 import { clusterAdmin } from "./cluster/layout.ts";
 import {
   createNamespace,
@@ -85,8 +86,9 @@ async function setUp(options: Options, { isTeam = false, reach = false, level = 
   async function grantAsPrinted(): Promise<void> {
     const { stdout, stderr } = await user.expectExit(3, "plan", ...drill({ for: "5s" }));
     assert.match(stdout + stderr, /Via node: add reach: \{ kubernetes: \{\} \}/);
-    const grants = /grants it with: (.*)/.exec(stdout + stderr)![1]!;
-    for (const command of grants.split(" && ")) await kubectl(...command.split(" ").slice(1));
+    const grants = [...new Set(commandsIn(stdout + stderr))].filter((line) => line.includes("firedrill-ephemeral"));
+    // The administrator's context has another name.
+    for (const command of grants) await kubectl(...command.split(" ").slice(3));
   }
   return { grantAsPrinted, user, env, drill, pod, expectNothingLeft };
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { RunsFolder } from "../e2e/firedrill.ts";
+import { commandsIn } from "../printed-commands.ts";
 import {
   createNamespace,
   from,
@@ -62,8 +63,9 @@ async function setUp(web: Parameters<typeof workload>[1] = {}, mesh?: "linkerd" 
     env,
   ];
   const { stderr } = await user.expectExit(3, "plan", ...drill());
-  for (const command of /grants it with: (.*)/.exec(stderr)![1]!.split(" && "))
-    await kubectl(...command.split(" ").slice(1));
+  // The administrator's context has another name.
+  for (const command of commandsIn(stderr).filter((line) => line.includes("firedrill-ephemeral")))
+    await kubectl(...command.split(" ").slice(3));
 
   const pod = async (app = "web") => (await shop.pods(`app=${app}`))[0]!;
   const ask = async (app: string, path: string) =>
@@ -215,7 +217,10 @@ describe("a pod's dependency", function () {
     assert.match(user.report().faults[0]!.error!, /the image has no bash.*observers.networkImage/s);
     await expectNothingLeft();
     await kubectl("label", "namespace", shop.name, "pod-security.kubernetes.io/enforce=baseline");
-    assert.match((await user.expectExit(3, "plan", ...drill())).stderr, /Pod Security forbids that.*kubectl label/);
+    assert.match(
+      (await user.expectExit(3, "plan", ...drill())).stderr,
+      /Pod Security forbids that.*\n +kubectl .* label/,
+    );
   });
 
   it("is cut off before a mesh's proxy gets the connection", async () => {

@@ -45,7 +45,10 @@ describe("a pod without its proxy", function () {
     await ended;
 
     const { stdout, stderr } = await user.expectExit(6, "recover");
-    assert.match(stdout + stderr, /pod bare in .* without its proxy \(nothing would replace it\).* delete pod bare/);
+    assert.match(
+      stdout + stderr,
+      /pod bare in .* without its proxy \(nothing would replace it\).*\s+kubectl .* delete pod bare/,
+    );
     assert.deepEqual(await unproxied(), ["bare"]);
     await shop.kubectl("delete", "pod", "bare", "--wait=false");
     await user.expectExit(0, "recover");
@@ -62,7 +65,7 @@ describe("a pod without its proxy", function () {
     const { headline } = user.report().verdict;
     assert.match(
       headline,
-      new RegExp(`^Broken: Pod ${(await unproxied()).join()} .* without its proxy.* delete pod web-`),
+      new RegExp(`^Broken: Pod ${(await unproxied()).join()} .* without its proxy.*\\s+kubectl .* delete pod web-`),
     );
   });
 });

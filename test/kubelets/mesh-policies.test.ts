@@ -11,6 +11,7 @@ import {
   policyCases,
   server,
 } from "../runner/platform/linkerd-policies.ts";
+import { commandsIn } from "../printed-commands.ts";
 import {
   addImages,
   createNamespace,
@@ -53,12 +54,12 @@ const drill = (name: string, ...settings: string[]) => [
 ];
 const slow = drill("mesh-slow-requests", "for=15s", "rate=10/s");
 
-/** Pastes the one command with which a plan is refused. @returns the refusal */
+/** Pastes the commands with which a plan is refused. @returns the refusal */
 async function allow(user: User, args: string[]): Promise<string> {
   const { stderr } = await user.expectExit(3, "plan", ...args);
-  const commands = stderr.match(/^kubectl apply.*?^EOF$/gms) ?? [];
-  assert.equal(commands.length, 1, stderr);
-  await user.shell(commands.join());
+  const commands = commandsIn(stderr);
+  assert.ok(commands.length > 0, stderr);
+  await user.shell(commands.join(" && "));
   return stderr;
 }
 
@@ -195,7 +196,7 @@ describe("drills under Linkerd's policies", function () {
     const [, log] = /doesn't allow GET \/cart.*in full in ([^\s)]+)/.exec(
       (await user.expectExit(3, ...survey)).stdout,
     )!;
-    await user.shell(`sed -n '/^kubectl/,/^EOF/p' ${log} | sh`);
+    await user.shell(`grep '| kubectl ' ${log} | sh -e`);
     const { cells } = JSON.parse((await user.expectExit(0, ...survey)).stdout) as SurveyResult;
     assert.ok(cells[0]!.requests!.sent > 0);
   });

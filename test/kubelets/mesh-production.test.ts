@@ -4,6 +4,7 @@ import { findProgram } from "../../lab/programs.ts";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { afterTest, textAt } from "../scratch.ts";
+import { commandsIn } from "../printed-commands.ts";
 import { addImages, kubectl, useCluster } from "./cluster/index.ts";
 import { nodes } from "./cluster/layout.ts";
 import { isRealLinkerd } from "./mesh/index.ts";
@@ -80,7 +81,7 @@ const routeDrills = ["mesh-request-errors", "mesh-slow-requests"].map((drill) =>
 async function authorize({ user }: Platform, drill: Drill): Promise<void> {
   const { code, stdout, stderr } = await user.firedrill("plan", ...argsOf(drill));
   if (code === 0) return;
-  const [command] = /^kubectl [^]*?^EOF$/m.exec(stderr) ?? [];
+  const command = commandsIn(stderr).join(" && ");
   assert.ok(code === 3 && command, stdout + stderr);
   await user.shell(command);
 }

@@ -32,7 +32,7 @@ describe("a pod that comes back without its proxy", () => {
       assert.deepEqual([value, exitCode], ["broken", 6], headline);
       assert.match(
         headline,
-        /^Broken: Pods? orders-.* came back without (its|their) proxy.*-n shop delete pod orders-/,
+        /^Broken: Pods? orders-.* came back without (its|their) proxy.*\n\tkubectl .*-n shop delete pod orders-/,
       );
     });
 });

@@ -105,7 +105,7 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
       "etcd has raised an alarm",
       alarmed.map(({ name, alarms }) => ({ object: `etcd member ${name}`, field: "alarms", value: alarms.join(", ") })),
       "It refuses writes, or has members whose data differs.",
-      "See etcdctl alarm list; compact and defragment, or replace the member, then disarm it.",
+      "Compact and defragment, or replace the member, then disarm the alarm.",
     );
   }
   if (full.length > 0) {

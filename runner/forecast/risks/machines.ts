@@ -1,5 +1,4 @@
 import { advice } from "../../core/index.ts";
-import { hasShellCode, quoted } from "../../../scenarios/shell.ts";
 import { whyNoLaunch } from "../effect.ts";
 import type { Evidence, Finding, Seen } from "../risk.ts";
 import { unreadOf } from "../services.ts";
@@ -35,7 +34,7 @@ export function groupsThatFall({ snapshot, outlook: { places }, forecasts }: See
         ? {
             says: `${name} is down: it has no machine in service`,
             leads: "It is not serving any requests.",
-            fix: "aws autoscaling describe-scaling-activities shows why.",
+            fix: "The group's scaling activities show why.",
           }
         : {
             says: `${name} goes down if ${fall.name} is lost`,
@@ -52,9 +51,6 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
     const why = whyNoLaunch(group);
     if (why === undefined) return [];
     const { name, suspended, lostTemplate, machines } = group;
-    const resume = hasShellCode(name)
-      ? "Resume the group's processes (no command is given, as its name contains shell characters)"
-      : `aws autoscaling resume-processes --auto-scaling-group-name ${quoted(name)}`;
     const hasMember = machines.some((id) => members.has(id));
     return [
       {
@@ -75,7 +71,7 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
           : "Whatever ran on it has to fit on the other machines until someone notices.",
         // Killing a machine that nothing replaces would prove it, but leave the platform short, so the drill is for
         // after the fix.
-        fix: `${lostTemplate === undefined ? resume : "Give the group a launch template that exists"}; then check that it works: ${advice("run", hasMember ? "etcd-member-loss" : "node-loss")}`,
+        fix: `${lostTemplate === undefined ? "Resume the group's suspended processes" : "Give the group a launch template that exists"}; then check that it works: ${advice("run", hasMember ? "etcd-member-loss" : "node-loss")}`,
       },
     ];
   });
@@ -99,7 +95,7 @@ export function disksThatDie({ snapshot: { machines, etcd } }: Seen): Finding[] 
         })),
         leads:
           "Its replacement starts empty and does not rejoin by itself. If that happens to a majority, the data of the cluster is lost.",
-        fix: `aws ec2 modify-instance-attribute --instance-id ${quoted(id)} --block-device-mappings with DeleteOnTermination=false`,
+        fix: `Set DeleteOnTermination to false in the block device mappings of instance ${id}.`,
       },
     ];
   });

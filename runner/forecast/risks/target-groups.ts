@@ -19,7 +19,7 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
           says: `${name} is down: none of its ${wants} targets is healthy`,
           evidence: [healthy],
           leads: `${inFront(group, "L")} may send requests to all of them, healthy or not.`,
-          fix: "aws elbv2 describe-target-health shows why.",
+          fix: "The health status of its targets shows why.",
         };
       }
       const isMachine = fall.kind === "one-machine";

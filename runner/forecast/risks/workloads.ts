@@ -1,4 +1,3 @@
-import { quoted } from "../../../scenarios/shell.ts";
 import { inMinutes, nameInRef } from "../../core/index.ts";
 import type { Cell } from "../effect.ts";
 import type { ServiceForecast } from "../forecast.ts";
@@ -35,7 +34,7 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
           says: `${name} is down: none of its ${wants} pods is ready`,
           evidence: [{ object, field: "status.readyReplicas", value: "0" }],
           leads: "It is not serving any requests.",
-          fix: `kubectl describe ${quoted(id.slice(id.indexOf("/") + 1))} --namespace ${quoted(id.split("/")[0]!)} shows why`,
+          fix: "The status and events of its pods show why.",
         },
       ];
     }

@@ -6,7 +6,7 @@ import type { FaultContext, PlanContext } from "../fault-context.ts";
 import type { FaultPlugin, FaultTarget, StateContext } from "../plugin.ts";
 
 /** What a definition finds in its context besides the public members, if it runs in this process. */
-export interface Clients extends Pick<FaultContext, "world" | "stopping" | "awaits" | "notAsBefore"> {
+export interface Clients extends Pick<FaultContext, "world" | "stopping" | "awaits" | "notAsBefore" | "progress"> {
   readonly clock: Clock;
   /** With `lastsMs`, for ownership tags. */
   readonly kind: string;

@@ -3,6 +3,7 @@ import type { z } from "zod";
 import type { UndoRecord } from "../../core/index.ts";
 import type { Fault } from "../fault.ts";
 import type { FaultPlugin } from "../plugin.ts";
+import { type IsPending } from "../fault-context.ts";
 import type { Adapted, Binding, Clients } from "./binding.ts";
 import { check, on } from "./check.ts";
 import { inject } from "./inject.ts";
@@ -50,18 +51,21 @@ export function faultKind<Schema extends z.ZodObject, State, Together extends bo
     ...(definition.undo && {
       undo: (record, context) => undo(adapted, record, context),
       undoneBy: definition.undoneBy ?? "its plugin",
-      byHand: binding.byHand ?? ((record) => byHand(adapted, record)),
+      byHand: binding.byHand ?? ((record, _environment, _run, isPending) => byHand(adapted, record, isPending)),
       ...(!binding.fromTags && { isUntagged: true }),
     }),
   };
 }
 
-function byHand(adapted: Adapted, record: UndoRecord): string[] {
+function byHand(adapted: Adapted, record: UndoRecord, isPending: IsPending): string[] {
   const { name, undoneBy } = adapted.definition;
   // The record in a lock is from before the injection.
   const { steps } = readRecord(adapted, { begun: [{ ids: [], targets: record["targets"] }], ...record });
-  return steps.map(
-    ({ targets, state }) =>
-      `undo ${name}${on(targets)}${undoneBy === undefined ? "" : ` by ${undoneBy}`}${state === undefined ? "" : ` (recorded state: ${JSON.stringify(state)})`}`,
-  );
+  // A plugin has no commands to offer, so each step is described in words, which `stepLines` knows by "undo".
+  return steps
+    .filter((_step, index) => isPending(`step ${index}`))
+    .map(
+      ({ targets, state }) =>
+        `undo ${name}${on(targets)}${undoneBy === undefined ? "" : ` by ${undoneBy}`}${state === undefined ? "" : ` (recorded state: ${JSON.stringify(state)})`}`,
+    );
 }

@@ -112,9 +112,25 @@ export function contextFor(
   { definition }: Adapted,
   { fault, lastsMs }: Pick<Work, "fault" | "lastsMs">,
   { targets, state }: Pick<Step, "targets" | "state">,
-  { world, clock, run, signal, kind = definition.name, isResponse, stopping, awaits, notAsBefore }: EngineContext,
+  {
+    world,
+    clock,
+    run,
+    signal,
+    kind = definition.name,
+    isResponse,
+    stopping,
+    awaits,
+    notAsBefore,
+    progress,
+  }: EngineContext,
 ) {
-  const optional = { ...(stopping && { stopping }), ...(awaits && { awaits }), ...(notAsBefore && { notAsBefore }) };
+  const optional = {
+    ...(progress && { progress }),
+    ...(stopping && { stopping }),
+    ...(awaits && { awaits }),
+    ...(notAsBefore && { notAsBefore }),
+  };
   const clients = { world, clock, kind, lastsMs, isResponse, ...optional };
   return { fault, run, signal, target: targets[0]!, targets, state, ...clients };
 }

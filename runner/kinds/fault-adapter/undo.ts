@@ -35,6 +35,7 @@ export async function undo(adapted: Adapted, record: UndoRecord, context: FaultC
       };
       try {
         progress[index]!.said ??= await undoStep(adapted, work, step, progress[index]!, { ...context, awaits });
+        context.progress?.done(`step ${index}`);
         awaits(undefined);
       } catch (error) {
         failures.push(error);

@@ -1,10 +1,10 @@
 import { Agent } from "node:https";
-import { quoted } from "../../../scenarios/shell.ts";
-import { ExpectedError, whyNotMaskable, type Mask } from "../../core/index.ts";
+import { commandLines, ExpectedError, shellCommand, whyNotMaskable, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { endpointOf, profileName, readAwsFiles, sourcesOf } from "./config-files.ts";
 import { agentBehind, httpsProxy, type Variables } from "../proxy.ts";
 import { readPem } from "../tls.ts";
+import { recordAwsAccess } from "../commands.ts";
 
 type Provider = ReturnType<typeof import("@aws-sdk/credential-provider-node").defaultProvider>;
 type Credentials = Awaited<ReturnType<Provider>>;
@@ -44,10 +44,24 @@ export async function linkToAws(
     socketTimeout: requestTimeoutMs,
     ...(httpsAgent === undefined ? {} : { httpsAgent }),
   };
+  recordAwsAccess(aws, await accessInUse(aws, variables));
   return {
     requestHandler,
     credentials: aws.credentials ? given(aws.credentials) : await fromChain(aws, variables, requestHandler),
   };
+}
+
+/** What a command needs to reach the same account from a shell that has other variables. */
+async function accessInUse(aws: AwsEnvironment, variables: Variables) {
+  const endpoint = aws.endpoint ?? (await endpointOf(aws, variables, "EC2")).endpoint;
+  const name = profileName(aws, variables);
+  // The AWS CLI rejects a profile that doesn't exist, and the default one may only hold a region.
+  const isChosen = async (): Promise<boolean> => {
+    const found = (await readAwsFiles()).profile.get(name);
+    return name !== "default" || credentialKeys.some((key) => found?.[key]);
+  };
+  const isByKeys = aws.credentials !== undefined || Boolean(variables["AWS_ACCESS_KEY_ID"]);
+  return { endpoint, profile: aws.profile ?? (!isByKeys && (await isChosen()) ? name : undefined) };
 }
 
 /** Undefined if the SDK's own agent will do. */
@@ -100,7 +114,7 @@ async function fromChain(
   const found = files.profile.get(profile ?? "default");
   if (profile !== undefined && !found) {
     return refused(
-      `AWS's configuration files have no profile ${profile}; check ${aws.section ?? "aws"}.profile and AWS_PROFILE, or create it: aws configure --profile ${quoted(profile)}`,
+      `AWS's configuration files have no profile ${profile}; check ${aws.section ?? "aws"}.profile and AWS_PROFILE, or create it:${commandLines(shellCommand("aws", "configure", "--profile", profile))}`,
     );
   }
   const lost = [...sourcesOf(files, profileName(aws, variables))].find(
@@ -108,7 +122,7 @@ async function fromChain(
   );
   if (lost && !isByKeys)
     return refused(
-      `profile ${lost.name} logs in with sso-session ${lost.settings!["sso_session"]}, which AWS's configuration file doesn't have; create it: aws configure sso-session`,
+      `profile ${lost.name} logs in with sso-session ${lost.settings!["sso_session"]}, which AWS's configuration file doesn't have; create it:${commandLines("aws configure sso-session")}`,
     );
   const { getDefaultRoleAssumer, getDefaultRoleAssumerWithWebIdentity } = await import("@aws-sdk/client-sts");
   const asks = async (id: string) => ({

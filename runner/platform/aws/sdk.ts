@@ -1,7 +1,16 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { quoted } from "../../../scenarios/shell.ts";
-import { BadSetting, exitCodes, ExpectedError, jsonOf, messageOf, type Clock, type Mask } from "../../core/index.ts";
+import {
+  BadSetting,
+  commandLines,
+  exitCodes,
+  ExpectedError,
+  jsonOf,
+  messageOf,
+  type Clock,
+  type Mask,
+} from "../../core/index.ts";
 import { asChange, done, presentAct, type Change } from "../changes.ts";
 import { ProxyFailure, type Variables } from "../proxy.ts";
 import { codeOf, denied, isLook, isThrottled, NotServed, serviceIds, type AwsService } from "./api.ts";
@@ -285,10 +294,12 @@ export function explain(error: unknown, action: string, aws: AwsEnvironment): un
   if (code === "CredentialsProviderError" || /could not load credentials/i.test(message)) {
     const own = aws.profile === undefined ? "" : ` --profile ${quoted(aws.profile)}`;
     if (/sso/i.test(message) && /expired|invalid|refresh/i.test(message))
-      return expected(`AWS credentials: the SSO login has expired; log in again: aws sso login${own}`);
+      return expected(
+        `AWS credentials: the SSO login has expired; log in again:${commandLines(`aws sso login${own}`)}`,
+      );
     if (/multi-factor/i.test(message))
       return expected(
-        `AWS credentials: the profile needs an MFA code (mfa_serial), which cannot be entered here; get a session first: eval "$(aws configure export-credentials${own} --format env)", and leave ${section}.profile out`,
+        `AWS credentials: the profile needs an MFA code (mfa_serial), which cannot be entered here; leave ${section}.profile out, and get a session first:${commandLines(`eval "$(aws configure export-credentials${own} --format env)"`)}`,
       );
     const source = aws.profile === undefined ? "the default chain" : `profile ${aws.profile}`;
     return new BadSetting(

@@ -84,8 +84,8 @@ function podAt(host: string, pods: readonly Pod[]): Pod | undefined {
 }
 
 const means: Readonly<Record<string, string>> = {
-  NOSPACE: "it refuses writes because it is out of space: compact and defragment it, then run etcdctl alarm disarm",
-  CORRUPT: "its data differs from that of the other members: replace it, then run etcdctl alarm disarm",
+  NOSPACE: "it refuses writes because it is out of space: compact and defragment it, then disarm the alarm",
+  CORRUPT: "its data differs from that of the other members: replace it, then disarm the alarm",
 };
 
 /** What the id begins with, in ASCII: `fire`. */
@@ -126,7 +126,7 @@ export function alarmTexts(
   const says = (alarm: EtcdAlarm): string =>
     isOwnAlarm(alarm)
       ? `has the alarm ${alarm.name} from a drill (etcd-space), and refuses writes: if that drill is no longer running, undo it with ${advice("recover --sweep")}`
-      : `has raised the alarm ${alarm.name} at member ${names.get(alarm.memberId) || alarm.memberId}: ${means[alarm.name] ?? "see etcdctl alarm list"}`;
+      : `has raised the alarm ${alarm.name} at member ${names.get(alarm.memberId) || alarm.memberId}: ${means[alarm.name] ?? "see the documentation of etcd"}`;
   return [...new Set(alarms.map(says))];
 }
 

@@ -202,7 +202,7 @@ function idTokenOf(provider: Entry, nowMs: number): string {
   if (token !== undefined && endOfToken(token) > nowMs) return token;
   throw provider.wrong(
     "config",
-    `${token === undefined ? "has no id-token" : "has an id-token that has expired"}; kubectl renews it: kubectl get --raw /version`,
+    `${token === undefined ? "has no id-token" : "has an id-token that has expired"}; any kubectl command with this context renews it`,
   );
 }
 

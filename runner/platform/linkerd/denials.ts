@@ -1,7 +1,9 @@
 /** Why Linkerd would deny a request of firedrill's, and the objects that would allow it. */
-import type { Labels } from "../../core/index.ts";
+import { commandLines, messageParts, shellCommand, type Labels } from "../../core/index.ts";
 import type { V1Pod } from "../kubernetes/index.ts";
 import { ownServiceAccount, type PodAccount } from "../observers/index.ts";
+import { kubectl } from "../commands.ts";
+import { type Environment } from "../../environment/index.ts";
 import { authorize, identityOf, inboundOf, type Inbound, type InboundRequest } from "./authorization.ts";
 import { policyGroup, referenceTo, titleOf, type PolicyObject } from "./policies.ts";
 
@@ -92,27 +94,19 @@ export function newServer(metadata: PolicyObject["metadata"], matchLabels: Label
   };
 }
 
-const [opening, separator, closing] = ["; to allow it, run:\nkubectl apply -f - <<'EOF'\n", "---\n", "EOF"];
+const opening = "; to allow it, run:";
 
-/** The reason, and a command that can be pasted as it stands. */
-export async function withManifest({ reason, objects }: Denial): Promise<string> {
-  if (objects.length === 0) return reason;
-  const { Document, visit } = await import("yaml");
-  const documents = objects.map((object) => {
-    // In kubectl's version of YAML, a name such as `no` needs quotes.
-    const document = new Document(object, { aliasDuplicateObjects: false, version: "1.1" });
-    visit(document, {
-      Collection: (_key, node, path) => void (node.flow = path.length > 1 && node !== document.get("spec")),
-    });
-    return document.toString({ lineWidth: 0, directives: false });
-  });
-  return reason + opening + [...new Set(documents)].join(separator) + closing;
+/** The reason, and a command for each object that is missing. */
+export function withManifest({ reason, objects }: Denial, environment: Pick<Environment, "kubernetes">): string {
+  const applying = (object: object): string =>
+    `${shellCommand("printf", "%s", JSON.stringify(object))} | ${kubectl(environment, "apply", "-f", "-")}`;
+  return objects.length === 0 ? reason : reason + opening + commandLines(...new Set(objects.map(applying)));
 }
 
-/** Joins the commands of several refusals into one, at the end. */
+/** Gathers the commands of several refusals at the end, each once. */
 export function withOneManifest(refusals: readonly string[]): string[] {
   const parts = refusals.map((one) => one.split(opening)).sort((a, b) => a.length - b.length);
-  const documents = new Set(parts.flatMap(([, text]) => text?.slice(0, -closing.length).split(/^---\n/m) ?? []));
-  const command = documents.size > 0 ? opening + [...documents].join(separator) + closing : "";
-  return parts.map(([reason], index) => reason! + (index === parts.length - 1 ? command : ""));
+  const commands = new Set(parts.flatMap(([, lines = ""]) => messageParts(lines)[0]!.commands));
+  const ending = commands.size > 0 ? opening + commandLines(...commands) : "";
+  return parts.map(([reason], index) => reason! + (index === parts.length - 1 ? ending : ""));
 }

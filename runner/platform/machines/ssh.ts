@@ -2,7 +2,7 @@ import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { quoted } from "../../../scenarios/shell.ts";
-import { messageOf, ownFolder, temporaryFolder, time, type Clock } from "../../core/index.ts";
+import { commandLines, messageOf, ownFolder, temporaryFolder, time, type Clock } from "../../core/index.ts";
 import { lastLines, readsScript, runIn, runThrough } from "./shell.ts";
 import {
   hostOf,
@@ -76,7 +76,7 @@ export function reachBySsh(
     const takeBack = clock.schedule(clock.now() + patienceMs, () => {
       reject(
         new MachineUnreachable(
-          `${hostOf(settings, machine)} did not start a command over ssh within ${time(patienceMs)}${said && `, and said: ${lastLines(said)}`}; this command must finish by itself: ${sshByHand(settings, machine, "true")}`,
+          `${hostOf(settings, machine)} did not start a command over ssh within ${time(patienceMs)}${said && `, and said: ${lastLines(said)}`}; this command must finish by itself:${commandLines(sshByHand(settings, machine, "true"))}`,
         ),
       );
       process.kill();
@@ -170,7 +170,8 @@ export function reachBySsh(
 }
 
 function remedyFor(said: string, command: string): string {
-  if (/Host key verification failed/i.test(said)) return `; connect once by hand, and compare the host key: ${command}`;
-  if (/Permission denied/i.test(said)) return `; this must work without a prompt: ${command}`;
+  if (/Host key verification failed/i.test(said))
+    return `; connect once by hand, and compare the host key:${commandLines(command)}`;
+  if (/Permission denied/i.test(said)) return `; this must work without a prompt:${commandLines(command)}`;
   return "";
 }

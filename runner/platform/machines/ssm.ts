@@ -8,7 +8,7 @@ export function reachBySsm(connect: () => Promise<SsmClient>): MachineWay {
       const ran = await (await connect()).run(id, `(\n${script}\n) 2>&1 < /dev/null`, signal);
       if (ran.why !== undefined)
         throw new MachineUnreachable(
-          `${name} can't be reached by Systems Manager: ${ran.why}; check that its agent is online: aws ssm describe-instance-information`,
+          `${name} can't be reached by Systems Manager: ${ran.why}; check that its agent is online`,
         );
       return ran;
     },

@@ -1,6 +1,7 @@
 import { quoted } from "../../../scenarios/shell.ts";
 import { ExpectedError } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
+import { awsCommand, kubectl } from "../commands.ts";
 
 export type SshSettings = NonNullable<NonNullable<Environment["reach"]>["ssh"]>;
 export type KubernetesWay = NonNullable<NonNullable<Environment["reach"]>["kubernetes"]>;
@@ -44,11 +45,26 @@ export const observerLabels = { ...wayLabels, "app.kubernetes.io/component": "ob
 export const trialPodLabels = { ...wayLabels, "app.kubernetes.io/component": "trial-pod" };
 export const routeHelperLabels = { ...wayLabels, "app.kubernetes.io/component": "route-helper" };
 
-export function onMachineByHand({ reach }: Pick<Environment, "reach">, machine: MachineRef, command: string): string {
+export function onMachineByHand(
+  environment: Pick<Environment, "reach" | "aws" | "kubernetes">,
+  machine: MachineRef,
+  command: string,
+): string {
+  const { reach } = environment;
   if (reach?.ssh) return sshByHand(reach.ssh, machine, command);
-  if (reach?.kubernetes) return podByHand(reach.kubernetes, machine, command);
+  if (reach?.kubernetes) return podByHand(environment, reach.kubernetes, machine, command);
   return reach?.ssm
-    ? `aws ssm send-command --document-name AWS-RunShellScript --instance-ids ${quoted(machine.id)} --parameters commands=${quoted(JSON.stringify([command]))}`
+    ? awsCommand(
+        environment,
+        "ssm",
+        "send-command",
+        "--document-name",
+        "AWS-RunShellScript",
+        "--instance-ids",
+        machine.id,
+        "--parameters",
+        `commands=${JSON.stringify([command])}`,
+      )
     : command;
 }
 
@@ -67,6 +83,12 @@ export function sshByHand(settings: SshSettings, machine: MachineRef, command?: 
     .join(" ");
 }
 
-function podByHand({ image }: KubernetesWay, { name }: MachineRef, command: string): string {
-  return `kubectl debug node/${quoted(name)} -it --image=${quoted(image)} --profile=sysadmin -- chroot /host ${command.startsWith("sudo ") ? command.slice(5) : `sh -c ${quoted(command)}`}`;
+function podByHand(
+  environment: Pick<Environment, "kubernetes">,
+  { image }: KubernetesWay,
+  { name }: MachineRef,
+  command: string,
+): string {
+  const debug = kubectl(environment, "debug", `node/${name}`, "-it", `--image=${image}`, "--profile=sysadmin");
+  return `${debug} -- chroot /host ${command.startsWith("sudo ") ? command.slice(5) : `sh -c ${quoted(command)}`}`;
 }

@@ -99,7 +99,7 @@ export async function linesTo(
     if (obstacle !== undefined) throw new ExpectedError(obstacle);
     if (isLate && running.size < group.names.length)
       throw new ExpectedError(
-        `their pods were not running after ${time(startWithin)}; see kubectl -n ${namespace} get events, or raise observers.startWithin`,
+        `their pods were not running after ${time(startWithin)}; see the events in namespace ${namespace}, or raise observers.startWithin`,
       );
   }
 

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import { quoted } from "../../../scenarios/shell.ts";
 import {
+  commandLines,
   exitCodes,
   ExpectedError,
   messageOf,
@@ -14,6 +14,7 @@ import {
 import { inCluster, undoSettings, type Environment } from "../../environment/index.ts";
 import { isNodeOf, staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
 import {
+  kubectl,
   meshOptOut,
   requestFor,
   resources,
@@ -93,7 +94,8 @@ export async function startWatchdogJob(
       await shared.remove();
     } catch (error) {
       const objects = [`secret/${secret.name}`, ...jobs.map(({ name }) => `job/${name}`)];
-      say({ code: "watchdog-stays", why: messageOf(error), namespace: secret.namespace, objects });
+      const command = kubectl(environment, "-n", secret.namespace, "delete", "--ignore-not-found", ...objects);
+      say({ code: "watchdog-stays", why: messageOf(error), command });
     }
   };
   const comeUp = async (): Promise<void> => {
@@ -108,7 +110,7 @@ export async function startWatchdogJob(
       if (now?.ready && now.sign !== before) return;
       if (clock.now() > untilMs) {
         throw new ExpectedError(
-          `the watchdog did not come up within ${time(comesUpWithinMs)}; ${isFirst ? "nothing was broken; " : ""}look at: kubectl -n ${quoted(secret.namespace)} describe pods -l job-name=${job.name}`,
+          `the watchdog did not come up within ${time(comesUpWithinMs)}; ${isFirst ? "nothing was broken; " : ""}look at:${commandLines(kubectl(environment, "-n", secret.namespace, "describe", "pods", "-l", `job-name=${job.name}`))}`,
           exitCodes.inconclusive,
         );
       }

@@ -40,7 +40,9 @@ describe("the command that grants missing AWS permissions", () => {
           credentials: { accessKeyId: "AKIAEXAMPLE", secretAccessKey: "not-a-secret" },
         },
       });
-      assert.deepEqual(await howToGrant(["aws"], environment, drill), [`to grant everything it needs: ${command}`]);
+      const access = `--region eu-west-1 --endpoint-url ${environment.aws!.endpoint}`;
+      const advice = command.startsWith("aws ") ? `\n\t${command} ${access}\n` : ` ${command}`;
+      assert.deepEqual(await howToGrant(["aws"], environment, drill), [`to grant everything it needs:${advice}`]);
     });
   }
 });

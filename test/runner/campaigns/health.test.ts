@@ -77,7 +77,7 @@ describe("a platform's health check", () => {
       "an alarm once, though several members report it",
       { ...whole, etcd: samplePlatform({ member: () => ({ status: { ...status, alarms } }) }).etcd },
       [
-        "etcd has raised the alarm NOSPACE at member beef: it refuses writes because it is out of space: compact and defragment it, then run etcdctl alarm disarm",
+        "etcd has raised the alarm NOSPACE at member beef: it refuses writes because it is out of space: compact and defragment it, then disarm the alarm",
       ],
     ],
     ["an empty group", withGroup({ members: [] }), ["group peer-1 has 0 of 1 in service"]],

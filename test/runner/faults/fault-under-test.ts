@@ -6,6 +6,8 @@ import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/in
 import { lookingAgain } from "../../../runner/planning/plan.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
+import { trackProgress } from "../../../runner/undoing/progress.ts";
+import { type IsPending } from "../../../runner/kinds/index.ts";
 import type { Late } from "./aws/fake-aws-past.ts";
 import { FakeAws } from "./aws/fake-aws.ts";
 import { FakeChores } from "./etcd/fake-chores.ts";
@@ -39,7 +41,9 @@ export interface UnderTest {
   /** Without the plan, as when the journal is lost. */
   sweep(): Promise<Swept>;
   /** The commands that a human is given when the undo fails. */
-  byHand(plan: FaultPlan): readonly string[];
+  byHand(plan: FaultPlan, isPending?: IsPending): readonly string[];
+  /** What its undos have reported. */
+  readonly isPending: IsPending;
   /** Notes in the journal, and spared targets. */
   readonly notes: string[];
   readonly spared: string[];
@@ -82,6 +86,7 @@ export function underTest(
   const struck: string[] = [];
   const missed: string[] = [];
   const alive: string[] = [];
+  const progress = trackProgress(clock, Infinity);
   /** Records that injections have amended, by plan and run. */
   const amended = new WeakMap<FaultPlan, Map<string, UndoRecord>>();
   const context = (run: string, plan: FaultPlan): InjectContext => ({
@@ -91,6 +96,7 @@ export function underTest(
     run: { id: run, drill: "d" },
     signal: new AbortController().signal,
     note: (text) => void notes.push(text),
+    progress,
     notAsBefore: (what) => void missed.push(what),
     aws: { markRestarted: (ids) => void alive.push(...ids) },
     spare: (ids) => void spared.push(...ids),
@@ -140,7 +146,14 @@ export function underTest(
       clock.until(
         sweep({ world, kinds: { faults: { [kind]: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} }),
       ),
-    byHand: (plan) => fault.byHand!(plan.undo!, world.environment, context("run-1", plan).run),
+    byHand: (plan, isPending = () => true) =>
+      fault.byHand!(
+        amended.get(plan)?.get("run-1") ?? plan.undo!,
+        world.environment,
+        context("run-1", plan).run,
+        isPending,
+      ),
+    isPending: progress.isPending,
   };
 }
 
@@ -321,6 +334,13 @@ export function undoesEverything(
         command,
         /^aws (ec2|autoscaling|fis|wafv2|arc-zonal-shift) (wait )?[a-z-]+ --[a-z-]+ .*--region eu-west-1$|--region eu-west-1\) |^\$\(command -v sudo\) sh \/run\/firedrill-faults\/\S+\/restore\.sh now$|^cd \/ops && \/ops\/power\.sh on |^etcdctl --endpoints http:\/\/\S+ (alarm disarm|del \S+)$|^kubectl --kubeconfig \S+ --context staging /,
       );
+  });
+
+  it("leaves the steps that it has done out of those commands", async () => {
+    const [one, plan] = await injected(fault, spec, platform());
+    await one.undo(plan);
+    // An undo can't fail after its last step, so that one needs no report.
+    assert.ok(one.byHand(plan, one.isPending).length <= 1, one.byHand(plan, one.isPending).join("\n"));
   });
 
   it("tags what it creates and changes with the run, the drill and an expiry", async () => {

@@ -46,7 +46,7 @@ describe("a drill with the rights of one namespace", () => {
     ).join("\n");
 
   it("hits the pods of a workload that has opted in, and no others", () => {
-    assert.match(refusals(pod, { file: { optIn } }), /-n shop label deployment\/web drills=allowed$/);
+    assert.match(refusals(pod, { file: { optIn } }), /-n shop label deployment\/web drills=allowed\n$/);
     assert.equal(refusals(pod, { file: { optIn }, ...optIn }), "");
     assert.match(refusals(podsOf(inventory, "db-0"), { file: { optIn }, ...optIn }), /label statefulset\/db/);
   });

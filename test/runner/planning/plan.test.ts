@@ -170,7 +170,7 @@ describe("plan", () => {
     const { faults } = await plan([terminate("one", { names: ["peer-4"] })], 7, inventory);
     assert.match(
       faults[0]!.objections.join(),
-      /peer-4: its data volume vol-4 \(\/dev\/xvdf\) has DeleteOnTermination: true.*modify-instance-attribute/,
+      /peer-4: its data volume vol-4 \(\/dev\/xvdf\) has DeleteOnTermination: true.*\n\taws ec2 modify-instance-attribute/,
     );
   });
 

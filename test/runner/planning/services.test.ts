@@ -144,7 +144,10 @@ describe("a probe that names a Service", () => {
 
   it("is refused if Linkerd would deny its path, unless it expects that", async () => {
     const denying = { containers: meshed, defaultPolicy: "deny" };
-    await assert.rejects(async () => resolved({ path: "/cart" }, denying), /doesn't allow GET \/cart.*\nkubectl apply/);
+    await assert.rejects(
+      async () => resolved({ path: "/cart" }, denying),
+      /doesn't allow GET \/cart.*\n\tprintf .* \| kubectl --kubeconfig k --context c apply -f -\n/,
+    );
     await assert.rejects(async () => resolved({ path: "/cart", mesh: false }, denying), /from outside the mesh/);
     await resolved({}, denying);
     await resolved({ path: "/cart", expect: { status: 403 } }, denying);

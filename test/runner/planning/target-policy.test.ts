@@ -5,6 +5,7 @@ import { asksForPods, targetPolicyRefusals } from "../../../runner/planning/targ
 import { workloadTarget } from "../../../runner/kinds/pod-selection.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleAws, sampleEnvironment } from "../sample-platform.ts";
+import { commandsIn } from "../../printed-commands.ts";
 import { faultOn, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";
 
 /**
@@ -173,7 +174,7 @@ describe("an environment's target policy", () => {
       "a machine without the opt-in",
       machines(1, 2),
       { optIn: { tags: { chaos: "yes" } } },
-      /^fault f would hit peer-1 \(i-1\), peer-2 \(i-2\), without the opt-in that environment staging asks for \(optIn\.tags chaos: yes\); select those that have it, or opt these in: aws/,
+      /^fault f would hit peer-1 \(i-1\), peer-2 \(i-2\), without the opt-in that environment staging asks for \(optIn\.tags chaos: yes\); select those that have it, or opt these in:\n\taws/,
     ],
     [
       "a machine with half of the opt-in",
@@ -257,7 +258,7 @@ describe("an environment's target policy", () => {
         ...seen,
         instances: seen.instances.map((one) => ({ ...one, roles: [] })),
       }));
-      assert.equal(alone.join().split("opt these in: ")[1], commands);
+      assert.equal(commandsIn(alone.join()).join(" && ") || undefined, commands);
     });
   }
 

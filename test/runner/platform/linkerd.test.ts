@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { parseAllDocuments } from "yaml";
 import routeDelay from "../../../runner/faults/mesh/route-delay/route-delay.ts";
 import routeError from "../../../runner/faults/mesh/route-error/route-error.ts";
 import { authorize } from "../../../runner/platform/linkerd/authorization.ts";
@@ -13,6 +12,7 @@ import {
 import type { Raw } from "../../raw.ts";
 import { FakeMesh } from "../faults/mesh/fake-mesh.ts";
 import { platformFor, underTest, type AnyFault } from "../faults/fault-under-test.ts";
+import { commandsIn } from "../../printed-commands.ts";
 import { account, byRoute, clients, onServer, paths, policy, policyCases, server } from "./linkerd-policies.ts";
 
 const spec = { path: "/cart", select: { namespace: "shop", owner: "deployment/web" } };
@@ -52,10 +52,14 @@ function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = rou
     });
   }
   const refusal = async () => withOneManifest((await one.plan(spec)).objections).join("\n");
-  const paste = async () =>
-    apply(parseAllDocuments(/<<'EOF'\n(.*)EOF$/s.exec(await refusal())?.[1] ?? "").map((document) => document.toJS()));
+  const paste = async () => apply(objectsIn(await refusal()));
   apply(objects);
   return { ...one, mesh, apply, answersOf, refusal, paste };
+}
+
+/** What the commands of a refusal would apply. */
+function objectsIn(refusal: string): Raw[] {
+  return commandsIn(refusal).map((command) => JSON.parse(/^printf %s '(.*)' \| kubectl /.exec(command)![1]!));
 }
 
 describe("Linkerd's policies", () => {
@@ -92,9 +96,10 @@ describe("Linkerd's policies", () => {
 
   it("ask only for the requested route if nothing is relayed", async () => {
     const refusal = await onLinkerd(byRoute, "deny", routeError).refusal();
-    assert.deepEqual(refusal.match(/targetRef.*/g), [
-      "targetRef: { group: policy.linkerd.io, kind: HTTPRoute, name: cart }",
-    ]);
+    assert.deepEqual(
+      objectsIn(refusal).flatMap(({ spec }) => spec?.targetRef ?? []),
+      [{ group: "policy.linkerd.io", kind: "HTTPRoute", name: "cart" }],
+    );
   });
 
   it("that can't be read refuse a delay under deny, and otherwise leave the check to the helper", async () => {

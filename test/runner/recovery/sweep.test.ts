@@ -184,7 +184,7 @@ describe("a sweep", () => {
     assert.match(forHuman[0]!.why, /can't undo a fault of kind instance-stop: another version injected it/);
     assert.match(
       forHuman[0]!.todo,
-      /firedrill recover run-1.*aws ec2 delete-tags --resources i-1 --tags Key=firedrill:run .*Key=firedrill:undo --region eu-west-1$/,
+      /firedrill recover run-1.*\n\taws ec2 delete-tags --resources i-1 --tags Key=firedrill:run .*Key=firedrill:undo --region eu-west-1\n$/,
     );
   });
 
@@ -217,7 +217,7 @@ describe("a sweep", () => {
     assert.match(forHuman[0]!.what, /fault f-zone-partition/);
     assert.match(
       lines.join(),
-      /false the original network ACL acl-main of subnet subnet-b is gone.*by hand: aws ec2 replace-network-acl-association/,
+      /false the original network ACL acl-main of subnet subnet-b is gone.*give it another one; no command is left to run by hand$/,
     );
   });
 

@@ -85,7 +85,7 @@ describe("a watchdog in the cluster", () => {
     await clock.advance(5 * 60_000);
     assert.match(
       String(lost.reason),
-      /the watchdog is gone: the watchdog did not come up within 90 s; look at: kubectl -n ops describe pods -l job-name=firedrill-watchdog-\w+-2/,
+      /the watchdog is gone: the watchdog did not come up within 90 s; look at:\s+kubectl --kubeconfig \S+ --context \S+ -n ops describe pods -l job-name=firedrill-watchdog-\w+-2/,
     );
   });
 

@@ -43,7 +43,7 @@ describe("a Job that has lost a pod", () => {
     assert.equal(missing, undefined);
     assert.match(
       notes.join(),
-      /^job\/export in shop has lost a pod and may have given up, .*: kubectl -n shop get job export$/,
+      /^job\/export in shop has lost a pod and may have given up, .*; check it with other credentials$/,
     );
   });
 });

@@ -1,8 +1,13 @@
 /** Builds the kubectl commands of a fix, and the same changes as lines for a manifest. */
 import { Document, visit } from "yaml";
 import { heldBack, strategyOf } from "../../../kubernetes-model/index.ts";
-import { ownershipOf, type KubernetesObject, type V1Container, type V1Probe } from "../../../platform/index.ts";
-import { kubectl } from "../../../undoing/index.ts";
+import {
+  kubectl,
+  ownershipOf,
+  type KubernetesObject,
+  type V1Container,
+  type V1Probe,
+} from "../../../platform/index.ts";
 import type { Fix } from "./cause.ts";
 import type { Configuration } from "./configuration.ts";
 

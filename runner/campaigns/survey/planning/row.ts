@@ -59,7 +59,7 @@ export function policyReason(targets: readonly Target[], { environment, inventor
   if (detail === undefined) return undefined;
   const denied = refusalIn({ ...environment, optIn: undefined });
   if (denied !== undefined) return { code: "refused", detail: denied };
-  const command = optInCommandsFor(fault, environment, inventory).join(" && ");
+  const command = optInCommandsFor(fault, environment, inventory).join("\n");
   return { code: "not-opted-in", detail, ...(command && { command }) };
 }
 

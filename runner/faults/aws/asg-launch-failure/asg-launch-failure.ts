@@ -1,9 +1,8 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
 import { definePlatformFault, pickGroupNames, type FaultContext, type ObserveContext } from "../../../kinds/index.ts";
-import { unitsOf, type Activity, type AutoScalingClient } from "../../../platform/index.ts";
+import { awsCommand, unitsOf, type Activity, type AutoScalingClient } from "../../../platform/index.ts";
 import {
-  awsCommand,
   inTags,
   liveGroups,
   noRoomFor,
@@ -238,9 +237,10 @@ export default definePlatformFault({
     };
   },
 
-  byHand(undoRecord, environment) {
+  byHand(undoRecord, environment, _run, isPending) {
     const { groups, exclusion } = record.parse(undoRecord);
-    const templates = groups.map(({ name, original }) =>
+    const pending = groups.filter(({ name }) => isPending(`template of ${name}`));
+    const templates = pending.map(({ name, original }) =>
       awsCommand(
         environment,
         "autoscaling",
@@ -251,7 +251,7 @@ export default definePlatformFault({
         `LaunchTemplateId=${original.id},Version=${original.version}`,
       ),
     );
-    return [...templates, ...(exclusion ? restoreZoneByHand(exclusion, environment) : [])];
+    return [...templates, ...(exclusion ? restoreZoneByHand(exclusion, environment, isPending) : [])];
   },
 });
 
@@ -311,6 +311,7 @@ async function restoreTemplates(
   if (own.length === 0) return "this run created no launch template: every group still has its own";
   const said = await restoreAll(context, {
     things: groups,
+    stepsOf: ({ name }) => [`template of ${name}`],
     otherwise: `our launch template ${own.join(", ")} is still in use`,
     async look() {
       const now = await autoScaling.groups({ names: groups.map(({ name }) => name), signal });

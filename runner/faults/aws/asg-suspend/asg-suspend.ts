@@ -78,5 +78,6 @@ export default definePlatformFault<{ processes: readonly Process[] }>({
   aws: { protects: protectedGroups },
   undo: (undoRecord, context) => resume(suspensionRecord.parse(undoRecord), context),
   fromTags: suspensionFromTags,
-  byHand: (undoRecord, environment) => resumeByHand(suspensionRecord.parse(undoRecord), environment),
+  byHand: (undoRecord, environment, _run, isPending) =>
+    resumeByHand(suspensionRecord.parse(undoRecord), environment, isPending),
 });

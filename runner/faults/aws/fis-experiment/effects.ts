@@ -1,7 +1,7 @@
 /** How the actions of an experiment are seen to take effect, and to be over, without believing FIS where AWS shows them. */
-import { primaryOf, type FaultPlan } from "../../../core/index.ts";
+import { commandLines, primaryOf, type FaultPlan } from "../../../core/index.ts";
 import type { EffectCheck, FaultContext, ObserveContext } from "../../../kinds/index.ts";
-import type { Activity, FisExperiment, World } from "../../../platform/index.ts";
+import { awsCommand, type Activity, type FisExperiment, type World } from "../../../platform/index.ts";
 import { isOfExperiment, waitUntil } from "../../../undoing/index.ts";
 import { seenToRestart } from "../evidence/sightings.ts";
 import { observeStates } from "../instances/termination.ts";
@@ -177,8 +177,10 @@ export async function requireRestored(
       `traffic of ${arn} is still shifted`,
       async () => (await shiftedBalancers([arn], context)).length === 0,
     );
+  const statusOf = (id: string): string =>
+    awsCommand(context.world.environment, "ec2", "describe-volume-status", "--volume-ids", id);
   for (const id of hit("volumes"))
-    await until(`the status of ${id} is not ok; see aws ec2 describe-volume-status --volume-ids ${id}`, async () => {
+    await until(`the status of ${id} is not ok; see:${commandLines(statusOf(id))}`, async () => {
       // It may have been deleted with a machine that its group replaced.
       const [volume] = await ec2.volumes({ ids: [id], signal: context.signal });
       return !volume?.attachment || (await ec2.volumeStatuses([id], context.signal)).get(id) === "ok";

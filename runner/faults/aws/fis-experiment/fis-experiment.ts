@@ -1,13 +1,11 @@
 import { z } from "zod";
-import { ExpectedError } from "../../../core/index.ts";
+import { commandLines, ExpectedError, outputOf } from "../../../core/index.ts";
 import { definePlatformFault, type FaultContext } from "../../../kinds/index.ts";
-import { codeOf, managedReadActions, type FisTemplate, type World } from "../../../platform/index.ts";
+import { awsCommand, codeOf, managedReadActions, type FisTemplate, type World } from "../../../platform/index.ts";
 import {
-  awsCommand,
   experimentType,
   inTags,
   notBegun,
-  outputOf,
   ownershipTagKeys,
   ownershipTagsFor,
   ownIds,
@@ -21,7 +19,7 @@ import { endExperiment, endsWithinMs, expectedBy, ownExperiments, tellOf, whenCh
 import { planExperiment, type FisSettings } from "./plan.ts";
 import { restoreByHand } from "../subnets/network-acls.ts";
 import { seenToRestart } from "../evidence/sightings.ts";
-import { startAgain, stoppedRecord } from "../instances/stopped-instances.ts";
+import { startAgain, startByHand, stoppedRecord } from "../instances/stopped-instances.ts";
 import { observeStates } from "../instances/termination.ts";
 
 /** Stored on the experiment, and on each instance that it may hit. */
@@ -64,7 +62,7 @@ export default definePlatformFault<FisSettings>({
   schema: z.strictObject({
     template: z
       .string()
-      .regex(/^EXT\w+$/, { error: "is not the id of an experiment template; see aws fis list-experiment-templates" })
+      .regex(/^EXT\w+$/, { error: "is not the id of an experiment template, such as EXT123abc" })
       .describe(
         "The id of the experiment template. `select` does not choose targets here: it limits the machines that the template may hit, and the zones that its parameters may name",
       ),
@@ -171,6 +169,7 @@ export default definePlatformFault<FisSettings>({
     );
     const hit = (hits: ResourceClass): string[] => [...new Set(ended.flatMap((one) => one.hit(hits)))];
     const stopped = new Set([...hit("instances"), ...(await stoppedByInterruption(hit("spot-instances"), context))]);
+    context.progress?.done("experiment", ...instances.flatMap(({ id }) => (stopped.has(id) ? [] : id)));
     const started = await startAgain(
       known,
       context,
@@ -203,7 +202,7 @@ export default definePlatformFault<FisSettings>({
     };
   },
 
-  byHand(undoRecord, environment, run) {
+  byHand(undoRecord, environment, run, isPending) {
     const { template, instances, own = [], subnets = [] } = record.parse(undoRecord);
     const query = `experiments[?tags."${ownershipTagKeys.run}"==\`"${run.id}"\`].id`;
     const found = outputOf(
@@ -220,11 +219,9 @@ export default definePlatformFault<FisSettings>({
       ),
     );
     return [
-      awsCommand(environment, "fis", "stop-experiment", "--id", own[0] ?? found),
-      ...restoreByHand({ subnets }, environment),
-      ...(instances.length === 0
-        ? []
-        : [awsCommand(environment, "ec2", "start-instances", "--instance-ids", ...instances.map(({ id }) => id))]),
+      ...(isPending("experiment") ? [awsCommand(environment, "fis", "stop-experiment", "--id", own[0] ?? found)] : []),
+      ...restoreByHand({ subnets }, environment, isPending),
+      ...startByHand(instances, environment, isPending),
     ];
   },
 });
@@ -238,7 +235,7 @@ async function templateOf(
   } catch (error) {
     if (codeOf(error) !== "ResourceNotFoundException") throw error;
     throw new ExpectedError(
-      `fault ${id}: AWS FIS has no experiment template ${template} in this account and region; see aws fis list-experiment-templates`,
+      `fault ${id}: AWS FIS has no experiment template ${template} in this account and region; list the templates with:${commandLines(awsCommand(world.environment, "fis", "list-experiment-templates"))}`,
       undefined,
       { cause: error },
     );

@@ -213,7 +213,7 @@ async function planMachines(spec: Spec, steps: readonly ResolvedStep[], { invent
         : []),
       ...(await protectedOnes(stopped, ["disableApiStop"], world)),
       ...(await termination.objections(interrupted, world)),
-      ...volumesLostToo(replaced),
+      ...volumesLostToo(replaced, world.environment),
     ],
   };
 }

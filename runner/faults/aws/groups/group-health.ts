@@ -2,8 +2,13 @@
 import { messageOf, shortName, type Group, type GroupMember } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
-import { isDenied, replacingProcesses, usuallyNoticedMs, type RegisteredTarget } from "../../../platform/index.ts";
-import { awsCommand } from "../../../undoing/index.ts";
+import {
+  awsCommand,
+  isDenied,
+  replacingProcesses,
+  usuallyNoticedMs,
+  type RegisteredTarget,
+} from "../../../platform/index.ts";
 
 type LiveGroup = Omit<Group, "roles">;
 type Reader = Pick<FaultContext, "world" | "signal">;

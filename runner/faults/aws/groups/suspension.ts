@@ -1,18 +1,18 @@
 import { z } from "zod";
 import { listed, messageOf, Refused, shortName, type Group, type UndoRecord } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type {
-  ConditionalPermissions,
-  FaultContext,
-  FaultPreflightContext,
-  InjectContext,
-  TaggedResource,
-  ObserveContext,
-  EffectCheck,
-} from "../../../kinds/index.ts";
-import { isDenied, replacingProcesses } from "../../../platform/index.ts";
 import {
-  awsCommand,
+  type ConditionalPermissions,
+  type EffectCheck,
+  type FaultContext,
+  type FaultPreflightContext,
+  type InjectContext,
+  type IsPending,
+  type ObserveContext,
+  type TaggedResource,
+} from "../../../kinds/index.ts";
+import { awsCommand, isDenied, replacingProcesses } from "../../../platform/index.ts";
+import {
   inTags,
   noRoomFor,
   notBegun,
@@ -214,7 +214,11 @@ export async function seenSuspended(
 }
 
 /** Pasted as they stand, the commands hand no machine back to its group before it is healthy. */
-export function resumeByHand({ groups, healthCheckedBy }: SuspensionRecord, environment: Environment): string[] {
+export function resumeByHand(
+  { groups, healthCheckedBy }: SuspensionRecord,
+  environment: Environment,
+  isPending: IsPending,
+): string[] {
   return groups.flatMap(({ name, suspends }) => {
     const command = (processes: readonly string[]): string =>
       awsCommand(
@@ -226,8 +230,9 @@ export function resumeByHand({ groups, healthCheckedBy }: SuspensionRecord, envi
         "--scaling-processes",
         ...processes,
       );
-    const { replacing, others } = Object.groupBy(suspends, (process) =>
-      isReplacing(process) ? "replacing" : "others",
+    const { replacing, others } = Object.groupBy(
+      suspends.filter((process) => isPending(resumeStep(name, process))),
+      (process) => (isReplacing(process) ? "replacing" : "others"),
     );
     return [
       ...(others ? [command(others)] : []),
@@ -236,6 +241,10 @@ export function resumeByHand({ groups, healthCheckedBy }: SuspensionRecord, envi
         : []),
     ];
   });
+}
+
+function resumeStep(group: string, process: string): string {
+  return `resume ${process} of ${group}`;
 }
 
 /**
@@ -307,6 +316,7 @@ async function resumeNow({ fault, groups, marks }: SuspensionRecord, context: Fa
   const names = changed.map(({ name }) => name);
   return restoreAll(context, {
     things: changed,
+    stepsOf: ({ name, suspends }) => suspends.map((process) => resumeStep(name, process)),
     otherwise: `still suspended: ${names.join(", ")}`,
     async look() {
       const now = await autoScaling.groups({ names, signal });

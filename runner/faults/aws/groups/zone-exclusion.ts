@@ -1,18 +1,18 @@
 import { z } from "zod";
 import { ExpectedError, listed, shortName, type FaultPlan, type Group } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type {
-  EffectCheck,
-  FaultContext,
-  FaultPreflightContext,
-  InjectContext,
-  ObserveContext,
-  PlanContext,
-  TaggedResource,
+import {
+  type EffectCheck,
+  type FaultContext,
+  type FaultPreflightContext,
+  type InjectContext,
+  type IsPending,
+  type ObserveContext,
+  type PlanContext,
+  type TaggedResource,
 } from "../../../kinds/index.ts";
 import {
   alreadyTagged,
-  awsCommand,
   isTaggedBy,
   noRoomFor,
   notBegun,
@@ -22,6 +22,7 @@ import {
   type Standing,
 } from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../../undo-records.ts";
+import { awsCommand } from "../../../platform/index.ts";
 import { preflightSuspension, resume, resumeByHand, suspend, suspensionRecord } from "./suspension.ts";
 
 type LiveGroup = Omit<Group, "roles">;
@@ -278,6 +279,7 @@ export async function restoreZone(
   const failures = new Map<string, unknown>();
   const said = await restoreAll(context, {
     things: narrowed,
+    stepsOf: ({ name }) => [`zones of ${name}`],
     otherwise: `still without one of their zones: ${names.join(", ")}`,
     async look() {
       const now = await autoScaling.groups({ names, signal });
@@ -287,7 +289,7 @@ export async function restoreZone(
       }
       return narrowed.map((planned) =>
         failures.has(planned.name)
-          ? { left: "", expected: true }
+          ? "failed"
           : standingOf(
               planned,
               now.find(({ name }) => name === planned.name),
@@ -339,8 +341,9 @@ function standingOf(
   };
 }
 
-export function restoreZoneByHand(record: ExclusionRecord, environment: Environment): string[] {
-  const updates = narrowedIn(record).map(({ name, by, original }) =>
+export function restoreZoneByHand(record: ExclusionRecord, environment: Environment, isPending: IsPending): string[] {
+  const pending = narrowedIn(record).filter(({ name }) => isPending(`zones of ${name}`));
+  const updates = pending.map(({ name, by, original }) =>
     awsCommand(
       environment,
       "autoscaling",
@@ -350,7 +353,7 @@ export function restoreZoneByHand(record: ExclusionRecord, environment: Environm
       ...(by === "subnets" ? ["--vpc-zone-identifier", original.join(",")] : ["--availability-zones", ...original]),
     ),
   );
-  return [...updates, ...resumeByHand(record, environment)];
+  return [...updates, ...resumeByHand(record, environment, isPending)];
 }
 
 type NarrowedGroup = Placement & { readonly name: string };

@@ -7,10 +7,9 @@ import {
   targetOf,
   type FaultContext,
 } from "../../../kinds/index.ts";
-import { codeOf, type Ec2Client, type NetworkInterface } from "../../../platform/index.ts";
+import { awsCommand, codeOf, type Ec2Client, type NetworkInterface } from "../../../platform/index.ts";
 import {
   alreadyTagged,
-  awsCommand,
   inTags,
   noRoomFor,
   onceVisible,
@@ -156,6 +155,7 @@ export default definePlatformFault<{ port?: number }>({
         const current = live.find(({ id }) => id === one.id)?.groups;
         const { said } = outcomes.get(one.id) ?? {};
         outcomes.set(one.id, await restoreInterface(one, { current, said }, { ec2, own, inUse, signal }));
+        if (outcomes.get(one.id)!.said !== undefined) context.progress?.done(one.id);
       }
     };
     const summary = (last: string) => [...[...outcomes.values()].flatMap(({ said }) => said ?? []), last].join("; ");
@@ -193,10 +193,11 @@ export default definePlatformFault<{ port?: number }>({
     };
   },
 
-  byHand: (undoRecord, environment) =>
+  byHand: (undoRecord, environment, _run, isPending) =>
     record
       .parse(undoRecord)
-      .interfaces.map(({ id, groups }) =>
+      .interfaces.filter(({ id }) => isPending(id))
+      .map(({ id, groups }) =>
         awsCommand(
           environment,
           "ec2",

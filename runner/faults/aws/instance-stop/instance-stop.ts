@@ -62,7 +62,7 @@ export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
           .flatMap((one) => whyUnstoppable(one) ?? [])
           .map((why) => `${why}; select other instances, or use instance-terminate`),
         ...(await protectedOnes(picked, ["disableApiStop"], world)),
-        ...volumesLostToo(replaced),
+        ...volumesLostToo(replaced, world.environment),
         ...ofTags,
       ],
     };
@@ -83,7 +83,8 @@ export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
   },
 
   fromTags: stoppedFromTags,
-  byHand: (undoRecord, environment) => startByHand(stoppedRecord.parse(undoRecord).instances, environment),
+  byHand: (undoRecord, environment, _run, isPending) =>
+    startByHand(stoppedRecord.parse(undoRecord).instances, environment, isPending),
 });
 
 /**

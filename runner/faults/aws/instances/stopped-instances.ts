@@ -1,11 +1,16 @@
 import { z } from "zod";
 import { nodePoolKey, shortName, type Instance, type Inventory, type Target } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type { FaultContext, InjectContext, PlanContext, TaggedResource } from "../../../kinds/index.ts";
-import { codeOf, replacingProcesses } from "../../../platform/index.ts";
+import {
+  type FaultContext,
+  type InjectContext,
+  type IsPending,
+  type PlanContext,
+  type TaggedResource,
+} from "../../../kinds/index.ts";
+import { awsCommand, codeOf, replacingProcesses } from "../../../platform/index.ts";
 import {
   alreadyTagged,
-  awsCommand,
   inTags,
   noRoomFor,
   ownershipTagsFor,
@@ -161,8 +166,13 @@ export function stoppedFromTags(fault: string, things: readonly TaggedResource[]
 }
 
 /** Each that may have been replaced gets its own command, as a terminated instance fails the whole call. */
-export function startByHand(instances: readonly StoppedInstance[], environment: Environment): string[] {
-  return [...Map.groupBy(instances, ({ id, replaced }) => replaced && id).values()].map((some) =>
+export function startByHand(
+  instances: readonly StoppedInstance[],
+  environment: Environment,
+  isPending: IsPending,
+): string[] {
+  const pending = instances.filter(({ id }) => isPending(id));
+  return [...Map.groupBy(pending, ({ id, replaced }) => replaced && id).values()].map((some) =>
     awsCommand(environment, "ec2", "start-instances", "--instance-ids", ...some.map(({ id }) => id)),
   );
 }
@@ -197,6 +207,7 @@ export async function startAgain(
   const down = new Map<string, string | undefined>(which.map(({ id }) => [id, undefined]));
   const said = await restoreAll(context, {
     things: which,
+    stepsOf: ({ id }) => [id],
     otherwise: () =>
       `still not running: ${[...(down.size > 0 ? down : called).keys()].map((id) => `${called.get(id)}${whyStopped(down.get(id))}`).join(", ")}`,
     steadyMs: 1_000,

@@ -1,5 +1,5 @@
-import { quoted } from "../../../../scenarios/shell.ts";
 import {
+  commandLines,
   dataVolumes,
   fewAtOnce,
   messageOf,
@@ -10,7 +10,8 @@ import {
   type Inventory,
 } from "../../../core/index.ts";
 import { isOutOfService, type InjectContext, type ObserveContext, type EffectCheck } from "../../../kinds/index.ts";
-import { codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
+import { awsCommand, codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
+import { type Environment } from "../../../environment/index.ts";
 
 /** What a group must be able to do to replace a terminated machine. */
 const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];
@@ -58,7 +59,7 @@ export const termination = {
   async objections(instances: readonly Instance[], world: World): Promise<string[]> {
     return [
       ...(await protectedOnes(instances, ["disableApiTermination", "disableApiStop"], world)),
-      ...volumesLostToo(instances),
+      ...volumesLostToo(instances, world.environment),
     ];
   },
 
@@ -194,8 +195,12 @@ export async function protectedOnes(
 ): Promise<string[]> {
   return (await protectionsOf(instances, by, world)).map(({ instance: { id, name }, protection }) => {
     const { from, lift } = protections[protection];
-    return `${shortName(name)} is protected from ${from}; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id ${id} ${lift}`;
+    return `${shortName(name)} is protected from ${from}; select other instances, or remove the protection with:${modifying(world.environment, id, lift)}`;
   });
+}
+
+function modifying(environment: Environment, id: string, ...change: readonly string[]): string {
+  return commandLines(awsCommand(environment, "ec2", "modify-instance-attribute", "--instance-id", id, ...change));
 }
 
 /** A disk from the image or launch template of a machine that gets replaced: its replacement has a new one. */
@@ -213,15 +218,20 @@ export function saysOfDisks(instances: readonly Instance[]): string {
 }
 
 /** Data volumes that would be deleted with their instance. */
-export function volumesLostToo(instances: readonly Instance[]): string[] {
+export function volumesLostToo(instances: readonly Instance[], environment: Environment): string[] {
   return instances.flatMap((instance) =>
     dataVolumes(instance)
       .filter((volume) => volume.deleteOnTermination && !isDisposable(volume, instance))
       .map(
         (volume) =>
           `${shortName(instance.name)}: its data volume ${volume.id} (${volume.device}) has DeleteOnTermination: true and would ` +
-          `be deleted with ${instance.id}; set it to false with: aws ec2 modify-instance-attribute --instance-id ${instance.id} ` +
-          `--block-device-mappings ${quoted(JSON.stringify([{ DeviceName: volume.device, Ebs: { DeleteOnTermination: false } }]))}`,
+          `be deleted with ${instance.id}; set it to false with:` +
+          modifying(
+            environment,
+            instance.id,
+            "--block-device-mappings",
+            JSON.stringify([{ DeviceName: volume.device, Ebs: { DeleteOnTermination: false } }]),
+          ),
       ),
   );
 }

@@ -1,9 +1,17 @@
 import { z } from "zod";
 import type { Environment } from "../../../environment/index.ts";
-import type { FaultContext, TaggedResource } from "../../../kinds/index.ts";
-import { codeOf, ruleText, type AclRule, type Ec2Client, type NetworkAcl } from "../../../platform/index.ts";
-import { awsCommand, outputOf, ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../../undoing/index.ts";
+import { type FaultContext, type IsPending, type TaggedResource } from "../../../kinds/index.ts";
+import {
+  awsCommand,
+  codeOf,
+  ruleText,
+  type AclRule,
+  type Ec2Client,
+  type NetworkAcl,
+} from "../../../platform/index.ts";
+import { ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../../undoing/index.ts";
 import { mergeRanges } from "../evidence/address-ranges.ts";
+import { outputOf } from "../../../core/index.ts";
 
 /** Stored on our ACLs, which are created before any subnet is moved to them. */
 const left = z.strictObject({
@@ -62,9 +70,13 @@ export async function restoreSubnets(record: PartitionRecord, context: FaultCont
   const restoreEach = async (inUse: boolean): Promise<void> => {
     const acls = await ec2.networkAcls({ "vpc-id": [record.vpc] }, signal);
     for (const acl of acls) if (own.includes(acl.id)) tellEdits(acl, record, said);
+    // Nobody can go back to an ACL that was deleted.
+    for (const { id, original } of record.subnets)
+      if (!acls.some((acl) => acl.id === original)) context.progress?.done(id);
     for (const subnet of record.subnets) {
       const done = await restore(ec2, subnet, { acls, own, inUse, record, tried }, signal);
       if (done === undefined) continue;
+      context.progress?.done(subnet.id);
       said.set(subnet.id, done.says);
       if (done.byOthers) changed.set(subnet.id, done.says);
       else changed.delete(subnet.id);
@@ -100,30 +112,36 @@ export async function restoreSubnets(record: PartitionRecord, context: FaultCont
  * The commands that put the subnets back: an association's id is looked up by subnet, as it changes with each
  * replacement.
  */
-export function restoreByHand({ subnets }: Pick<PartitionRecord, "subnets">, environment: Environment): string[] {
-  return subnets.map(({ id, original }) => {
-    const query = `NetworkAcls[].Associations[?SubnetId=='${id}'].NetworkAclAssociationId`;
-    const lookUp = awsCommand(
-      environment,
-      "ec2",
-      "describe-network-acls",
-      "--filters",
-      `Name=association.subnet-id,Values=${id}`,
-      "--query",
-      query,
-      "--output",
-      "text",
-    );
-    return awsCommand(
-      environment,
-      "ec2",
-      "replace-network-acl-association",
-      "--association-id",
-      outputOf(lookUp),
-      "--network-acl-id",
-      original,
-    );
-  });
+export function restoreByHand(
+  { subnets }: Pick<PartitionRecord, "subnets">,
+  environment: Environment,
+  isPending: IsPending,
+): string[] {
+  return subnets
+    .filter(({ id }) => isPending(id))
+    .map(({ id, original }) => {
+      const query = `NetworkAcls[].Associations[?SubnetId=='${id}'].NetworkAclAssociationId`;
+      const lookUp = awsCommand(
+        environment,
+        "ec2",
+        "describe-network-acls",
+        "--filters",
+        `Name=association.subnet-id,Values=${id}`,
+        "--query",
+        query,
+        "--output",
+        "text",
+      );
+      return awsCommand(
+        environment,
+        "ec2",
+        "replace-network-acl-association",
+        "--association-id",
+        outputOf(lookUp),
+        "--network-acl-id",
+        original,
+      );
+    });
 }
 
 interface Restoring {
@@ -167,8 +185,7 @@ async function restore(
   if (own.length > 0 || (known?.includes(current.id) ?? true))
     return { says: `subnet ${id} was moved to ${current.id} by someone else: left unchanged`, byOthers: true };
   throw new Error(
-    `subnet ${id} uses ${current.id}, which did not exist before and does not have our tags; if nobody on your team did that, run: ` +
-      `aws ec2 replace-network-acl-association --association-id ${association.id} --network-acl-id ${original}`,
+    `subnet ${id} uses ${current.id}, which did not exist before and does not have our tags; if nobody on your team did that, restore ${original}`,
   );
 }
 

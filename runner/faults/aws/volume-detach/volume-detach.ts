@@ -9,10 +9,9 @@ import {
   targetOf,
   type FaultContext,
 } from "../../../kinds/index.ts";
-import { codeOf, type Ec2Client, type Ec2Instance } from "../../../platform/index.ts";
+import { awsCommand, codeOf, type Ec2Client, type Ec2Instance } from "../../../platform/index.ts";
 import {
   alreadyTagged,
-  awsCommand,
   inTags,
   noRoomFor,
   notBegun,
@@ -153,6 +152,7 @@ export default definePlatformFault({
     let standings: readonly Standing[] = [];
     const said = await restoreAll(context, {
       things: volumes,
+      stepsOf: ({ id }) => [id],
       otherwise: `still not reattached: ${volumes.map(({ id, name }) => `${id} of ${name}`).join(", ")}`,
       steadyMs: 1_000,
       async look() {
@@ -168,6 +168,8 @@ export default definePlatformFault({
             { fault, marks, context },
           ),
         );
+        for (const [index, { id }] of volumes.entries())
+          if (typeof standings[index] === "object") context.progress?.done(`deletion of ${id}`);
         return standings;
       },
       async restore(volume, looks) {
@@ -182,9 +184,10 @@ export default definePlatformFault({
       },
     });
     // Use the last check, which was confirmed: another one may return stale data.
-    for (const [index, { instance, device, deleteOnTermination }] of volumes.entries()) {
+    for (const [index, { id, instance, device, deleteOnTermination }] of volumes.entries()) {
       if (deleteOnTermination && standings[index] === "as before")
         await ec2.setDeleteOnTermination(instance, device, signal);
+      context.progress?.done(`deletion of ${id}`);
     }
     const now = (await look()).filter(
       ({ id, tags }) => taggedByAnother(id, tags, marks?.[id], fault, context) === undefined,
@@ -199,23 +202,24 @@ export default definePlatformFault({
     volumes: readLeft(things, "volume", left).map(({ id, left: where }) => ({ id, ...where })),
   }),
 
-  byHand: (undoRecord, environment) =>
+  byHand: (undoRecord, environment, _run, isPending) =>
     record.parse(undoRecord).volumes.flatMap(({ id, instance, device, card, deleteOnTermination }) => {
       const mapping = JSON.stringify([{ DeviceName: device, Ebs: { DeleteOnTermination: true } }]);
+      const attaching = awsCommand(
+        environment,
+        "ec2",
+        "attach-volume",
+        "--volume-id",
+        id,
+        "--instance-id",
+        instance,
+        "--device",
+        device,
+        ...(card === undefined ? [] : ["--ebs-card-index", String(card)]),
+      );
       return [
-        awsCommand(
-          environment,
-          "ec2",
-          "attach-volume",
-          "--volume-id",
-          id,
-          "--instance-id",
-          instance,
-          "--device",
-          device,
-          ...(card === undefined ? [] : ["--ebs-card-index", String(card)]),
-        ),
-        ...(deleteOnTermination
+        ...(isPending(id) ? [attaching] : []),
+        ...(deleteOnTermination && isPending(`deletion of ${id}`)
           ? [
               awsCommand(
                 environment,

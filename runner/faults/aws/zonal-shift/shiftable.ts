@@ -1,8 +1,16 @@
 /** What a zonal shift can move: how each type of resource is found, and how the shift shows on it. */
 import { z } from "zod";
-import { count, ExpectedError, listed, NothingSelected, type FaultPlan, type Target } from "../../../core/index.ts";
+import {
+  commandLines,
+  count,
+  ExpectedError,
+  listed,
+  NothingSelected,
+  type FaultPlan,
+  type Target,
+} from "../../../core/index.ts";
 import type { EffectCheck, ObserveContext, PlanContext } from "../../../kinds/index.ts";
-import { resources, type World } from "../../../platform/index.ts";
+import { awsCommand, resources, type World } from "../../../platform/index.ts";
 
 interface Selection {
   /** Of the response. */
@@ -157,14 +165,16 @@ export async function shiftedNodes(world: World, signal: AbortSignal): Promise<r
 }
 
 const eksCluster: Shiftable = {
-  howToEnable: "enable them with aws eks update-cluster-config --zonal-shift-config enabled=true",
+  howToEnable: "set enabled to true in its zonalShiftConfig",
 
   async plan({ id, zone, names: [name, ...others] = [] }, { world, inventory, signal }) {
     if (name === undefined || others.length > 0)
       throw new ExpectedError(`response ${id}: select.names must be the name of one EKS cluster, the environment's`);
     const cluster = await (await world.eks()).cluster(name, signal);
     if (!cluster)
-      throw new NothingSelected(`response ${id}: there is no EKS cluster named ${name}; see: aws eks list-clusters`);
+      throw new NothingSelected(
+        `response ${id}: there is no EKS cluster named ${name}; list the clusters with:${commandLines(awsCommand(world.environment, "eks", "list-clusters"))}`,
+      );
     const kubernetes = await world.kubernetes();
     const nodes = await kubernetes.nodes({ signal });
     const machines = new Set(nodes.map(({ instanceId }) => instanceId));

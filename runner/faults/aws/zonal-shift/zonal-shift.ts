@@ -1,16 +1,14 @@
 import { z } from "zod";
-import { advice, ExpectedError, listed } from "../../../core/index.ts";
+import { advice, commandLines, ExpectedError, listed, outputOf } from "../../../core/index.ts";
 import { definePlatformFault, type FaultContext, type InjectContext } from "../../../kinds/index.ts";
-import { codeOf, type ZonalShift, type ZonalShiftClient } from "../../../platform/index.ts";
+import { awsCommand, codeOf, type ZonalShift, type ZonalShiftClient } from "../../../platform/index.ts";
 import {
-  awsCommand,
   cancelShiftByHand,
   isShiftOf,
   lateMs,
   lookUntilFound,
   notBegun,
   onceVisible,
-  outputOf,
   readLeft,
   shiftComment,
   shiftedResource,
@@ -19,6 +17,7 @@ import {
   waitUntil,
   zonalShift,
 } from "../../../undoing/index.ts";
+import { type Environment } from "../../../environment/index.ts";
 import { shiftable, shiftedNodes } from "./shiftable.ts";
 
 const schema = z.strictObject({
@@ -125,7 +124,7 @@ export default definePlatformFault<z.output<typeof schema>>({
     const found = await shiftable[spec.resource ?? "load-balancer"].plan({ id: spec.id, zone, names }, context);
     const arns = found.targets.map(({ id }) => id);
     const { marked } = await waitOutStaleTags(context, async () => ({
-      marked: (await Promise.all(arns.map((arn) => whyNot(arn, shifts)))).flat(),
+      marked: (await Promise.all(arns.map((arn) => whyNot(arn, shifts, world.environment)))).flat(),
     }));
     const zoneId = (await ec2.zoneIds())[zone];
     const minutes = Math.min(mostMinutes, Math.ceil(lastsMs / 60_000) + graceMinutes);
@@ -172,7 +171,13 @@ export default definePlatformFault<z.output<typeof schema>>({
         : await lookUntilFound(context.clock, signal, ours, own ? showsWithinMs : lateMs);
     const begun = [...new Set([...(own ?? []), ...found])];
     if (begun.length === 0) return notBegun;
-    const cancelled = await Promise.all(begun.map((id) => cancel(id, shifts, context)));
+    const cancelled = await Promise.all(
+      begun.map(async (id) => {
+        const wasActive = await cancel(id, shifts, context);
+        context.progress?.done(id);
+        return wasActive;
+      }),
+    );
     await waitUntil(
       context,
       endsWithinMs,
@@ -209,9 +214,9 @@ export default definePlatformFault<z.output<typeof schema>>({
     };
   },
 
-  byHand(undoRecord, environment, run) {
+  byHand(undoRecord, environment, run, isPending) {
     const { fault, balancers, own } = record.parse(undoRecord);
-    if (own?.length === balancers.length) return own.map((id) => cancelShiftByHand(environment, id));
+    if (own?.length === balancers.length) return own.filter(isPending).map((id) => cancelShiftByHand(environment, id));
     return balancers.map((balancer) => {
       const query = `items[?starts_with(comment, 'firedrill ${run.id} ${fault} ')].zonalShiftId`;
       return cancelShiftByHand(
@@ -248,13 +253,14 @@ function whatMoves(arns: readonly string[]): string {
   return `${kind === "group" ? "new capacity" : "traffic"} of ${nouns[kind]} ${listed(names, 3)}`;
 }
 
-async function whyNot(arn: string, shifts: ZonalShiftClient): Promise<string[]> {
+async function whyNot(arn: string, shifts: ZonalShiftClient, environment: Environment): Promise<string[]> {
   const { kind, name } = shiftedResource(arn);
   const movedFrom = await shifts.movedFrom(arn);
   if (!movedFrom) return [`${nouns[kind]} ${name} does not allow zonal shifts; ${shiftable[kind].howToEnable}`];
+  const listing = awsCommand(environment, "arc-zonal-shift", "list-zonal-shifts", "--status", "ACTIVE");
   return movedFrom.map(
     (zone) =>
-      `${whatMoves([arn])} is already shifted away from ${zone}; cancel that shift first, or wait until it ends: aws arc-zonal-shift list-zonal-shifts --status ACTIVE`,
+      `${whatMoves([arn])} is already shifted away from ${zone}; cancel that shift first, or wait until it ends; list the shifts with:${commandLines(listing)}`,
   );
 }
 

@@ -298,7 +298,8 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
 
   fromTags: partitionFromTags,
 
-  byHand: (undoRecord, environment) => restoreByHand(partitionRecord.parse(undoRecord), environment),
+  byHand: (undoRecord, environment, _run, isPending) =>
+    restoreByHand(partitionRecord.parse(undoRecord), environment, isPending),
 });
 
 /** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */

@@ -1,8 +1,18 @@
 // Which of Karpenter's node pools are kept out of a zone, and whether they may be.
-import { advice, count, listed, matchesPatterns, nodePoolKey, shortName, type Instance } from "../../../core/index.ts";
+import {
+  advice,
+  commandLines,
+  count,
+  listed,
+  matchesPatterns,
+  nodePoolKey,
+  shortName,
+  type Instance,
+} from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { inCluster, type PlanContext, type RbacRule } from "../../../kinds/index.ts";
 import {
+  kubectl,
   kubernetesRefusals,
   listNodeClaims,
   mayWe,
@@ -12,7 +22,7 @@ import {
   zoneLabel,
   type NodePool,
 } from "../../../platform/index.ts";
-import { alreadyAnnotated, denial, kubectl } from "../../../undoing/index.ts";
+import { alreadyAnnotated, denial } from "../../../undoing/index.ts";
 import { chooseExclusion, zoneIdLabel } from "./node-pool-exclusion.ts";
 import { nodePoolNames, type NodePoolsRecord } from "./node-pools.ts";
 
@@ -169,7 +179,7 @@ function whyProtected(
   return {
     why: "which has not opted in",
     remedy: optIn.labels
-      ? `label it (${kubectl(environment, "label", "nodepools.karpenter.sh", name, ...pairs)})`
+      ? `label it:${commandLines(kubectl(environment, "label", "nodepools.karpenter.sh", name, ...pairs))}`
       : `tag all its machines with ${pairs.join(", ")}`,
   };
 }

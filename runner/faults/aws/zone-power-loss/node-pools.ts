@@ -6,16 +6,18 @@ import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError, listed, Refused } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type {
-  EffectCheck,
-  FaultContext,
-  FaultPreflightContext,
-  InjectContext,
-  ObserveContext,
-  TaggedResource,
+import {
+  type EffectCheck,
+  type FaultContext,
+  type FaultPreflightContext,
+  type InjectContext,
+  type IsPending,
+  type ObserveContext,
+  type TaggedResource,
 } from "../../../kinds/index.ts";
 import {
   isConflict,
+  kubectl,
   kubernetesRefusals,
   listNodeClaims,
   meetsRequirement,
@@ -29,7 +31,6 @@ import {
   alreadyAnnotated,
   annotationsFor,
   isOwn,
-  kubectl,
   leftOn,
   lookUntilFound,
   NeedsHuman,
@@ -227,17 +228,20 @@ export async function restoreNodePools(record: NodePoolsRecord, context: FaultCo
     let pool: NodePool | undefined;
     // A patch that was abandoned may still arrive.
     await lookUntilFound(clock, signal, async () => [(pool = await findPool(ref, context))].filter(isOurs));
+    if (!isOurs(pool)) context.progress?.done(`node pool ${ref.name}`);
     if (!pool) return context.notAsBefore?.(`node pool ${ref.name} no longer exists`);
     const ended = whyNotInForce(pool, zone, claims);
     if (ended) context.hadEnded?.(ended);
     if (!isOurs(pool)) return;
     if (isExcluded(pool)) await changePool(ref, { excluded: false }, record, context);
+    context.progress?.done(`zones of node pool ${ref.name}`);
     if (isPaused(pool)) {
       const otherwise = `Karpenter still marks nodes of pool ${ref.name} in ${zone} as drifted, so the budget that protects them stays; check that Karpenter is running`;
       await waitUntil(context, driftClearsWithinMs, otherwise, async () => !(await hasStaleDrift(ref, zone, context)));
       await clock.sleep(cacheLagMs, signal);
     }
     await changePool(ref, { paused: false, annotations: noAnnotations }, record, context);
+    context.progress?.done(`node pool ${ref.name}`);
     restored.push(ref.name);
   });
   if (restored.length === 0) return "no node pool to restore";
@@ -263,19 +267,27 @@ export function nodePoolsFromTags(fault: string, things: readonly TaggedResource
   return { fault, lastsMs: 0, zone, pools: found.map(({ name, id: uid }) => ({ name, uid })) };
 }
 
-export function restoreNodePoolsByHand({ pools }: NodePoolsRecord, environment: Environment): string[] {
-  return pools.map(({ name }) => {
-    const remove = (path: string, condition: string): string =>
-      [
-        kubectl(environment, "get", "nodepools.karpenter.sh", name, "-o", "json"),
-        `jq ${quoted(`del(${path}[] | select(${condition}))`)}`,
-        // `kubectl replace` would record the whole object as what was last applied.
-        kubectl(environment, "patch", "nodepools.karpenter.sh", name, "--type=merge", "--patch-file=/dev/stdin"),
-      ].join(" | ");
-    const steps = [
-      remove(".spec.template.spec.requirements", isExclusionInJq),
-      remove(".spec.disruption.budgets", `. == ${JSON.stringify(driftPause)}`),
-    ];
-    return steps.join(` && sleep ${driftClearsWithinMs / 1_000} && `);
-  });
+export function restoreNodePoolsByHand(
+  { pools }: NodePoolsRecord,
+  environment: Environment,
+  isPending: IsPending,
+): string[] {
+  return pools
+    .filter(({ name }) => isPending(`node pool ${name}`))
+    .map(({ name }) => {
+      const remove = (path: string, condition: string): string =>
+        [
+          kubectl(environment, "get", "nodepools.karpenter.sh", name, "-o", "json"),
+          `jq ${quoted(`del(${path}[] | select(${condition}))`)}`,
+          // `kubectl replace` would record the whole object as what was last applied.
+          kubectl(environment, "patch", "nodepools.karpenter.sh", name, "--type=merge", "--patch-file=/dev/stdin"),
+        ].join(" | ");
+      const steps = [
+        ...(isPending(`zones of node pool ${name}`)
+          ? [remove(".spec.template.spec.requirements", isExclusionInJq)]
+          : []),
+        remove(".spec.disruption.budgets", `. == ${JSON.stringify(driftPause)}`),
+      ];
+      return steps.join(` && sleep ${driftClearsWithinMs / 1_000} && `);
+    });
 }

@@ -2,7 +2,7 @@
 import type { z } from "zod";
 import { messageOf } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import type { FaultContext, TaggedResource } from "../../../kinds/index.ts";
+import { type FaultContext, type IsPending, type TaggedResource } from "../../../kinds/index.ts";
 import { resources } from "../../../platform/index.ts";
 import { NeedsHuman, notBegun, undoAttempts, undoWithinMs } from "../../../undoing/index.ts";
 import { nodePoolsFromTags, nodePoolsRecord, restoreNodePools, restoreNodePoolsByHand } from "./node-pools.ts";
@@ -33,12 +33,12 @@ export function powerFromTags(fault: string, things: readonly TaggedResource[]):
   };
 }
 
-export function restorePowerByHand(record: PowerRecord, environment: Environment): string[] {
+export function restorePowerByHand(record: PowerRecord, environment: Environment, isPending: IsPending): string[] {
   const { instances = [], nodePools } = record;
   return [
-    ...startByHand(instances, environment),
-    ...restoreZoneByHand(record, environment),
-    ...(nodePools ? restoreNodePoolsByHand(nodePools, environment) : []),
+    ...startByHand(instances, environment, isPending),
+    ...restoreZoneByHand(record, environment, isPending),
+    ...(nodePools ? restoreNodePoolsByHand(nodePools, environment, isPending) : []),
   ];
 }
 

@@ -179,7 +179,8 @@ export default definePlatformFault<{ machines?: PowerOff }>({
   aws: { protects: protectedGroups },
   undo: (record, context) => restorePower(powerRecord.parse(record), context),
   fromTags: powerFromTags,
-  byHand: (record, environment) => restorePowerByHand(powerRecord.parse(record), environment),
+  byHand: (record, environment, _run, isPending) =>
+    restorePowerByHand(powerRecord.parse(record), environment, isPending),
 });
 
 /** Includes groups that have no machine in the zone right now: they must not launch one there either. */

@@ -11,10 +11,11 @@ import {
   type InjectContext,
   type PlanContext,
 } from "../../../kinds/index.ts";
-import { etcdctl, NeedsHuman, notBegun, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
+import { NeedsHuman, notBegun, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
 import { commandObjections, requireUnchanged, runCommand, textOf, type Given } from "../../custom/running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { hasNotBegun } from "../../undo-records.ts";
+import { etcdctl } from "../../../platform/index.ts";
 import { hasHealthyVoters, readCluster, type ClusterState, type MemberState } from "./cluster-state.ts";
 import { unhealthyVoters } from "./targets.ts";
 

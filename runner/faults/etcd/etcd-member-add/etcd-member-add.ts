@@ -1,6 +1,6 @@
 import { quoted } from "../../../../scenarios/shell.ts";
 import { definePlatformFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
-import { etcdctl, NeedsHuman } from "../../../undoing/index.ts";
+import { NeedsHuman } from "../../../undoing/index.ts";
 import { asOwn, textOf } from "../../custom/running/commands.ts";
 import {
   beginChore,
@@ -17,6 +17,7 @@ import {
 } from "../chores/chore.ts";
 import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
 import { memberTargets } from "../chores/targets.ts";
+import { byHandText, etcdctl } from "../../../platform/index.ts";
 
 export default definePlatformFault<ChoreSettings>({
   summary: "adds an etcd member for a while, by your own command",
@@ -95,8 +96,8 @@ async function removeMember(record: ChoreRecord, context: FaultContext): Promise
     context.notAsBefore?.(`etcd has other members than before: ${newMembers(state, record).map(labelOf).join(", ")}`);
     return `ran ${text}; ${state.says}`;
   }
-  const byHand = newMembers(state, record).map(
-    ({ id }) => `by hand: ${etcdctl(world.environment, "member", "remove", id)}`,
+  const removals = newMembers(state, record).map(({ id }) => etcdctl(world.environment, "member", "remove", id));
+  throw new NeedsHuman(
+    `${text} did not leave etcd with the members that it had; ${state.says}${byHandText(world.environment, removals)}`,
   );
-  throw new NeedsHuman([`${text} did not leave etcd with the members that it had`, state.says, ...byHand].join("; "));
 }

@@ -1,8 +1,15 @@
 import { messageOf } from "../../../core/index.ts";
 import { faultKind, type Clients } from "../../../kinds/index.ts";
 import { defineFault, z } from "../../../kinds/plugin.ts";
-import { alarmTexts, anyMember, oneMember, ownAlarmId, type EtcdMemberClient } from "../../../platform/index.ts";
-import { alarmKey, etcdAlarm, etcdctl, lookUntilFound, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
+import {
+  alarmTexts,
+  anyMember,
+  etcdctl,
+  oneMember,
+  ownAlarmId,
+  type EtcdMemberClient,
+} from "../../../platform/index.ts";
+import { alarmKey, etcdAlarm, lookUntilFound, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
 import { memberTargets } from "../chores/targets.ts";
 
 /** Stored in the marker key next to the alarm. The alarm's id is derived from the run and the fault. */
@@ -64,7 +71,7 @@ export default faultKind(
       return { active: refused > 0 && taken === 0, partly: refused === 0 && taken === 0, says };
     },
 
-    async undo(_settings, { world, clock, signal, run, fault, notAsBefore }) {
+    async undo(_settings, { world, clock, signal, run, fault, notAsBefore, progress }) {
       const etcd = await world.etcd();
       const id = ownAlarmId(run.id, fault);
       if ((await alarms(world, id)).length === 0) {
@@ -78,6 +85,7 @@ export default faultKind(
       const standing = await alarms(world);
       if (standing.some(({ memberId }) => memberId === id))
         throw new Error("etcd still has the NOSPACE alarm from this fault");
+      progress?.done("alarm");
       await anyMember(etcd, (member) => member.deletePrefix(alarmKey(world.environment, id), answersWithinMs));
       // A member may really have run out of space in the meantime. Writes are then still refused, and that alarm is not
       // ours to disarm.
@@ -106,8 +114,8 @@ export default faultKind(
       readLeft(things, etcdAlarm, left);
       return { fault, lastsMs: 0 };
     },
-    byHand: ({ fault }, environment, run) => [
-      etcdctl(environment, "alarm", "disarm"),
+    byHand: ({ fault }, environment, run, isPending) => [
+      ...(isPending("alarm") ? [etcdctl(environment, "alarm", "disarm")] : []),
       etcdctl(environment, "del", alarmKey(environment, ownAlarmId(run.id, String(fault)))),
     ],
   },

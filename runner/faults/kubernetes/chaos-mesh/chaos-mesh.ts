@@ -19,6 +19,7 @@ import {
   chaosVersion,
   isConflict,
   isGone,
+  kubectl,
   membersByPod,
   meshFacts,
   podMeshOf,
@@ -33,7 +34,6 @@ import { isAllInjected, isForced, phaseOf, readChaos, stillOpen, type ChaosObjec
 import {
   annotationsFor,
   isOwn,
-  kubectl,
   lookUntilFound,
   patiently,
   readLeft,

@@ -199,6 +199,7 @@ export const signalling = {
       // A node or an ephemeral container has its own proof of whose freeze it is.
       if (marked || target.via) await wayOf(target).resume(target, live, freeze, context);
       else if (live && (await isStopped(target, context))) throw new Error(withoutMarks(`pod ${name}`));
+      context.progress?.done(uid);
       if (!marked) return [];
       await client.merge(marked.ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
       const exited = runtimeId
@@ -231,9 +232,11 @@ export const signalling = {
 
   reaches: (undoRecord) => record.parse(undoRecord).pods.flatMap(({ machine }) => machine ?? []),
 
-  byHand(undoRecord, environment, run) {
+  byHand(undoRecord, environment, run, isPending) {
     const freeze = record.parse(undoRecord);
-    return freeze.pods.map((target) => wayOf(target).byHand(target, freeze, environment, run));
+    return freeze.pods
+      .filter(({ uid }) => isPending(uid))
+      .map((target) => wayOf(target).byHand(target, freeze, environment, run));
   },
 } satisfies Omit<FaultDefinition, "summary" | "example" | "schema" | "selects" | "needs" | "plan">;
 

@@ -1,10 +1,10 @@
 /** Helpers that faults add to running pods, as `kubectl debug` does. */
-import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, messageOf } from "../../../core/index.ts";
+import { commandLines, ExpectedError, messageOf } from "../../../core/index.ts";
 import type { FaultContext, ObserveContext } from "../../../kinds/index.ts";
 import {
   isForbidden,
   isPassing,
+  kubectlAsAdministrator,
   mayWe,
   resources,
   unlessGone,
@@ -124,7 +124,7 @@ export async function runIn(
 
 async function howToGrant(namespace: string, world: World): Promise<string> {
   const user = (await unlessGone(whoAreWe((await world.kubernetes()).connection))) ?? "YOUR_USER";
-  const create = (...words: string[]) => ["kubectl", "-n", namespace, "create", ...words].map(quoted).join(" ");
+  const create = (...words: string[]) => kubectlAsAdministrator(world.environment, "-n", namespace, "create", ...words);
   const name = "firedrill-ephemeral";
-  return `that needs patch on ${subresource}, which the built-in admin role lacks; a cluster administrator grants it with: ${create("role", name, "--verb=patch", `--resource=${subresource}`)} && ${create("rolebinding", name, `--role=${name}`, `--user=${user}`)}`;
+  return `that needs patch on ${subresource}, which the built-in admin role lacks; a cluster administrator grants it with:${commandLines(create("role", name, "--verb=patch", `--resource=${subresource}`), create("rolebinding", name, `--role=${name}`, `--user=${user}`))}`;
 }

@@ -1,4 +1,5 @@
-import { kubectl, patiently } from "../../../undoing/index.ts";
+import { patiently } from "../../../undoing/index.ts";
+import { kubectl } from "../../../platform/index.ts";
 import { goOn, hasExited, isShieldedFrom, lookInto, meantBy, sending, shielded } from "./container-processes.ts";
 import { timerSeconds, type SignalWay } from "./signal-way.ts";
 

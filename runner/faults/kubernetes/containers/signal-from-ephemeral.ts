@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError } from "../../../core/index.ts";
 import type { FaultContext, ObserveContext } from "../../../kinds/index.ts";
-import { observerImage, type V1Container, type V1Pod, type World } from "../../../platform/index.ts";
-import { deletePodsByHand, patiently } from "../../../undoing/index.ts";
+import { deletePodsByHand, observerImage, type V1Container, type V1Pod, type World } from "../../../platform/index.ts";
+import { patiently } from "../../../undoing/index.ts";
 import { mainProcessIn, mainProcessScript, resumeScript, runtimeIdOf, signalScript } from "./container-cgroup.ts";
 import { isShieldedFrom } from "./container-processes.ts";
 import { helpersIn, launchHelper, runIn, subresource, tryHelper } from "./ephemeral-containers.ts";
@@ -105,7 +105,7 @@ export const fromEphemeralContainer: SignalWay = {
     await runIn(helper, target, endHelper, context);
   },
 
-  byHand: (target, _freeze, environment) => deletePodsByHand(environment, [target]),
+  byHand: (target, _freeze, environment) => deletePodsByHand(environment, [target])[0]!,
 };
 
 interface HelperOptions {

@@ -1,6 +1,7 @@
 import { ExpectedError, machineOfNode } from "../../../core/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import {
+  deletePodsByHand,
   onMachineByHand,
   reachedMachines,
   restoredBefore,
@@ -10,7 +11,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { deletePodsByHand, denial, denialOfMachine, ownershipTagsFor } from "../../../undoing/index.ts";
+import { denial, denialOfMachine, ownershipTagsFor } from "../../../undoing/index.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { isEnded } from "../../machines/selection/processes.ts";
 import { refOfMachine } from "../../undo-records.ts";
@@ -92,7 +93,7 @@ export const fromNode: SignalWay = {
   byHand: (target, freeze, environment, run) =>
     target.machine
       ? onMachineByHand(environment, target.machine, restoringCommand(changeOf(target, freeze, run).key))
-      : deletePodsByHand(environment, [target]),
+      : deletePodsByHand(environment, [target])[0]!,
 };
 
 function changeOf({ runtimeId = "" }: SignalTarget, { fault }: Freeze, run: FaultContext["run"]) {

@@ -16,6 +16,7 @@ import {
   isGone,
   isNotStarted,
   isPassing,
+  kubectl,
   resources,
   type V1Pod,
   type World,
@@ -24,7 +25,6 @@ import {
   alreadyAnnotated,
   annotationsFor,
   forgetPods,
-  kubectl,
   noAnnotations,
   ownAmong,
   patiently,
@@ -200,6 +200,7 @@ export default definePlatformFault<{ to: string; container?: string }>({
       if (isSameCpu(containerOf(object, container)?.resources?.limits?.["cpu"], original.limit))
         context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
       const done = await resizeFrom(client, { namespace, name, uid, container }, to, original, context);
+      context.progress?.done(uid);
       if ("resized" in done) await untilInForce(client, done.resized, kubeletMs, context);
       if ("gone" in done) said.push(`${name} is gone`);
       else {
@@ -226,14 +227,17 @@ export default definePlatformFault<{ to: string; container?: string }>({
     })),
   }),
 
-  byHand: (undoRecord, environment) =>
-    record.parse(undoRecord).pods.map(({ namespace, name, container, isSidecar, original: { limit, request } }) => {
-      const amounts = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
-      const patch = JSON.stringify({
-        spec: { [isSidecar ? "initContainers" : "containers"]: [{ name: container, resources: amounts }] },
-      });
-      return kubectl(environment, "-n", namespace, "patch", "pod", name, "--subresource", "resize", "--patch", patch);
-    }),
+  byHand: (undoRecord, environment, _run, isPending) =>
+    record
+      .parse(undoRecord)
+      .pods.filter(({ uid }) => isPending(uid))
+      .map(({ namespace, name, container, isSidecar, original: { limit, request } }) => {
+        const amounts = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
+        const patch = JSON.stringify({
+          spec: { [isSidecar ? "initContainers" : "containers"]: [{ name: container, resources: amounts }] },
+        });
+        return kubectl(environment, "-n", namespace, "patch", "pod", name, "--subresource", "resize", "--patch", patch);
+      }),
 });
 
 function isLowered(pod: V1Pod, throttled: Throttled | undefined): boolean {

@@ -12,12 +12,18 @@ import {
   type PlanContext,
 } from "../../../kinds/index.ts";
 import { replicaCountsOf } from "../../../kubernetes-model/index.ts";
-import { isForbidden, resources, scalerOf, webhookResources, type V1Deployment } from "../../../platform/index.ts";
+import {
+  isForbidden,
+  kubectl,
+  resources,
+  scalerOf,
+  webhookResources,
+  type V1Deployment,
+} from "../../../platform/index.ts";
 import {
   alreadyHit,
   annotationsFor,
   hitLabelOf,
-  kubectl,
   noAnnotations,
   noHitLabel,
   ownAmong,
@@ -278,6 +284,7 @@ export default definePlatformFault<{ to: number }>({
       );
       if (ours && spec?.replicas !== original)
         throw new Error(`${kind}/${ref.name} has ${spec?.replicas} replicas, not ${original}`);
+      context.progress?.done(ref.uid);
       const restored = restoredByAutoscaler(object, record.parse(undoRecord));
       const others = wasScaled(`${kind}/${ref.name}`, now, restored !== undefined);
       if (!ours && now !== original && restored !== "all") context.notAsBefore?.(others);
@@ -312,10 +319,12 @@ export default definePlatformFault<{ to: number }>({
     };
   },
 
-  byHand(undoRecord, environment) {
+  byHand(undoRecord, environment, _run, isPending) {
     const { deployments, kind = "deployment" } = record.parse(undoRecord);
-    return deployments.map(({ namespace, name, original }) =>
-      kubectl(environment, "-n", namespace, "scale", `${kind}/${name}`, `--replicas=${original}`),
-    );
+    return deployments
+      .filter(({ uid }) => isPending(uid))
+      .map(({ namespace, name, original }) =>
+        kubectl(environment, "-n", namespace, "scale", `${kind}/${name}`, `--replicas=${original}`),
+      );
   },
 });

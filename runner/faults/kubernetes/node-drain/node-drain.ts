@@ -15,11 +15,10 @@ import {
   podTarget,
   requireTargets,
 } from "../../../kinds/index.ts";
-import { resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
+import { kubectl, resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
 import {
   alreadyAnnotated,
   annotationsFor,
-  kubectl,
   noAnnotations,
   ownAmong,
   patiently,
@@ -238,6 +237,7 @@ export default definePlatformFault<Spec>({
       };
       const { spec } = await client.merge<V1Node>(ref, patch, { signal: context.signal });
       if (spec?.unschedulable === true) throw new Error(`node ${ref.name} is still cordoned`);
+      context.progress?.done(ref.uid);
       said.push(cordoned ? `uncordoned ${ref.name}` : others);
     }
     return said.join("; ");
@@ -249,8 +249,11 @@ export default definePlatformFault<Spec>({
     nodes: readLeft(things, "nodes", left).map(({ name, id: uid }) => ({ name, uid })),
   }),
 
-  byHand: (undoRecord, environment) =>
-    record.parse(undoRecord).nodes.map(({ name }) => kubectl(environment, "uncordon", name)),
+  byHand: (undoRecord, environment, _run, isPending) =>
+    record
+      .parse(undoRecord)
+      .nodes.filter(({ uid }) => isPending(uid))
+      .map(({ name }) => kubectl(environment, "uncordon", name)),
 });
 
 function isAmong({ namespace, workload }: Pod, workloads: readonly string[] | undefined): boolean {

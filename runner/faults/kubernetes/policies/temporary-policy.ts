@@ -2,12 +2,19 @@
 import { z } from "zod";
 import type { FaultPlan, UndoRecord } from "../../../core/index.ts";
 import type { Fault, FaultPreflightContext, InjectContext } from "../../../kinds/index.ts";
-import { isConflict, isGone, isPassing, resources, type V1NetworkPolicy, type V1Pod } from "../../../platform/index.ts";
+import {
+  isConflict,
+  isGone,
+  isPassing,
+  kubectl,
+  resources,
+  type V1NetworkPolicy,
+  type V1Pod,
+} from "../../../platform/index.ts";
 import {
   annotationsFor,
   forgetPods,
   isOwn,
-  kubectl,
   noAnnotations,
   ownAmong,
   patiently,
@@ -116,6 +123,7 @@ export const undoesPolicy = {
           { metadata: { uid, resourceVersion, annotations: noAnnotations, labels: { [cutOff]: null } } },
           { signal },
         );
+        context.progress?.done(ref.uid);
       }
     };
     const said: string[] = [];
@@ -123,6 +131,7 @@ export const undoesPolicy = {
       const ref = { resource: resources.networkpolicies, namespace, name };
       const policy = await client.find<V1NetworkPolicy>(ref, { signal });
       if (!policy) {
+        context.progress?.done(namespace);
         if (own.length > 0) context.hadEnded?.(`network policy ${name} in ${namespace} was deleted by someone else`);
         continue;
       }
@@ -138,6 +147,7 @@ export const undoesPolicy = {
         throw error;
       }
       if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} still exists`);
+      context.progress?.done(namespace);
       said.push(`deleted network policy ${name} in ${namespace}`);
     }
     // Remove the labels last: they tell the next undo that there may be a policy.
@@ -153,12 +163,14 @@ export const undoesPolicy = {
     return { fault, lastsMs: 0, types: found[0]?.left.types ?? [], pods: [...pods.values()] };
   },
 
-  byHand(undoRecord, environment, run) {
+  byHand(undoRecord, environment, run, isPending) {
     const { fault, pods } = policyRecord.parse(undoRecord);
     const name = objectName(fault, { run });
     return namespacesOf(pods).flatMap((namespace) => [
-      kubectl(environment, "-n", namespace, "delete", "networkpolicy", name),
-      kubectl(environment, "-n", namespace, "label", "pods", "-l", `${cutOff}=${name}`, `${cutOff}-`),
+      ...(isPending(namespace) ? [kubectl(environment, "-n", namespace, "delete", "networkpolicy", name)] : []),
+      ...(pods.some((pod) => pod.namespace === namespace && isPending(pod.uid))
+        ? [kubectl(environment, "-n", namespace, "label", "pods", "-l", `${cutOff}=${name}`, `${cutOff}-`)]
+        : []),
     ]);
   },
 } satisfies Partial<Fault>;

@@ -1,5 +1,4 @@
 /** What a workload's update strategy makes of a restart. */
-import { quoted } from "../../../../scenarios/shell.ts";
 import type { Workload } from "../../../core/index.ts";
 import { rolloutLimits, strategyOf } from "../../../kubernetes-model/index.ts";
 import type { V1DaemonSet, V1Deployment, V1StatefulSet } from "../../../platform/index.ts";
@@ -11,8 +10,7 @@ export function whyNothingRestarts({ kind, ref, desired }: Workload, live: Live 
   const { type, partition } = strategyOf(kind, live?.spec);
   if (desired === 0) return `${ref} has no pods to restart`;
   if (type === "OnDelete") return `${ref} has update strategy OnDelete: nothing would restart its pods; use pod-kill`;
-  if (type === "Paused")
-    return `${ref} is paused: nothing would restart its pods until you run kubectl rollout resume ${quoted(ref)}`;
+  if (type === "Paused") return `${ref} is paused: nothing would restart its pods until its rollout is resumed`;
   if (partition >= desired)
     return `${ref} has an updateStrategy with partition ${partition}: none of its ${desired} pods would be restarted; use pod-kill`;
   return undefined;

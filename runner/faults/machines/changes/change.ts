@@ -260,6 +260,7 @@ export function changesMachines<P extends object, S extends object = P>(
             { key, seen: scriptsFor(one.settings ?? settings, key, one).seen },
             { signal: context.signal },
           );
+          context.progress?.done(one.target);
           if (said === restoredBefore)
             context.hadEnded?.(`the change was no longer present on ${machine.name}`, {
               endsItselfAfterMs: restoresItselfAfterMs(lastsMs),
@@ -272,6 +273,7 @@ export function changesMachines<P extends object, S extends object = P>(
           return `${machine.name}: ${[said || "restored", ...helped].join("; ")}`;
         } catch (error) {
           if (!(await isEnded(machine, error, context))) throw error;
+          context.progress?.done(one.target);
           context.notAsBefore?.(`${machine.name} is gone`);
           return `${machine.name} is gone`;
         }
@@ -314,11 +316,17 @@ export function changesMachines<P extends object, S extends object = P>(
 
     reaches: (undoRecord) => record.parse(undoRecord).places.map(({ machine }) => machine),
 
-    byHand(undoRecord, environment, run) {
+    byHand(undoRecord, environment, run, isPending) {
       const { fault, places } = record.parse(undoRecord);
-      return places.map((one) =>
-        onMachineByHand(environment, one.machine, restoringCommand(keyFor({ run }, fault, one), one.facts?.["folder"])),
-      );
+      return places
+        .filter((one) => isPending(one.target))
+        .map((one) =>
+          onMachineByHand(
+            environment,
+            one.machine,
+            restoringCommand(keyFor({ run }, fault, one), one.facts?.["folder"]),
+          ),
+        );
     },
   };
 }

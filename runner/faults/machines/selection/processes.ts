@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { shortName } from "../../../core/index.ts";
+import { commandLines, shortName } from "../../../core/index.ts";
 import type { MissingTarget, ObserveContext } from "../../../kinds/index.ts";
 import {
   asRoot,
@@ -236,7 +236,7 @@ ${unitStates}`;
         {
           id,
           ...(down && { isUndoPending: true as const }),
-          says: `systemd has given up on ${units} on ${name} (start it with: ${onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`)})`,
+          says: `systemd has given up on ${units} on ${name}; start it with:${commandLines(onMachineByHand(world.environment, machine, `${asRoot(`systemctl reset-failed ${units}`)}; ${asRoot(`systemctl start ${units}`)}`))}`,
         },
       ];
     if (down)

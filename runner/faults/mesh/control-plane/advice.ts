@@ -6,6 +6,7 @@ import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
 import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import {
   defaultPolicyAnnotation,
+  kubectl,
   meshFacts,
   resources,
   servicePortsOf,
@@ -13,7 +14,6 @@ import {
   type V1Pod,
   type V1Service,
 } from "../../../platform/index.ts";
-import { kubectl } from "../../../undoing/index.ts";
 import { containerOf } from "../../kubernetes/objects/pods.ts";
 import { takenAtOnce, type Live } from "../../kubernetes/workloads/update-strategy.ts";
 import { retryRemedies } from "../routes/remedies.ts";

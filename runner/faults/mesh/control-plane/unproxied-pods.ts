@@ -5,6 +5,8 @@ import { isOwnPod, podTarget, workloadKey, type FaultContext } from "../../../ki
 import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import { mostDown, targetPolicyRefusals, workloadSums } from "../../../planning/index.ts";
 import {
+  byHandText,
+  deletePodsByHand,
   expectsSidecar,
   intercepts,
   isConflict,
@@ -18,7 +20,7 @@ import {
   type KubernetesObject,
   type V1Pod,
 } from "../../../platform/index.ts";
-import { deletePodsByHand, NeedsHuman, waitUntil } from "../../../undoing/index.ts";
+import { NeedsHuman, waitUntil } from "../../../undoing/index.ts";
 
 export interface Injector {
   readonly kind: MeshKind;
@@ -91,7 +93,7 @@ export async function replaceUnproxied(
       const why = kept.get(uid) ?? whyNoMore;
       return `pod ${name} in ${namespace} is running without its proxy${why === undefined ? "" : ` (${why})`}`;
     });
-    const left = `${names.join("; ")}; by hand: ${deletePodsByHand(environment, pods)}`;
+    const left = names.join("; ") + byHandText(environment, deletePodsByHand(environment, pods));
     const next = pods.find(({ uid }) => !kept.has(uid));
     if (!next || whyNoMore !== undefined) throw new NeedsHuman(left);
     context.awaits?.(left);

@@ -13,6 +13,7 @@ import {
 import {
   isConflict,
   isGone,
+  kubectl,
   resources,
   type KubernetesClient,
   type PodRef,
@@ -22,7 +23,6 @@ import {
   alreadyAnnotated,
   annotationsFor,
   forgetPods,
-  kubectl,
   noAnnotations,
   ownAmong,
   patiently,
@@ -223,6 +223,8 @@ export default definePlatformFault<{ delay: number; of: string[]; share: string 
     const said: string[] = [];
     // Tell all proxies before waiting for any, so that none delays longer than necessary.
     const ours = own.filter(({ object }) => [undefined, delay].includes(asksFor(object)));
+    // A delay that is gone, or that someone else has set, is not for a person to remove either.
+    context.progress?.done(...own.flatMap(({ ref, object }) => (asksFor(object) === delay ? [] : ref.uid)));
     for (const { ref, object } of ours) {
       if (asksFor(object) === undefined) {
         context.hadEnded?.(`the delay on ${ref.name} was removed by someone else`);
@@ -234,6 +236,7 @@ export default definePlatformFault<{ delay: number; of: string[]; share: string 
         { metadata: { uid, resourceVersion, annotations: { [delayKeys.delay]: null } } },
         { signal },
       );
+      context.progress?.done(ref.uid);
     }
     for (const one of own) {
       const { namespace, name, uid } = pods.find((pod) => pod.uid === one.ref.uid)!;
@@ -263,10 +266,11 @@ export default definePlatformFault<{ delay: number; of: string[]; share: string 
     };
   },
 
-  byHand: (undoRecord, environment) =>
+  byHand: (undoRecord, environment, _run, isPending) =>
     record
       .parse(undoRecord)
-      .pods.map(({ namespace, name }) =>
+      .pods.filter(({ uid }) => isPending(uid))
+      .map(({ namespace, name }) =>
         kubectl(environment, "-n", namespace, "annotate", "pod", name, `${delayKeys.delay}-`),
       ),
 });

@@ -45,7 +45,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
   // Otherwise the helper's first requests will tell, before a route is touched.
   const denial =
     own.unread.length === 0 && linkerdDenial({ ...service, pod: service.pod! }, own.objects, account, request);
-  const objections = denial ? [await withManifest(denial)] : [];
+  const objections = denial ? [withManifest(denial, world.environment)] : [];
 
   const relays: Relay[] = [];
   const unverified: PodPort[] = [];
@@ -78,7 +78,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
   const pod = { metadata: { namespace, ...helperMarks(record, helper) } };
   const inboundAt = (port: number): Inbound => inboundOf(pod, port, own.objects, service.pod);
   for (const relay of relays)
-    objections.push(...(await relayObjections(relay, inboundAt(relay.port), record, account, own.objects)));
+    objections.push(...relayObjections(relay, inboundAt(relay.port), record, account, own.objects, world.environment));
   if (answersErrors) {
     const inbound = inboundAt(firstSlowPort);
     if (inbound.server && !admitsEverywhere(inbound, { identity: "*" })) objections.push(selectsHelper(inbound.server));
@@ -126,13 +126,14 @@ function selectsHelper({ metadata }: PolicyObject): string {
   return `Linkerd's Server ${metadata.name} would also decide who may reach the helper pod; leave app.kubernetes.io/component=route-helper out of its podSelector`;
 }
 
-async function relayObjections(
+function relayObjections(
   { port, to, upstream }: Relay,
   relay: Inbound,
   { namespace, service }: RouteRecord,
   account: PodAccount,
   policies: readonly PolicyObject[],
-): Promise<string[]> {
+  environment: World["environment"],
+): string[] {
   const pod = to.pod!;
   const isAdmitted = admitsEverywhere(upstream, { identity: identityOf(account.name, namespace, pod) });
   const { isLacking, excess } = compareInbound(relay, upstream);
@@ -155,5 +156,5 @@ async function relayObjections(
   const mirror = isShared ? [] : mirrorOf(authorized, { name, namespace, port, labels: backendLabels(service) });
   const gaps = [isLacking && "their callers to the helper pod", !isAdmitted && `the helper pod to Service ${to.name}`];
   const reason = `delayed requests would get 403, as Linkerd doesn't admit ${gaps.filter(Boolean).join(", or ")}${isAdmitted ? "" : wanted.advice}`;
-  return [await withManifest({ reason, objects: [...(isAdmitted ? [] : wanted.objects), ...added, ...mirror] })];
+  return [withManifest({ reason, objects: [...(isAdmitted ? [] : wanted.objects), ...added, ...mirror] }, environment)];
 }

@@ -1,7 +1,7 @@
 // The annotations with which Linkerd hides failed and slow HTTP requests from callers.
 import type { Labels, Remedy } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import { kubectl } from "../../../undoing/index.ts";
+import { kubectl } from "../../../platform/index.ts";
 import type { RouteRecord } from "./record.ts";
 
 /** The annotations of a Service and of its routes, by the name that kubectl takes, the Service's first. */
@@ -49,7 +49,7 @@ export function retryRemedies(
       delayMs === undefined
         ? "retries after a 5xx, if its requests are safe to repeat"
         : "retries with a timeout for each attempt, if its requests are safe to repeat and take far less even under load: otherwise the retries overload it",
-    command: commands.join(" && "),
+    command: commands.join("\n"),
   };
   return [remedy];
 }

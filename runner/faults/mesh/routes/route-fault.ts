@@ -12,6 +12,7 @@ import {
 } from "../../../kinds/index.ts";
 import {
   groupOf,
+  kubectl,
   policyTypes,
   resources,
   routeKinds,
@@ -23,7 +24,6 @@ import {
   alreadyAnnotated,
   annotationsFor,
   isOwn,
-  kubectl,
   lookUntilFound,
   noAnnotations,
   patiently,
@@ -193,6 +193,7 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
       try {
         if (await restore(edit, record.fault, context))
           done.push(`${edit.isNew ? "deleted" : "restored"} ${edit.title}`);
+        context.progress?.done(edit.title);
       } catch (error) {
         context.signal.throwIfAborted();
         failures.push(`${edit.title}: ${messageOf(error)}`);
@@ -209,13 +210,15 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
     return { ...leftSchema.parse(left), fault, lastsMs: 0, namespace };
   },
 
-  byHand(undoRecord, environment, run) {
+  byHand(undoRecord, environment, run, isPending) {
     const record = recordSchema.parse(undoRecord);
     const own = objectName(record.fault, { run });
-    const commands = editsOf(record, own).map(({ type, ref: { name }, isNew, before }) => {
-      const patch = { metadata: { annotations: noAnnotations }, spec: { [rulesKeyOf(type)]: before } };
-      return isNew ? ["delete", type, name] : ["patch", type, name, "--type=merge", "-p", JSON.stringify(patch)];
-    });
+    const commands = editsOf(record, own)
+      .filter(({ title }) => isPending(title))
+      .map(({ type, ref: { name }, isNew, before }) => {
+        const patch = { metadata: { annotations: noAnnotations }, spec: { [rulesKeyOf(type)]: before } };
+        return isNew ? ["delete", type, name] : ["patch", type, name, "--type=merge", "-p", JSON.stringify(patch)];
+      });
     return [...commands, ["delete", "job", own]].map((words) => kubectl(environment, "-n", record.namespace, ...words));
   },
 };

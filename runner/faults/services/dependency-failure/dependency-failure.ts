@@ -123,7 +123,7 @@ export default definePlatformFault<Failure>({
   fromTags: (fault, things) =>
     (things.some(isPolicyLeft) ? byPolicy : things[0]?.type === "pods" ? inPods : onMachines).fromTags!(fault, things),
   reaches: (record, environment) => (hasPods(record) ? [] : onMachines.reaches!(record, environment)),
-  byHand: (record, environment, run) => wayOf(record).byHand!(record, environment, run),
+  byHand: (record, ...rest) => wayOf(record).byHand!(record, ...rest),
 });
 
 /** ssh calls the machine, and callers are spared. An agent or a kubelet calls out, like any application. */

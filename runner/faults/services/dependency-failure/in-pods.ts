@@ -1,25 +1,19 @@
 import { z } from "zod";
-import type { Pod } from "../../../core/index.ts";
+import { commandLines, type Pod } from "../../../core/index.ts";
 import type { EffectCheck, Fault } from "../../../kinds/index.ts";
 import {
+  deletePodsByHand,
   isConflict,
   isGone,
-  networkImage,
+  kubectlAsAdministrator,
   markingErrors,
+  networkImage,
   resources,
   withErrors,
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import {
-  annotationsFor,
-  deletePodsByHand,
-  forgetPods,
-  noAnnotations,
-  ownAmong,
-  patiently,
-  readLeft,
-} from "../../../undoing/index.ts";
+import { annotationsFor, forgetPods, noAnnotations, ownAmong, patiently, readLeft } from "../../../undoing/index.ts";
 import { preflightMarks } from "../../kubernetes/objects/dry-runs.ts";
 import {
   allFinished,
@@ -141,6 +135,7 @@ export const inPods = {
         const live = marked?.object ?? (await readPod({ ...pod, id: uid }, context));
         if (!live) return `${name} is gone`;
         const output = await removeRules(pod, live, helperKey(run.id, fault), context);
+        context.progress?.done(uid);
         const attempts = attemptsIn(output ?? "");
         if (attempts === undefined)
           context.hadEnded?.(`the rules in ${name} were already gone`, {
@@ -167,7 +162,11 @@ export const inPods = {
     pods: readLeft(things, "pods", z.object({})).map(({ namespace = "", name, id: uid }) => ({ namespace, name, uid })),
   }),
 
-  byHand: (undoRecord, environment) => [deletePodsByHand(environment, record.parse(undoRecord).pods)],
+  byHand: (undoRecord, environment, _run, isPending) =>
+    deletePodsByHand(
+      environment,
+      record.parse(undoRecord).pods.filter(({ uid }) => isPending(uid)),
+    ),
 } satisfies Partial<Fault<Failure>>;
 
 /** Every reason why a pod can't get the helper that sets the rules. Changes nothing. */
@@ -179,7 +178,15 @@ export async function whyNoHelper(pod: Pod, world: World): Promise<string[]> {
   if (!refusal) return [];
   const isTooPrivileged =
     refusal.by === "rbac" ? await breaksPodSecurity(namespace, helper, world) : isPodSecurity(refusal.says);
-  const ofPodSecurity = `Pod Security forbids that in ${namespace}. Use network-deny or route-error, or have a cluster administrator allow it for the time of the drill: kubectl label --overwrite namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`;
+  const allowing = kubectlAsAdministrator(
+    world.environment,
+    "label",
+    "--overwrite",
+    "namespace",
+    namespace,
+    "pod-security.kubernetes.io/enforce=privileged",
+  );
+  const ofPodSecurity = `Pod Security forbids that in ${namespace}. Use network-deny or route-error, or have a cluster administrator allow it for the time of the drill:${commandLines(allowing)}`;
   return [
     ...(refusal.by === "rbac" || !isTooPrivileged ? [refusal.says] : []),
     ...(isTooPrivileged ? [ofPodSecurity] : []),

@@ -1,7 +1,6 @@
-import { quoted } from "../../../../scenarios/shell.ts";
-import { advice, messageOf } from "../../../core/index.ts";
+import { advice, commandLines, messageOf } from "../../../core/index.ts";
 import type { Probe, ProbeContext } from "../../../kinds/index.ts";
-import type { EtcdFleet, EtcdMemberClient } from "../../../platform/index.ts";
+import { etcdctl, type EtcdFleet, type EtcdMemberClient } from "../../../platform/index.ts";
 
 export const dialTimeoutMs = 3000;
 const cleanTimeoutMs = 2000;
@@ -41,7 +40,7 @@ export async function ownFolder(
       } catch (error) {
         cleaned(false, messageOf(error));
         note(
-          `${messageOf(error)}; delete them with: ${advice("recover", run.id)}, or etcdctl del --prefix ${quoted(prefix)}`,
+          `${messageOf(error)}; delete them with ${advice("recover", run.id)}, or by hand:${commandLines(etcdctl(world.environment, "del", "--prefix", prefix))}`,
         );
       }
     },
@@ -63,7 +62,7 @@ export const folderUndo: Required<Pick<Probe, "undo" | "byHand">> = {
     return `deleted the keys below ${String(prefix)}`;
   },
   byHand: ({ prefix }, { etcd }) =>
-    String(prefix).startsWith(etcd?.prefix ?? "") ? [`etcdctl del --prefix ${quoted(String(prefix))}`] : [],
+    String(prefix).startsWith(etcd?.prefix ?? "") ? [etcdctl({ etcd }, "del", "--prefix", String(prefix))] : [],
 };
 
 export interface OwnKeys {

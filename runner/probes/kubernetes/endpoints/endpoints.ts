@@ -1,6 +1,5 @@
 import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
-import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError, type Answer, type Endpoint, type WatchedSlice, type WatchScope } from "../../../core/index.ts";
 import {
   defineProbe,
@@ -140,9 +139,8 @@ function requireSlices(
 ): void {
   const missing = services.filter((service) => !slices.some((slice) => slice.service === service));
   if (missing.length === 0) return;
-  const expose = `kubectl expose deployment ${quoted(missing[0]!)}${typeof select.namespace === "string" ? ` --namespace ${quoted(select.namespace)}` : ""} --port <port>`;
   throw new ExpectedError(
-    `probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector, for a Deployment with ${expose}`,
+    `probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector`,
   );
 }
 

@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, messageOf, slackMs, type Answer } from "../../../core/index.ts";
+import { commandLines, ExpectedError, messageOf, slackMs, type Answer } from "../../../core/index.ts";
 import { defineProbe, inOwnNamespace, type ProbeContext } from "../../../kinds/index.ts";
 import {
   inFewWords,
   isPassing,
+  kubectl,
   KubernetesFailure,
   requestFor,
   resources,
@@ -12,7 +12,7 @@ import {
   type KubernetesConnection,
 } from "../../../platform/index.ts";
 import { annotationOf, environmentKey, ownershipTagKeys } from "../../../undoing/index.ts";
-import { ownNamespace } from "../../../environment/index.ts";
+import { ownNamespace, type Environment } from "../../../environment/index.ts";
 import { requireKubernetes, requireNamespace } from "../watching/watches.ts";
 
 const openDeadlineMs = 10_000;
@@ -68,7 +68,7 @@ export default defineProbe<{ namespace?: string }>({
       } catch (error) {
         removed(false, messageOf(error));
         context.note(
-          `the Lease ${lease.id} in namespace ${namespace} could not be deleted (${messageOf(error)}); delete it with: ${removal(namespace, lease.id)}`,
+          `the Lease ${lease.id} in namespace ${namespace} could not be deleted (${messageOf(error)}); delete it with:${commandLines(removal(context.world.environment, namespace, lease.id))}`,
         );
       }
     };
@@ -99,9 +99,9 @@ export default defineProbe<{ namespace?: string }>({
     const { connection } = await world.kubernetes();
     return removeLease(connection, namespace, lease);
   },
-  byHand(record) {
+  byHand(record, environment) {
     const { data } = leftLease.safeParse(record);
-    return data ? [removal(data.namespace, data.lease)] : [];
+    return data ? [removal(environment, data.namespace, data.lease)] : [];
   },
 });
 
@@ -115,8 +115,8 @@ async function removeLease(connection: KubernetesConnection, namespace: string, 
   return `deleted the Lease ${name} in namespace ${namespace}`;
 }
 
-const removal = (namespace: string, name: string): string =>
-  `kubectl -n ${quoted(namespace)} delete lease ${quoted(name)}`;
+const removal = (environment: Environment, namespace: string, name: string): string =>
+  kubectl(environment, "-n", namespace, "delete", "lease", name);
 
 async function answered(call: () => Promise<unknown>): Promise<Answer> {
   try {

@@ -42,7 +42,7 @@ export function selectedAutoscaler<T extends AutoscalerState>(all: readonly T[],
   throw new ExpectedError(
     found.length > 0
       ? `probe ${probe}: select ${describeSelect(select)} matches several autoscalers (${names}); ${remedy}`
-      : `probe ${probe}: no HorizontalPodAutoscaler scales ${describeSelect(select)}; ${all.length > 0 ? names : "add one with kubectl autoscale"}`,
+      : `probe ${probe}: no HorizontalPodAutoscaler scales ${describeSelect(select)}; ${all.length > 0 ? names : "add one"}`,
   );
 }
 

@@ -27,7 +27,7 @@ describe("instance-terminate", () => {
     [
       "termination protection",
       (aws) => aws.protected.add("i-2"),
-      /^peer-2 is protected from termination; .* --instance-id i-2 /,
+      /^peer-2 is protected from termination; .*\n\taws .* --instance-id i-2 /,
     ],
     [
       "a graceful end for a machine without a group",
@@ -56,7 +56,7 @@ describe("instance-terminate", () => {
     const one = underTest(instanceTerminate);
     one.aws.unstoppable.add("i-2");
     const refusal =
-      "peer-2 is protected from being stopped, and so from termination; select other instances, or remove the protection with: aws ec2 modify-instance-attribute --instance-id i-2 --no-disable-api-stop";
+      "peer-2 is protected from being stopped, and so from termination; select other instances, or remove the protection with:\n\taws ec2 modify-instance-attribute --instance-id i-2 --no-disable-api-stop --region eu-west-1\n";
     assert.deepEqual((await one.plan(peer2)).objections, [refusal]);
     assert.deepEqual((await underTest(instanceStop, one.aws).plan(peer2)).objections, [refusal]);
   });

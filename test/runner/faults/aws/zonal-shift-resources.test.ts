@@ -115,7 +115,11 @@ describe("zonal-shift of an EKS cluster", () => {
   });
 
   refuses(zonalShift, spec, [
-    ["a cluster without shifts", (aws) => aws.shifts.closed.add(eksCluster.arn), /--zonal-shift-config enabled=true/],
+    [
+      "a cluster without shifts",
+      (aws) => aws.shifts.closed.add(eksCluster.arn),
+      /set enabled to true in its zonalShiftConfig/,
+    ],
     [
       "a cluster without room elsewhere",
       (aws) => setNodes(aws, [4, 5, 6, 7, 8, 9], { unschedulable: true }),
@@ -136,7 +140,7 @@ describe("zonal-shift of an EKS cluster", () => {
 
   it("is refused without an opt-in, with a denied pod in the zone, or if the pods are unknown", async () => {
     const [one, plan] = await planned(zonalShift, spec);
-    assert.match(refusals(one, plan, { optIn }), /EKS cluster staging, without the opt-in.*aws eks tag-resource/);
+    assert.match(refusals(one, plan, { optIn }), /EKS cluster staging, without the opt-in.*\n\taws eks tag-resource/);
     assert.match(refusals(one, plan, { deny: { namespaces: ["shop"] } }), /pod web-1 in shop.*deny.namespaces/);
     const deny = { namespaces: ["payments"] };
     assert.equal(refusals(one, plan, { deny }), "");

@@ -170,10 +170,7 @@ describe("zone-partition", () => {
   it("recognises its ACL without tags, and says what a human must do if the journal lacks it", async () => {
     const [one, plan] = await injected(zonePartition, zoneB);
     ourAcl(one.aws).tags = {};
-    await assert.rejects(
-      one.undo(plan, "run-2"),
-      /aws ec2 replace-network-acl-association --association-id aclassoc-new2 --network-acl-id acl-main/,
-    );
+    await assert.rejects(one.undo(plan, "run-2"), /if nobody on your team did that, restore acl-main/);
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-c"]);
     assert.match(await one.undo(plan), /restored subnet subnet-b to acl-main; deleted our network ACL/);
     assert.deepEqual(subnetsOf(one.aws, "acl-main"), ["subnet-a", "subnet-b", "subnet-c"]);

@@ -35,7 +35,7 @@ describe("etcd's chores", () => {
     ["an extra member that is never added", add, ignores("add"), 4, /no new member/],
     ["an extra member that is never promoted", add, newcomer("stays a learner"), 4, /is a learner/],
     ["an extra member that never starts", add, newcomer("never starts"), 4, /10 voters, and quorum needs 6/],
-    ["an extra member that is not removed", add, ignores("remove"), 6, /by hand: etcdctl .* member remove 5ba4e/],
+    ["an extra member that is not removed", add, ignores("remove"), 6, /by hand:\n\tetcdctl .* member remove 5ba4e/],
     ["a restore", restore, none, 0, /restored from a snapshot within/],
     ["a restore that does nothing", restore, ignores("restore"), 4, /was not restored/],
     ["a restore of an older snapshot", restore, ignores("snapshot"), 4, /the data is older, or gone/],

@@ -68,7 +68,7 @@ describe("etcd-space", () => {
         .map(stuckInWords)
         .map(({ what, todo }) => `${what}; ${todo}`)
         .join(),
-      /^etcd-alarm 66697265[0-9a-f]{8} .* etcdctl --endpoints \S+ alarm disarm$/,
+      /^etcd-alarm 66697265[0-9a-f]{8} .*\n\tetcdctl --endpoints \S+ alarm disarm\n$/,
     );
     assert.equal(one.aws.etcd.outOfSpace.size, 1);
   });

@@ -50,7 +50,7 @@ describe("rollout-restart", () => {
     [
       "a paused rollout",
       (aws) => (aws.kubernetes.get("deployments", "web").spec.paused = true),
-      /is paused: .* kubectl rollout resume deployment\/web$/,
+      /is paused: .* until its rollout is resumed$/,
     ],
     [
       "a workload without pods",

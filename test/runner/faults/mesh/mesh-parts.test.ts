@@ -247,7 +247,7 @@ describe("a control plane that is scaled to zero", () => {
       assert.deepEqual([verified, one.evictions()], [false, []]);
       assert.match(
         said,
-        new RegExp(`without its proxy \\(${reason}\\); by hand: kubectl .*-n shop delete pod ${pod}-next$`),
+        new RegExp(`without its proxy \\(${reason}\\); by hand:\n\tkubectl .*-n shop delete pod ${pod}-next\n$`),
       );
       one.mesh.kill(`${pod}-next`);
       assert.ok((await one.undoWithRetries(plan)).verified);

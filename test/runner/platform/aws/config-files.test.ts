@@ -136,7 +136,7 @@ describe("AWS's configuration files", () => {
         url,
       ),
       {
-        message: "AWS credentials: the SSO login has expired; log in again: aws sso login --profile a",
+        message: "AWS credentials: the SSO login has expired; log in again:\n\taws sso login --profile a\n",
       },
     );
     await assert.rejects(

@@ -278,11 +278,11 @@ describe("the credentials of a profile", () => {
     );
     home.write("credentials", ownKeys);
     await assert.rejects(said("sso"), {
-      message: "AWS credentials: the SSO login has expired; log in again: aws sso login --profile sso",
+      message: "AWS credentials: the SSO login has expired; log in again:\n\taws sso login --profile sso\n",
     });
     await assert.rejects(
       said("code"),
-      /^ExpectedError: AWS credentials: the profile needs an MFA code \(mfa_serial\).*aws configure export-credentials --profile code/,
+      /^ExpectedError: AWS credentials: the profile needs an MFA code \(mfa_serial\).*\n\teval .*aws configure export-credentials --profile code/,
     );
     await assert.rejects(
       said("nosuch"),

@@ -5,7 +5,6 @@ import { delimiter, join } from "node:path";
 import { stringify } from "yaml";
 import type { Environment } from "../../../../runner/environment/environment.ts";
 import { readKubeconfig } from "../../../../runner/platform/kubernetes/kubeconfig.ts";
-import { kubectl } from "../../../../runner/undoing/by-hand.ts";
 import {
   connectTo,
   failure,
@@ -16,6 +15,7 @@ import {
   type Said,
 } from "./server.ts";
 import { scratchFolder } from "../../scratch.ts";
+import { kubectl } from "../../../../runner/platform/index.ts";
 
 /** All requests go to a server that records their credentials. */
 describe("a kubeconfig", () => {
@@ -187,11 +187,11 @@ describe("a kubeconfig", () => {
       await assert.rejects(connectTo(await write(provider({ "id-token": tokenUntil(1) }))), {
         exitCode: 2,
         message:
-          /config:\d+: users\[u\]\.user\.auth-provider\.config has an id-token that has expired; kubectl renews it: kubectl get --raw \/version$/,
+          /config:\d+: users\[u\]\.user\.auth-provider\.config has an id-token that has expired; any kubectl command with this context renews it$/,
       });
       await assert.rejects(
         connectTo(await write(provider({}))),
-        /auth-provider\.config has no id-token; kubectl renews it/,
+        /auth-provider\.config has no id-token; any kubectl command with this context renews it/,
       );
       assert.equal(server.asked.length, 0);
     });

@@ -42,21 +42,21 @@ describe("ssh failures", () => {
     await eventually("the shell's output", () => existsSync(said));
     await assert.rejects(
       Promise.all([running, clock.advance(300)]),
-      /192\.0\.2\.1 did not start a command over ssh within 300 ms, and said: loading your tools; this command must finish by itself: ssh -l admin 192\.0\.2\.1 true$/,
+      /192\.0\.2\.1 did not start a command over ssh within 300 ms, and said: loading your tools; this command must finish by itself:\n\tssh -l admin 192\.0\.2\.1 true\n$/,
     );
   });
 
   it("say what to do about an unknown host key", async () => {
     await assert.rejects(
       whenSsh('echo "Host key verification failed." >&2; exit 255'),
-      /can't be reached by ssh: Host key verification failed; connect once by hand, and compare the host key: ssh -l admin 192\.0\.2\.1$/,
+      /can't be reached by ssh: Host key verification failed; connect once by hand, and compare the host key:\n\tssh -l admin 192\.0\.2\.1\n$/,
     );
   });
 
   it("say what has to work when the login is denied", async () => {
     await assert.rejects(
       whenSsh('echo "admin@192.0.2.1: Permission denied (publickey)." >&2; exit 255'),
-      /this must work without a prompt: ssh -l admin 192\.0\.2\.1$/,
+      /this must work without a prompt:\n\tssh -l admin 192\.0\.2\.1\n$/,
     );
   });
 

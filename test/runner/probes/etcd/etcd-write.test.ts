@@ -148,7 +148,7 @@ describe("etcd-write", () => {
     await clock.until(etcdWrite.undo!(context.lefts[0]!.record, undoContext(context)));
     assert.deepEqual(fleet.deleted, ["drills/run-1/mine/"]);
     assert.deepEqual(etcdWrite.byHand!(context.lefts[0]!.record, context.world.environment), [
-      "etcdctl del --prefix drills/run-1/mine/",
+      "etcdctl --endpoints http://peer-1.test:2379 del --prefix drills/run-1/mine/",
     ]);
   });
 
@@ -171,7 +171,7 @@ describe("etcd-write", () => {
     assert.equal(context.lefts[0]!.cleaned, false);
     assert.match(
       context.notes.join(),
-      /drills\/run-1\/mine\/.*connection refused.*etcdctl del --prefix drills\/run-1\/mine\//,
+      /drills\/run-1\/mine\/.*connection refused.*\n\tetcdctl --endpoints \S+ del --prefix drills\/run-1\/mine\//,
     );
   });
 });

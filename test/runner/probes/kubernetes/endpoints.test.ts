@@ -43,7 +43,7 @@ describe("endpoints", () => {
   it("refuses a missing Service, and a selection without one", async () => {
     await assert.rejects(
       openOnCluster(endpoints, { select: { names: ["nosuch"] } }),
-      /no EndpointSlice for nosuch: create a Service with a selector, for a Deployment with kubectl expose deployment nosuch/,
+      /no EndpointSlice for nosuch: create a Service with a selector/,
     );
     await assert.rejects(openOnCluster(endpoints), /select.names must list the Services/);
   });

@@ -45,7 +45,10 @@ describe("kube-api", () => {
     const { api, context, close } = await openOnCluster(kubeApi);
     api.down = refused();
     await close();
-    assert.match(context.notes.join(), /kubectl -n shop delete lease firedrill-run-1-mine/);
+    assert.match(
+      context.notes.join(),
+      /kubectl --kubeconfig \/k --context c -n shop delete lease firedrill-run-1-mine/,
+    );
     assert.equal(context.lefts[0]!.cleaned, false);
   });
 
@@ -60,7 +63,7 @@ describe("kube-api", () => {
       ["create", "delete"],
     );
     assert.deepEqual(kubeApi.byHand!(record, context.world.environment), [
-      "kubectl -n shop delete lease firedrill-run-1-mine",
+      "kubectl --kubeconfig /k --context c -n shop delete lease firedrill-run-1-mine",
     ]);
     await close();
     assert.equal(context.lefts[0]!.cleaned, true);
