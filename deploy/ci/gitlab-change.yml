@@ -80,5 +80,7 @@ promote:
   stage: promote
   dependencies: [plan-production]
   when: manual
+  # By default, GitLab lets a manual job fail without failing the pipeline.
+  allow_failure: false
   environment: production
   variables: { STAGE: production, FIREDRILL_ALLOW_PROTECTED: production }

@@ -24,7 +24,7 @@
     FIREDRILL_OBJECTIVE: ''
     FIREDRILL_PROBE: ''
     FIREDRILL_NAME: ''
-    # An sh command line.
+    # An sh script, which ends at the first command that fails.
     FIREDRILL_COMMAND: ''
     # The environment's name, if it is protected.
     FIREDRILL_ALLOW_PROTECTED: ''
@@ -35,6 +35,7 @@
   script:
     - |
       export PATH="$CI_PROJECT_DIR.tmp/firedrill/bin:$PATH"
+      [ -n "$FIREDRILL_COMMAND" ] || { echo "set FIREDRILL_COMMAND to the command that applies the change" >&2; exit 2; }
       # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
       find runs -type l -delete 2> /dev/null || :
       { git ls-files -z -- runs ':(exclude,glob)runs/*.approval' 2> /dev/null || :; } | xargs -0 rm -rf --
@@ -49,7 +50,7 @@
       [ -z "$FIREDRILL_ALLOW_PROTECTED" ] || set -- "$@" --allow-protected "$FIREDRILL_ALLOW_PROTECTED"
       [ -z "$FIREDRILL_LOCK_TIMEOUT" ] || set -- "$@" --lock-timeout "$FIREDRILL_LOCK_TIMEOUT"
       code=0
-      FIREDRILL_JOB=$CI_JOB_ID $FIREDRILL during "$@" -- sh -c "$FIREDRILL_COMMAND" || code=$?
+      FIREDRILL_JOB=$CI_JOB_ID $FIREDRILL during "$@" -- sh -e -c "$FIREDRILL_COMMAND" || code=$?
       # Receipts go to the job log, and to the store if one is named: they show later whether a run was cut or deleted.
       receipts=
       [ ! -d runs ] || receipts=$($FIREDRILL verify --receipts) || [ -z "$FIREDRILL_RECEIPTS" ] || [ "$code" != 0 ] || code=2

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { tempFolder, put, textAt } from "../scratch.ts";
-import { read, templates, yaml, type Template } from "./ci-templates.ts";
+import { tempFolder, put, root, textAt } from "../scratch.ts";
+import { githubAction, gitlabJob, read, templates, yaml, type Template, type Tree } from "./ci-templates.ts";
 import { collect, main, type Ended } from "./firedrill.ts";
 
 describe("the templates for CI systems", () => {
@@ -127,6 +127,35 @@ describe("the templates for CI systems", () => {
       assert.deepEqual([end("0", "0", "2")[0], end("1", "0", "2")[0], end("0", "0", "2", "")[0]], [2, 1, 0]);
     });
   }
+
+  it("no GitLab job may fail without failing its pipeline", () => {
+    const files = readdirSync(join(root, "deploy/ci")).filter((name) => name.startsWith("gitlab"));
+    const jobs = Object.assign({}, ...files.map(yaml)) as Record<string, Tree>;
+    const whole = (job: Tree): Tree =>
+      Object.assign({}, ...[job["extends"] ?? []].flat().map((name) => whole(jobs[name]!)), job) as Tree;
+    // GitLab's rule: unless it says otherwise, a job may fail if it is manual outside of `rules`.
+    const lenient = Object.entries(jobs).filter(([, job]) => {
+      const { when, allow_failure: mayFail = when === "manual", rules = [] } = whole(job);
+      return mayFail || [...rules].some((rule) => rule["allow_failure"]);
+    });
+    assert.ok("promote" in jobs);
+    assert.deepEqual(lenient, []);
+  });
+
+  for (const [name, template, variable] of [
+    ["GitHub", () => githubAction("github/during/action.yml"), "COMMAND"],
+    ["GitLab", () => gitlabJob("gitlab-during.yml", ".firedrill-during"), "FIREDRILL_COMMAND"],
+  ] as const)
+    it(`${name}'s during fails if any line of its command fails, or if it has none`, () => {
+      const { script, variables } = template();
+      put(folder, "firedrill", '#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift\nexec "$@"\n', 0o755);
+      const end = (command: string): number | null => {
+        const own = { PATH: `${folder}:${process.env["PATH"]}`, GITHUB_OUTPUT: join(folder, "output") };
+        const env = { ...variables, ...own, [variable]: command };
+        return spawnSync("sh", ["-e", "-c", script], { cwd: folder, env }).status;
+      };
+      assert.deepEqual(["true\ntrue", "false\ntrue", ""].map(end), [0, 1, 2]);
+    });
 
   const junit = "firedrill-junit.xml";
   const plantings: [template: string, link: string, to: string, set?: Record<string, string>][] = [

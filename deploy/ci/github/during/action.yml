@@ -56,6 +56,8 @@ runs:
         job=''
         if [ "${JOB_TOTAL:-1}" -gt 1 ]; then job=$JOB_INDEX; fi
         echo "artifact=${ARTIFACT:-firedrill-during${job:+-$job}}" >> "$GITHUB_OUTPUT"
+        # GitHub doesn't enforce required inputs.
+        [ -n "$COMMAND" ] || { echo "set the input command to the command that applies the change" >&2; exit 2; }
         # Files that a pull request committed where results go would be uploaded, and so would everything that a link there points to.
         find runs -type l -delete 2> /dev/null || :
         { git ls-files -z -- runs ':(exclude,glob)runs/*.approval' 2> /dev/null || :; } | xargs -0 rm -rf --
@@ -74,7 +76,7 @@ runs:
         id=$(date +%s)-$$
         echo "job=$id" >> "$GITHUB_OUTPUT"
         # A cancel signals only this shell, and kills it 10 s later. In the background, firedrill can take longer than that.
-        FIREDRILL_JOB=$id $FIREDRILL during "$@" -- sh -c "$COMMAND" &
+        FIREDRILL_JOB=$id $FIREDRILL during "$@" -- sh -e -c "$COMMAND" &
         trap 'trap "" INT TERM HUP; kill -TERM $! || :; cancelled=yes' INT TERM HUP
         code=0 cancelled=
         wait $! || code=$?
