@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { howToSet, setWord } from "./given-by.ts";
 import { commonParameters, splitCommon, withCommon, type CommonValues } from "./common-parameters.ts";
 import { check, describe, describeOther, refusalOf } from "./problem.ts";
 import { suggest } from "./nearest.ts";
@@ -73,7 +74,7 @@ export function loadScenario(text: string, options: LoadOptions): Scenario {
     return fail();
   }
 
-  const checked = check({ schema: frame, value: drill, path: [], report });
+  const checked = check({ schema: frame, value: drill, path: [], report, secret: isInHeaders });
   const probes = isMapping(drill.probes) ? drill.probes : {};
   const faults = Array.isArray(drill.faults) ? drill.faults : [];
   const readProbes = Object.entries(probes)
@@ -112,7 +113,11 @@ export function loadScenario(text: string, options: LoadOptions): Scenario {
   };
   const isKept = ({ probe }: { readonly probe?: string | undefined }): boolean => !substituted.omitted.has(probe ?? "");
   if (scenario.slos.length > 0 && !scenario.slos.some(isKept)) {
-    reportAt(["slos"], "key", "every SLO depends on an optional parameter that has no value; give one with --set");
+    reportAt(
+      ["slos"],
+      "key",
+      `every SLO depends on an optional parameter that has no value; give one with ${setWord()}`,
+    );
     return fail();
   }
   return { ...scenario, slos: scenario.slos.filter(isKept), abort: scenario.abort.filter(isKept) };
@@ -126,10 +131,14 @@ function reportTo(report: Report, tree: YamlTree, { unresolved, unset, parameter
   return (path, of, text) => {
     const place = pathText(path);
     if (tree.unreadable.has(place) || unresolved.has(place)) return;
-    if (unset.has(place)) return report(path, of, `${text} (--set ${unset.get(place)}=…)`);
+    if (unset.has(place)) return report(path, of, `${text} (${howToSet(unset.get(place)!)})`);
     const parameter = usedAt.get(place);
     report(path, of, parameter === undefined ? text : text.replace(/(?=[;,] )|$/, ` (from $${parameter})`));
   };
+}
+
+function isInHeaders(path: Path): boolean {
+  return path.lastIndexOf("headers") > 1;
 }
 
 interface KindInput {
@@ -175,6 +184,7 @@ function checkKind({ what, value, path, vocabulary, report }: KindInput): unknow
     value,
     path,
     report: reportOthers,
+    secret: isInHeaders,
     unknownKey: (at, key) => selectKey(at, key, String(name), kind),
   });
 }

@@ -1,5 +1,6 @@
 /** A drill's parameters: how they are declared, and how their values get into the drill. */
 import { z } from "zod";
+import { howToSet, setWord } from "./given-by.ts";
 import { suggest } from "./nearest.ts";
 import { identifier, parameterValue } from "./values.ts";
 import { isMapping, pathText, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
@@ -151,6 +152,7 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
   const unset = new Map<string, string>();
   const valueless = new Set<string>();
   const embedded = new Set<string>();
+  const asText = new Map<string, string>();
 
   const replace = (value: unknown, path: Path): unknown => {
     if (path.length === 1 && path[0] === "parameters") return value;
@@ -168,7 +170,10 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
     const parameter = parameters.get(name);
     if (parameter) {
       parameter.usedAt.push(pathText(path));
-      return parameter.value;
+      if (path.length <= 3 || path.at(-2) !== "headers") return parameter.value;
+      // A header's value is text, even if it reads as a number.
+      if (typeof parameter.value !== "string") asText.set(name, set[name] ?? String(parameter.value));
+      return asText.get(name) ?? parameter.value;
     }
     if (declarations.get(name)?.optional) {
       valueless.add(name);
@@ -186,6 +191,7 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
     return null;
   };
   const value = replace(tree.value, []);
+  for (const [name, text] of asText) parameters.get(name)!.value = text;
 
   for (const name of Object.keys(declared)) {
     const path = ["parameters", name];
@@ -195,7 +201,7 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
       : `write $${name} where it belongs, or remove it`;
     if (!used) report(path, "key", `${pathText(path)} is not used; ${remedy}`);
     else if (!parameters.has(name) && !declarations.get(name)?.optional)
-      report(path, "key", `${pathText(path)} has no value; give one with --set ${name}=…, or a default`);
+      report(path, "key", `${pathText(path)} has no value; give one with ${howToSet(name)}, or a default`);
   }
   checkDeclarations(declarations, isMapping(value) && isMapping(value.probes) ? Object.keys(value.probes) : [], report);
   const omitted = [...declarations].flatMap(([name, { requiredBy = [], replaces = [] }]) =>
@@ -247,7 +253,7 @@ function valuesOf(
       report(
         ["parameters"],
         "key",
-        `--set ${name} is for a parameter that this drill doesn't declare; ${suggest(name, Object.keys(declared), "parameters")}`,
+        `${setWord()} ${name} is for a parameter that this drill doesn't declare; ${suggest(name, Object.keys(declared), "parameters")}`,
       );
   }
   for (const name of missingParameters(declarations, set))

@@ -61,7 +61,7 @@ export const requestShape = {
     )
     .default({})
     .describe(
-      "Request headers. They are recorded, but those with names such as `authorization` or `x-api-key` are masked in the run's journal, as are their parameters",
+      "Request headers. Their values and parameters are masked in all records, apart from standard ones such as `host` and `content-type`",
     ),
   body: z
     .string()

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { drillFingerprint, isSameSigner, seedOf, type GivenApproval } from "../../runner/planning/index.ts";
+import { approvalsGivenBy } from "../../scenarios/given-by.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { userAtHost } from "../who-runs.ts";
 import { approvalPaths, readApprovals, type ApprovalFile } from "./approval-file.ts";
@@ -31,7 +32,10 @@ export async function givenApproval(
   if (path === undefined) return undefined;
   const written = await readApprovals(path);
   const ofPlan = written.find(({ hash }) => seedOf(hash) !== undefined);
-  if (plan === undefined && ofPlan) throw new ExpectedError(`${path} approves one plan; add --plan ${ofPlan.hash}`);
+  if (plan === undefined && ofPlan) {
+    const remedy = approvalsGivenBy() === "option" ? `add --plan ${ofPlan.hash}` : "have the whole drill approved";
+    throw new ExpectedError(`${path} approves one plan; ${remedy}`);
+  }
   const checked: GivenApproval[] = [];
   for (const one of written) checked.push(await check(one, environment));
 

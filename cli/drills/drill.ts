@@ -1,5 +1,12 @@
+import { howToSet } from "../../scenarios/given-by.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
-import { entryProbesOf, hideDrillSecrets, type Environment } from "../../runner/environment/index.ts";
+import {
+  entryProbesOf,
+  hideDrillSecrets,
+  hideSecretParameters,
+  requireRealSecrets,
+  type Environment,
+} from "../../runner/environment/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { commonParameters } from "../../scenarios/common-parameters.ts";
 import { findDrill, variants, type DrillFile, type DrillVariant } from "../../scenarios/find.ts";
@@ -74,7 +81,8 @@ export async function chooseDrill(
 
 /**
  * For a drill that a suite or game day names. A pull request can make those name any file on the runner, and the loader
- * quotes what it rejects, so it only gets files with a drill's keys. Its secrets are masked by its own run.
+ * quotes what it rejects, so it only gets files with a drill's keys. Its secrets are masked by its own run, and
+ * here only in commands, so that it can't hide words from the campaign's output.
  */
 export async function chooseListedDrill(
   source: string,
@@ -100,7 +108,9 @@ async function drillFor(
   environment: Environment | undefined,
 ): Promise<ChosenDrill> {
   const set = await completeSet(read, options.set ?? [], environment);
-  return drillIn(read, source, kinds, { variantFor: environment, ...options, set });
+  const chosen = drillIn(read, source, kinds, { variantFor: environment, ...options, set });
+  hideSecretParameters(chosen.scenario, mask);
+  return chosen;
 }
 
 /** The values of the parameters with `defaultFrom`, as `--set` takes them. */
@@ -137,7 +147,7 @@ export function requireParameters(read: DrillFile, set: readonly string[]): void
     const { description, example, alternatives } = declared.get(name)!;
     return `\n  ${name}: ${description}, such as ${example}${alternatives ? `; or set ${alternatives.join(" or ")}` : ""}`;
   });
-  throw new ExpectedError(`the drill needs ${missing.map((name) => `--set ${name}=…`).join(" ")}${hints.join("")}`);
+  throw new ExpectedError(`the drill needs ${missing.map((name) => howToSet(name)).join(" ")}${hints.join("")}`);
 }
 
 /** The values of `--set`, with all that follows from the workload that they name. */
@@ -198,6 +208,7 @@ export function drillIn(
     }),
     kinds,
   );
+  requireRealSecrets(scenario);
   const recovery = {
     ...scenario.recovery,
     ...(recoveryTimeout !== undefined && { timeout: givenDuration("--recovery-timeout", recoveryTimeout) }),

@@ -1,4 +1,5 @@
 /** Completes a drill's parameters from the cluster, so that a workload's name is enough. Only reads. */
+import { howToSet } from "../../scenarios/given-by.ts";
 import {
   ExpectedError,
   listed,
@@ -150,7 +151,7 @@ function requireNamed(declared: Declarations, given: Values, { enter, kubernetes
   );
   const filled = missing.map(([key, { names }]): [string, string] => {
     if (names === "namespace" && only !== undefined && others.length === 0) return [key, only];
-    throw new ExpectedError(`parameter ${key} has no value; give one with --set ${key}=…`);
+    throw new ExpectedError(`parameter ${key} has no value; give one with ${howToSet(key)}`);
   });
   return { ...given, ...Object.fromEntries(filled) };
 }
@@ -187,7 +188,7 @@ function findWorkload(declared: Declarations, given: Values, { workloads, enviro
   if (parameter.given !== undefined) return requireWorkload(key, parameter.given, here, what);
   const absent =
     text === undefined ? "" : `the drill's default, ${text}${place === undefined ? "" : ` in ${place}`}, isn't there: `;
-  throw new ExpectedError(`${absent}name a ${what} with --set ${key}=…; ${candidatesText(here)}`);
+  throw new ExpectedError(`${absent}name a ${what} with ${howToSet(key)}; ${candidatesText(here)}`);
 }
 
 /** The Service. A drill that also takes a URL gets one or the other. */
@@ -215,7 +216,7 @@ async function routeTo(
   const name = service.given ?? own.find((one) => one === service.default) ?? own[0] ?? "";
   if (name === "" && (url || !service.optional))
     throw new ExpectedError(
-      `no Service selects the pods of ${workload.ref} in ${workload.namespace}; say where requests go with --set ${service.key}=…${url ? ` or --set ${url.key}=…` : ""}`,
+      `no Service selects the pods of ${workload.ref} in ${workload.namespace}; say where requests go with ${howToSet(service.key)}${url ? ` or ${howToSet(url.key)}` : ""}`,
     );
   if (!url) return { [service.key]: name };
   return { ...direct, [url.key]: "", [service.key]: name };

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { commandWords } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, randomSeed, realClock, workOfCommand } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, type Environment } from "../../runner/environment/index.ts";
 import { runDrill } from "../../runner/execution/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
@@ -23,7 +23,7 @@ import { comeFirst, interruptSignal, stopSignals } from "../terminal/processes.t
 import { hasTerminal, type CommandProcess } from "./command-process.ts";
 import { commandName, followCommand } from "./followed-command.ts";
 import type { during } from "./command.ts";
-import { environmentFor, inPlaceOfFaults, scenarioFor, type Discovered, type Work } from "./scenario.ts";
+import { environmentFor, inPlaceOfFaults, scenarioFor, shownProbe, type Discovered, type Work } from "./scenario.ts";
 import { servicesToWatch } from "./services.ts";
 import { explainWaiting } from "./waiting.ts";
 
@@ -130,7 +130,7 @@ function watchWords(options: WatchOptions): string[] {
     ...optionWords("--name", options.name),
     ...optionWords("--drill", options.drill),
     ...optionWords("--set", ...options.set),
-    ...optionWords("--probe", ...options.probe),
+    ...optionWords("--probe", ...options.probe.map(shownProbe)),
     ...optionWords("--service", ...options.service),
     ...optionWords("--pod-starts", ...options.podStarts),
     ...optionWords("--objective", ...options.objective),
@@ -157,6 +157,7 @@ async function watchedRun(work: Work, options: WatchOptions, environment: Enviro
   const scenario = chosen
     ? inPlaceOfFaults(chosen.scenario, work, name)
     : scenarioFor({ work, name, probes, objectives, services, podStarts, ...found }, environment, kinds);
+  hideDrillSecrets(scenario, mask);
   const drillFile = chosen
     ? await drillOrigin(chosen.read)
     : { path: source, sha256: hash("sha256", JSON.stringify(scenario)) };

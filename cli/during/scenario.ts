@@ -1,7 +1,7 @@
 import { parse } from "yaml";
 import { z } from "zod";
-import { ExpectedError, workOfCommand, type Group } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
+import { ExpectedError, masked, workOfCommand, type Group } from "../../runner/core/index.ts";
+import { isSecretKey, requireRealSecrets, type Environment } from "../../runner/environment/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { observersNeed } from "../../scenarios/observers.ts";
@@ -54,9 +54,9 @@ export function scenarioFor(
 ): Scenario {
   for (const text of probes) {
     const hint = /^\s*https?:\/\//.test(text)
-      ? `put its kind first: 'http ${text.trim()}'`
+      ? `put its kind first: 'http ${shownProbe(text).trim()}'`
       : meant(text.trim().split(/\s/)[0]!, Object.keys(kinds.probes));
-    if (hint) throw new ExpectedError(`--probe is "${text}"; ${hint}`);
+    if (hint) throw new ExpectedError(`--probe is "${shownProbe(text)}"; ${hint}`);
   }
   const watched: Probes =
     probes.length === 0
@@ -106,7 +106,21 @@ export function scenarioFor(
     ],
     recovery: { timeout: longest, stableFor: "5s" },
   };
-  return withDefaults(loadGenerated(drill, kinds), kinds);
+  const scenario = withDefaults(loadGenerated(drill, kinds), kinds);
+  requireRealSecrets(scenario);
+  return scenario;
+}
+
+/** The value of a `--probe` without its secrets. Words that follow a secret are hidden too, as they may be its rest. */
+export function shownProbe(text: string): string {
+  let isSecret = false;
+  return text.replaceAll(/\S+/g, (word) => {
+    const [, key, field, value] = keyAndValue.exec(word) ?? [];
+    if (key === undefined) return isSecret && !word.includes("://") ? masked : word;
+    const path = field === undefined ? [key] : [key, field];
+    isSecret = isSecretKey(path, value);
+    return isSecret ? `${path.join(".")}=${masked}` : word;
+  });
 }
 
 /** Its problems have no line and column: the user gave options, and no file. */
@@ -230,7 +244,7 @@ function asProbe(text: string, index: number, kinds: Kinds): [string, { kind: st
   }
   if (more.length > 0 || (main === undefined ? value !== undefined : !(main in settings || "service" in settings)))
     throw new ExpectedError(
-      `--probe is "${text}"; give '${main === undefined ? "http <url>" : `${kind} <${main}>`}', or a kind such as etcd-write (firedrill list probes)`,
+      `--probe is "${shownProbe(text)}"; give '${main === undefined ? "http <url>" : `${kind} <${main}>`}', or a kind such as etcd-write (firedrill list probes)`,
     );
   const host =
     URL.parse(value?.includes("://") ? value : `http://${value ?? kind}`)

@@ -3,6 +3,7 @@ import { secretParameters, type Environment } from "../../runner/environment/ind
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { namedIn, type Gameday, type GamedayStep } from "../../scenarios/gameday.ts";
+import { maskHeaderList } from "../../scenarios/headers.ts";
 import { missingParameters } from "../../scenarios/parameters.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { chooseDrill, chooseListedDrill, declaredIn, requireParameters } from "../drills/drill.ts";
@@ -23,6 +24,9 @@ export async function drillsOf(
   const byName = new Map<string, Candidate>();
   const secrets = new Set<string>();
   for (const { drill, draw, set } of steps) {
+    // Any drill takes this parameter, also one that is drawn by its tag.
+    const headers = String(set?.["http-headers"] ?? "");
+    if (maskHeaderList(headers) !== headers) secrets.add(`http-headers=${headers}`);
     const named = [...(drill === undefined ? [] : [drill]), ...(draw && "drills" in draw.of ? draw.of.drills : [])];
     for (const name of named) {
       const path = namedIn(file, name);

@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { DrillCall, GateDrill, Place } from "../../runner/campaigns/index.ts";
-import { maskDrillSecrets } from "../../runner/environment/index.ts";
-import { measureOf } from "../../runner/history/index.ts";
+import { formerMeasuresOf, measureOf } from "../../runner/history/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { isSuite, loadSuite, sloLines, suiteOf, type Suite, type SuiteDrill } from "../../scenarios/suite.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
@@ -96,8 +95,8 @@ export async function drillLoader(
       after: listed.after,
       beside: listed.beside,
       environment,
-      measure: measureOf(maskDrillSecrets(scenario)),
-      unmaskedMeasure: measureOf(scenario),
+      measure: measureOf(scenario),
+      formerMeasures: formerMeasuresOf(scenario),
       place,
       slos: sloLines(read.text).map((line) => (isOurs ? { file: ownFile, line } : place)),
     };

@@ -2,13 +2,14 @@ import { stringify } from "yaml";
 import { written, type Range } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { type Environment } from "../../runner/environment/index.ts";
-import { hideDrillSecrets, secretParameters } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, secretParameters, withSecretsAsParameters } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { ScenarioError } from "../../scenarios/load.ts";
 import { suggest } from "../../scenarios/nearest.ts";
 import { currentName } from "../../scenarios/parameters.ts";
 import type { Limits, Scenario } from "../../scenarios/schema.ts";
+import { settingTexts } from "../../scenarios/values.ts";
 import { isMapping, pathText, readYaml } from "../../scenarios/yaml-tree.ts";
 import { completeSet, declaredIn, drillIn, findVariant } from "../drills/drill.ts";
 import { mask } from "../terminal/output.ts";
@@ -23,7 +24,7 @@ export interface VariedDrill {
   /** Only then can the value change what is hit. */
   readonly isInFault: boolean;
   /**
-   * The drill at a value, as a file that `firedrill run` takes. Only secrets are left to `set`.
+   * The drill at a value, as a file that `firedrill run` takes. Only secrets and common parameters are left to `set`.
    *
    * @param limits in place of its own
    * @throws ExpectedError when the drill can't have that value
@@ -61,7 +62,10 @@ export async function variedDrill(
   const places = isParameter ? parameters[name]!.usedAt : [pathText(path)];
 
   const secrets = secretParameters({ parameters });
-  const secretSet = secrets.map((key) => `${key}=${parameters[key]!.value}`);
+  // The parameters that every drill takes have no declaration that could hold their value.
+  const secretSet = Object.entries(parameters).flatMap(([key, { value }]) =>
+    secrets.includes(key) || !declarations.has(key) ? [`${key}=${value}`] : [],
+  );
 
   const at: VariedDrill["at"] = (value, limits) => {
     const { margin, parameters: _declared, failsWhen: _tests, ...drill } = structuredClone(original) as Mapping;
@@ -88,11 +92,13 @@ export async function variedDrill(
     whole.parameters = Object.fromEntries(
       Object.entries(whole.parameters as Mapping).filter(([key]) => rest.includes(`"$${key}"`)),
     );
-    const text = stringify(whole, { aliasDuplicateObjects: false });
+    const file = withSecretsAsParameters(whole);
+    const text = stringify(file.drill, { aliasDuplicateObjects: false });
+    const left = [...secretSet, ...settingTexts(file.set)];
     try {
-      const { scenario } = drillIn({ ...read, text }, source, kinds, { set: secretSet, variantFor: environment });
+      const { scenario } = drillIn({ ...read, text }, source, kinds, { set: left, variantFor: environment });
       hideDrillSecrets(scenario, mask);
-      return { text, set: secretSet, scenario };
+      return { text, set: left, scenario };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
       // Its line numbers are those of a file that the user has never seen.

@@ -4,10 +4,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { ExpectedError, jsonOf } from "../../runner/core/index.ts";
+import { ExpectedError, jsonOf, masked } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { isRunId } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
+import { shellWords } from "../terminal/arguments.ts";
 import { scopeSchema, scopeWords, type Scope } from "./scope.ts";
 
 export const checkpointFile = "checkpoint.json";
@@ -51,7 +52,11 @@ export async function findCheckpoint(out: string, environment: Environment, scop
     if (found.platform !== platformKey(environment)) continue;
     if (words.length > 0 && !isDeepStrictEqual(words, scopeWords(found.scope))) continue;
     if (found.isComplete) throw new ExpectedError(`the last survey, ${name}, is complete; ${startOver}`);
-    return found;
+    if (words.length > 0) return { ...found, scope: { ...found.scope, set: scope.set } };
+    if (!found.scope.set.some((text) => text.includes(masked))) return found;
+    throw new ExpectedError(
+      `survey ${name} sends headers whose values are not recorded; repeat its options, with those values: ${shellWords(scopeWords(found.scope))}`,
+    );
   }
   throw new ExpectedError(
     `${out} has no survey of ${environment.name}${words.length > 0 ? " with these options" : ""} to continue; ${startOver}`,

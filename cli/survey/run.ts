@@ -11,6 +11,7 @@ import {
   fingerprintOf,
   isZoneRun,
   judgeDependencies,
+  maskSurveyHeaders,
   runGate,
   stopForEntryUrl,
   SurveyCells,
@@ -41,7 +42,7 @@ import { version } from "../version.js";
 import { checkpointFile, type Checkpoint } from "./checkpoint.ts";
 import { surveyFormats } from "./formats.ts";
 import { surveyReporter } from "./progress.ts";
-import { commandAgain, scopeSchema, type CommandOptions } from "./scope.ts";
+import { commandAgain, scopeSchema, shownSet, type CommandOptions } from "./scope.ts";
 import { loadCells } from "./suite.ts";
 import { zoneRuns } from "./zone-runs.ts";
 
@@ -76,7 +77,8 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
   const start = { wallMs: realClock.wall(), nowMs: realClock.now() };
   const resume = ownLab() ? undefined : commandAgain(options, ...optionWords("--within", options.within), "--resume");
   const saveCheckpoint = (lastCell?: string): Promise<void> => {
-    const own = { survey: id, platform: platformKey(world.environment), scope: scopeSchema.parse(options) };
+    const scope = scopeSchema.parse({ ...options, set: shownSet(options.set) });
+    const own = { survey: id, platform: platformKey(world.environment), scope };
     const kept: Checkpoint = { ...own, lastCell, ...cells.checkpoint() };
     return save(folder, kept, [{ file: checkpointFile, render: JSON.stringify }]);
   };
@@ -168,7 +170,7 @@ function resultOf(
     why: whyOf(one),
   }));
   const dependencies = judgeDependencies(plan, (cell) => surveyed.runs.get(cell)?.judged);
-  return {
+  return maskSurveyHeaders({
     schemaVersion: 1,
     survey: id,
     firedrillVersion: version(),
@@ -187,7 +189,7 @@ function resultOf(
     ...plan,
     cells,
     ...(dependencies && { dependencies }),
-  };
+  });
 }
 
 /** A full disk must not skip the checks that follow a run. */

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { maskHeaderList } from "../../scenarios/headers.ts";
 import { out as runs, usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { ownLab } from "../platform/environment-file.ts";
 import { optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -20,10 +21,17 @@ export const scopeSchema = z.object({
 
 export type Scope = z.output<typeof scopeSchema>;
 
+/** The values of `--set` as records may have them. */
+export function shownSet(set: readonly string[]): string[] {
+  return set.map((text) =>
+    text.replace(/^((?:[^=]*\.)?headers=)(.*)/s, (_all, key: string, headers: string) => key + maskHeaderList(headers)),
+  );
+}
+
 export function scopeWords({ namespace, only, set, dependencies, includeOutages }: Scope): string[] {
   return [
     ...optionWords("--namespace", ...namespace),
-    ...optionWords("--set", ...set),
+    ...optionWords("--set", ...shownSet(set)),
     ...(dependencies ? ["--dependencies"] : []),
     ...(includeOutages ? ["--include-outages"] : []),
     ...optionWords("--only", ...only),

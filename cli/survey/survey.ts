@@ -1,7 +1,14 @@
 import { surveyPlanText } from "../../reports/survey/text.ts";
 import { pinnedWords } from "../../reports/words/survey-dependencies.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
-import { cellCheck, planSurvey, settledPlan, type RunChecks, type SurveyPlan } from "../../runner/campaigns/index.ts";
+import {
+  cellCheck,
+  maskSurveyHeaders,
+  planSurvey,
+  settledPlan,
+  type RunChecks,
+  type SurveyPlan,
+} from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { protectionRefusals, requireVerifiedTls } from "../../runner/planning/index.ts";
@@ -96,7 +103,7 @@ async function planFor(
 
 async function showPlan(plan: SurveyPlan, options: CommandOptions): Promise<number> {
   const say = options.json ? warn : print;
-  if (options.json) printJson({ schemaVersion: 1, ...plan });
+  if (options.json) printJson({ schemaVersion: 1, ...maskSurveyHeaders(plan) });
   else process.stdout.write(surveyPlanText(plan, await styleFor(process.stdout)));
   if (options.save !== undefined && options.dependencies) say(pinnedWords(plan));
   if (!plan.cells.some(({ entry }) => entry))

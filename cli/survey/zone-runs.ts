@@ -1,7 +1,9 @@
 /** The runs that take a zone away. Each drill is written when its turn comes, as earlier runs move the replicas. */
 import { join } from "node:path";
+import { parse, stringify } from "yaml";
 import { planZoneRun, zoneRunId, type SurveyCells, type SurveyPlan } from "../../runner/campaigns/index.ts";
 import { ExpectedError, realClock, replaceFile } from "../../runner/core/index.ts";
+import { withSecretsAsParameters } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { suiteOf } from "../../scenarios/suite.ts";
@@ -30,7 +32,8 @@ export async function* zoneRuns(input: ZoneRuns): AsyncGenerator<LoadedDrill> {
     if (run) cells.zones.begin(zone, run.leftOut);
     if (!run?.drill) continue;
     const path = join(folder, `zone-outage-${encodeURIComponent(zone)}.yaml`);
-    replaceFile(path, run.drill.text);
+    const { drill, set } = withSecretsAsParameters(parse(run.drill.text) as object);
+    replaceFile(path, stringify(drill, { aliasDuplicateObjects: false }));
     const suite = suiteOf([path]);
     const load = await drillLoader(
       { suite, file: undefined },
@@ -38,6 +41,6 @@ export async function* zoneRuns(input: ZoneRuns): AsyncGenerator<LoadedDrill> {
       undefined,
       platforms,
     );
-    yield load({ ...suite.drills[0]!, id: zoneRunId(zone) });
+    yield load({ ...suite.drills[0]!, id: zoneRunId(zone), set });
   }
 }

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { adviseWith, jsonOf, type TypedPlatform } from "../../runner/core/index.ts";
+import type { GivenBy } from "../../scenarios/given-by.ts";
 import { out as runs, type AnyCommand } from "../options.ts";
 import { optionWords, type NamedPlatform } from "./arguments.ts";
 
@@ -13,6 +14,7 @@ interface Options {
   readonly resume?: string | boolean;
   readonly withoutResponses?: boolean;
   readonly allowProtected?: string;
+  readonly errorFile?: string;
 }
 
 export const ownLabMarker = "FIREDRILL_OWN_LAB";
@@ -32,8 +34,15 @@ export function asTyped({ env, lab }: NamedPlatform): TypedPlatform | undefined 
   return copies()[env ?? ""] ?? { env, lab };
 }
 
+function inputsOf({ options, runsDrills }: AnyCommand, { errorFile }: Options): GivenBy {
+  // A run with an error file was started by a campaign, whose user reads its refusals.
+  if (errorFile !== undefined || (runsDrills && !options["set"])) return { parameters: "key", approvals: "folder" };
+  return { parameters: "option", approvals: options["approval"] ? "option" : "none" };
+}
+
 /** Makes all advice repeat this command's options, once its environment file has been found. */
-export function adviseFor(given: Options, { takes = "", options }: AnyCommand, args: readonly unknown[]): void {
+export function adviseFor(given: Options, command: AnyCommand, args: readonly unknown[]): void {
+  const { takes = "", options } = command;
   const [env, lab] = [[given.env ?? []].flat(), [given.lab ?? []].flat()];
   const [only, ...others] = [...env, ...lab];
   // A gate may have several, each as `name=file`, and `history` also takes an environment's name.
@@ -54,11 +63,12 @@ export function adviseFor(given: Options, { takes = "", options }: AnyCommand, a
   const out = folder?.slice(0, -1).includes("/")
     ? dirname(folder)
     : (Reflect.get(given, outKey ?? "") as string | undefined);
-  adviseWith({
+  const typed = {
     ...(isSingle && !isName && asTyped({ env: env[0], lab: lab[0] })),
     out: out === runs.default ? undefined : out,
     drill: drills.length > 0 ? [...drills, ...optionWords("--set", ...(given.set ?? []))] : undefined,
     withoutResponses: given.withoutResponses,
     allowProtected: given.allowProtected,
-  });
+  };
+  adviseWith(typed, inputsOf(command, given));
 }

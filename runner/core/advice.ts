@@ -1,6 +1,7 @@
 // Commands that people are told to run. They carry the options of the command that prints them, so that they can be
 // pasted as they stand.
 import { AsyncLocalStorage } from "node:async_hooks";
+import { noteGivenBy, type GivenBy } from "../../scenarios/given-by.ts";
 import { quoted } from "../../scenarios/shell.ts";
 
 export interface TypedPlatform {
@@ -36,6 +37,7 @@ export const advisedCommands = {
   plan: ["drill", "withoutResponses", "platform", "envFrom", "out", "allowProtected"],
   approve: ["needsDrill", "platform", "allowProtected"],
   run: ["platform", "envFrom", "out"],
+  "during --for": ["platform", "envFrom", "out"],
   "list drills --fits": ["platform"],
   permissions: ["drill", "env"],
   report: ["env"],
@@ -49,8 +51,9 @@ let typed: Typed = {};
 const current = new AsyncLocalStorage<TypedPlatform>();
 
 /** Called when a command starts. */
-export function adviseWith(options: Typed): void {
+export function adviseWith(options: Typed, givenBy?: GivenBy): void {
   typed = options;
+  noteGivenBy(givenBy);
 }
 
 /** Unless the command line names a single platform, the advice that `work` gives is about this one. */

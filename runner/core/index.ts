@@ -125,7 +125,17 @@ export {
   type PodMesh,
 } from "./inventory.ts";
 export { machineOfNode, nodeOfMachine, runsNode, type NodeIdentity } from "./node-machines.ts";
-export { createMask, hidden, masked, maskForProgram, quoteFor, whyNotMaskable, type Mask, type Quote } from "./mask.ts";
+export {
+  createMask,
+  hidden,
+  masked,
+  maskForEchoes,
+  maskForProgram,
+  quoteFor,
+  whyNotMaskable,
+  type Mask,
+  type Quote,
+} from "./mask.ts";
 export {
   appendHere,
   branchCopyAround,

@@ -135,6 +135,17 @@ export function maskForProgram(args: readonly string[], variables: Readonly<Reco
   return mask;
 }
 
+/**
+ * A mask for the answers to one probe, which may echo the secrets that it sends. Those may be ordinary words, so they
+ * are not searched for in any other text.
+ */
+export function maskForEchoes(sent: readonly string[], mask: Pick<Mask, "text">): Pick<Mask, "text"> {
+  const own = createMask();
+  for (const value of sent.flatMap((one) => [one, one.replace(/^\w+ +/, "")]))
+    if (whyNotMaskable(value) === undefined) own.add(value, { of: "a header" });
+  return { text: (text) => own.text(mask.text(text)) };
+}
+
 /** Why a value can't be masked, as a phrase that follows its name; undefined if it can. */
 export function whyNotMaskable(secret: string): string | undefined {
   const value = secret.trim();

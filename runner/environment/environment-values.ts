@@ -2,10 +2,11 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { unescape } from "node:querystring";
+import { isSecretHeader, keysIn } from "../../scenarios/headers.ts";
 import { isSecretName } from "../../scenarios/passwords.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import { isMapping, pathText, type Path, type Report } from "../../scenarios/yaml-tree.ts";
-import { whyNotMaskable, type Mask } from "../core/index.ts";
+import { masked, whyNotMaskable, type Mask } from "../core/index.ts";
 import { environmentKeys, keyAt, shownAs } from "./declared.ts";
 import { inCluster, type Environment } from "./environment.ts";
 import { leavesOf, type Declaration } from "./keys.ts";
@@ -63,6 +64,7 @@ export function isSecretPlace(path: Path): boolean {
     (leaves.every(isCredential) && leaves.some(({ is }) => is === "secret")) ||
     "secretPath" in key.declared ||
     "connectionString" in key.declared ||
+    path.includes("headers") ||
     /pass|secret|token|ap[ip][\w-]*key/i.test(pathText(path))
   );
 }
@@ -144,6 +146,7 @@ export async function resolveValues(
   };
 
   const hide = (value: string, path: Path, from: string | undefined): void => {
+    hideKeysOfHeader(value, path, mask, from);
     if (from === undefined && !isSecret(path)) return;
     const why = value.trim() === "" ? undefined : whyNotMaskable(value);
     if (why !== undefined) report(path, "value", `${pathText(path)} ${why}`);
@@ -195,11 +198,24 @@ function allAbsolute(list: string, file: string): string {
   return parts.length < 2 || existsSync(whole) ? whole : parts.map((part) => absolute(part, file)).join(delimiter);
 }
 
+/** Whether this is a header of a login or of an entry URL, with a value that records must not have. */
+function isSecretHeaderAt(path: Path, value: string): boolean {
+  const isHeader = /^(?:credentials\..+|survey\.entryUrls\.[^.]+)\.headers$/.test(pathText(path.slice(0, -1)));
+  return isHeader && isSecretHeader(String(path.at(-1)), value);
+}
+
+/** A value from a reference is masked as a whole, and shown as that reference. */
+function hideKeysOfHeader(value: string, path: Path, mask: Mask, from?: string): void {
+  if (from !== undefined || !isSecretHeaderAt(path, value)) return;
+  for (const key of keysIn(value)) if (whyNotMaskable(key) === undefined) mask.add(key, { of: pathText(path) });
+}
+
 /** The environment with its secrets replaced, whether or not they can be recognized by value. */
 export function maskSecrets(environment: Environment): Environment {
-  return eachValue(environment, (value, path) =>
-    typeof value === "string" ? shownAs(value, keyAt(path).declared) : value,
-  ) as Environment;
+  return eachValue(environment, (value, path) => {
+    if (typeof value !== "string") return value;
+    return isSecretHeaderAt(path, value) ? masked : shownAs(value, keyAt(path).declared);
+  }) as Environment;
 }
 
 /** Masks the secrets of an environment that wasn't read from its file, from now on. */

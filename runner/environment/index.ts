@@ -27,11 +27,18 @@ export {
   keyAt,
 } from "./declared.ts";
 export {
+  hasCredentials,
   hideDrillSecrets,
+  hideSecretParameters,
   isSecretKey,
   maskDrillSecrets,
+  maskedAsBefore,
   requireReadableNames,
+  requireRealSecrets,
   secretParameters,
+  secretsOfProbe,
+  wasReadable,
+  withSecretsAsParameters,
 } from "./drill-secrets.ts";
 export {
   credentialsAt,

@@ -13,7 +13,7 @@ type Kind =
   /** Never shown. May come from a variable or a file. */
   | {
       readonly is: "secret";
-      /** For headers, which may hold a word such as `staging`: a literal is masked in other texts only if its name suggests a secret. */
+      /** For headers, which may hold a word such as `staging`: a literal is masked in other texts only if it looks like a key, or its name suggests one. */
       readonly byName?: true;
     }
   /** Goes with a secret, and may come from the same places. Shown if it is written literally. */

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, ExpectedError, hashOf, inKeyOrder } from "../core/index.ts";
+import { maskDrillSecrets, maskedAsBefore } from "../environment/index.ts";
 import { ownLengths, type JudgedRun } from "../judging/index.ts";
 import { median, type Sample } from "./statistics.ts";
 
@@ -157,9 +158,18 @@ export function rounded(value: number, stepMs: number): number {
 /**
  * A fingerprint of how a drill measures, in twelve hex digits: its faults, probes, intervals and the subject of each
  * SLO, but no limits or descriptions. Runs with the same one can be compared. Optional probes don't count, as they come
- * and go with the environment.
+ * and go with the environment. Nor do secrets, so a drill has the same one as its record, and a new key changes nothing.
  */
 export function measureOf(drill: Scenario): string {
+  return measureAsGiven(maskDrillSecrets(drill));
+}
+
+/** What the baselines of earlier versions have for this drill, as they masked fewer of its values, or none. */
+export function formerMeasuresOf(drill: Scenario): string[] {
+  return [drill, maskedAsBefore(drill)].map(measureAsGiven);
+}
+
+function measureAsGiven(drill: Scenario): string {
   const { probes, load, baseline, faults, respond = [], slos, recovery } = trackedDrill(drill);
   const what = slos
     .filter(({ probe }) => !probes[probe]?.optional)

@@ -2,7 +2,6 @@ import { asTracked } from "../../scenarios/former-names.ts";
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import type { Counterpart, Expectation, ExpectedTime, Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { maskDrillSecrets } from "../environment/index.ts";
 import { environmentNameOf, measureOf, otherPlatform } from "./baseline.ts";
 import type { RunSummary, SummedSlo } from "./summary.ts";
 
@@ -25,7 +24,7 @@ export function expectedOf(
   runs: readonly RunSummary[],
 ): (Expectation | Learned)[] {
   const { scenario } = drill;
-  const measure = measureOf(maskDrillSecrets(scenario));
+  const measure = measureOf(scenario);
   const alike = lastRunsOf(
     drill,
     runs,
@@ -78,7 +77,7 @@ export function counterpartsOf(drill: DrillThere, runs: readonly RunSummary[]): 
   const { scenario } = drill;
   const { respond } = scenario;
   if (respond === undefined) return [];
-  const measure = measureOf({ ...maskDrillSecrets(scenario), respond: [] });
+  const measure = measureOf({ ...scenario, respond: [] });
   return lastRunsOf(
     drill,
     runs,

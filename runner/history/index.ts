@@ -3,6 +3,7 @@ export {
   drillBaseline,
   environmentNameOf,
   fingerprintOf,
+  formerMeasuresOf,
   measureOf,
   otherPlatform,
   parseBaseline,

@@ -3,6 +3,7 @@ import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { isMapping } from "../../scenarios/yaml-tree.ts";
 import { inKeyOrder, serviceKey, servicesHit, type Revision, type ServiceRef } from "../core/index.ts";
+import { maskDrillSecrets } from "../environment/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
 import { fingerprintOf } from "./baseline.ts";
 
@@ -14,7 +15,8 @@ export interface Subject {
 }
 
 export function subjectOf({ scenario, plan, responses }: JudgedRun): Subject {
-  const parameters = Object.entries(scenario.parameters ?? {})
+  // The journals of earlier versions have header values that today's don't.
+  const parameters = Object.entries(maskDrillSecrets(scenario).parameters)
     .filter(
       ([, { value, usedAt }]) =>
         value !== "" && usedAt.some((place) => /^(?:faults|probes|load|respond)\b/.test(place)),
@@ -36,7 +38,7 @@ export function subjectKey(run: { drill: string; environment: string; subject: S
 
 /** A fingerprint of faults, probes and SLOs. A zone counts the same whether it was drawn or named. */
 export function askedOf({ scenario, plan, measured }: JudgedRun): string {
-  const { faults, probes, load, slos } = trackedDrill(scenario);
+  const { faults, probes, load, slos } = trackedDrill(maskDrillSecrets(scenario));
   const asked = [faults, probes, load, slos, ...(measured?.of === "command" ? [measured.says] : [])];
   const text = JSON.stringify(asked, (key, value: unknown) =>
     (key === "zone" || key === "notZone") && isMapping(value) ? (plan?.zones[String(value["any"])] ?? value) : value,

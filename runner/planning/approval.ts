@@ -1,7 +1,16 @@
 import { trackedDrill } from "../../scenarios/former-names.ts";
-import type { Scenario } from "../../scenarios/schema.ts";
-import { hashOf, type Plan, type PlannedFault } from "../core/index.ts";
-import { approvalRule, platformIdentity, sharedSettings, type Environment } from "../environment/index.ts";
+import { approvalsGivenBy } from "../../scenarios/given-by.ts";
+import { actsOf, type Scenario } from "../../scenarios/schema.ts";
+import { pathText } from "../../scenarios/yaml-tree.ts";
+import { advice, hashOf, masked, workOfCommand, type Plan, type PlannedFault } from "../core/index.ts";
+import {
+  approvalRule,
+  eachValue,
+  platformIdentity,
+  sharedSettings,
+  wasReadable,
+  type Environment,
+} from "../environment/index.ts";
 import type { Approval } from "../journal/index.ts";
 import { routeOf } from "../kinds/index.ts";
 import type { Identity } from "../platform/index.ts";
@@ -47,6 +56,21 @@ export function whyNotApproved(input: ToApprove): string[] {
     : [
         `only ${approval.by} has signed ${subjectOf(input)}, and environment ${environment.name} requires two signers, since nothing proves who starts a run (to accept one, set requireApproval.signatures: 1)`,
       ];
+}
+
+/** What the user of the running command can do about a missing approval. */
+export function howToGetApproved({ faults }: Scenario, environment: Environment, planHash: string | undefined): string {
+  const key = approvalRule(environment)?.signers === undefined ? "" : " --key <your SSH key>";
+  switch (approvalsGivenBy()) {
+    case "option":
+      return `a second person has to approve it: ${advice("approve", planHash ?? "<hash>")}${key}; then add --plan and --approval`;
+    case "folder":
+      return `a second person has to approve it, and put the file into the approvals folder: ${advice("approve")}${key}`;
+    case "none":
+      return faults.some(({ kind }) => kind === workOfCommand.kind)
+        ? `this command takes no approval, so run your command yourself; probes that only read and don't log in can watch meanwhile without one: ${advice("during --for", "<time>")}`
+        : "this command takes no approval, so put the probes into a drill with faults: [], and use firedrill run";
+  }
 }
 
 /** One person may have several keys, and one key several certificates. */
@@ -101,7 +125,22 @@ export interface Fingerprinted {
  * @returns `<seed>-<SHA-256>`
  */
 export function fingerprint({ scenario, environment, identity, plan, seed }: Fingerprinted): string {
-  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(essence), ...(plan.responses ? [plan.responses.map(essence)] : []), ...(plan.observers ?? [])])}`;
+  const hashed = (fault: PlannedFault): unknown => withReadableHeaders(essence(fault), fault.id, scenario);
+  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(hashed), ...(plan.responses ? [plan.responses.map(hashed)] : []), ...(plan.observers ?? [])])}`;
+}
+
+/**
+ * A plugin's plan has references in place of its secret settings. Stored approvals are hashes of plans that had the
+ * values of most headers instead.
+ */
+function withReadableHeaders(planned: unknown, id: string, scenario: Scenario): unknown {
+  if (!JSON.stringify(planned).includes(`${masked}(settings.`)) return planned;
+  const values = new Map<unknown, unknown>();
+  eachValue(
+    actsOf(scenario).find((spec) => spec.id === id),
+    (value, path) => wasReadable(pathText(path)) && values.set(`${masked}(settings.${pathText(path)})`, value),
+  );
+  return eachValue(planned, (value) => values.get(value) ?? value);
 }
 
 /**

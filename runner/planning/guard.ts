@@ -13,7 +13,7 @@ import {
   type PlannedFault,
   type Target,
 } from "../core/index.ts";
-import { approvalRule, type Environment } from "../environment/index.ts";
+import type { Environment } from "../environment/index.ts";
 import { machinesIn, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import {
   unlistedMember,
@@ -29,7 +29,7 @@ import {
 } from "../platform/index.ts";
 import type { Unproven } from "../targets/index.ts";
 import { hitsItself } from "./own-place.ts";
-import { isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
+import { howToGetApproved, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { groupSums, missingTargets, mostDown, passesShare, takenFromZones, workloadSums } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
 import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
@@ -231,8 +231,7 @@ function notAsApproved({ approved, faults }: GuardInput): string[] {
  */
 function approvedByNobodyElse(input: GuardInput): string[] {
   const { written: scenario = input.scenario, environment, planHash, approval, span } = input;
-  const key = approvalRule(environment)?.signers === undefined ? "" : " --key <your SSH key>";
-  const again = `a second person has to approve it: ${advice("approve", planHash ?? "<hash>")}${key}; then add --plan and --approval${scenario.faults.length === 0 ? " to firedrill run" : ""}`;
+  const again = howToGetApproved(scenario, environment, planHash);
   return unlessOnlyLooking(
     { ...input, probeChanges: [...(input.probeChanges ?? []), ...(input.probeLogins ?? [])] },
     whyNotApproved({ scenario, environment, planHash, approval, nowMs: span?.wallMs ?? Infinity }).map(

@@ -1,3 +1,4 @@
+import { howToSet } from "../../scenarios/given-by.ts";
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
 import { count, type BlastRadius } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
@@ -24,7 +25,7 @@ export function passedLimits<K extends Shared>(
       change:
         parameter === undefined
           ? "change the limit there or in a copy of the drill"
-          : `set another one with --set ${parameter}=…`,
+          : `set another one with ${howToSet(parameter)}`,
     },
     {
       limits: environment.limits as Pick<Limits, Shared>,

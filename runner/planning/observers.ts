@@ -16,7 +16,7 @@ import {
   type ObserverGroup,
   type Plan,
 } from "../core/index.ts";
-import { maskDrillSecrets, observersNamespace, type Environment } from "../environment/index.ts";
+import { hasCredentials, observersNamespace, type Environment } from "../environment/index.ts";
 import {
   describeSelect,
   machinesIn,
@@ -154,11 +154,11 @@ export function observerRefusals(
   if (machines.length === 0) return [];
   const targets = machines.map((machine) => targetOf(machine, inventory));
   const work = { id: "observers", kind: "observers", when: "", says: "", undo: null, objections: [], targets };
-  const [{ probes }, masked] = [scenario, maskDrillSecrets(scenario).probes];
+  const { probes } = scenario;
   const hasSecrets = (name: string): boolean =>
     kinds.probes[probes[name]!.kind]?.needs?.includes("etcd")
       ? (etcd?.password ?? etcd?.tls?.key) !== undefined
-      : JSON.stringify(probes[name]) !== JSON.stringify(masked[name]);
+      : hasCredentials(probes[name]!);
   const stored = reach?.ssm && groups.flatMap((group) => group.probes).find(hasSecrets);
   return [
     ...targetPolicyRefusals(work, environment, inventory, "observers would run on"),

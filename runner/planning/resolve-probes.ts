@@ -1,4 +1,5 @@
 /** From a drill as it is written to the one that runs here: Services get addresses, and optional probes may drop out. */
+import { howToSet } from "../../scenarios/given-by.ts";
 import type { ProbeSpec, Scenario } from "../../scenarios/schema.ts";
 import {
   exitCodes,
@@ -115,7 +116,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   }
   if (guessed.size > 0)
     found.caveats.push(
-      `requests only ask for ${listed([...guessed], 3)}; to ask what your users do, give a path (--set path=/cart in a catalogue drill)`,
+      `requests only ask for ${listed([...guessed], 3)}; to ask what your users do, give a path (${howToSet("path", "/cart")} in a catalogue drill)`,
     );
   for (const [why, some] of Map.groupBy(leftOut, (one) => one.why)) {
     const names = listed(some.map(({ name }) => name));

@@ -16,7 +16,7 @@ describe("printed advice", () => {
     it(`gives firedrill ${command} only options that it takes`, () => {
       const drill = ["pod-kill", "--set", "a=b"];
       adviseWith({ env: "a.yaml", envFrom: "main", out: "o", drill, withoutResponses: true, allowProtected: "a" });
-      const needsWord = /(hold|break-lock|upload|run|report)$/.test(command);
+      const needsWord = /(hold|break-lock|upload|run|report|for)$/.test(command);
       const words = advice(command, ...(needsWord ? ["x"] : [])).split(" ");
       let isParsed = false;
       makeProgram(() => void (isParsed = true), [words[1]!]).parse(words.slice(1), { from: "user" });

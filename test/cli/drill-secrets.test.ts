@@ -14,7 +14,7 @@ const text = `name: pay
 title: Pay
 why: To send a token.
 parameters: { who: { description: the header }, rate: { description: the rate, default: 5/s } }
-probes: { pay: { kind: http, url: 'http://shop/', rate: $rate, headers: { Authorization: $who } } }
+probes: { pay: { kind: http, url: 'http://shop/', rate: $rate, headers: { X-Made-Up: $who } } }
 baseline: { for: 1s }
 faults: [{ id: f, kind: command, run: flip, for: 1s }]
 slos: [{ name: back, probe: pay, longestOutage: 8s }]
@@ -30,7 +30,7 @@ describe("a secret header that is given as a parameter", () => {
     return { scenario, mask };
   }
 
-  for (const value of ["Bearer made-up-4711", "it's-made-up-4711", "q7"]) {
+  for (const value of ["Bearer made-up-4711", "it's-made-up-4711", "q7", "4711.50"]) {
     it(`is neither in the recorded drill nor in the command to repeat it: ${value}`, async () => {
       const { scenario, mask } = await given(value);
       assert.ok(!JSON.stringify(maskDrillSecrets(scenario)).includes(value));
@@ -41,6 +41,35 @@ describe("a secret header that is given as a parameter", () => {
   it("is masked where a service echoes it without its scheme", async () => {
     await chooseDrill(file(), await loadKinds(), { set: ["who=Bearer made-up-4712"] });
     assert.equal(ownMask.text("made-up-4712 has expired"), "*** has expired");
+  });
+
+  for (const value of [
+    "1",
+    "none",
+    "eu-west-1a",
+    "checkout-v2",
+    "10.200.1.20:4140",
+    "payments-api.shop.svc.cluster.local",
+  ])
+    it(`stays readable in other texts if it may be a name or a figure: ${value}`, async () => {
+      assert.equal((await given(value)).mask.text(`pod of ${value}`), `pod of ${value}`);
+    });
+
+  for (const key of [
+    "0123456789abcdef0123456789abcdef",
+    "550e8400-e29b-41d4-a716-446655440000",
+    "sk_live_Zq4eC39HqLyjWDar",
+  ])
+    it(`is masked in any text if it looks like a key: ${key}`, async () => {
+      assert.equal((await given(`session=${key}; theme=dark`)).mask.text(`no ${key}`), "no ***");
+    });
+
+  it("is not quoted when it is invalid", async () => {
+    await assert.rejects(given("made-up-\u00e9"), /X-Made-Up is a string that is not shown/);
+  });
+
+  it("has to be filled in when a recorded command is repeated", async () => {
+    await assert.rejects(given("***"), /probes\.pay\.headers\.X-Made-Up is \*\*\*.*give its real value/);
   });
 
   it("is treated like a plugin's secret setting, unlike a setting that only names a secret", async () => {
@@ -70,9 +99,9 @@ describe("a secret header that is given as a parameter", () => {
 
   it("never hides the platform's name from recover", async () => {
     requireReadableNames(sampleEnvironment({ name: "production" }), (await given("production")).mask);
-    const { mask } = await given("production-2");
+    const { mask } = await given("a1b2c3d4e5f6a7b8");
     assert.throws(
-      () => requireReadableNames(sampleEnvironment({ name: "production-2" }), mask),
+      () => requireReadableNames(sampleEnvironment({ name: "a1b2c3d4e5f6a7b8" }), mask),
       /name contains a secret/,
     );
   });

@@ -125,8 +125,8 @@ function isMeasurement({ run, faults }: JudgedRun): boolean {
   return run.outcome === "finished" && !run.undoneEarly && faults.length > 0;
 }
 
-function hasSameMeasure({ measure, unmaskedMeasure }: GateDrill, before: DrillBaseline): boolean {
-  return before.measure === measure || before.measure === unmaskedMeasure;
+function hasSameMeasure({ measure, formerMeasures = [] }: GateDrill, before: DrillBaseline): boolean {
+  return before.measure === measure || formerMeasures.includes(before.measure);
 }
 
 function whyNot(drill: GateDrill, run: JudgedRun, before: DrillBaseline | undefined): NotCompared | undefined {

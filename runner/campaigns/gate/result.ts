@@ -20,7 +20,7 @@ export interface GateDrill {
   /** How it is measured: {@link measureOf}. */
   readonly measure: string;
   /** Including the values of secret headers, as older baselines have it. Never recorded. */
-  readonly unmaskedMeasure?: string;
+  readonly formerMeasures?: readonly string[];
   /** For annotations. */
   readonly place: Place;
   /** Where each of its SLOs is, in order. */

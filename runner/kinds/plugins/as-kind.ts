@@ -2,8 +2,16 @@
 import { z } from "zod";
 import { observersSchema } from "../../../scenarios/observers.ts";
 import type { Path } from "../../../scenarios/yaml-tree.ts";
-import { ExpectedError, messageOf, quoteFor, truncated, type ProbeWording } from "../../core/index.ts";
-import { credentialsAt, hasPrivateResponses } from "../../environment/index.ts";
+import {
+  ExpectedError,
+  maskForEchoes,
+  messageOf,
+  quoteFor,
+  truncated,
+  type Mask,
+  type ProbeWording,
+} from "../../core/index.ts";
+import { credentialsAt, hasPrivateResponses, secretsOfProbe } from "../../environment/index.ts";
 import { workingFamilies } from "../../platform/index.ts";
 import { hostPort, splitHostPort, type CheckResult, type ProbePlugin } from "../plugin.ts";
 import { defineProbe, type Probe, type ProbeContext } from "../probe.ts";
@@ -89,7 +97,8 @@ export function asKind(probe: Implementation): Probe {
       credentialsAt(one, credentials).some(([, host]) => hasPrivateResponses(host)),
     );
     const session = await probe.open(settingsOf(spec), context, isPrivate);
-    const access = { addresses, logIn: credentialSource(context.world) };
+    const mask = maskForEchoes(Object.values(secretsOfProbe(settingsOf(spec))), context.world.mask);
+    const access = { addresses, logIn: credentialSource(context.world), mask };
     return {
       call: (signal, operation, minTimeoutMs = 0) =>
         checkOnce(session, access, signal, {
@@ -142,6 +151,7 @@ function defaultWording(name: string): ProbeWording {
 interface Access {
   readonly addresses: readonly string[];
   readonly logIn: CredentialSource;
+  readonly mask: Pick<Mask, "text">;
   /** A check that asks for none uses those of an earlier one, as on a connection that was kept. */
   latest?: IssuedCredentials;
 }
@@ -207,6 +217,6 @@ async function checkOnce(
     value: result.value,
     ...(result.isRefused && { isRefused: true }),
     ...(result.value === "bad" && result.failure && { failure: result.failure }),
-    why: truncated(world.mask.text(result.why).replaceAll(/\s+/g, " ").trim(), maxReasonLength),
+    why: truncated(access.mask.text(result.why).replaceAll(/\s+/g, " ").trim(), maxReasonLength),
   };
 }

@@ -1,7 +1,8 @@
 import { connect as connectTcp, isIP, type LookupFunction, type TcpNetConnectOpts } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
+import { isSecretHeader } from "../../../scenarios/headers.ts";
 import { readsBody } from "../../../scenarios/traffic.ts";
-import { messageOf, quoteFor, type Clock, type Mask } from "../../core/index.ts";
+import { maskForEchoes, messageOf, quoteFor, type Clock, type Mask } from "../../core/index.ts";
 import type { Credentials, Login, LoginHeaders } from "../credentials/index.ts";
 import { hostOf, lookupBy, portOf, workingFamilies, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
@@ -144,7 +145,9 @@ type OnChecked = (checked: Checked, response?: HttpResponse) => void;
 
 /** Logs in, signs and sends requests to one host, and checks their responses. */
 function openChannel(spec: RequestSpec, options: SenderOptions) {
-  const { patterns, mask, hears = false } = options;
+  const { patterns, hears = false } = options;
+  const secrets = Object.entries(spec.headers).flatMap(([name, value]) => (isSecretHeader(name, value) ? [value] : []));
+  const mask = maskForEchoes(secrets, options.mask);
   const login = options.credentials.for(spec);
   const expectation = expectationOf(spec, patterns, mask, login);
   const isRead = readsBody(spec.expect) || hears;

@@ -1,3 +1,4 @@
+import { isSecretHeader } from "../../../scenarios/headers.ts";
 import { isSecretName } from "../../../scenarios/passwords.ts";
 import { readsBody } from "../../../scenarios/traffic.ts";
 import { jsonOf, masked, quoteFor, type Mask } from "../../core/index.ts";
@@ -45,6 +46,12 @@ export function expectationOf(
     if (typeof value === "object" && value !== null) return Array.isArray(value) ? "a list" : "an object";
     return quote(expected(name, value));
   };
+  const explainHeader = (name: string, found: string | undefined, value: string | null): string => {
+    if (!isSecretHeader(name, `${found ?? ""}${value ?? ""}`))
+      return `the header ${name} is ${shown(name, found)}, expected ${value === null ? "none" : expected(name, value)}`;
+    if (found === undefined) return `the header ${name} is missing`;
+    return `the header ${name} ${value === null ? "is present, expected none" : "doesn't have the expected value"}`;
+  };
 
   function checkBody(response: HttpResponse): Checked {
     const body = bodyOf(response);
@@ -87,11 +94,7 @@ export function expectationOf(
         };
       for (const [name, value] of headers) {
         const found = headerOf({ head: login.redact(response.head) }, name);
-        if (!headerMatches(found, value))
-          return wrong(
-            () =>
-              `the header ${name} is ${shown(name, found)}, expected ${value === null ? "none" : expected(name, value)}`,
-          );
+        if (!headerMatches(found, value)) return wrong(() => explainHeader(name, found, value));
       }
       return checksBody ? checkBody(response) : ok;
     },

@@ -1,3 +1,4 @@
+import { isSecretHeader } from "../../../scenarios/headers.ts";
 import { isSecretName } from "../../../scenarios/passwords.ts";
 import { lookAlikeIn, placeholdersIn } from "../../../scenarios/placeholders.ts";
 import { isReadOnly } from "../../../scenarios/traffic.ts";
@@ -32,7 +33,8 @@ export function requestWarnings({ url, method, headers, body = "" }: RequestSpec
       isReference || isSecretName(place)
         ? "put secrets under credentials in the environment file"
         : "only {{uuid}} and {{n}} are filled in";
-    const shown = isSecretName(place) && !isReference ? "what looks like a placeholder" : found;
+    const isSecret = place.endsWith(" header") && isSecretHeader(place.split(" ")[0]!, text);
+    const shown = isSecret && !isReference ? "what looks like a placeholder" : found;
     return [`sends ${shown} literally in its ${place}; ${remedy}`];
   });
   return { caveats, warnings };

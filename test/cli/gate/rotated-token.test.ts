@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chooseSuite, loadDrills } from "../../../cli/gate/suite.ts";
 import { compareWith } from "../../../runner/campaigns/gate/compare.ts";
-import { drillBaseline, measureOf } from "../../../runner/history/index.ts";
+import { drillBaseline, formerMeasuresOf } from "../../../runner/history/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import { heldRun } from "../../reports/sample-runs.ts";
 import { put, tempFolder } from "../../scratch.ts";
@@ -37,7 +37,9 @@ describe("the baseline of a drill with a token in a header", () => {
     assert.ok(!(await isCompared(drill.measure, { ...first, accept: "text/html" })));
   });
 
-  it("still counts if its fingerprint includes the token", async () => {
-    assert.ok(await isCompared(measureOf((await withHeaders(first)).scenario), first));
+  it("still counts if an earlier version made it, whose fingerprint includes header values", async () => {
+    const headers = { ...first, "x-canary": "1" };
+    for (const measure of formerMeasuresOf((await withHeaders(headers)).scenario))
+      assert.ok(await isCompared(measure, headers));
   });
 });

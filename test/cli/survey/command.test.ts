@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { checkpointFile, findCheckpoint, type Checkpoint } from "../../../cli/survey/checkpoint.ts";
+import { shownSet } from "../../../cli/survey/scope.ts";
 import { environmentSchema, platformKey } from "../../../runner/environment/index.ts";
 import { startFiredrill } from "../../e2e/firedrill.ts";
 import { put, tempFolder } from "../../scratch.ts";
@@ -37,6 +38,16 @@ describe("firedrill survey --resume", () => {
     assert.equal((await findCheckpoint(out, environment, scope())).survey, "1");
     assert.equal((await findCheckpoint(out, environment, scope("shop"))).survey, "0");
     await assert.rejects(findCheckpoint(out, environment, scope("web")), /no survey of staging with these options/);
+  });
+
+  it("needs the values of headers again, as its checkpoint doesn't have them", async () => {
+    const set = ["web.path=/cart", "web.headers=host: shop.test, x-tenant: acme"];
+    const out = folderWith({ scope: { ...scope("shop"), set: shownSet(set) } });
+    await assert.rejects(
+      findCheckpoint(out, environment, scope()),
+      /repeat its options.* --set web.path=\/cart --set 'web.headers=host: shop.test, x-tenant: \*\*\*'$/,
+    );
+    assert.deepEqual((await findCheckpoint(out, environment, { ...scope("shop"), set })).scope.set, set);
   });
 
   it("never passes on the results of a complete survey, or of one before it", async () => {

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { parse, stringify } from "yaml";
 import { chooseDrill } from "../../../cli/drills/drill.ts";
 import { stopInWords } from "../../../reports/words/gate.ts";
-import { cellOfRun, stopForEntryUrl } from "../../../runner/campaigns/index.ts";
+import { cellOfRun, maskSurveyHeaders, stopForEntryUrl } from "../../../runner/campaigns/index.ts";
 import { zoneDrill } from "../../../runner/campaigns/survey/planning/zone-drill.ts";
-import { environmentSchema } from "../../../runner/environment/index.ts";
+import { environmentSchema, withSecretsAsParameters } from "../../../runner/environment/index.ts";
 import type { JudgedRun } from "../../../runner/judging/index.ts";
 import { loadKinds } from "../../../runner/kinds/index.ts";
 import { allowRefusals } from "../../../runner/planning/logins.ts";
@@ -81,6 +82,28 @@ describe("an entry URL", () => {
       ),
       ["web", 5_000, "db", 9_000],
     );
+  });
+
+  it("has its header values in neither the file of a zone's drill nor the survey's results, like a service", async () => {
+    const set = { "entry-urls": "pay", service: "web", "http-headers": "host: shop.test, x-tenant: hush-1" };
+    const entry = { id: "web-zone-outage", drill: "survey-zone-lost", set };
+    const cells = [{ id: "web/zone-outage", service: "web", failure: "zone-outage" as const, entry }];
+    const run = { zone: "a", cells, workloads: ["shop/deployment/web"], instances: [], includeOutages: false };
+    const { text } = (await zoneDrill(run, environmentWith({ ...pay, headers: { "x-own": "$hush-2" } })))!;
+    const written = withSecretsAsParameters(parse(text) as object);
+    assert.doesNotMatch(stringify(written.drill), /hush/);
+    const options = { file: "zone", vocabulary: await loadKinds() };
+    assert.deepEqual(
+      loadScenario(stringify(written.drill), { ...options, set: written.set }).probes,
+      loadScenario(text, options).probes,
+    );
+
+    const plan = planOf({}, set);
+    const endpoint = { service: "web", port: 80, protocol: "http", headers: { host: "shop.test", "x-own": "hush-3" } };
+    const services = plan.services.map((one) => ({ ...one, settings: { headers: "x-own: hush-3" }, endpoint }));
+    const result = JSON.stringify(maskSurveyHeaders({ ...plan, services } as typeof plan));
+    assert.doesNotMatch(result, /hush/);
+    assert.match(result, /"host":"shop\.test","x-own":"\*\*\*".*host: shop\.test, x-tenant: \*\*\*/);
   });
 
   it("waits as long as the callers of a dependency do, and gets none of a service's own settings", async () => {

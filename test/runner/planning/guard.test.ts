@@ -70,7 +70,7 @@ describe("guard", () => {
     for (const [rules, says] of [
       [{ protected: true }, "--allow-protected"],
       [{ timeZone: "UTC", blackouts }, "blackout"],
-      [{ requireApproval: true }, "--approval to firedrill run"],
+      [{ requireApproval: true }, "--approval"],
     ] as const) {
       const given = { ...looking, environment: sampleEnvironment(rules) };
       assert.deepEqual(refusalsFor(given), []);

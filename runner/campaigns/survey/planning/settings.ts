@@ -1,5 +1,6 @@
 /** What can be set for one service: by annotations or tags, and by `--set`. */
 import { z } from "zod";
+import { maskHeaderList } from "../../../../scenarios/headers.ts";
 import { meant, suggest, suggestOne } from "../../../../scenarios/nearest.ts";
 import { isSecretName } from "../../../../scenarios/passwords.ts";
 import { parseHeaders, requestShape } from "../../../../scenarios/traffic.ts";
@@ -62,7 +63,8 @@ function problemOf(source: string, key: string, value: string): string | undefin
   const [issue] = schemas[key as Key].safeParse(value).error?.issues ?? [];
   if (issue && key === "headers" && hasSecret(value)) return `${source} has a secret; ${issue.message}`;
   // A connection string may have a password.
-  const shown = key === "dependencies" && /[@=]/.test(value) ? "a connection string" : `"${value}"`;
+  const isConnection = key === "dependencies" && /[@=]/.test(value);
+  const shown = isConnection ? "a connection string" : `"${key === "headers" ? maskHeaderList(value) : value}"`;
   return issue && `${source} is ${shown}; ${issue.message}`;
 }
 

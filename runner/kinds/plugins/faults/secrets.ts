@@ -40,7 +40,7 @@ export class Secrets {
   seal<T>(data: T, name: string, mask: Pick<World["mask"], "text"> = this): T {
     const sealed = eachValue(data, (value, path) => {
       if (typeof value !== "string" && typeof value !== "number") return value;
-      const isSecret = isSecretKey(path) || mask.text(String(value)) !== String(value);
+      const isSecret = isSecretKey(path, value) || mask.text(String(value)) !== String(value);
       return isSecret
         ? this.#keep(`${masked}(${[name, ...(path.length > 0 ? [pathText(path)] : [])].join(".")})`, value)
         : value;

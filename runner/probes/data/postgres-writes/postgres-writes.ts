@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { howToSet } from "../../../../scenarios/given-by.ts";
 import { suggest } from "../../../../scenarios/nearest.ts";
 import { advice, exitCodes, ExpectedError, listed, messageOf, withDeadline, type Target } from "../../../core/index.ts";
 import { parsePostgresUrl, type Environment } from "../../../environment/index.ts";
@@ -48,7 +49,7 @@ export default defineWritesProbe<Settings>({
     const [database] = Object.entries(environment.postgres).find(([, { url }]) => isEndpointOf(targets, url)) ?? [];
     if (database !== undefined) return { spec: { ...spec, database } };
     throw new ExpectedError(
-      `no URL under postgres is an endpoint of ${listed(targets.map(({ name }) => name))}; if one leads there, give its name as the probe's database (--set postgres=… in a catalogue drill)`,
+      `no URL under postgres is an endpoint of ${listed(targets.map(({ name }) => name))}; if one leads there, give its name as the probe's database (${howToSet("postgres")} in a catalogue drill)`,
     );
   },
 

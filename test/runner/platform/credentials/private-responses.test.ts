@@ -51,7 +51,7 @@ describe("the response to a request with a login", () => {
     [account, { bodyMatches: "booked" }, /the body does not match expect.bodyMatches: “…”$/],
     [account, { json: { iban: "none" } }, /the JSON field iban is …, expected "none"$/],
     [(_, response) => response.end(data), { json: { a: 1 } }, /the body is not JSON: “…”$/],
-    [header(200, "x-account"), { headers: { "x-account": "a" } }, /the header x-account is …, expected "a"$/],
+    [header(200, "server"), { headers: { server: "a" } }, /the header server is …, expected "a"$/],
     [json(503, { data }), {}, /^5xx: 503 “…”$/],
     [json(404, { data }), {}, /404 “…”; check path and method$/],
     [header(401, "www-authenticate"), {}, /401 “…”; check this host's credentials/],

@@ -92,7 +92,11 @@ describe("checks on responses", () => {
   it("compare headers by whole items", async () => {
     const sent = { "Content-Type": "application/json; charset=utf-8", State: "unhealthy" };
     assert.equal(await checked({ headers: { "content-TYPE": "application/json", stale: null } }, "", sent), "ok");
-    assert.match(await checked({ headers: { state: "healthy" } }, "", sent), /is "unhealthy", expected "healthy"/);
+    assert.match(await checked({ headers: { state: "healthy" } }, "", sent), /state doesn't have the expected value$/);
+    assert.match(
+      await checked({ headers: { "content-type": "text/html" } }, "", sent),
+      /is "application.*, expected "text/,
+    );
     assert.match(await checked({ headers: { state: null } }, "", sent), /expected none/);
     assert.match(await checked({ headers: { zone: "a" } }, "", sent), /zone is missing/);
   });
