@@ -1,6 +1,7 @@
 import { adviseOn, ExpectedError, type TypedPlatform } from "../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../runner/environment/index.ts";
 import type { OwnPlace } from "../../runner/platform/index.ts";
+import { ScenarioError } from "../../scenarios/problem.ts";
 import { dropStrayMarker, requireOwnLab, steppedInto } from "../inside.ts";
 import { asTyped, ownLabMarker } from "../terminal/advice.ts";
 import { mask, warnOnce } from "../terminal/output.ts";
@@ -34,6 +35,11 @@ export async function chooseEnvironment(
   await requireOwnLab(environment, file);
   if (envCopy === undefined) namedAs.set(environment, asTyped({ env, lab }));
   return { environment, file };
+}
+
+/** Whether an error from reading an environment is the user's to fix, and not a bug. */
+export function isBadEnvironment(error: unknown): error is Error {
+  return error instanceof ExpectedError || error instanceof ScenarioError;
 }
 
 const namedAs = new WeakMap<Environment, TypedPlatform | undefined>();

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { ExpectedError, realClock } from "../../runner/core/index.ts";
+import { realClock } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
@@ -28,7 +28,7 @@ import { userName } from "../who-runs.ts";
 import { warn } from "../terminal/output.ts";
 import { withWorld } from "./connect.ts";
 import { defaultEnvironment } from "./default-environment.ts";
-import { chooseEnvironment } from "./environment-file.ts";
+import { chooseEnvironment, isBadEnvironment, type ChosenEnvironment } from "./environment-file.ts";
 import type { NamedPlatform } from "../terminal/arguments.ts";
 
 /** Gives `work` the named environment's lock, or all locks of this machine if none is named. */
@@ -36,7 +36,14 @@ export async function withStores<T>(
   options: NamedPlatform,
   work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
 ): Promise<T> {
-  const chosen = await chooseEnvironment(options, "lock");
+  return withLockOf(await chooseEnvironment(options, "lock"), work);
+}
+
+/** The same, for an environment that has been read. */
+export function withLockOf<T>(
+  chosen: ChosenEnvironment | undefined,
+  work: (stores: readonly LockStore[], environment?: Environment) => Promise<T>,
+): Promise<T> {
   if (!chosen) return work(locksOfMachine(process.env, realClock));
   stepInside(chosen.environment, chosen.file);
   return withWorld(
@@ -46,17 +53,21 @@ export async function withStores<T>(
   );
 }
 
-/** Those of the named environment. If none is named: those of this machine, and of this folder's environment. */
+/**
+ * Those of the named environment. If none is named: those of this machine, and of this folder's environment. `unread`
+ * says why the latter are missing.
+ */
 export async function locksAndHolds(options: NamedPlatform) {
   const read = (named: NamedPlatform) =>
     withStores(named, async (stores) => ({ locks: await heldLocks(stores), holds: await holdsIn(stores) }));
-  const found = await read(options);
+  const found = { ...(await read(options)), unread: [] as string[] };
   if (options.env !== undefined || options.lab !== undefined) return found;
   try {
     const environment = await defaultEnvironment("lock");
     if (!environment?.lock && !environment?.store) return found;
     const shared = await read({ env: usualEnvironmentFile });
     return {
+      ...found,
       locks: [
         ...found.locks,
         ...shared.locks.filter((one) => !found.locks.some(({ record }) => record.run === one.record.run)),
@@ -67,9 +78,8 @@ export async function locksAndHolds(options: NamedPlatform) {
       ],
     };
   } catch (error) {
-    if (!(error instanceof ExpectedError)) throw error;
-    warn(`warning: the lock of ${usualEnvironmentFile} was not read: ${error.message}`);
-    return found;
+    if (!isBadEnvironment(error)) throw error;
+    return { ...found, unread: [`the lock of ${usualEnvironmentFile} was not read: ${error.message}`] };
   }
 }
 
@@ -190,7 +200,7 @@ async function lockHere(): Promise<string | undefined> {
     return chosen && localLockName(chosen.environment);
   } catch (error) {
     // A mistake in the file must not keep anybody from stopping a run.
-    if (error instanceof ExpectedError) return undefined;
+    if (isBadEnvironment(error)) return undefined;
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import { meant } from "../../scenarios/nearest.ts";
 import { heldLocks, lives, locksAndHolds, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
-import { print, printJson } from "../terminal/output.ts";
+import { print, printJson, warn } from "../terminal/output.ts";
 
 /**
  * Shows who holds an environment's lock, or breaks it.
@@ -15,7 +15,8 @@ import { print, printJson } from "../terminal/output.ts";
 export async function locksCommand(options: OptionsOf<typeof status>): Promise<number> {
   const { breakLock: run } = options;
   if (run !== undefined) return withStores(options, (stores) => breakLockOf(run, stores));
-  const { locks: held, holds } = await locksAndHolds(options);
+  const { locks: held, holds, unread } = await locksAndHolds(options);
+  for (const why of unread) warn(`warning: ${why}`);
   if (options.json)
     printJson(held.map(({ store, record }) => ({ ...record, where: store.where, state: stateOf(record) })));
   else if (held.length === 0) print(lockWords.none);

@@ -15,22 +15,13 @@ import {
 } from "../../runner/campaigns/index.ts";
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { journalFileName, partsOfRunName, readJournal } from "../../runner/journal/index.ts";
-import {
-  findMarks,
-  holdText,
-  isBetweenRuns,
-  isOver,
-  waitersOf,
-  runNames,
-  type LockRecord,
-} from "../../runner/recovery/index.ts";
-import { leftObservers, nameOf } from "../../runner/undoing/index.ts";
+import { holdText, isBetweenRuns, isOver, waitersOf, runNames, type LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import { follow, newProgress } from "../live/progress.ts";
-import { out as defaultOut, type OptionsOf } from "../options.ts";
-import { withWorld } from "../platform/connect.ts";
-import { chooseEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
+import { out as defaultOut, usualEnvironmentFile, type OptionsOf } from "../options.ts";
+import { defaultEnvironment } from "../platform/default-environment.ts";
+import { chooseEnvironment, isBadEnvironment } from "../platform/environment-file.ts";
 import { isUnderWay, leftHere, lives, locksAndHolds, lostRuns, ownRuns, runningNow } from "../platform/locks.ts";
 import { judgedOnce, summedRun } from "../results/summaries.ts";
 import { stateLockStore } from "../schedule/state-lock.ts";
@@ -38,6 +29,7 @@ import { withStoredRuns } from "../store/last-runs.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import { sentenceLines } from "../../reports/words/columns.ts";
 import type { status as declared } from "./command.ts";
+import { checkOpenFaults, hasEndedLab, searchPlatform, type PlatformSearch } from "./platform-check.ts";
 
 /**
  * Read-only.
@@ -47,7 +39,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   const out = (options.out === defaultOut.default && (await outOfSchedule(options.state))) || options.out;
   const chosen = await chooseEnvironment(options);
   if (chosen) stepInside(chosen.environment, chosen.file);
-  const { locks: all, holds } = await locksAndHolds(options);
+  const { locks: all, holds, unread } = await locksAndHolds(options);
   const isOwn = chosen ? () => true : await ownRuns(resolve(out));
   const locks = all.filter(isOwn);
   const running = locks.filter(({ record }) => isUnderWay(record)).map(({ record }) => record);
@@ -58,16 +50,17 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
     chosen?.environment,
   );
   const alive = [...underWay, ...running.flatMap(({ campaign }) => campaign?.run ?? [])];
-  const marks = chosen ? await platformTags(chosen, alive) : { broken: [], unknown: [] };
+  const search = chosen ? await searchPlatform(chosen.environment, alive) : await searchDefault(alive);
+  const dead = left.filter((run) => !underWay.includes(run.started.run) && !hasEndedLab(run));
+  const checked = await Promise.all(dead.map((run) => checkOpenFaults(run, search)));
   const broken: Broken[] = [
-    ...left
-      .filter(({ started }) => !underWay.includes(started.run))
-      .map(({ started, open, folder }) => ({
-        what: statusWords.notUndone({ started, open }),
-        todo: recoverIn(basename(folder), dirname(folder)),
-        since: open.map(({ since }) => since).sort()[0]!,
-        tried: open.flatMap(({ tried }) => tried ?? []),
-      })),
+    ...dead.map(({ started, open, folder }, index) => ({
+      what: statusWords.notUndone({ started, open }),
+      todo: recoverIn(basename(folder), dirname(folder)),
+      since: open.map(({ since }) => since).sort()[0]!,
+      tried: open.flatMap(({ tried }) => tried ?? []),
+      checked: checked[index]!,
+    })),
     ...locks
       .filter(
         ({ record }) =>
@@ -77,13 +70,13 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
         what: statusWords.diedWithLock(record, store.where),
         todo: `firedrill recover ${quoted(record.folder)}`,
       })),
-    ...(chosen ? await lostRuns(locks) : [])
+    ...(search.environment ? await lostRuns(locks) : [])
       .filter(({ run }) => !left.some(({ started }) => started.run === run))
       .map((record) => ({
         what: statusWords.lost(record),
         todo: advice("recover --sweep"),
       })),
-    ...marks.broken,
+    ...search.broken,
   ];
   const campaigns = running.flatMap(({ run, campaign }) =>
     campaign
@@ -114,7 +107,9 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
         underWay: isUnderWay(record),
       })),
     broken,
-    unknown: marks.unknown,
+    // A file that can't be used is reported once.
+    unknown: [...(search.environment ? unread : []), ...search.unknown],
+    notChecked: search.notChecked,
   };
   if (options.json) printJson(status);
   else process.stdout.write(visibleLines(statusText(status, terminalColumns(process.stdout))));
@@ -174,34 +169,38 @@ function brokenBy({ run, folder, host }: LockRecord): Breaking[] {
   });
 }
 
-/**
- * What `firedrill recover --sweep` would find.
- * @param underWay live runs and campaigns, whose tags are not leftovers
- */
-async function platformTags(
-  { environment }: ChosenEnvironment,
-  underWay: readonly string[],
-): Promise<{ broken: Broken[]; unknown: string[] }> {
-  return withWorld(environment, async (world) => {
-    const { faults, unseen } = await findMarks(world);
-    const observers = await leftObservers(world);
+/** Searches the platform of this folder's environment file, unless there is a reason not to, which it reports. */
+async function searchDefault(alive: readonly string[]): Promise<PlatformSearch> {
+  const nothing = { marked: [], broken: [], unknown: [], notChecked: [] };
+  try {
+    const environment = await defaultEnvironment();
+    if (!environment) return { ...nothing, notChecked: [statusWords.noPlatform] };
+    // Entering it would hide the rest of this machine.
+    if (environment.enter) return { ...nothing, notChecked: [statusWords.defaultIsLab(usualEnvironmentFile)] };
+    return await searchPlatform(environment, alive);
+  } catch (error) {
+    if (!isBadEnvironment(error)) throw error;
     return {
-      broken: [
-        ...faults
-          .filter(({ run }) => !underWay.includes(run))
-          .map((one) => statusWords.tagsLeft(one, one.things.map(nameOf))),
-        ...observers.left.filter(({ run }) => !underWay.includes(run)).map(statusWords.observersLeft),
-      ].map((what) => ({
-        what,
-        todo: advice("recover --sweep"),
-      })),
-      unknown: [...unseen, ...observers.unseen].map(statusWords.notSearched),
+      ...nothing,
+      unknown: [statusWords.notSearched({ what: `the platform of ${usualEnvironmentFile}`, why: error.message })],
     };
-  });
+  }
 }
 
 export function statusText(
-  { holds, schedule, last, underWay, campaigns = [], waiting = [], breaking, elsewhere, broken, unknown }: Status,
+  {
+    holds,
+    schedule,
+    last,
+    underWay,
+    campaigns = [],
+    waiting = [],
+    breaking,
+    elsewhere,
+    broken,
+    unknown,
+    notChecked = [],
+  }: Status,
   columns?: number,
 ): string {
   const or = (texts: readonly string[], none: string): readonly string[] => (texts.length > 0 ? texts : [none]);
@@ -217,16 +216,21 @@ export function statusText(
     "under way": [...campaigns.map(statusWords.campaign), ...underWay.map((run) => `run ${run}`)],
     waiting: waiting.map(statusWords.waiting),
     "broken now": or(
-      [...broken.map(statusWords.broken), ...breaking.map(statusWords.breaking)],
+      [
+        ...broken.flatMap((one) => [statusWords.broken(one), ...(one.checked ?? [])]),
+        ...breaking.map(statusWords.breaking),
+      ],
       statusWords.nothingKnown(underWay.length > 0),
     ),
     elsewhere: elsewhere.map(statusWords.elsewhere),
     unknown,
+    "not checked": notChecked,
   });
   const beside = columns === undefined ? undefined : columns - titleWidth;
   return lines
     .flatMap(([title, texts]) =>
       texts
+        .flatMap((text) => text.split("\n"))
         .flatMap((text) => sentenceLines(text, beside))
         .map((text, index) => `${(index === 0 ? title : "").padEnd(titleWidth)}${text}\n`),
     )

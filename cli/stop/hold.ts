@@ -1,7 +1,10 @@
+import { existsSync } from "node:fs";
+import { stopWords } from "../../reports/words/stop.ts";
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import {
   addHold,
+  holdOnFile,
   holdText,
   isCounterpart,
   isResponsive,
@@ -14,39 +17,89 @@ import {
 } from "../../runner/recovery/index.ts";
 import { usualEnvironmentFile } from "../options.ts";
 import { defaultEnvironment } from "../platform/default-environment.ts";
-import { heldLocks, holdsIn, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
+import { heldLocks, holdsIn, recordsIn, withLockOf } from "../platform/locks.ts";
 import { sharedLockLine } from "../platform/shared-lock.ts";
 import { userAtHost } from "../who-runs.ts";
 import { type NamedPlatform } from "../terminal/arguments.ts";
-import { mask, print } from "../terminal/output.ts";
-import { stop, theOneMeant } from "./stop.ts";
+import { mask, print, warn } from "../terminal/output.ts";
+import { earlierLocks, tryEnvironment } from "./started-from.ts";
+import { announceChoice, stop, stopEarlier, worstOf } from "./stop.ts";
 
 /** Stops the current run in an environment and blocks new ones. Returns the same exit codes as `firedrill stop`. */
 export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
   if (reason.trim() === "") throw new ExpectedError('--hold is empty; give a reason, such as --hold "incident 42"');
-  return withStores(options, async (stores, environment) => {
-    if (!environment && (await recordsIn(stores)).length === 0 && (await defaultEnvironment("lock")))
+  const { chosen, error } = await tryEnvironment(options);
+  if (error) return holdWithoutFile(reason, options.env!, error);
+  const earlier = chosen && (await stopEarlier(await earlierLocks({ file: chosen.file, current: chosen.environment })));
+  return withLockOf(chosen, async (stores, environment) => {
+    if (!environment && (await recordsIn(stores)).length === 0 && (await hasDefault()))
       return holdCommand(reason, { env: usualEnvironmentFile });
     const store = environment ? stores[0]! : await lockOfRun(stores);
-    const stoppedHere = await stopHereIfDown(store);
-    const own = { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };
-    const all = separate(await addHold(store.hold, own).catch(notOnHold));
-    const earlier = joined(all.filter(({ since }) => since !== own.since));
-    if (!all.some(({ since }) => since === own.since))
-      throw new ExpectedError(
-        `the hold can't be written next to ${store.where}; add this to the environment file: ${sharedLockLine(environment)}`,
-      );
-    print(`on hold: ${holdText(own)}; nothing will start until you run: ${advice("stop --release")}`);
-    if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
-    if (!environment?.lock?.lease && !localLockOf(store)) print(howFarItHolds(store, environment));
-    const record = await store.read();
-    if (!record) return stoppedHere ?? exitCodes.held;
-    const exitCode = await stop({ store, record });
-    // A run of an earlier version deletes its Lease, with all that is in it.
-    if (environment?.lock?.lease)
-      await store.hold.change((now) => now ?? joined(all.filter((one) => !one.isInherited)));
-    return exitCode;
+    return worstOf([earlier ?? exitCodes.held, await holdAndStop(reason, store, environment)]);
   });
+}
+
+/** Whether this folder's environment is meant. If its file is invalid, none of it is used, so it needs no trust. */
+async function hasDefault(): Promise<boolean> {
+  if (!existsSync(usualEnvironmentFile)) return false;
+  const { error } = await tryEnvironment({ env: usualEnvironmentFile });
+  return error !== undefined || (await defaultEnvironment("lock")) !== undefined;
+}
+
+/** Sets the hold where the file's runs keep their lock. Failing that, it applies to the file on this machine. */
+async function holdWithoutFile(reason: string, file: string, error: Error): Promise<number> {
+  const locks = await earlierLocks({ file });
+  // Its name is probably mistyped.
+  if (locks.length === 0 && !existsSync(file)) throw error;
+  warn(stopWords.badFile(file, error.message));
+  const codes: number[] = [];
+  let isReached = false;
+  for (const lock of locks) {
+    try {
+      await lock.open(async (store, environment) => {
+        print(stopWords.holdingEarlier(file, store.where));
+        codes.push(await holdAndStop(reason, store, environment));
+        isReached ||= environment !== undefined || !isCounterpart(store);
+      });
+    } catch (failure) {
+      if (!(failure instanceof ExpectedError)) throw failure;
+      warn(failure.message);
+    }
+  }
+  if (isReached) return worstOf(codes);
+  const own = holdBy(reason);
+  await addHold(holdOnFile(file, process.env, realClock), own).catch(notOnHold);
+  print(onHoldText(own));
+  warn(stopWords.holdOnlyHere(file));
+  return worstOf([...codes, exitCodes.inconclusive]);
+}
+
+function holdBy(reason: string): Hold {
+  return { reason: mask.text(reason), by: userAtHost(), since: new Date(realClock.wall()).toISOString() };
+}
+
+function onHoldText(hold: Hold): string {
+  return `on hold: ${holdText(hold)}; nothing will start until you run: ${advice("stop --release")}`;
+}
+
+async function holdAndStop(reason: string, store: LockStore, environment: Environment | undefined): Promise<number> {
+  const stoppedHere = await stopHereIfDown(store);
+  const own = holdBy(reason);
+  const all = separate(await addHold(store.hold, own).catch(notOnHold));
+  const earlier = joined(all.filter(({ since }) => since !== own.since));
+  if (!all.some(({ since }) => since === own.since))
+    throw new ExpectedError(
+      `the hold can't be written next to ${store.where}; add this to the environment file: ${sharedLockLine(environment)}`,
+    );
+  print(onHoldText(own));
+  if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
+  if (!environment?.lock?.lease && !localLockOf(store)) print(howFarItHolds(store, environment));
+  const record = await store.read();
+  if (!record) return stoppedHere ?? exitCodes.held;
+  const exitCode = await stop({ store, record });
+  // A run of an earlier version deletes its Lease, with all that is in it.
+  if (environment?.lock?.lease) await store.hold.change((now) => now ?? joined(all.filter((one) => !one.isInherited)));
+  return exitCode;
 }
 
 /** A run on this machine doesn't wait for a store that is down. @returns the exit code, if there was such a run */
@@ -77,11 +130,17 @@ async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
   const held = await heldLocks(stores);
   if (held.length === 0)
     throw new ExpectedError("nothing is running here, so specify the environment to hold with --env or --lab");
-  return theOneMeant(held, await ownRuns()).store;
+  return (await announceChoice(held)).store;
 }
 
 /** The end of one person's maintenance must not end another's incident. */
-async function releaseOne({ store, hold }: { readonly store: LockStore; readonly hold: Hold }): Promise<void> {
+async function releaseOne({
+  store,
+  hold,
+}: {
+  readonly store: Pick<LockStore, "hold">;
+  readonly hold: Hold;
+}): Promise<void> {
   const all = separate(hold);
   const own = all.filter(({ by }) => by === userAtHost());
   const lifted = own.length > 0 ? own : all.slice(0, 1);
@@ -90,9 +149,21 @@ async function releaseOne({ store, hold }: { readonly store: LockStore; readonly
   if (rest) print(`still on hold: ${holdText(rest)}; each further --release lifts one`);
 }
 
+async function releaseWithoutFile(file: string, error: Error): Promise<number> {
+  const place = holdOnFile(file, process.env, realClock);
+  const hold = await place.read();
+  if (!hold) throw error;
+  warn(stopWords.badFile(file, error.message));
+  await releaseOne({ store: { hold: place }, hold });
+  warn(stopWords.releasedOnlyHere(file));
+  return exitCodes.inconclusive;
+}
+
 /** Lifts the user's own hold, or else the newest. */
 export async function releaseCommand(options: NamedPlatform): Promise<number> {
-  return withStores(options, async (stores, environment) => {
+  const { chosen, error } = await tryEnvironment(options);
+  if (error) return releaseWithoutFile(options.env!, error);
+  return withLockOf(chosen, async (stores, environment) => {
     const holds = await holdsIn(stores);
     if (!environment && holds.length === 0 && (await defaultEnvironment("lock")))
       return releaseCommand({ env: usualEnvironmentFile });

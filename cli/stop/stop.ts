@@ -27,12 +27,14 @@ import {
 import { meant } from "../../scenarios/nearest.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { defaultEnvironment } from "../platform/default-environment.ts";
-import { ownRuns, withStores } from "../platform/locks.ts";
+import { isBadEnvironment } from "../platform/environment-file.ts";
+import { ownRuns, withLockOf } from "../platform/locks.ts";
 import { journalNotOurs, readRun, recoverRun, tellNotBegun } from "../recover/recover.ts";
 import { userAtHost } from "../who-runs.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { stop as declared } from "./command.ts";
 import { nothingHeld } from "./nothing-held.ts";
+import { earlierLocks, tryEnvironment, type EarlierLock } from "./started-from.ts";
 
 type StopOptions = OptionsOf<typeof declared>;
 
@@ -48,12 +50,26 @@ interface Held {
  * @returns 0 if it has ended and nothing is broken any more, 4 if that is unknown, 6 if a human is needed
  */
 export async function stopCommand(options: StopOptions, isNamed = true): Promise<number> {
-  const { run } = options;
-  return withStores(options, async (stores, environment) => {
+  const { env, run } = options;
+  const { chosen, error } = await tryEnvironment(options);
+  if (error) return stopWithoutFile(env!, error, run);
+  const earlier =
+    chosen && (await stopEarlier(await earlierLocks({ file: chosen.file, current: chosen.environment }), run));
+  if (earlier !== undefined && run !== undefined) return earlier;
+  return withLockOf(chosen, async (stores, environment) => {
     const all = (await Promise.all(stores.map(readLock))).flat();
-    const held = all.filter(({ record }) => run === undefined || namesIn(record).includes(run));
-    if (held.length > 0) return stop(theOneMeant(held, await ownRuns()), run);
-    if (!environment && (await mayUseDefault())) return stopCommand({ ...options, env: usualEnvironmentFile }, false);
+    const held = all.filter((one) => isMeant(one, run));
+    if (held.length > 0) {
+      const one = chosen || run !== undefined ? theOneMeant(held, await ownRuns()) : await announceChoice(held);
+      return worstOf([earlier ?? exitCodes.held, await stop(one, run)]);
+    }
+    if (earlier !== undefined) return earlier;
+    if (!environment) {
+      const { error: ofDefault } = await tryEnvironment({ env: usualEnvironmentFile });
+      const stopped = ofDefault && (await stopEarlier(await earlierLocks({ file: usualEnvironmentFile, run }), run));
+      if (stopped !== undefined) return stopped;
+      if (await mayUseDefault()) return stopCommand({ ...options, env: usualEnvironmentFile }, false);
+    }
     if (run === undefined) return nothingHeld(stores, environment, isNamed);
     const hint =
       meant(
@@ -62,6 +78,51 @@ export async function stopCommand(options: StopOptions, isNamed = true): Promise
       ) ?? `${advice("status --locks")} lists the current locks`;
     throw new ExpectedError(`run ${run} is not under way here; ${hint}`);
   });
+}
+
+/** A mistake in the file must not keep anybody from stopping a run. @param error why the file can't be used */
+async function stopWithoutFile(file: string, error: Error, run: string | undefined): Promise<number> {
+  const locks = await earlierLocks({ file, run });
+  // Its name is probably mistyped.
+  if (locks.length === 0 && !existsSync(file)) throw error;
+  warn(stopWords.badFile(file, error.message));
+  const exitCode = await stopEarlier(locks, run);
+  if (exitCode === undefined) warn(stopWords.notReached(file));
+  return exitCode ?? exitCodes.inconclusive;
+}
+
+/** @returns the exit code; undefined if none of the locks is held by a run that is meant */
+export async function stopEarlier(locks: readonly EarlierLock[], run?: string): Promise<number | undefined> {
+  const stopHolderOf = async (store: LockStore, lock: EarlierLock): Promise<number[]> => {
+    const [held] = (await readLock(store)).filter((one) => isMeant(one, run));
+    if (!held || !lock.isOwnHolder(held.record)) return [];
+    print(stopWords.earlierLock(held.record, held.store.where));
+    return [await stop(held, run)];
+  };
+  const unreached = (error: unknown): number[] => {
+    if (!(error instanceof ExpectedError)) throw error;
+    warn(error.message);
+    return [exitCodes.inconclusive];
+  };
+  const codes = (
+    await Promise.all(locks.map((lock) => lock.open((store) => stopHolderOf(store, lock)).catch(unreached)))
+  ).flat();
+  return codes.length > 0 ? worstOf(codes) : undefined;
+}
+
+/** For the exit codes of `stop`, a higher one is worse. */
+export const worstOf = (codes: readonly number[]): number => Math.max(...codes);
+
+/** Chooses the run for a command that names none. One that this folder has nothing to do with is named first. */
+export async function announceChoice(held: readonly Held[]): Promise<Held> {
+  const isOwn = await ownRuns();
+  const one = theOneMeant(held, isOwn);
+  if (!isOwn(one) && !one.record.vacant) print(stopWords.onlyOneHere(one.record));
+  return one;
+}
+
+function isMeant({ record }: Held, run: string | undefined): boolean {
+  return run === undefined || namesIn(record).includes(run);
 }
 
 function namesIn(record: LockRecord): string[] {
@@ -90,7 +151,7 @@ async function mayUseDefault(): Promise<boolean> {
   try {
     return (await defaultEnvironment("lock")) !== undefined;
   } catch (error) {
-    if (!(error instanceof ExpectedError)) throw error;
+    if (!isBadEnvironment(error)) throw error;
     throw new ExpectedError(stopWords.notSearched(error.message), exitCodes.inconclusive, { cause: error });
   }
 }

@@ -10,6 +10,14 @@ import { stopInWords } from "./gate.ts";
 import { storeWords } from "./store.ts";
 import { holderName } from "./stop.ts";
 
+const whyUnchecked = {
+  platform: "its platform was not searched; name it with --env or --lab",
+  partly: "part of its platform could not be searched",
+  foreign: "you did not start the run on this machine, so its check was not run",
+  plugin: "status doesn't run a plugin's code",
+  "no-check": "it has no check, such as a command's inForce",
+};
+
 export const statusWords = {
   campaign: ({ kind, id, host, run }: NonNullable<Status["campaigns"]>[number]) =>
     `${kind} ${id} on ${host}${run === null ? ", between runs" : ""}`,
@@ -34,6 +42,22 @@ export const statusWords = {
     `fault ${fault || "(unknown)"} of run ${run || "(unknown)"} has left its ownership tags on ${things.join(", ")}`,
   notSearched: ({ what, why }: { readonly what: string; readonly why: string }) =>
     `${what} could not be searched: ${why}`,
+  skipped: ({ what, why }: { readonly what: string; readonly why: string }) => `${what}: ${why}`,
+  otherNamespaces: (searched: readonly string[]) =>
+    `namespaces other than ${searched.join(", ")}, which these credentials may not list`,
+  noPlatform: "no platform was searched for faults; name one with --env or --lab",
+  defaultIsLab: (file: string) => `the lab of ${file} was not searched for faults; name it with --env`,
+  stillMarked: (fault: string) => `checked just now: the platform still has the ownership tags of fault ${fault}`,
+  unmarked: (fault: string) =>
+    `checked just now: no ownership tags of fault ${fault} were found, so it may be over; recover verifies that`,
+  checked: (fault: string, isInForce: boolean, says: string) =>
+    isInForce
+      ? `checked just now: fault ${fault} is in force (${says})`
+      : `checked just now: fault ${fault} is no longer in force (${says}), but new runs are refused until recover has recorded that`,
+  checkFailed: (fault: string, why: string) =>
+    `fault ${fault} is only known from the journal: its check failed: ${why}`,
+  unchecked: (fault: string, why: keyof typeof whyUnchecked) =>
+    `fault ${fault} is only known from the journal: ${whyUnchecked[why]}`,
   last({ drill, running, died, verdict, exitCode, at, run }: Status["last"][number]): string {
     if (running) return `… ${drill}: running since ${at}, run ${run}`;
     if (died) return `${signs.inconclusive} ${drill}: died before its end, ${at}, run ${run}`;

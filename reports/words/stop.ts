@@ -39,6 +39,19 @@ export const stopWords = {
   get otherUser() {
     return `NOT STOPPED: another user's drill can only be stopped by them, or with a hold: ${advice("stop --hold", "<reason>")}`;
   },
+  onlyOneHere: (held: LockRecord) =>
+    `stopping ${holderName(held)} in environment ${held.environment}. It does not belong to this folder, but is the only one on this machine; its records are in ${held.folder}`,
+  badFile: (file: string, why: string) =>
+    `warning: ${file} can't be used, so only this machine's records of it count:\n${why}`,
+  earlierLock: (held: LockRecord, where: string) =>
+    `${holderName(held)} in environment ${held.environment} still holds the lock that it began with (${where})`,
+  holdingEarlier: (file: string, where: string) => `setting the hold next to ${where}, which a run of ${file} has used`,
+  notReached: (file: string) =>
+    `NOT STOPPED: no run of ${file} was found on this machine, and its lock was not read, so a drill on another machine was not reached. Neither was a gate or game day that is between two runs, if its lock is a Lease or a file. Correct the file, and repeat this command`,
+  holdOnlyHere: (file: string) =>
+    `the hold only applies to runs that are started from ${file} on this machine. The environment's lock was not reached, so CI and other machines can still run drills; correct the file, and repeat this command`,
+  releasedOnlyHere: (file: string) =>
+    `the environment's lock was not reached, so any hold there still applies; correct ${file}, and repeat this command`,
   asking: (run: string) => `asking run ${run} to stop and undo its faults`,
   asked: (held: LockRecord) =>
     `asked ${holderName(held)} (process ${held.pid} on ${held.host}) to stop${held.campaign?.run === held.run ? "" : " and undo its faults"}`,

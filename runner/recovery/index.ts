@@ -4,7 +4,7 @@
  */
 export { fileStore } from "./lock/file-store.ts";
 export { addHold, holdText, joined, releaseHolds, separate, type Hold } from "./lock/hold.ts";
-export { locksOfMachine } from "./lock/machine-store.ts";
+export { holdOnFile, locksOfMachine } from "./lock/machine-store.ts";
 export { hasLocalLock, isCounterpart, localLockName, lockStore } from "./lock/lock-store.ts";
 export { checkLockAccess, lockKeys, objectLockStore } from "./lock/object-store.ts";
 export { freeDeadLock, isResponsive, localLockOf, takeCampaignLock, takeLock } from "./lock/shared-lock.ts";

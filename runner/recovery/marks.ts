@@ -16,12 +16,11 @@ export interface MarkedFault {
   readonly expiresMs: number;
 }
 
-interface Marks {
+interface Marks extends Omit<Look, "seen"> {
   /** Those with this environment's name, or with none that can be read. */
   readonly faults: readonly MarkedFault[];
   /** Those with another environment's name. */
   readonly elsewhere: readonly MarkedFault[];
-  readonly unseen: Look["unseen"];
 }
 
 /**
@@ -34,14 +33,14 @@ export async function findMarks(world: World): Promise<Marks> {
   return byFault(await findTaggedResources(world, () => checkCluster(world)), world.environment);
 }
 
-function byFault({ seen, unseen }: Look, { name }: Environment): Marks {
+function byFault({ seen, ...gaps }: Look, { name }: Environment): Marks {
   const groups = Map.groupBy(seen, ({ mark }) => JSON.stringify([mark.run, mark.fault, mark.note?.environment]));
   const all = [...groups.values()].map((things) => {
     const { run, fault, note } = things[0]!.mark;
     return { run, fault, environment: note?.environment, things, expiresMs: expiryOf(things) };
   });
   const isOurs = ({ environment = name }: MarkedFault): boolean => environment === name;
-  return { faults: all.filter(isOurs), elsewhere: all.filter((one) => !isOurs(one)), unseen };
+  return { faults: all.filter(isOurs), elsewhere: all.filter((one) => !isOurs(one)), ...gaps };
 }
 
 /** When the last of a fault's marks expires, on the wall clock; NaN if one of them doesn't say. */

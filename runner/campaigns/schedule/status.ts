@@ -40,7 +40,10 @@ export interface Status {
   }[];
   /** What nobody is going to undo. */
   readonly broken: readonly Broken[];
+  /** What should have been checked, and could not be. */
   readonly unknown: readonly string[];
+  /** Where nobody looked, such as any platform if there is no environment file. */
+  readonly notChecked?: readonly string[];
 }
 
 interface NextSlot {
@@ -81,6 +84,8 @@ export interface Broken {
   readonly since?: string;
   /** How the last attempts to undo it failed. */
   readonly tried?: readonly { readonly at: string; readonly said: string }[];
+  /** What the platform says now about each of the journal's faults, or why it wasn't asked. */
+  readonly checked?: readonly string[];
 }
 
 /**

@@ -1,5 +1,6 @@
 // Taking the lock in order to break something, and waiting for it.
 import { resolve } from "node:path";
+import { writtenIn } from "../../../scenarios/schema.ts";
 import { ExpectedError, messageOf, Refused, type Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { RunNote } from "../../journal/index.ts";
@@ -22,7 +23,7 @@ import { leftBy, whyNot, type RecoveryWords } from "./obstacle.ts";
 import { lastsMs, type Holder, type LockRecord, type LockStore, type Waiter } from "./record.ts";
 
 export interface AcquireInput {
-  readonly environment: Pick<Environment, "name">;
+  readonly environment: Pick<Environment, "name"> & Partial<Pick<Environment, "limits">>;
   readonly store: LockStore;
   /** The id of the run, or of the campaign. */
   readonly run: string;
@@ -53,7 +54,9 @@ const maxRememberedRuns = 20;
 export function holderFor({ run, environment, folder, job, clock, process = thisProcess() }: AcquireInput): Holder {
   const now = timestamp(clock);
   const times = { since: now, renewed: now, lastsMs };
-  return { run, environment: environment.name, ...process, ...times, folder: resolve(folder), ...(job && { job }) };
+  const file = environment.limits && writtenIn(environment.limits);
+  const origin = { folder: resolve(folder), ...(file && { file: resolve(file) }), ...(job && { job }) };
+  return { run, environment: environment.name, ...process, ...times, ...origin };
 }
 
 interface Busy {

@@ -2,12 +2,13 @@
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { writtenIn } from "../../../scenarios/schema.ts";
 import { hasCode, ownFolder, privateFolder, type Clock } from "../../core/index.ts";
 import { platformKey, type Environment } from "../../environment/index.ts";
 import { StoreUnavailable, type World } from "../../platform/index.ts";
 import { holdFile } from "./file-store.ts";
 import { allOf, joined, onlyReleased, separate, type Hold, type HoldPlace } from "./hold.ts";
-import { lockName, machineHold } from "./machine-store.ts";
+import { holdOnFile, lockName, machineHold } from "./machine-store.ts";
 import { objectLockStore } from "./object-store.ts";
 
 /** A store that only keeps runs must not delay one for long. */
@@ -15,7 +16,7 @@ const storeDeadlineMs = 3_000;
 
 /**
  * Adds to a lock's own holds those of the platform's other locks: the default one, the store's, and any in which this
- * machine last saw a hold.
+ * machine last saw a hold. A hold that was set while the environment file was unreadable counts too.
  *
  * @param where the place of the lock; undefined for the default one
  */
@@ -32,7 +33,9 @@ export function withInheritedHolds(
   const defaults = keys.filter((one) => where !== undefined || one !== key);
   const store =
     environment.lock && stores.shared && objectLockStore(stores.shared, environment.name, clock, storeDeadlineMs);
+  const file = writtenIn(environment.limits);
   const fixed = [
+    ...(file === undefined ? [] : [holdOnFile(file, variables, clock)]),
     ...defaults.map((one) => machineHold(lockName(one), variables, clock)),
     ...(store ? [whileHeld(store.hold)] : []),
   ];

@@ -1,5 +1,6 @@
+import { hash } from "node:crypto";
 import { accessSync, constants, existsSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import {
   ExpectedError,
   messageOf,
@@ -68,6 +69,11 @@ export function machineHold(name: string, variables: NodeJS.ProcessEnv, clock: C
       return notOurs(path) || !isWritable(folder) ? onlyReleased(holdFile(path, clock)) : holdFile(path, clock);
     }),
   );
+}
+
+/** A hold on whatever an environment file describes, for when the file can't be read. It only applies to this machine. */
+export function holdOnFile(file: string, variables: NodeJS.ProcessEnv, clock: Clock): HoldPlace {
+  return machineHold(lockName(hash("sha256", resolve(file)).slice(0, 16)), variables, clock);
 }
 
 /** All locks of this machine, whoever holds them. */

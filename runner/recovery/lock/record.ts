@@ -28,6 +28,8 @@ const holder = z.object({
   lastsMs: z.number(),
   /** The folder of the run, on that host. */
   folder: z.string(),
+  /** The environment file that it was started from, on that host. Earlier versions leave it out. */
+  file: z.string().optional(),
   /** The CI job that started it. Its cleanup step may have no other record of it. */
   job: z.string().optional(),
 });

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { put, textAt } from "../scratch.ts";
+import { startSmallService, type SmallService } from "./small-service.ts";
+
+describe("firedrill status without --env", function () {
+  this.timeout("5m");
+  let service: SmallService;
+  const at = (...path: string[]): string => join(service.folder, ...path);
+  const usual = "environments/default.yaml";
+  const status = async (code: number): Promise<string> => (await service.expect(code, "status")).stdout;
+  const killRun = async (env: string): Promise<void> => {
+    const run = service.start(["run", "long.json", "--env", env, "--yes", "--no-watchdog"]);
+    await run.says(/says yes/);
+    run.child.kill("SIGKILL");
+    await run.ended;
+  };
+
+  beforeEach(async () => (service = await startSmallService()));
+  afterEach(() => service.close());
+
+  it("says that it searched no platform if there is no default file", async () => {
+    assert.match(await status(0), /^not checked +no platform was searched for faults; name one with --env/m);
+  });
+
+  it("exits with 4 if the default file is invalid or not trusted, and says why", async () => {
+    put(service.folder, usual, "nmae: small\n");
+    assert.match(
+      await status(4),
+      /^unknown +the platform of environments\/default\.yaml could not be searched: [^]*nmae/m,
+    );
+    put(service.folder, usual, textAt(at("env.json")));
+    assert.match(await status(4), /could not be searched: [^]*name it yourself: --env/);
+  });
+
+  it("finds a fault in the default environment of which only the mark is left", async () => {
+    put(service.folder, usual, textAt(at("env.json")));
+    await killRun(usual);
+    await service.expect(0, "status", "--break-lock", service.runs()[0]!);
+    for (const folder of ["runs", "state/firedrill"]) rmSync(at(folder), { recursive: true });
+    await service.expect(0, "trust", "--yes");
+    assert.match(await status(6), /^broken now +fault away of run \S+ has left its ownership tags/m);
+  });
+});
