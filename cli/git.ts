@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { basename, dirname, relative, resolve } from "node:path";
 import { promisify } from "node:util";
@@ -186,6 +187,8 @@ export async function commitOf(
   file: string,
   bytes: Buffer,
 ): Promise<Pick<DrillOrigin, "path" | "commit" | "changed"> | undefined> {
+  // A run may have the file from a snapshot.
+  if (!existsSync(file)) return undefined;
   const real = await realpath(resolve(file));
   const head = await tryGit(dirname(real), "rev-parse", "--show-toplevel", "--show-object-format", "HEAD");
   const [top, format, commit] = head?.split("\n") ?? [];

@@ -4,7 +4,7 @@ import { entering, isLabWorld } from "../lab/enter.ts";
 import { findProgram } from "../lab/programs.ts";
 import { ExpectedError, ownFolder, startTimeOf } from "../runner/core/index.ts";
 import type { Environment } from "../runner/environment/index.ts";
-import { textOrEmpty } from "../scenarios/read-file.ts";
+import { configOrEmpty } from "../scenarios/config-snapshot.ts";
 import { userMarker, userName } from "./who-runs.ts";
 
 /**
@@ -54,7 +54,12 @@ async function hasEnter(file: string): Promise<boolean> {
     import("yaml"),
     import("../runner/environment/index.ts"),
   ]);
-  return parseDocument(await textOrEmpty(file, environmentLimitBytes)).has("enter");
+  if (parseDocument(await configOrEmpty(file, environmentLimitBytes)).has("enter")) return true;
+  // Whoever undoes a run has entered the lab by the run's snapshot of that file.
+  const { savedSnapshots } = await import("../runner/recovery/index.ts");
+  return savedSnapshots(process.env).some(
+    ({ environmentFile, load }) => environmentFile === file && parseDocument(String(load().get(file))).has("enter"),
+  );
 }
 
 /** Returns a check for whether the entered platform's first process is gone. Always false where that can't be seen. */

@@ -37,7 +37,7 @@ interface Command<O extends Options = Options> {
   /** What to try if its first argument is missing, or is nothing like its `choices`. */
   readonly hint?: (args: readonly string[]) => string;
   readonly completes?: "drills" | "kinds";
-  /** It runs drills into `--out`, so `recover --job` has to be able to stop it. */
+  /** It runs drills into `--out`, so it reads its configuration once, and `recover --job` has to be able to stop it. */
   readonly runsDrills?: true;
   /** It only undoes, and must not wait for the packages of plugins. */
   readonly withoutPlugins?: true;
@@ -96,6 +96,10 @@ export const out = { value: "<folder>", help: "where runs are kept", default: "r
 export const errorFile = {
   value: "<file>",
   help: "if it is refused or fails, also write the reasons to this file, as JSON",
+} as const;
+export const configFrom = {
+  value: "<folder>",
+  help: "read the configuration from this snapshot; gates, game days and schedules pass it to their runs",
 } as const;
 export const storeEnv = {
   value: "<file>",

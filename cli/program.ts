@@ -93,15 +93,20 @@ function declare(parser: Parser, declared: AnyCommand | Group, choose: (work: Wo
     for (const [name, { needs }] of Object.entries(options))
       if (needs && name in given && !(needs in given))
         throw new UsageError(`${flagOf(name)} only applies together with ${flagOf(needs)}`);
+    const act = async (): Promise<number> => {
+      const use = declared.platform?.(given as never);
+      if (use || "envFrom" in given) await (await import("./settle-platform.ts")).settlePlatform(given, use, declared);
+      (await import("./terminal/advice.ts")).adviseFor(given, declared, parser.processedArgs);
+      const action = async () => (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
+      return (await import("./terminal/owner.ts")).underOwner(declared.runsDrills === true, action);
+    };
     const run = async (): Promise<number> => {
       try {
         if (declared.runsDrills) (await import("./run/job-record.ts")).recordJobProcess(given["out"] as string);
-        const use = declared.platform?.(given as never);
-        if (use || "envFrom" in given)
-          await (await import("./settle-platform.ts")).settlePlatform(given, use, declared);
-        (await import("./terminal/advice.ts")).adviseFor(given, declared, parser.processedArgs);
-        const action = async () => (await declared.action(given as never, ...(parser.processedArgs as never[]))) ?? 0;
-        return await (await import("./terminal/owner.ts")).underOwner(declared.runsDrills === true, action);
+        const configFrom = given["configFrom"] as string | undefined;
+        if (!declared.runsDrills && configFrom === undefined) return await act();
+        const { ConfigSnapshot, withSnapshot } = await import("../scenarios/config-snapshot.ts");
+        return await withSnapshot(new ConfigSnapshot(configFrom), act);
       } catch (error) {
         const shown = await (
           await import("./terminal/mistyped.ts")

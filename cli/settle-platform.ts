@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { messageOf } from "../runner/core/index.ts";
 import { environmentLimitBytes } from "../runner/environment/index.ts";
-import { textOrEmpty } from "../scenarios/read-file.ts";
+import { configOrEmpty } from "../scenarios/config-snapshot.ts";
 import { dropStrayMarker, stepInside, steppedInto } from "./inside.ts";
 import { usualEnvironmentFile, type AnyCommand, type PlatformUse } from "./options.ts";
 import { noteCopy } from "./terminal/advice.ts";
@@ -64,5 +64,5 @@ export async function settlePlatform(
  */
 async function mentionsEnter(file: string | undefined): Promise<boolean> {
   if (file === undefined) return false;
-  return /\benter\b|\\/.test(await textOrEmpty(file, environmentLimitBytes));
+  return /\benter\b|\\/.test(await configOrEmpty(file, environmentLimitBytes));
 }

@@ -2,9 +2,10 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { readConfig } from "./config-snapshot.ts";
 import { nearest } from "./nearest.ts";
 import { ScenarioError } from "./problem.ts";
-import { FileRefused, nearestPath, readWhole, refuseWayOut, textOf } from "./read-file.ts";
+import { FileRefused, nearestPath, refuseWayOut, textOf } from "./read-file.ts";
 import { sizeLimitBytes } from "./yaml-tree.ts";
 
 export interface DrillFile {
@@ -52,7 +53,7 @@ export async function findDrill(nameOrPath: string, variant?: DrillVariant): Pro
   const file = relative(".", path);
   try {
     await refuseWayOut(path);
-    const bytes = await readWhole(path, sizeLimitBytes);
+    const bytes = await readConfig(path, sizeLimitBytes);
     return {
       file: file.startsWith("..") ? path : file,
       text: textOf(bytes),

@@ -7,6 +7,7 @@ import { approvalRule, type Environment } from "../../runner/environment/index.t
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { Notice } from "../../runner/notifying/index.ts";
 import { leftRuns } from "../../runner/recovery/index.ts";
+import { activeSnapshot } from "../../scenarios/config-snapshot.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { chooseDrill } from "../drills/drill.ts";
@@ -44,7 +45,14 @@ interface HostInput extends CampaignName {
 
 export function campaignHost(input: HostInput): CampaignHost {
   const { kind, id, folder, out, platforms, allowProtected, logs = folder, variables } = input;
-  const setup = { program: thisProgram(), owner: `its ${kind} ${id}`, variables, out, logs };
+  const setup = {
+    program: thisProgram(),
+    owner: `its ${kind} ${id}`,
+    variables,
+    out,
+    logs,
+    snapshot: activeSnapshot(),
+  };
   const platformOf = ({ environment = null }: DrillCall): Platform => platforms.get(environment)!;
   const wordsOf = (call: DrillCall): string[] => drillWords(call, platformOf(call).flags, allowProtected);
   const scenarioOf = async (call: DrillCall): Promise<Scenario> => {

@@ -17,7 +17,9 @@ import {
   privateFolder,
   realClock,
 } from "../../runner/core/index.ts";
+import { savedSnapshot } from "../../runner/environment/index.ts";
 import { followJournal, journalFileName, runId, type Entry } from "../../runner/journal/index.ts";
+import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { judgedJustNow } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
@@ -35,20 +37,23 @@ export interface ProcessSetup {
   readonly out: string;
   /** Gets a log file for each run. */
   readonly logs: string;
+  /** The configuration that the process uses, in place of the current files. */
+  readonly snapshot?: ConfigSnapshot | undefined;
 }
 
 export const logOf = (logs: string, run: string): string => join(logs, `${run}.log`);
 
 /** Starts firedrill, and resolves with its exit code, its error, and what it printed if that went to a pipe. */
 async function execute(
-  { program: [node, ...script], owner, variables, out, logs }: ProcessSetup,
+  { program: [node, ...script], owner, variables, out, logs, snapshot }: ProcessSetup,
   words: readonly string[],
   { id, signal, to }: { id: string; signal: AbortSignal; to: "log" | "pipe" },
 ) {
   const errorFile = join(logs, `${id}.error.json`);
   mkdirSync(logs, privateFolder);
+  const config = optionWords("--config-from", snapshot && savedSnapshot(snapshot, process.env));
   const log = to === "log" ? openSync(logOf(logs, id), "wx", privateFile.mode) : undefined;
-  const child = spawn(node!, [...script, ...words, "--out", out, "--error-file", errorFile], {
+  const child = spawn(node!, [...script, ...words, ...config, "--out", out, "--error-file", errorFile], {
     stdio: ["ignore", log ?? "pipe", log ?? "ignore"],
     env: { ...process.env, ...variables, ...ownedBy(owner) },
   });

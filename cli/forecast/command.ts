@@ -2,6 +2,7 @@ import { allowProtected, command, env, envFrom, json, lab, out, usualEnvironment
 
 export const forecast = command({
   help: `forecast what would break, without breaking anything: what takes each service down, and what makes that likely; by default on the platform of ${usualEnvironmentFile}, or in a temporary lab if there is no such file`,
+  runsDrills: true,
   options: {
     env,
     envFrom,

@@ -25,6 +25,7 @@ import { loadKinds } from "../../runner/kinds/index.ts";
 import { outsideHours } from "../../runner/planning/index.ts";
 import { readGameday } from "../../scenarios/gameday.ts";
 import { campaignHost, onePlatform } from "../campaign/host.ts";
+import { findVariant } from "../drills/drill.ts";
 import type { OptionsOf } from "../options.ts";
 import { planText } from "../plan/plan.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
@@ -201,6 +202,11 @@ async function dayAgain(folder: string, file: string | undefined, options: RunOp
   }
   if (!named && platform.env !== undefined) await requireMayRun({ ...chosen, record: folder });
   const steps = await stepsToResume(entries);
+  // This reads the drills into the snapshot. One that is missing only matters if its step is still to run.
+  const variantFor = chosen.environment;
+  await Promise.allSettled(
+    steps.flatMap((step) => (step.kind === "drill" ? findVariant(step.drill, { variantFor }) : [])),
+  );
   return { started, steps, folder, out: shown(dirname(resolve(folder))), platform, environment: chosen.environment };
 }
 

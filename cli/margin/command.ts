@@ -3,6 +3,7 @@ import { command, env, envFrom, json, lab, out, seed, set, yes } from "../option
 export const margin = command({
   takes: "<drill>",
   help: "run a drill at different values until it is known where it begins to break, and whether the platform recovers from there; breaks things on purpose, and is refused in a protected environment",
+  runsDrills: true,
   completes: "drills",
   options: {
     vary: {

@@ -3,6 +3,7 @@ import {
   command,
   env,
   envFrom,
+  configFrom,
   errorFile,
   json,
   lab,
@@ -31,6 +32,7 @@ export const plan = command({
     skipProbes: { help: "don't try the read-only probes" },
     allowProtected,
     errorFile,
+    configFrom,
   },
   platform: () => ({}),
   async action(options, drill: string): Promise<number> {

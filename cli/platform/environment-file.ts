@@ -1,6 +1,7 @@
 import { adviseOn, ExpectedError, type TypedPlatform } from "../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../runner/environment/index.ts";
 import type { OwnPlace } from "../../runner/platform/index.ts";
+import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { ScenarioError } from "../../scenarios/problem.ts";
 import { dropStrayMarker, requireOwnLab, steppedInto } from "../inside.ts";
 import { asTyped, ownLabMarker } from "../terminal/advice.ts";
@@ -12,9 +13,14 @@ export interface ChosenEnvironment {
   readonly file: string;
 }
 
-/** An environment file or a running lab; undefined if neither was named. `envCopy` stands in for a deleted file. */
+export interface EnvironmentSource extends NamedPlatform {
+  /** A dead run's snapshot, which is read in place of the file. */
+  readonly snapshot?: ConfigSnapshot | undefined;
+}
+
+/** An environment file or a running lab; undefined if neither was named. */
 export async function chooseEnvironment(
-  { env, lab, envCopy }: NamedPlatform & { readonly envCopy?: string | undefined },
+  { env, lab, snapshot }: EnvironmentSource,
   purpose?: Purpose,
 ): Promise<ChosenEnvironment | undefined> {
   if (env !== undefined && lab !== undefined) throw new ExpectedError("give --env or --lab, not both");
@@ -30,10 +36,10 @@ export async function chooseEnvironment(
       mayLack: purpose && mayLackFor(purpose),
       withoutPlugins: purpose !== undefined && purpose !== "plugins" && purpose !== "named undo",
     },
-    envCopy,
+    snapshot,
   );
   await requireOwnLab(environment, file);
-  if (envCopy === undefined) namedAs.set(environment, asTyped({ env, lab }));
+  if (snapshot === undefined) namedAs.set(environment, asTyped({ env, lab }));
   return { environment, file };
 }
 
@@ -74,7 +80,7 @@ function mayLackFor(purpose: Purpose): (key: string, why: string) => boolean {
  * @param what for the message: `to check`
  */
 export async function requireEnvironment(
-  named: NamedPlatform,
+  named: EnvironmentSource,
   what: string,
   purpose?: Purpose,
 ): Promise<ChosenEnvironment> {

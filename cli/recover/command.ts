@@ -23,7 +23,9 @@ export const recover = command({
     json: jsonLines,
   },
   async action(given, run?: string): Promise<number> {
-    const options = given.sweep ? given : await (await import("./undo-run.ts")).withEnvironmentCopy(given);
+    const options = given.sweep
+      ? given
+      : await (await import("./recorded-environment.ts")).withRecordedEnvironment(given);
     const exitCode = await (options.job === undefined
       ? (await import("./recover.ts")).recoverCommand(run, options)
       : (await import("./job.ts")).recoverJob(options.job, run, options));

@@ -1,8 +1,8 @@
 import { basename, join, resolve } from "node:path";
 import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
-import { exitCodes, ExpectedError, messageOf, notOurs, realClock } from "../../runner/core/index.ts";
-import { differenceOf } from "../../runner/environment/index.ts";
+import { exitCodes, ExpectedError, messageOf, notOurs, realClock, Refused } from "../../runner/core/index.ts";
+import { differenceOf, snapshotOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
   findCopy,
@@ -20,14 +20,21 @@ import {
   type LockStore,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { chooseEnvironment, needsConfirming, type ChosenEnvironment } from "../platform/environment-file.ts";
+import {
+  chooseEnvironment,
+  isBadEnvironment,
+  needsConfirming,
+  type ChosenEnvironment,
+} from "../platform/environment-file.ts";
 import { withWorld } from "../platform/connect.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
-import { platformOfCopy, undoRun } from "./undo-run.ts";
+import { recordedEnvironment } from "./recorded-environment.ts";
+import { undoRun } from "./undo-run.ts";
 import { isUnderWay, leftHere, lives, ownRuns, recordsIn, withStores } from "../platform/locks.ts";
 import { stepInside, steppedInto } from "../inside.ts";
 import { optionIn, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { isOwnRecord } from "../trust/agreements.ts";
+import { inCheckout } from "../trust/from-branch.ts";
 import { requireMayRun } from "../trust/may-run.ts";
 import { programsOf } from "../trust/programs.ts";
 import { sweepCommand } from "./sweep.ts";
@@ -111,24 +118,69 @@ export async function recoverRun(run: LeftRun, options: Omit<RecoverOptions, "ou
     if (run.missing.length > 0) warn(recoverWords.notRecovered(run.missing));
     return exitCodes.held;
   }
-  const chosen = await chooseEnvironment(
-    isNamed ? options : (platformOfCopy(run.folder) ?? platformOf(run)),
-    isNamed ? "named undo" : "undo",
-  );
-  if (!chosen) {
-    throw new ExpectedError(
-      `run ${started.run} ran in environment ${started.environment.name}; name it with --env or --lab (its command was: ${started.command})`,
-    );
+  const [first, fallback] = await environmentsFor(run, isNamed ? options : undefined);
+  stepInside(first!.environment, first!.file);
+  const undoWith = (chosen: ChosenEnvironment) => undoIn(chosen, run, { ...options, isOwn, isNamed });
+  if (!fallback) return undoWith(first!);
+  try {
+    if ((await undoWith(first!)) === exitCodes.held) return exitCodes.held;
+  } catch (error) {
+    if (!(error instanceof ExpectedError) || error instanceof Refused) throw error;
+    warn(error.message);
   }
-  const difference = differenceOf(chosen.environment, started.environment);
-  if (difference !== undefined) {
-    throw new ExpectedError(
-      `${chosen.file} is not the platform of run ${started.run} (environment ${started.environment.name}): its ${difference}; nothing was touched`,
-    );
-  }
-  if (!isNamed && steppedInto() === undefined) await requireTrusted(chosen, run);
-  stepInside(chosen.environment, chosen.file);
+  warn(recoverWords.retryWith(fallback.file));
+  return undoIn(fallback, await readLeftRun(run.folder), { ...options, isOwn, isNamed });
+}
 
+/**
+ * The environments to undo a run with, in order. The run's own snapshot comes first. A file that the user has named
+ * follows if it is different, as it may have a login or an address that works now.
+ *
+ * @throws ExpectedError if there is none, or the user has named the wrong platform
+ */
+async function environmentsFor(run: LeftRun, named: NamedPlatform | undefined): Promise<ChosenEnvironment[]> {
+  const source = recordedEnvironment(run.folder);
+  const recorded = source && (await chooseEnvironment(source, "undo"));
+  if (recorded && steppedInto() === undefined && !named) await requireTrusted(recorded, run);
+  if (recorded && !named) return [recorded];
+  const { run: id, environment, command } = run.started;
+  const isOwnFile = !named || (recorded && inCheckout(resolve(named.env ?? "")) === inCheckout(recorded.file));
+  let current: ChosenEnvironment | undefined;
+  try {
+    current = await chooseEnvironment(named ?? platformOf(run), named ? "named undo" : "undo");
+    const difference = current && differenceOf(current.environment, environment);
+    if (difference !== undefined)
+      throw new ExpectedError(
+        `${current!.file} is not the platform of run ${id} (environment ${environment.name}): its ${difference}; nothing was touched`,
+      );
+  } catch (error) {
+    if (!isBadEnvironment(error) || !isOwnFile) throw error;
+    if (recorded) return [recorded];
+    throw new ExpectedError(recoverWords.noEnvironment(id, error.message), exitCodes.notUndone, { cause: error });
+  }
+  if (!current)
+    throw new ExpectedError(
+      `run ${id} ran in environment ${environment.name}; name it with --env or --lab (its command was: ${command})`,
+    );
+  if (!named && steppedInto() === undefined) await requireTrusted(current, run);
+  if (!recorded) return [current];
+  return isSameConfiguration(recorded, current) ? [recorded] : [recorded, current];
+}
+
+function isSameConfiguration(
+  { environment: recorded }: ChosenEnvironment,
+  { environment }: ChosenEnvironment,
+): boolean {
+  // An undo loads the plugins of a named file only, for a fault whose own copy of its plugin is gone.
+  return environment.plugins === undefined && snapshotOf(recorded)!.includes(snapshotOf(environment)!);
+}
+
+async function undoIn(
+  chosen: ChosenEnvironment,
+  run: LeftRun,
+  { isOwn, isNamed, ...options }: Pick<RecoverOptions, "yes" | "json"> & { isOwn: boolean; isNamed: boolean },
+): Promise<number> {
+  const { started, open, leftovers } = run;
   // Only a platform named on the command line may skip the confirmation.
   if (!isOwn && needsConfirming(chosen.environment, { yes: isNamed && options.yes === true }))
     await confirmJournal(run, chosen);
@@ -161,7 +213,7 @@ function requireTrusted(chosen: ChosenEnvironment, { folder }: LeftRun): Promise
 async function closeRun(run: LeftRun, isOwn: boolean, named: NamedPlatform | undefined): Promise<void> {
   const recorded = run.started.environment;
   // A lab's lock is on this machine, and nothing in it can be reached from outside.
-  const platform = recorded.enter ? undefined : (named ?? platformOfCopy(run.folder));
+  const platform = recorded.enter ? undefined : (recordedEnvironment(run.folder) ?? named);
   try {
     const chosen = platform && (await chooseEnvironment(platform, "lock"));
     if (chosen && differenceOf(chosen.environment, recorded) === undefined) {

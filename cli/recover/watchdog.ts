@@ -28,7 +28,8 @@ import { noticeAbout, sendNotice } from "../platform/notify.ts";
 import { mask, print } from "../terminal/output.ts";
 import { version } from "../version.js";
 import type { watchdog } from "./command.ts";
-import { platformOfCopy, undoRun } from "./undo-run.ts";
+import { recordedEnvironment } from "./recorded-environment.ts";
+import { undoRun } from "./undo-run.ts";
 
 /**
  * A run's dead-man's switch. If its standard input ends without a farewell, the harness is gone, and what it left is
@@ -40,8 +41,11 @@ export async function watchdogCommand(
 ): Promise<number> {
   if (options.secret !== undefined) return clusterWatchdog(options.secret);
   if (folder === undefined) throw new ExpectedError("give the run's folder, or --secret in a pod");
-  const copied = platformOfCopy(folder);
-  const { environment, file } = await requireEnvironment(copied?.envCopy ? copied : options, "of the run", "watchdog");
+  const { environment, file } = await requireEnvironment(
+    recordedEnvironment(folder) ?? options,
+    "of the run",
+    "watchdog",
+  );
   stepInside(environment, file);
   const lifetime = lifetimeIn(environment, watchRecords(folder, process.env));
   const harness = process.ppid;

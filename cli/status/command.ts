@@ -1,4 +1,4 @@
-import { command, env, errorFile, json, lab, out } from "../options.ts";
+import { command, configFrom, env, errorFile, json, lab, out } from "../options.ts";
 
 export const status = command({
   help: "show what is running, the last verdicts, and whether anything is broken right now; or the platform's health, or its locks",
@@ -21,6 +21,7 @@ export const status = command({
     lab,
     json,
     errorFile,
+    configFrom,
   },
   platform: (options) => (options.health ? {} : undefined),
   async action(options): Promise<number> {

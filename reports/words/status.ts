@@ -155,6 +155,9 @@ export const slotWords = {
   ended: (drill: string, slot: string, { exitCode, judged, error }: RunReport, folder: string) =>
     `drill ${drill} of slot ${slot} has ended with exit code ${exitCode}${judged ? `; ${folder}` : `: ${error}`}`,
   notNotified: (receiver: string, why: string) => `${receiver} could not be notified: ${why}`,
+  otherPlatform: (file: string, difference: string) =>
+    `${file} no longer describes the platform that this scheduler was started for: its ${difference}. If that is intended, restart the scheduler`,
+  entryRemoved: (file: string, entry: string) => `${file} no longer has the schedule entry ${entry}`,
   willBeLeftOut: (why: string) => `will be left out: ${why}`,
   noRun: (begun: OpenSlot["begun"]) =>
     `${!begun ? "none of its drills was running" : begun.run ? "it had not broken anything yet" : "its run was not recorded"}; to be sure that nothing is left broken: ${advice("recover --sweep")}`,

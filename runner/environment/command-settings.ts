@@ -1,8 +1,9 @@
 import { hash } from "node:crypto";
 import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
-import { dirname, isAbsolute, resolve } from "node:path";
+import { basename, dirname, isAbsolute, resolve } from "node:path";
 import { z } from "zod";
+import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 import { identifier, positiveDuration } from "../../scenarios/values.ts";
@@ -188,10 +189,8 @@ type Commands = Readonly<Record<string, CommandSettings>>;
 type WithCommands = { readonly commands?: Commands | undefined };
 
 /** Kept apart from the commands, which go into journals in the file's own format. */
-const digests = new WeakMap<
-  object,
-  { readonly whenRead: string; readonly unhashed: readonly string[]; readonly hasChanged: () => Promise<boolean> }
->();
+const digests = new WeakMap<object, { readonly whenRead: string; readonly unhashed: readonly string[] }>();
+const undoDigests = new WeakMap<object, string>();
 
 /** A digest of everything a command would run, including its scripts. The same in every checkout, wherever that is. */
 export function commandDigest(command: object): string {
@@ -203,13 +202,9 @@ export function unhashedScripts(command: object): readonly string[] {
   return digests.get(command)?.unhashed ?? [];
 }
 
-/**
- * Whether a command's scripts have changed since the file was read, and so differ from what was planned and approved.
- *
- * @throws when a script can no longer be read
- */
-export async function hasChangedScripts(command: object): Promise<boolean> {
-  return (await digests.get(command)?.hasChanged()) ?? false;
+/** Like {@link commandDigest}, but only for what undoes a command and verifies that. Undefined if it wasn't read from a file. */
+export function undoDigest(command: CommandSettings): string | undefined {
+  return undoDigests.get(command);
 }
 
 /**
@@ -217,43 +212,35 @@ export async function hasChangedScripts(command: object): Promise<boolean> {
  *
  * @param written the same as written in the file, with relative paths
  */
-export async function inOwnFolder(commands: Commands, written: Commands, file: string): Promise<Commands> {
+export async function inOwnFolder(
+  commands: Commands,
+  written: Commands,
+  file: string,
+  snapshot?: ConfigSnapshot,
+): Promise<Commands> {
   const placed = Object.entries(commands).map(async ([name, settings]) => {
     const command = { ...settings, folder: settings.folder ?? dirname(resolve(file)) };
-    const { run, undo = [], inForce = [] } = written[name]!;
-    const scripts = (): Promise<ScriptDigest[][]> =>
-      Promise.all(
-        [run, undo, inForce].map((one) => scriptDigests(one, { program: dirname(file), args: command.folder })),
-      );
-    await rememberDigest(command, written[name], scripts);
+    const { run, undo = [], inForce = [], folder = "." } = written[name]!;
+    const from = { program: dirname(file), args: command.folder };
+    const scripts = await Promise.all([run, undo, inForce].map((words) => scriptDigests(words, from, snapshot)));
+    rememberDigest(command, written[name], scripts);
+    // Each checkout may have its own path to a script.
+    const portable = [undo, inForce].map((words) =>
+      words.map((word, index) => (index === 0 || isScriptName(word) ? basename(word) : word)),
+    );
+    undoDigests.set(command, hashOf([portable, folder, scripts.slice(1)]).slice(0, 16));
     return [name, command] as const;
   });
   return Object.fromEntries(await Promise.all(placed));
 }
 
 /**
- * Reads the scripts of a command, or of other code that an environment names, for {@link commandDigest}.
+ * Sets the {@link commandDigest} of a command, or of other code that an environment names.
  *
  * @param written the same as written in the file
  */
-export async function rememberDigest(
-  command: object,
-  written: unknown,
-  scripts: () => Promise<ScriptDigest[][]>,
-): Promise<void> {
-  const digestWith = (all: ScriptDigest[][]): string => hashOf([written, all]);
-  const read = await scripts();
-  digests.set(command, {
-    whenRead: digestWith(read),
-    unhashed: unhashedAmong(read.flat()),
-    async hasChanged() {
-      const now = await scripts();
-      if (digestWith(now) === digestWith(read)) return false;
-      const [why] = unhashedAmong(now.flat());
-      if (why !== undefined) throw new ExpectedError(why);
-      return true;
-    },
-  });
+export function rememberDigest(command: object, written: unknown, scripts: readonly ScriptDigest[][]): void {
+  digests.set(command, { whenRead: hashOf([written, scripts]), unhashed: unhashedAmong(scripts.flat()) });
 }
 
 const limitBytes = 256 * 1024 * 1024;
@@ -261,6 +248,10 @@ const scriptEnding = /\.(?:(?:ba|z)?sh|py|rb|pl|[cm]?[jt]s)$/;
 
 export function isScriptName(word: string): boolean {
   return scriptEnding.test(word);
+}
+
+export async function isScript(path: string): Promise<boolean> {
+  return isScriptName(path) || hasShebang(path);
 }
 
 /** A file's SHA-256, or why an existing one has none; null for a word that names no script. */
@@ -273,17 +264,21 @@ type ScriptDigest = string | { readonly unhashed: string } | null;
  *
  * @param words as they are written
  * @param from the base folders for the program's path and for its arguments' paths
+ * @param snapshot records the files, and stands in for those that it has
  */
 export async function scriptDigests(
   [program = "", ...args]: readonly string[],
   from: { readonly program: string; readonly args: string },
+  snapshot?: ConfigSnapshot,
 ): Promise<ScriptDigest[]> {
-  const own = program.includes("/") && !isAbsolute(program) ? await digestOf(program, from.program) : null;
-  const scripts = args.map(async (word) =>
-    !isAbsolute(word) && (isScriptName(word) || (await hasShebang(resolve(from.args, word))))
-      ? digestOf(word, from.args)
-      : null,
-  );
+  const own = program.includes("/") && !isAbsolute(program) ? await digestOf(program, from.program, snapshot) : null;
+  const scripts = args.map(async (word) => {
+    const path = resolve(from.args, word);
+    const isRecordedScript = snapshot?.get(path)?.toString("latin1", 0, 2) === "#!";
+    return !isAbsolute(word) && (isRecordedScript || (await isScript(path)))
+      ? digestOf(word, from.args, snapshot)
+      : null;
+  });
   return [own, ...(await Promise.all(scripts))];
 }
 
@@ -292,12 +287,12 @@ export function unhashedAmong(digests: readonly ScriptDigest[]): string[] {
   return [...new Set(digests.flatMap((one) => (one === null || typeof one === "string" ? [] : one.unhashed)))];
 }
 
-export async function digestOf(word: string, folder: string): Promise<ScriptDigest> {
+async function digestOf(word: string, folder: string, snapshot: ConfigSnapshot | undefined): Promise<ScriptDigest> {
   const path = resolve(folder, word);
   const found = await stat(path).catch(asMissing);
-  if (!found || found.isDirectory()) return null;
+  if (!snapshot?.get(path) && (!found || found.isDirectory())) return null;
   try {
-    return hash("sha256", await readWhole(path, limitBytes));
+    return hash("sha256", await (snapshot ? snapshot.read(path, limitBytes) : readWhole(path, limitBytes)));
   } catch (error) {
     if (error instanceof FileRefused)
       return { unhashed: `${word} can't be hashed, so changes to it would go unnoticed: it ${error.message}` };

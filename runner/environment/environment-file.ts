@@ -1,28 +1,59 @@
-import { dirname } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { activeSnapshot, ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { check, refusalOf } from "../../scenarios/problem.ts";
 import { isMapping, pathText, readYaml, type Finding, type Path, type Report } from "../../scenarios/yaml-tree.ts";
 import { withoutPasswords } from "../../scenarios/passwords.ts";
-import { readText } from "../../scenarios/read-file.ts";
-import { rememberFile } from "../../scenarios/schema.ts";
-import { asBadFile, branchCopyAround } from "../core/index.ts";
-import { inOwnFolder, rememberDigest, scriptDigests } from "./command-settings.ts";
+import { readText, textOf } from "../../scenarios/read-file.ts";
+import { rememberFile, writtenIn } from "../../scenarios/schema.ts";
+import { asBadFile, branchCopyAround, ExpectedError } from "../core/index.ts";
+import { commandDigest, inOwnFolder, rememberDigest, scriptDigests } from "./command-settings.ts";
 import { keyAt, maskedNames, rememberLiterals, settingsIn } from "./declared.ts";
 import { eachValue, isSecret, isSecretPlace, lacking, resolveValues, type ValueSources } from "./environment-values.ts";
 import { environmentSchema, type Environment } from "./environment.ts";
 import { moduleDigests } from "./module-files.ts";
+import { recordFiles, snapshotOf } from "./recorded-files.ts";
 
 /** It may list thousands of machines, and comes from whoever runs the drills. */
 export const environmentLimitBytes = 1024 * 1024;
 
 /**
- * Reads an environment file.
+ * Reads an environment file, and the scripts that it names, through a snapshot: by default the active one, or else a new one.
  *
- * @param copy is read in place of a file that is gone
  * @throws ExpectedError when it can't be read; ScenarioError with all problems in it, each with line and column
  */
-export async function readEnvironment(file: string, sources: ValueSources, copy?: string): Promise<Environment> {
-  const text = await readText(copy ?? file, environmentLimitBytes).catch(asBadFile(`the environment file ${file}`));
-  return parseEnvironment(text, file, sources);
+export async function readEnvironment(
+  file: string,
+  sources: ValueSources,
+  snapshot = activeSnapshot() ?? new ConfigSnapshot(),
+): Promise<Environment> {
+  const text = await snapshot
+    .read(file, environmentLimitBytes)
+    .then(textOf)
+    .catch(asBadFile(`the environment file ${file}`));
+  const environment = await parseEnvironment(text, file, sources, snapshot);
+  await recordFiles(environment, file, snapshot);
+  if (environment.plugins && !snapshot.matches(`plugins of ${resolve(file)}`, commandDigest(environment.plugins)))
+    throw new ExpectedError(`a plugin of ${file} has changed since this campaign began; start the campaign again`);
+  return environment;
+}
+
+/**
+ * What the file of an environment says now, if it has been edited since its snapshot was taken. It may only be used to
+ * refuse something.
+ *
+ * @returns undefined if the file is unchanged or gone
+ * @throws ExpectedError or ScenarioError if the edited file is invalid
+ */
+export async function editedEnvironment(
+  environment: Environment,
+  sources: Pick<ValueSources, "variables" | "mask">,
+): Promise<Environment | undefined> {
+  const file = writtenIn(environment.limits);
+  const recorded = file && snapshotOf(environment)?.get(file);
+  if (!recorded || !existsSync(file)) return undefined;
+  const text = await readText(file, environmentLimitBytes).catch(asBadFile(`the environment file ${file}`));
+  return text === textOf(recorded) ? undefined : parseEnvironment(text, file, { ...sources, mayLack: () => true });
 }
 
 /**
@@ -32,7 +63,12 @@ export async function readEnvironment(file: string, sources: ValueSources, copy?
  * @param file its location: paths in it are relative to its folder
  * @throws ScenarioError with all problems, each with line and column; no message shows a secret
  */
-export async function parseEnvironment(text: string, file: string, sources: ValueSources): Promise<Environment> {
+export async function parseEnvironment(
+  text: string,
+  file: string,
+  sources: ValueSources,
+  snapshot?: ConfigSnapshot,
+): Promise<Environment> {
   const tree = readYaml(text, { what: "the environment", quiet: true, limitBytes: environmentLimitBytes });
   const findings: Finding[] = [...tree.findings];
   const reported = new Set<string>();
@@ -72,9 +108,9 @@ export async function parseEnvironment(text: string, file: string, sources: Valu
   if (valueAt(tree.value, ["limits"]) !== undefined) writtenLimits.add(limits);
   rememberLiterals(environment!, (path) => !String(valueAt(tree.value, path)).startsWith("${"));
   if (sources.withoutPlugins) delete environment!.plugins;
-  await readCode(environment!, tree.value, dirname(file));
+  await readCode(environment!, tree.value, dirname(file), snapshot);
   return commands
-    ? { ...environment!, commands: await inOwnFolder(commands, (tree.value as Environment).commands!, file) }
+    ? { ...environment!, commands: await inOwnFolder(commands, (tree.value as Environment).commands!, file, snapshot) }
     : environment!;
 }
 
@@ -90,15 +126,20 @@ export function commandFolder(words: readonly string[]): string {
 }
 
 /** Hashes the files of each command and module that stands on its own, as they are now. */
-export async function readCode(environment: Environment, written: unknown, folder: string): Promise<void> {
+export async function readCode(
+  environment: Environment,
+  written: unknown,
+  folder: string,
+  snapshot?: ConfigSnapshot,
+): Promise<void> {
   for (const { declared, path, value } of settingsIn(environment)) {
     if (declared.is !== "command" && declared.is !== "modules") continue;
     const resolved = value as string[];
     folders.set(resolved, folder);
     const words = (valueAt(written, path) as string[] | undefined) ?? resolved;
-    await rememberDigest(resolved, words, async () => [
+    rememberDigest(resolved, words, [
       declared.is === "command"
-        ? await scriptDigests(words, { program: folder, args: folder })
+        ? await scriptDigests(words, { program: folder, args: folder }, snapshot)
         : await moduleDigests(resolved),
     ]);
   }

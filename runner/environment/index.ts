@@ -3,10 +3,10 @@ export {
   commandDigest,
   commandFor,
   commandNamed,
-  hasChangedScripts,
   isScriptName,
   scriptDigests,
   takesTargets,
+  undoDigest,
   unhashedAmong,
   unhashedScripts,
   withTargets,
@@ -52,6 +52,7 @@ export { entryProbesOf, probesOfEntryUrl } from "./entry-probes.ts";
 export {
   hasLimitsKey,
   commandFolder,
+  editedEnvironment,
   environmentLimitBytes,
   parseEnvironment,
   readEnvironment,
@@ -76,3 +77,13 @@ export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from ".
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
 export { missingPackages, moduleDigests, moduleHashes, moduleLinks } from "./module-files.ts";
+export {
+  isInWorkspace,
+  maxRecordedBytes,
+  recordedKubeconfig,
+  recordedPath,
+  removeSavedSnapshots,
+  savedSnapshot,
+  snapshotOf,
+} from "./recorded-files.ts";
+export { displacedScript, withRecordedScripts } from "./recorded-scripts.ts";

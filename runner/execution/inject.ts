@@ -20,7 +20,7 @@ import {
   namespacesHit,
   needsWholeRegion,
   planFault,
-  refusalsFor,
+  currentRefusals,
   responseRefusals,
   without,
   type GivenApproval,
@@ -319,25 +319,28 @@ export class Injector {
       const fault = await this.#plan(spec, inventory, signal);
       const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;
       const takesMs = longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery);
-      const refusals = refusalsFor({
-        scenario,
-        environment,
-        inventory,
-        before,
-        faults: [fault],
-        hit: this.#faults().map(asHit),
-        unproven: this.#input.records.unproven(),
-        identity,
-        approved,
-        allowProtected,
-        unverified,
-        written: this.#input.written,
-        planHash,
-        approval,
-        ownPlace: world.ownPlace,
-        ownHost: world.ownHost,
-        span: { wallMs: clock.wall(), takesMs: takesMs + this.#overlaps.maxExtensionMs(spec) },
-      });
+      const refusals = await currentRefusals(
+        {
+          scenario,
+          environment,
+          inventory,
+          before,
+          faults: [fault],
+          hit: this.#faults().map(asHit),
+          unproven: this.#input.records.unproven(),
+          identity,
+          approved,
+          allowProtected,
+          unverified,
+          written: this.#input.written,
+          planHash,
+          approval,
+          ownPlace: world.ownPlace,
+          ownHost: world.ownHost,
+          span: { wallMs: clock.wall(), takesMs: takesMs + this.#overlaps.maxExtensionMs(spec) },
+        },
+        world,
+      );
       const planned = this.#input.plan.faults.find(({ id }) => id === spec.id)?.targets ?? [];
       refusals.push(...droppedSincePlan(spec, planned, [...this.hit(), ...fault.targets], inventory));
       if (refusals.length === 0) {

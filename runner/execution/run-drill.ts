@@ -262,9 +262,7 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     folder,
     watchdog,
     nodesHit,
-    openSink: mayLeave
-      ? startCopy({ folder, environment, variables: host.variables, clock: realClock, say: remark })
-      : undefined,
+    openSink: startCopy({ folder, environment, mayLeave, variables: host.variables, clock: realClock, say: remark }),
     onEntry,
     words: host.journalWords,
     say: remark,

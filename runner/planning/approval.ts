@@ -203,11 +203,13 @@ export function isSameFault(one: PlannedFault, other: PlannedFault): boolean {
  * Only the identity of targets counts. Their other details, such as who leads or a pod's node, may change at any time.
  */
 function essence({ id, kind, targets, undo, settings }: PlannedFault): unknown {
+  // The environment's part of the hash covers the code of an undo.
+  const { undoDigest: _undoDigest, ...record } = undo ?? {};
   return [
     id,
     kind,
     targets.map((target) => [target.kind, target.id, target.name, target.namespace].join(" ")).sort(),
-    undo,
+    undo && record,
     settings ?? null,
   ];
 }

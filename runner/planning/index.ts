@@ -29,3 +29,4 @@ export { resolveService } from "./service-route.ts";
 export { compareRevisions, readRevisions, revisionsFor, workloadRevision, type RevisionChange } from "./revision.ts";
 export { eventRightsIn, eventRightsOf, examineEvents } from "./event-rights.ts";
 export { toleranceInWords } from "./tolerance.ts";
+export { currentRefusals } from "./edited-policy.ts";

@@ -39,7 +39,8 @@ import { claimRefusals } from "./claims.ts";
 import { replacementWarnings, unreadableHealthChecks } from "./group-protection.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
-import { changesByProbes, refusalsFor, tlsNotVerified } from "./guard.ts";
+import { currentRefusals } from "./edited-policy.ts";
+import { changesByProbes, tlsNotVerified } from "./guard.ts";
 import { observerRefusals, observersInWords, suitObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { optedInWarnings, quorumSum } from "./plan.ts";
@@ -199,28 +200,31 @@ export async function prepare(input: {
   });
   const refusals = [
     ...resolved.refusals,
-    ...refusalsFor({
-      scenario,
-      written,
-      environment: world.environment,
-      inventory,
-      before: inventory,
-      faults: plan.faults,
-      hit: [],
-      identity,
-      shortcomings: [...absent, ...lacks.says, ...atEtcd.shortcomings, ...ofCredentials.shortcomings],
-      allowProtected,
-      unverified,
-      planHash,
-      approval,
-      traffic: input.described ? demands : await forAllAddresses(demands, world),
-      probeChanges: changesByProbes(scenario, kinds, world.environment),
-      probeLogins: loginsByProbes(scenario, kinds, world.environment),
-      asksEtcd: etcdDemandsOf(scenario, kinds, plan),
-      ownPlace: world.ownPlace,
-      ownHost: world.ownHost,
-      span,
-    }),
+    ...(await currentRefusals(
+      {
+        scenario,
+        written,
+        environment: world.environment,
+        inventory,
+        before: inventory,
+        faults: plan.faults,
+        hit: [],
+        identity,
+        shortcomings: [...absent, ...lacks.says, ...atEtcd.shortcomings, ...ofCredentials.shortcomings],
+        allowProtected,
+        unverified,
+        planHash,
+        approval,
+        traffic: input.described ? demands : await forAllAddresses(demands, world),
+        probeChanges: changesByProbes(scenario, kinds, world.environment),
+        probeLogins: loginsByProbes(scenario, kinds, world.environment),
+        asksEtcd: etcdDemandsOf(scenario, kinds, plan),
+        ownPlace: world.ownPlace,
+        ownHost: world.ownHost,
+        span,
+      },
+      world,
+    )),
     ...ofResponses,
     ...claimRefusals(scenario, plan, kinds),
     ...unreadableHealthChecks(plan, inventory, kinds),

@@ -1,5 +1,5 @@
 import { ExpectedError, type Clock, type Mask } from "../core/index.ts";
-import { inCluster, ownNamespace, type Environment, type EnvironmentPart } from "../environment/index.ts";
+import { inCluster, ownNamespace, snapshotOf, type Environment, type EnvironmentPart } from "../environment/index.ts";
 import { callPace, type AwsHooks, type AwsLink, type CallCounts } from "./aws/index.ts";
 import { changeFeed } from "./changes.ts";
 import { lookupBy } from "./network.ts";
@@ -54,6 +54,7 @@ export function connect(
     ...(run === undefined ? [] : [["run", run] as [string, string]]),
   ];
   const userAgent = agent.map((words) => words.join("/")).join(" ");
+  const snapshot = snapshotOf(environment);
   const notes = notesFor(clock);
   const changes = changeFeed();
   const part = <Name extends EnvironmentPart>(name: Name): NonNullable<Environment[Name]> => {
@@ -90,6 +91,7 @@ export function connect(
       mask,
       changed: changes.tell,
       variables,
+      snapshot,
       load: links.kubernetes,
     }),
   );
@@ -102,7 +104,7 @@ export function connect(
       variables,
       userAgent,
       lookup: async () => lookupBy(await dns(), clock),
-      commands: async () => (await import("./machines/commands.ts")).connectCommands({ variables, clock }),
+      commands: async () => (await import("./machines/commands.ts")).connectCommands({ variables, clock, snapshot }),
       linkToAws: async (access) => (await import("./aws/link.ts")).linkToAws(access, { variables, mask }),
     };
     return (await import("./credentials/client.ts")).openCredentials(environment, {
@@ -125,6 +127,7 @@ export function connect(
       (await import("./machines/client.ts")).connectMachines(part("reach"), {
         variables,
         clock,
+        snapshot,
         connectSsm: ssm,
         connectKubernetes: kubernetes,
         owner: { environment: environment.name, run },
@@ -134,7 +137,7 @@ export function connect(
   );
   const commands = client(async () => {
     part("commands");
-    return (await import("./machines/commands.ts")).connectCommands({ variables, clock, mask });
+    return (await import("./machines/commands.ts")).connectCommands({ variables, clock, mask, snapshot });
   });
   const http = client(async () =>
     (await import("./http/client.ts")).connectHttp(await dns(), {
@@ -148,7 +151,8 @@ export function connect(
   const { close: closeStores, ...stores } = connectStores(environment, {
     s3: async (bucket) => (await import("./aws/s3-store.ts")).s3Store(bucket, hooks),
     folder: async (path) => (await import("./folder-store.ts")).folderStore(path, clock),
-    ssh: async (host) => (await import("./machines/ssh-store.ts")).sshStore(host, environment, { variables, clock }),
+    ssh: async (host) =>
+      (await import("./machines/ssh-store.ts")).sshStore(host, environment, { variables, clock, snapshot }),
   });
   closers.push(closeStores);
   return {

@@ -15,13 +15,7 @@ import {
   type Mask,
   type NodeIdentity,
 } from "../core/index.ts";
-import {
-  candidateFields,
-  hasChangedScripts,
-  unhashedScripts,
-  type Environment,
-  type RoleLookup,
-} from "../environment/index.ts";
+import { candidateFields, unhashedScripts, type Environment, type RoleLookup } from "../environment/index.ts";
 import { askBrokers } from "./brokers.ts";
 import type { EventLog } from "./events/index.ts";
 import type { HttpClient } from "./http/index.ts";
@@ -170,11 +164,7 @@ printf '\\nlookup %s %s\\n' "$code" "$(printf %s "$out" | tr '\\r\\n' '  ')"`;
     };
   }
   const client = await links.commands();
-  const problem =
-    unhashedScripts(command)[0] ??
-    ((await hasChangedScripts(command))
-      ? "a script changed after planning and was not run"
-      : await client.missing({ words: run, folder }));
+  const problem = unhashedScripts(command)[0] ?? (await client.missing({ words: run, folder }));
   if (problem !== undefined)
     throw new ExpectedError(`${problem} (commands.${lookup.command!} in the environment file)`);
   return async (candidate, signal) => {

@@ -31,11 +31,13 @@ export {
   hasJournal,
   orphanedCopies,
   releaseCopy,
+  savedSnapshots,
+  snapshotOfRun,
   startCopy,
   temporaryRun,
 } from "./run-copy.ts";
 export { shareRun, StartedRuns } from "./started-runs.ts";
-export { pathInCopy, withCopiedFiles } from "./undo-files.ts";
+export { withCopiedFiles } from "./undo-files.ts";
 export { checkMarks, findMarks, type MarkedFault, type MarkFinding } from "./marks.ts";
 export {
   leftRuns,

@@ -1,10 +1,11 @@
-// CI wipes a workspace whenever it likes. So while a run may have something to undo, its journal and the files that
-// its undo needs are also in the user's state folder.
+// CI wipes a workspace whenever it likes, and people edit it. So until a run has nothing left to undo, the user's state
+// folder has a copy of it: its snapshot, the other files that its undo needs, and its journal.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, rename, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { z } from "zod";
+import { ConfigSnapshot, pathInSnapshot } from "../../scenarios/config-snapshot.ts";
 import { writtenIn } from "../../scenarios/schema.ts";
 import {
   copiesFolder,
@@ -38,11 +39,35 @@ export type RunCopy = z.output<typeof originSchema> & { readonly path: string };
 export const hasJournal = (folder: string): boolean => existsSync(join(folder, journalFileName));
 
 /** @param folder a run's own, or that of its copy */
-export function findCopy(folder: string, variables: Variables): RunCopy | undefined {
+function copyOf(folder: string, variables: Variables): RunCopy | undefined {
   const path = dirname(resolve(folder)) === copiesFolder(variables) ? resolve(folder) : copyPathOf(folder, variables);
-  if (path === undefined || !hasJournal(path) || !existsSync(join(path, originFile))) return undefined;
+  if (path === undefined || !existsSync(join(path, originFile))) return undefined;
   const { data } = originSchema.safeParse(jsonOf(readFileSync(join(path, originFile), "utf8")));
   return data && { ...data, path };
+}
+
+/** The copy of a run, if it has the journal. @param folder a run's own, or that of its copy */
+export function findCopy(folder: string, variables: Variables): RunCopy | undefined {
+  const copy = copyOf(folder, variables);
+  return copy && hasJournal(copy.path) ? copy : undefined;
+}
+
+export type SavedSnapshot = RunCopy & { readonly environmentFile: string; readonly load: () => ConfigSnapshot };
+
+/** The configuration that a run began with. It is kept until the run has nothing left to undo. */
+export function snapshotOfRun(folder: string, variables: Variables): SavedSnapshot | undefined {
+  const copy = copyOf(folder, variables);
+  const { environmentFile } = copy ?? {};
+  if (!copy || environmentFile === undefined || !existsSync(pathInSnapshot(copy.path, environmentFile)))
+    return undefined;
+  return { ...copy, environmentFile, load: () => new ConfigSnapshot(copy.path) };
+}
+
+/** The snapshots of all unfinished runs, newest first. */
+export function savedSnapshots(variables: Variables): SavedSnapshot[] {
+  return pathsIn(copiesFolder(variables))
+    .flatMap((path) => snapshotOfRun(path, variables) ?? [])
+    .sort((one, other) => basename(other.folder).localeCompare(basename(one.folder)));
 }
 
 /** The folder that has a run's journal now: its own, or else its copy. */
@@ -77,6 +102,8 @@ interface CopyInput {
   /** The run's, absolute. */
   readonly folder: string;
   readonly environment: Environment;
+  /** Whether a fault may have to be undone. Otherwise the journal is not copied. */
+  readonly mayLeave: boolean;
   readonly variables: Variables;
   readonly clock: Clock;
   /** A home that is full or read-only stops no drill. */
@@ -85,16 +112,17 @@ interface CopyInput {
 
 /** Begins a run's copy. Returns how to open its journal, so that each line goes to both. */
 export function startCopy(input: CopyInput): (path: string) => Promise<JournalSink> {
-  const { folder, environment, variables, clock, say } = input;
+  const { folder, environment, mayLeave, variables, clock, say } = input;
   const copy = copyPathOf(folder, variables);
-  // A lab's faults end with it, and nothing could recover the copy then.
-  if (copy === undefined || environment.enter) return openFile;
+  if (copy === undefined) return openFile;
+  // A lab's faults end with it, and nothing could recover the copy of its journal then.
+  const copiesJournal = mayLeave && !environment.enter;
   let hasFailed = false;
   const attempt = async <T>(work: () => Promise<T>): Promise<T | undefined> => {
     try {
       return hasFailed ? undefined : await work();
     } catch (error) {
-      if (!hasFailed) say({ code: "no-copy", why: messageOf(error) });
+      if (!hasFailed && mayLeave) say({ code: "no-copy", why: messageOf(error) });
       hasFailed = true;
       // One that lacks a fault would say that nothing is left.
       if (existsSync(copy)) removeCopy(copy);
@@ -114,6 +142,7 @@ export function startCopy(input: CopyInput): (path: string) => Promise<JournalSi
   return async (path) => {
     const first = await openFile(path);
     if (basename(path) === journalFileName) await attempt(create);
+    if (!copiesJournal) return first;
     const second = await attempt(() => openFile(join(copy, basename(path))));
     const both = async (call: (sink: JournalSink) => Promise<void>): Promise<void> =>
       void (await Promise.all([call(first), second && attempt(() => call(second))]));
@@ -136,6 +165,6 @@ export async function refreshCopy(folder: string, variables: Variables): Promise
 
 /** For a run that has nothing left to undo. Its copy only stays if it is all that there is to upload. */
 export function releaseCopy(folder: string, { store }: Pick<Environment, "store">, variables: Variables): void {
-  const copy = findCopy(folder, variables);
-  if (copy && (store === undefined || hasJournal(copy.folder))) removeCopy(copy.path);
+  const copy = copyOf(folder, variables);
+  if (copy && (store === undefined || hasJournal(copy.folder) || !hasJournal(copy.path))) removeCopy(copy.path);
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, globSync, readFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { join } from "node:path";
 import { readProc } from "../../lab/procfs.ts";
 import { exitCodes } from "../../runner/core/index.ts";
 import { allowSigners, makeKey } from "../cli/approval/ssh-keys.ts";
-import { tempFolder, put, textAt, listen } from "../scratch.ts";
+import { afterTest, tempFolder, put, textAt, listen } from "../scratch.ts";
 import { expectEnded, expectExit, firedrill, RunsFolder, startFiredrill, type Running } from "./firedrill.ts";
 import { eventually, patiently } from "../eventually.ts";
 
@@ -117,25 +117,16 @@ recovery: { timeout: 1m, stableFor: 1s }
     assert.deepEqual([approval?.by, approval?.cosigner?.by], ["signer-1", "signer-0"]);
   });
 
-  it("does not run a script that has changed since the plan", async () => {
+  it("runs a script as it was planned, and from its own folder, if it has been edited since", async () => {
     const running = start("late");
     await running.says(/phase: baseline/);
-    appendFileSync(join(folder, "down.sh"), "touch changed\n");
-    const { stdout } = await running.ended;
-    assert.match(stdout, /a script of down changed after planning/);
-    assert.equal(existsSync(join(folder, "changed")), false);
-  });
-
-  it("undoes a command whose script changed during the fault, and reports the change", async () => {
-    const running = start("down");
+    const original = textAt(folder, "down.sh");
+    afterTest(() => put(folder, "down.sh", original));
+    appendFileSync(join(folder, "down.sh"), `touch ${join(folder, "changed")}\n`);
     await eventually("the outage", () => isDown(), patiently);
-    appendFileSync(join(folder, "down.sh"), "# edited\n");
     await running.ended;
-    assert.equal(
-      runs.report().faults[0]!.undone!.said,
-      "ran rm -f down; one of its scripts had changed since the plan",
-    );
-    assert.equal(isDown(), false);
+    assert.deepEqual([existsSync(join(folder, "changed")), isDown()], [false, false]);
+    assert.deepEqual(globSync(".firedrill-*", { cwd: folder }), []);
   });
 
   it("is undone by the watchdog, or by its replacement, when firedrill is killed mid-command @nightly", async () => {

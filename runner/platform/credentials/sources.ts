@@ -2,13 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { LookupFunction } from "node:net";
 import { readText } from "../../../scenarios/read-file.ts";
 import { asBadFile, quoteFor, type Clock, type Mask } from "../../core/index.ts";
-import {
-  commandFolder,
-  hasChangedScripts,
-  hasPrivateResponses,
-  type Environment,
-  type HostCredentials,
-} from "../../environment/index.ts";
+import { commandFolder, hasPrivateResponses, type Environment, type HostCredentials } from "../../environment/index.ts";
 import type { AwsLink } from "../aws/index.ts";
 import type { CommandsClient } from "../machines/index.ts";
 import type { Variables } from "../proxy.ts";
@@ -123,7 +117,6 @@ function tokens(
 }
 
 async function runTokenCommand(words: readonly string[], options: SourceOptions, signal: AbortSignal): Promise<Token> {
-  if (await hasChangedScripts(words)) throw new Error("the command's script has changed since firedrill started");
   const commands = await options.commands();
   const command = { words, folder: commandFolder(words), timeoutMs: commandTimeoutMs };
   const missing = await commands.missing(command);

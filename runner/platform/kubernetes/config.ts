@@ -1,5 +1,6 @@
 import type { Cluster, User } from "@kubernetes/client-node";
 import { isIPv6 } from "node:net";
+import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { readWhole } from "../../../scenarios/read-file.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import { BadSetting, branchCopyAround, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
@@ -22,6 +23,7 @@ interface KubeconfigOptions {
   readonly clock: Clock;
   /** This process's variables: for plugins, proxies, and the in-cluster API server address. */
   readonly variables: Variables;
+  readonly snapshot?: ConfigSnapshot | undefined;
 }
 
 export interface LoadedKubeconfig {
@@ -41,10 +43,10 @@ export interface LoadedKubeconfig {
  */
 export async function loadKubeconfig(
   { kubeconfig, context }: KubernetesEnvironment,
-  { mask, clock, variables }: KubeconfigOptions,
+  { mask, clock, variables, snapshot }: KubeconfigOptions,
 ): Promise<LoadedKubeconfig> {
   const { cluster: given, login } =
-    kubeconfig === inCluster ? ofThisPod(variables) : await chosen(kubeconfig, context, clock.wall());
+    kubeconfig === inCluster ? ofThisPod(variables) : await chosen(kubeconfig, context, clock.wall(), snapshot);
   const proxyUrl = given.proxyUrl ?? proxyByVariables(new URL(given.server), variables);
   const cluster = { ...given, ...(proxyUrl === undefined ? {} : { proxyUrl }) };
   const { plugin, tokenFile, spareToken } = login;
@@ -71,8 +73,13 @@ export async function writtenLogin(
 }
 
 /** @param nowMs tokens that have expired by then are refused */
-async function chosen(kubeconfig: string, context: string, nowMs: number): Promise<{ cluster: Cluster; login: Login }> {
-  const { clusters, users, contexts } = await readKubeconfig(kubeconfig);
+async function chosen(
+  kubeconfig: string,
+  context: string,
+  nowMs: number,
+  snapshot?: ConfigSnapshot,
+): Promise<{ cluster: Cluster; login: Login }> {
+  const { clusters, users, contexts } = await readKubeconfig(kubeconfig, undefined, snapshot);
   const named = contexts.get(context);
   if (!named)
     throw new BadSetting(

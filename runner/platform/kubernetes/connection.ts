@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Response } from "undici";
+import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { exitCodes, ExpectedError, jsonOf, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import { asChange, done, presentAct, type Change } from "../changes.ts";
 import type { Variables } from "../proxy.ts";
@@ -101,6 +102,7 @@ export interface KubernetesOptions {
   changed(change: Change): void;
   /** This process's variables: passed to plugins, and used for proxies and the in-cluster address. */
   readonly variables?: Variables;
+  readonly snapshot?: ConfigSnapshot | undefined;
   /** In place of reading the kubeconfig. */
   readonly load?: (() => Promise<LoadedKubeconfig>) | undefined;
 }
@@ -115,9 +117,9 @@ const lookDeadlineMs = 2_000;
  */
 export async function openKubernetes(
   environment: KubernetesEnvironment,
-  { userAgent, clock, mask, changed, variables = {}, load }: KubernetesOptions,
+  { userAgent, clock, mask, changed, variables = {}, snapshot, load }: KubernetesOptions,
 ): Promise<KubernetesConnection> {
-  const config = await (load?.() ?? loadKubeconfig(environment, { mask, clock, variables }));
+  const config = await (load?.() ?? loadKubeconfig(environment, { mask, clock, variables, snapshot }));
   const { cluster, user, credentials, transport } = config;
   const { server } = cluster;
   const unverified = whyUnverified(cluster);

@@ -1,7 +1,9 @@
 import { existsSync } from "node:fs";
 import { delimiter, dirname, resolve } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument, type Document } from "yaml";
-import { FileRefused, readText } from "../../../scenarios/read-file.ts";
+import { activeSnapshot, type ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
+import { recordedKubeconfig } from "../../environment/index.ts";
+import { FileRefused } from "../../../scenarios/read-file.ts";
 import { slipAt } from "../../../scenarios/yaml-tree.ts";
 import { ExpectedError, messageOf } from "../../core/index.ts";
 
@@ -42,6 +44,7 @@ export interface Kubeconfig extends Readonly<Record<"clusters" | "users" | "cont
 export async function readKubeconfig(
   paths: string,
   remedy = "; check kubernetes.kubeconfig in the environment file",
+  snapshot = activeSnapshot(),
 ): Promise<Kubeconfig> {
   const files = filesOf(paths);
   const merged = {
@@ -52,7 +55,7 @@ export async function readKubeconfig(
   let currentContext: string | undefined;
   let read = 0;
   for (const file of files) {
-    const top = await readOne(file, files.length > 1, remedy);
+    const top = await readOne(file, files.length > 1, remedy, snapshot);
     if (!top) continue;
     read += 1;
     currentContext ??= top.text("current-context");
@@ -74,10 +77,15 @@ export function filesOf(paths: string): readonly string[] {
 }
 
 /** @returns undefined if one of several is missing, which kubectl ignores */
-async function readOne(file: string, isOneOfSeveral: boolean, remedy: string): Promise<Entry | undefined> {
+async function readOne(
+  file: string,
+  isOneOfSeveral: boolean,
+  remedy: string,
+  snapshot: ConfigSnapshot | undefined,
+): Promise<Entry | undefined> {
   let text: string;
   try {
-    text = await readText(file, sizeLimitBytes);
+    text = await recordedKubeconfig(file, sizeLimitBytes, snapshot);
   } catch (error) {
     if (!(error instanceof FileRefused)) throw error;
     if (isOneOfSeveral && error.code === "ENOENT") return undefined;

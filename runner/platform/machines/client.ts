@@ -1,3 +1,4 @@
+import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
 import type { Clock } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { asChange } from "../changes.ts";
@@ -41,6 +42,7 @@ type Reach = NonNullable<Environment["reach"]>;
 export interface Links {
   readonly variables: Variables;
   readonly clock: Clock;
+  readonly snapshot?: ConfigSnapshot | undefined;
   readonly connectSsm: () => Promise<SsmClient>;
   readonly connectKubernetes: () => Promise<KubernetesClient>;
   /** For the pods of `reach.kubernetes`. */
@@ -54,9 +56,9 @@ export function connectMachines(reach: Reach, links: Links): MachinesClient {
 
 function wayOf(
   { ssh, ssm, kubernetes }: Reach,
-  { variables, clock, connectSsm, connectKubernetes, owner, warn }: Links,
+  { variables, clock, snapshot, connectSsm, connectKubernetes, owner, warn }: Links,
 ): MachineWay {
-  if (ssh) return reachBySsh(ssh, { variables, clock });
+  if (ssh) return reachBySsh(ssh, { variables, clock, snapshot });
   if (ssm) return reachBySsm(connectSsm);
   if (kubernetes) return reachByKubernetes(kubernetes, { connect: connectKubernetes, clock, owner, warn });
   return reachLocal(variables);

@@ -6,6 +6,7 @@ import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { z } from "zod";
+import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import {
   ExpectedError,
@@ -24,7 +25,7 @@ import {
   type Mask,
 } from "../../core/index.ts";
 import { asChange } from "../changes.ts";
-import { lacking } from "../../environment/index.ts";
+import { lacking, withRecordedScripts } from "../../environment/index.ts";
 import { OutputTail, printable } from "./output-tail.ts";
 import { lastLines } from "./shell.ts";
 import type { Variables } from "../proxy.ts";
@@ -139,7 +140,10 @@ export function connectCommands({
   variables,
   clock,
   mask,
+  snapshot,
 }: {
+  /** Its scripts are the ones that run, whatever has become of the originals. */
+  readonly snapshot?: ConfigSnapshot | undefined;
   readonly mask?: Mask;
   readonly variables: Variables;
   readonly clock: Clock;
@@ -162,7 +166,10 @@ export function connectCommands({
     return (text: string): string => guessed.text(mask?.text(text) ?? text);
   };
 
-  async function execute(
+  const execute = (command: OwnCommand, options: ExecuteOptions): Promise<Exit> =>
+    withRecordedScripts(command, { snapshot, variables }, (words) => spawnGuarded({ ...command, words }, options));
+
+  async function spawnGuarded(
     { words, folder: where, timeoutMs, secrets = {} }: OwnCommand,
     { signal, mark, killsLeftovers, listen }: ExecuteOptions,
   ): Promise<Exit> {
@@ -224,15 +231,16 @@ export function connectCommands({
   }
 
   return {
-    async missing({ words: [program = ""], folder: where }) {
-      const places = program.includes("/")
-        ? [program]
-        : (variables["PATH"] ?? "").split(delimiter).map((one) => join(one, program));
-      const found = await Promise.all(places.map((path) => isRunnable(path)));
-      if (!found.includes(true))
-        return `there is no program ${program}${program.includes("/") ? " that is executable" : " in PATH"}`;
-      return (await isRunnable(where)) ? undefined : `there is no folder ${where}`;
-    },
+    missing: (command) =>
+      withRecordedScripts(command, { snapshot, variables }, async ([program = ""]) => {
+        const places = program.includes("/")
+          ? [program]
+          : (variables["PATH"] ?? "").split(delimiter).map((one) => join(one, program));
+        const found = await Promise.all(places.map((path) => isRunnable(path)));
+        if (!found.includes(true))
+          return `there is no program ${program}${program.includes("/") ? " that is executable" : " in PATH"}`;
+        return (await isRunnable(command.folder)) ? undefined : `there is no folder ${command.folder}`;
+      }),
 
     async run(command, { signal, mark, killsLeftovers, stdout, heard } = {}) {
       const text = command.words.map(quoted).join(" ");

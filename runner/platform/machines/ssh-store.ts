@@ -1,11 +1,10 @@
 import { hash } from "node:crypto";
 import { posix } from "node:path";
 import { quoted } from "../../../scenarios/shell.ts";
-import { ExpectedError, type Clock } from "../../core/index.ts";
+import { ExpectedError } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import { lastLines } from "./shell.ts";
 import { reachBySsh } from "./ssh.ts";
-import type { Variables } from "../proxy.ts";
 import type { Store } from "../store.ts";
 
 /** A login may print other things. */
@@ -18,7 +17,7 @@ const marker = "firedrill-store:";
 export function sshStore(
   { host, folder, ...login }: NonNullable<NonNullable<Environment["lock"]>["ssh"]>,
   { reach, machines }: Pick<Environment, "reach" | "machines">,
-  links: { readonly variables: Variables; readonly clock: Clock },
+  links: Parameters<typeof reachBySsh>[1],
 ): Omit<Store, "where"> & { close(): Promise<void> } {
   const ssh = reachBySsh({ by: "address", ...reach?.ssh, ...login }, links);
   const machine = { id: host, name: host, address: machines?.find(({ name }) => name === host)?.address };

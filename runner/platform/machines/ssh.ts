@@ -1,6 +1,8 @@
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
+import { recordedPath } from "../../environment/index.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import { commandLines, messageOf, ownFolder, temporaryFolder, time, type Clock } from "../../core/index.ts";
 import { lastLines, readsScript, runIn, runThrough } from "./shell.ts";
@@ -18,6 +20,7 @@ import type { Variables } from "../proxy.ts";
 interface SshLinks {
   readonly variables: Variables;
   readonly clock: Clock;
+  readonly snapshot?: ConfigSnapshot | undefined;
   readonly patienceMs?: number;
 }
 
@@ -41,7 +44,7 @@ const longestLoginMs = 20_000;
  */
 export function reachBySsh(
   settings: SshSettings,
-  { variables, clock, patienceMs = longestLoginMs }: SshLinks,
+  { variables, clock, snapshot, patienceMs = longestLoginMs }: SshLinks,
 ): MachineWay {
   const lines = new Map<string, Promise<Line>>();
   /** One for each running command. A forgotten line stays open for those, as one may be an undo. */
@@ -56,7 +59,8 @@ export function reachBySsh(
     "ServerAliveCountMax=2",
     "ControlPersist=no",
   ];
-  const options = [...ownOptions(settings), "-T", ...limits.flatMap((option) => ["-o", option])];
+  const config = settings.config && recordedPath(settings.config, snapshot, variables);
+  const options = [...ownOptions({ ...settings, config }), "-T", ...limits.flatMap((option) => ["-o", option])];
   const shell = `/bin/sh -c ${quoted(readsScript)}`;
 
   const connect = async (machine: MachineRef): Promise<Line> => {

@@ -14,7 +14,14 @@ describe("a run's copy in the state folder", () => {
     const variables = { XDG_STATE_HOME: scratchFolder() };
     const said: unknown[] = [];
     const say = (remark: unknown): void => void said.push(remark);
-    const openSink = startCopy({ folder, environment: sampleEnvironment(), variables, clock: realClock, say });
+    const openSink = startCopy({
+      folder,
+      environment: sampleEnvironment(),
+      mayLeave: true,
+      variables,
+      clock: realClock,
+      say,
+    });
     const journal = await journalIn(folder, { openSink });
     journal.append("note", { text: "in time" });
     await journal.close();

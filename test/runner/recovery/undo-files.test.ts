@@ -4,14 +4,15 @@ import { join } from "node:path";
 import { createMask } from "../../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../../runner/environment/index.ts";
 import { isSameCommand } from "../../../runner/faults/custom/running/commands.ts";
-import { copyUndoFiles, pathInCopy, withCopiedFiles } from "../../../runner/recovery/undo-files.ts";
+import { copyUndoFiles, withCopiedFiles } from "../../../runner/recovery/undo-files.ts";
+import { pathInSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { put, tempFolder } from "../../scratch.ts";
 
 describe("the copies of the files that an undo needs", () => {
   let checkout: string;
   let copy: string;
   let environment: Environment;
-  const copyOf = (name: string): string => pathInCopy(copy, join(checkout, name));
+  const copyOf = (name: string): string => pathInSnapshot(copy, join(checkout, name));
 
   beforeEach(async () => {
     [checkout, copy] = [tempFolder(), tempFolder()];
@@ -35,9 +36,6 @@ describe("the copies of the files that an undo needs", () => {
   it("aren't used while the originals exist, and never for what the fault itself has removed", () => {
     rmSync(join(checkout, "flag"));
     assert.equal(withCopiedFiles(environment, copy).commands!["cut"], environment.commands!["cut"]);
-    rmSync(join(checkout, "mend.sh"));
-    const { folder, undo } = withCopiedFiles(environment, copy).commands!["cut"]!;
-    assert.deepEqual([folder, undo], [checkout, ["sh", copyOf("mend.sh"), "flag"]]);
   });
 
   it("stand in for a checkout that is gone", () => {

@@ -1,11 +1,13 @@
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, messageOf, type Target } from "../../../core/index.ts";
+import { ExpectedError, type Target } from "../../../core/index.ts";
 import {
   commandFor,
   commandNamed,
-  hasChangedScripts,
+  displacedScript,
+  snapshotOf,
   takesTargets,
+  undoDigest,
   type CommandSettings,
 } from "../../../environment/index.ts";
 import {
@@ -18,24 +20,18 @@ import {
 } from "../../../kinds/index.ts";
 import { defineFault, z, type StateContext } from "../../../kinds/plugin.ts";
 import type { CommandsClient } from "../../../platform/index.ts";
-import { ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
-import {
-  asOwn,
-  commandObjections,
-  isSameCommand,
-  requireUnchanged,
-  runCommand,
-  textOf,
-  type Given,
-} from "../running/commands.ts";
+import { NeedsHuman, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
+import { asOwn, commandObjections, isSameCommand, runCommand, textOf, type Given } from "../running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 
 /** Stored in the marker of a command that was started. */
 const left = z.strictObject({
   command: z.string(),
   targets: z.array(z.strictObject({ name: z.string(), id: z.string() })),
-  /** The undo as planned, for display only: what runs always comes from the environment file, never from a journal. */
+  /** The undo as planned. It is only compared: what runs comes from an environment, because a journal may be forged. */
   undo: z.string(),
+  /** Identifies the undo, its check and their scripts. Records of earlier versions don't have it. */
+  undoDigest: z.string().optional(),
   timeoutMs: z.number(),
 });
 const record = z.object(left.shape);
@@ -67,10 +63,12 @@ export default faultKind(
       const command = commandNamed(`fault ${fault}`, run, world.environment);
       const targets = givenAs(context.targets);
       for (const why of await commandObjections(command, targets, world)) refuse(why);
+      const digest = command.undo && undoDigest(command);
       return {
         command: run,
         targets,
         undo: command.undo ? textOf(command.undo, targets) : "",
+        ...(digest && { undoDigest: digest }),
         timeoutMs: command.timeout,
       };
     },
@@ -94,38 +92,39 @@ export default faultKind(
 
     inject(_settings, context) {
       const { fault, lastsMs, state, run } = context;
-      const mark = { key: changeKey(run.id, fault), tags: ownershipTagsFor(fault, lastsMs, state, context) };
       const command = commandOf(context);
+      const mark = { key: changeKey(run.id, fault), tags: ownershipTagsFor(fault, lastsMs, state, context) };
       // Its children could break the target after the undo. Without an undo, one may be the server that it has restarted.
       return runCommand(state.command, command, state.targets, mark, context, command.undo && "on-failure");
     },
 
     isActive: async (_settings, context) =>
-      checkEach(await context.world.commands(), commandOf(context), context.state.targets, context.signal),
+      checkEach(await context.world.commands(), recordedCommand(context), context.state.targets, context.signal),
 
     async undo(_settings, context) {
-      const { command: name, targets, undo } = context.state;
+      const { command: name, targets } = context.state;
       const { fault, run, world, signal, note, awaits } = context;
-      const command = commandOf(context);
+      const command = recordedCommand(context);
       const client = await world.commands();
       awaits?.(`${name} is still running and can't be undone until it exits`);
       await client.ended(changeKey(run.id, fault), signal);
       awaits?.(undefined);
       if (!command.undo) return `nothing to do, as the environment file has no undo command for ${name}`;
       const text = textOf(command.undo, targets);
-      if (!isSameCommand(text, undo)) note(`the undo command for ${name} has changed in the environment file: ${text}`);
-      // It runs all the same: refusing would leave the fault in force.
-      const changed = await hasChangedScripts(command).then(
-        (has) => (has ? "; one of its scripts had changed since the plan" : ""),
-        (error: unknown) => `; its scripts could not be checked for changes: ${messageOf(error)}`,
-      );
+      const check = { words: command.inForce ?? [], folder: command.folder ?? "." };
+      const displaced = await displacedScript(check, snapshotOf(world.environment));
+      const isBlind = displaced && !(await checkEach(client, command, targets, signal)).some(({ active }) => active);
       const ended = await client.run(asOwn(command, command.undo, targets), {
         signal,
         heard: (line) => note(`undo of ${name}: ${line}`),
       });
       if (ended.exitCode !== 0)
         throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
-      return `ran ${text}${changed}`;
+      if (isBlind)
+        throw new NeedsHuman(
+          `the undo can't be verified: the scripts beside ${displaced} have been edited, and their recorded copies did not see the fault before the undo either; restore those scripts, then recover the run`,
+        );
+      return `ran ${text}`;
     },
   }),
   {
@@ -156,7 +155,6 @@ export default faultKind(
         return Object.fromEntries(marked.map((thing) => [thing, tags]));
       },
     },
-    beforeInject: (context) => requireUnchanged(context.state.command, commandOf(context)),
     afterUndo: async ({ world, run, fault }) => (await world.commands()).unmark(changeKey(run.id, fault)),
     undoWithinMs: (undoRecord) => (undoRecord ? record.parse(undoRecord).timeoutMs : 60_000) + graceMs,
 
@@ -182,6 +180,27 @@ export default faultKind(
 
 function commandOf({ fault, state, world }: StateContext<State> & Clients): CommandSettings {
   return commandNamed(`fault ${fault}`, state.command, world.environment);
+}
+
+/**
+ * The command, if it still undoes the fault as was recorded. A run's own snapshot is that record. Without it, as on
+ * another machine or in a sweep, the command comes from a file that may have been edited since.
+ *
+ * @throws NeedsHuman if it differs: it would restore something else, and its check would confirm that
+ */
+function recordedCommand(context: StateContext<State> & Clients): CommandSettings {
+  const { command: name, targets, undo, undoDigest: digest } = context.state;
+  const { environment } = context.world;
+  const command = environment.commands?.[name];
+  if (command && snapshotOf(environment)?.loadedFrom !== undefined) return command;
+  const isSame =
+    command !== undefined &&
+    isSameCommand(command.undo ? textOf(command.undo, targets) : "", undo) &&
+    (digest === undefined || digest === (undoDigest(command) ?? digest));
+  if (isSame) return command;
+  throw new NeedsHuman(
+    `command ${name} was not run, because it or one of its scripts has changed since the fault was injected, and the run's snapshot is not available here. Recover with the environment file and scripts that the run used. Its undo was: ${undo || "none"}`,
+  );
 }
 
 function pick(spec: FaultSpec & { readonly run: string }, context: PlanContext): Selection {

@@ -1,9 +1,7 @@
 // Running the commands of the environment file, for the faults that do.
 import { basename } from "node:path";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError } from "../../../core/index.ts";
 import {
-  hasChangedScripts,
   isScriptName,
   takesTargets,
   unhashedScripts,
@@ -63,12 +61,6 @@ export async function commandObjections(command: CommandSettings, given: Given, 
         ]
       : []),
   ];
-}
-
-/** @throws ExpectedError if its scripts are not those that were planned */
-export async function requireUnchanged(name: string, command: CommandSettings): Promise<void> {
-  if (await hasChangedScripts(command))
-    throw new ExpectedError(`a script of ${name} changed after planning and was not run; run the drill again`);
 }
 
 /** Runs it until it exits or the run is stopped, and notes its output. @throws unless it exits with 0 */

@@ -12,7 +12,7 @@ import {
   type PlanContext,
 } from "../../../kinds/index.ts";
 import { NeedsHuman, notBegun, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
-import { commandObjections, requireUnchanged, runCommand, textOf, type Given } from "../../custom/running/commands.ts";
+import { commandObjections, runCommand, textOf, type Given } from "../../custom/running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { hasNotBegun } from "../../undo-records.ts";
 import { etcdctl } from "../../../platform/index.ts";
@@ -104,7 +104,6 @@ export async function beginChore(
   (await world.etcd()).followMembers?.(record.memberIds);
   return async (name, given = []) => {
     const command = commandNamed(`fault ${fault}`, name, world.environment);
-    await requireUnchanged(name, command);
     await runCommand(name, command, given, { key: changeKey(run.id, fault), tags }, context);
   };
 }

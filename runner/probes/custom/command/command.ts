@@ -5,7 +5,13 @@ import { formatDuration } from "../../../../scenarios/duration.ts";
 import { runsOnce } from "../../../../scenarios/once.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError, messageOf, timedOut } from "../../../core/index.ts";
-import { commandFor, hasChangedScripts, unhashedScripts, type CommandSettings } from "../../../environment/index.ts";
+import {
+  commandFor,
+  snapshotOf,
+  unhashedScripts,
+  type CommandSettings,
+  type Environment,
+} from "../../../environment/index.ts";
 import { defineProbe, type CheckResult, type ProbeContext } from "../../../kinds/index.ts";
 import type { CommandsClient } from "../../../platform/index.ts";
 
@@ -65,7 +71,7 @@ export default defineProbe<Settings>({
       );
     const problem =
       unhashedScripts(command)[0] ??
-      missingScript(command) ??
+      missingScript(command, world.environment) ??
       (await (await world.commands()).missing(invocation(command)));
     if (problem !== undefined)
       throw new ExpectedError(`probe ${name}: ${problem} (commands.${spec.run} in the environment file)`);
@@ -121,18 +127,22 @@ export default defineProbe<Settings>({
 async function connect({ run }: Settings, { name, world }: Pick<ProbeContext, "name" | "world">) {
   const client = await world.commands();
   const command = commandFor("probe", name, run, world.environment);
-  if (await hasChangedScripts(command))
-    throw new ExpectedError(`a script of ${run} changed after planning and was not run; run the drill again`);
   return { client, command };
 }
 
 /** An interpreter that can't find its script exits like a check that failed. */
-function missingScript({ run: [program = "", ...args], folder = "." }: CommandSettings): string | undefined {
+function missingScript(
+  { run: [program = "", ...args], folder = "." }: CommandSettings,
+  environment: Environment,
+): string | undefined {
   const [script = ""] = args[0] === "run" ? args.slice(1) : args;
   const isScript =
     /^(?:node|deno|bun|k6|python[\d.]*|ruby|perl|(?:ba)?sh)$/.test(basename(program)) &&
     /^[\w./][\w./-]*\.[a-z]+$/.test(script);
-  return isScript && !existsSync(resolve(folder, script)) ? `there is no script ${script} in ${folder}` : undefined;
+  const path = resolve(folder, script);
+  return isScript && !existsSync(path) && !snapshotOf(environment)?.get(path)
+    ? `there is no script ${script} in ${folder}`
+    : undefined;
 }
 
 function invocation({ run: words, folder = ".", timeout: timeoutMs, secrets }: CommandSettings) {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { inOwnFolder } from "../../../../runner/environment/command-settings.ts";
 import command from "../../../../runner/faults/custom/command/command.ts";
@@ -173,35 +172,11 @@ describe("command", () => {
     assert.match(objections.join(), /^pipe\.sh can't be hashed/);
   });
 
-  const unreadable: [what: string, file: string, spoil: (path: string) => void, why: string][] = [
-    ["has become a pipe", "helper.sh", (path) => execFileSync("mkfifo", [path]), "helper.sh can't be hashed"],
-    ["fails with an I/O error @linux", "helper", (path) => symlinkSync("/proc/self/mem", path), "EIO"],
-  ];
-  for (const [what, file, spoil, why] of unreadable)
-    it(`runs the undo when a script ${what}, and says what it couldn't check`, async () => {
-      const folder = scratchFolder();
-      const written = { a: { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2", file], timeout: 1_000 } };
-      const commands = await inOwnFolder(written, written, join(folder, "environment.yaml"));
-      const aws = new FakeAws();
-      const one = underTest(command, aws, { ...aws.world(), environment: { ...sampleEnvironment(), commands } });
-      const plan = await one.plan({ run: "a" });
-      await one.inject(plan);
-      assert.deepEqual([...aws.commands.off], ["i-2"]);
-      spoil(join(folder, file));
-      assert.match(
-        await one.undo(plan),
-        new RegExp(`^ran x on .*; its scripts could not be checked for changes: ${why}`),
-      );
-      assert.deepEqual([...aws.commands.off], []);
-    });
-
-  it("runs the environment file's undo, whatever a journal says", async () => {
+  it("runs no undo that differs from the recorded one, whether the file was edited or the journal forged", async () => {
     const [one, plan] = await injected(command, power);
     const forged = { ...plan, undo: { ...plan.undo!, undo: "rm -rf /", marks: { x: {} } } };
-    assert.equal(await one.undo(forged), "ran /ops/power.sh on i-2 i-3");
-    assert.deepEqual(one.notes, [
-      "the undo command for power-off has changed in the environment file: /ops/power.sh on i-2 i-3",
-    ]);
+    await assert.rejects(one.undo(forged), { name: "NeedsHuman", message: /^command power-off was not run, because/ });
+    assert.deepEqual([...one.aws.commands.off], ["i-2", "i-3"]);
   });
 
   it("doesn't call the undo changed in another checkout", async () => {

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createMask, realClock } from "../../../../runner/core/index.ts";
-import { parseEnvironment } from "../../../../runner/environment/index.ts";
+import { readEnvironment } from "../../../../runner/environment/index.ts";
 import { loadKinds, type CheckResult, type ProbeContext } from "../../../../runner/kinds/index.ts";
 import { connect } from "../../../../runner/platform/clients.ts";
 import command from "../../../../runner/probes/custom/command/command.ts";
@@ -26,7 +26,7 @@ describe("the command probe", () => {
       name: "here",
       commands: { check: { use: "probe", run: ["sh", "-c", script], ...keys } },
     });
-    const environment = await parseEnvironment(text, join(folder, "env.yaml"), sources);
+    const environment = await readEnvironment(put(folder, "env.yaml", text), sources);
     const world = connect(environment, { ...sources, version: "0", clock });
     return { name: "mine", world, clock, timeoutMs: 30_000 } as ProbeContext;
   }
@@ -138,11 +138,11 @@ describe("the command probe", () => {
     );
   });
 
-  it("doesn't run a script that changed after planning", async () => {
+  it("runs a script as it was when the environment was read", async () => {
     put(folder, "check.sh", "false");
     const context = await contextFor("", { run: ["sh", "check.sh"] });
     put(folder, "check.sh", "true");
-    await assert.rejects(command.checkOnce!(spec, context, never), /changed after planning/);
+    assert.equal((await command.checkOnce!(spec, context, never)).value, "bad");
   });
 
   for (const [keys, message] of [

@@ -1,0 +1,24 @@
+// Undoing uses the environment from a run's snapshot, as the file may have been edited or deleted since.
+import { resolve } from "node:path";
+import { savedSnapshots, snapshotOfRun } from "../../runner/recovery/index.ts";
+import { chooseEnvironment, isBadEnvironment, type EnvironmentSource } from "../platform/environment-file.ts";
+
+/** The environment that a run began with, or undefined if this machine has no snapshot of it. */
+export function recordedEnvironment(folder: string): EnvironmentSource | undefined {
+  const saved = snapshotOfRun(folder, process.env);
+  return saved && { env: saved.environmentFile, snapshot: saved.load() };
+}
+
+/** If `--env` names a file that is invalid or gone, the snapshot of the newest unfinished run that used it stands in. */
+export async function withRecordedEnvironment<T extends EnvironmentSource>(options: T): Promise<T> {
+  const { env } = options;
+  const saved = env && savedSnapshots(process.env).find(({ environmentFile }) => environmentFile === resolve(env));
+  if (!saved) return options;
+  try {
+    await chooseEnvironment(options, "name");
+    return options;
+  } catch (error) {
+    if (!isBadEnvironment(error)) throw error;
+    return { ...options, snapshot: saved.load() };
+  }
+}

@@ -1,0 +1,27 @@
+import { ScenarioError } from "../../scenarios/problem.ts";
+import { writtenIn } from "../../scenarios/schema.ts";
+import { ExpectedError } from "../core/index.ts";
+import { editedEnvironment } from "../environment/index.ts";
+import type { World } from "../platform/index.ts";
+import { refusalsFor, type GuardInput } from "./guard.ts";
+
+/**
+ * The guard's refusals for a run that is about to inject faults. A run uses its snapshot of the environment file, so an
+ * edit can't allow anything. It can forbid something, though: the faults must also pass the file as it is now.
+ */
+export async function currentRefusals(input: GuardInput, world: Pick<World, "variables" | "mask">): Promise<string[]> {
+  const refusals = refusalsFor(input);
+  if (refusals.length > 0) return refusals;
+  const { environment } = input;
+  const edit = `${writtenIn(environment.limits)} was edited after the run or its campaign began`;
+  try {
+    const edited = await editedEnvironment(environment, world);
+    // The name is kept, because --allow-protected was given for it.
+    const ofEdit = edited ? refusalsFor({ ...input, environment: { ...edited, name: environment.name } }) : [];
+    return ofEdit.map((reason) => `${edit}, and now forbids this: ${reason}`);
+  } catch (error) {
+    if (!(error instanceof ExpectedError || error instanceof ScenarioError)) throw error;
+    // Somebody may have tried to add a blackout.
+    return [`${edit}, and is now invalid, so it can't be checked for new restrictions: ${error.message}`];
+  }
+}

@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { appendFileSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { eventually, patiently } from "../eventually.ts";
+import { put, textAt } from "../scratch.ts";
+import type { Running } from "./firedrill.ts";
+import { startSmallService, type SmallService } from "./small-service.ts";
+
+describe("configuration that is edited", function () {
+  this.timeout("5m");
+  let service: SmallService;
+  const at = (name: string): string => join(service.folder, name);
+  const env = ["--env", "env.json"];
+  const hits = (): string[] => (existsSync(at("hits")) ? textAt(at("hits")).trim().split("\n") : []);
+  /** The fault notes what it hits, and then waits for the file `go`, so that a test can edit in between. */
+  const aimAt = (target: string, more: object = {}): void => {
+    // As git does. A shell that is running the script would read on in a file that is overwritten.
+    rmSync(at("hit.sh"), { force: true });
+    put(service.folder, "hit.sh", `echo ${target} >> hits; touch down; until [ -e go ]; do sleep 0.05; done`);
+    put(service.folder, "restore.sh", `cd "$(dirname "$0")"; rm -f ${target === "staging" ? "down" : target}`);
+    const inForce = ["test", "-e", target === "staging" ? "down" : target];
+    const commands = { down: { run: ["sh", "hit.sh"], undo: ["sh", "restore.sh"], inForce } };
+    service.environment({ name: target, commands, ...more });
+  };
+  const duringFirstFault = async (args: string[], edit: () => void): Promise<Running> => {
+    aimAt("staging");
+    const running = service.start([...args, ...env]);
+    await eventually("the first fault", () => service.isDown(), patiently);
+    edit();
+    put(service.folder, "go", "");
+    return running;
+  };
+
+  beforeEach(async () => {
+    service = await startSmallService();
+    put(service.folder, "second.json", textAt(at("short.json")).replace('"short"', '"second"'));
+    const drills = [{ drill: "./short.json" }, { drill: "./second.json" }];
+    const day = { name: "day", title: "A day", timeZone: "UTC" };
+    put(service.folder, "suite.json", JSON.stringify({ name: "suite", drills }));
+    put(service.folder, "day.json", JSON.stringify({ ...day, countdown: "1s", drills }));
+    const schedule = ["one", "two"].map((name, index) => ({ name, cron: "* * * * *", drills: [drills[index]] }));
+    put(service.folder, "schedule.json", JSON.stringify({ ...day, schedule }));
+  });
+  afterEach(() => service.close());
+
+  describe("during a campaign", () => {
+    const gate = ["gate", "suite.json", "--yes"];
+    const schedule = ["gameday", "schedule", "schedule.json", "--state", "slots", "--once"];
+
+    it("doesn't move a game day to the environment that replaces its own", async () => {
+      const day = await duringFirstFault(["gameday", "run", "day.json", "--yes"], () => aimAt("production"));
+      assert.deepEqual([(await day.ended).code, hits(), service.isDown()], [0, ["staging", "staging"], false]);
+    });
+
+    it("is not missed by a gate when its environment, scripts and drills are deleted", async () => {
+      const running = await duringFirstFault(gate, () => {
+        for (const name of ["env.json", "restore.sh", "hit.sh", "second.json"]) rmSync(at(name));
+      });
+      assert.deepEqual([(await running.ended).code, hits(), service.isDown()], [0, ["staging", "staging"], false]);
+      assert.deepEqual(readdirSync(at("state/firedrill/runs")), []);
+    });
+
+    const blackouts = [{ from: "2000-01-01", to: "2100-01-01", why: "a freeze" }];
+    for (const [what, more, says] of [
+      ["a blackout", { timeZone: "UTC", blackouts }, /env\.json was edited .* now forbids this: .*a freeze/],
+      ["protected", { protected: true }, /now forbids this: environment staging is protected/],
+      ["a mistyped blackout @nightly", { blackout: blackouts }, /is now invalid/],
+    ] as const)
+      it(`stops a gate before its next fault if it adds ${what}`, async () => {
+        const { code, stdout } = await (await duringFirstFault(gate, () => aimAt("staging", more))).ended;
+        assert.match(stdout.replaceAll(/\s+/g, " "), says);
+        assert.deepEqual([code, hits(), service.isDown()], [3, ["staging"], false]);
+      });
+
+    it("is used by the next slot of a schedule", async () => {
+      const running = await duringFirstFault(schedule, () => {
+        rmSync(at("hit.sh"));
+        put(service.folder, "hit.sh", "echo corrected >> hits; touch down");
+      });
+      assert.deepEqual([(await running.ended).code, hits()], [0, ["staging", "corrected"]]);
+    });
+
+    it("makes a schedule refuse its next slot if it describes another platform", async () => {
+      const { code, stdout } = await (await duringFirstFault(schedule, () => aimAt("production"))).ended;
+      assert.match(stdout, /no longer describes the platform .* its name is "production", not "staging"/);
+      assert.deepEqual([code, hits(), service.isDown()], [3, ["staging"], false]);
+    });
+  });
+
+  describe("after a run has died", () => {
+    const killDuringFault = async (...flags: string[]): Promise<void> => {
+      const run = await duringFirstFault(["run", "long.json", "--yes", ...flags], () => {});
+      await run.says(/says yes/);
+      if (flags.length === 0) aimAt("production");
+      run.child.kill("SIGKILL");
+      await run.ended;
+    };
+    const editUndo = (): void => void put(service.folder, "restore.sh", "touch wrong-undo");
+
+    it("doesn't change what its watchdog undoes", async () => {
+      await killDuringFault();
+      await eventually("the undo", () => !service.isDown(), patiently);
+    });
+
+    for (const [what, edit, words] of [
+      ["describes another platform", () => aimAt("production"), []],
+      ["describes another platform", () => aimAt("production"), env],
+      ["is invalid", () => appendFileSync(at("env.json"), "]"), env],
+      ["has another undo script", editUndo, env],
+    ] as const)
+      it(`doesn't change what ${["recover", ...words].join(" ")} undoes if it ${what}`, async () => {
+        await killDuringFault("--no-watchdog");
+        edit();
+        await service.expect(0, "recover", ...words);
+        assert.deepEqual([service.isDown(), existsSync(at("wrong-undo"))], [false, false]);
+      });
+
+    it("is not run as the undo if the snapshot is lost, and a human is called until it is restored", async () => {
+      await killDuringFault("--no-watchdog");
+      rmSync(at("state/firedrill/runs"), { recursive: true });
+      editUndo();
+      for (const words of [[], ["--sweep"]]) {
+        const { stdout } = await service.expect(6, "recover", ...words, ...env);
+        assert.match(stdout, /command down was not run, because it or one of its scripts has changed/);
+      }
+      rmSync(at("env.json"));
+      assert.match((await service.expect(6, "recover")).stderr, /no snapshot of its configuration/);
+      assert.deepEqual([service.isDown(), existsSync(at("wrong-undo"))], [true, false]);
+      aimAt("staging");
+      await service.expect(0, "recover");
+      assert.equal(service.isDown(), false);
+    });
+  });
+});

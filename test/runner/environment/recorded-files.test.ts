@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { createMask, realClock } from "../../../runner/core/index.ts";
+import { displacedScript, readEnvironment, recordedPath, snapshotOf } from "../../../runner/environment/index.ts";
+import { readKubeconfig } from "../../../runner/platform/kubernetes/kubeconfig.ts";
+import { connectCommands } from "../../../runner/platform/machines/commands.ts";
+import { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
+import { put, tempFolder, textAt } from "../../scratch.ts";
+
+describe("the files in an environment's snapshot", () => {
+  let folder: string;
+  let variables: NodeJS.ProcessEnv;
+  beforeEach(() => {
+    folder = tempFolder();
+    variables = { PATH: process.env["PATH"], XDG_STATE_HOME: tempFolder() };
+  });
+
+  async function snapshotWith(keys: object, snapshot?: ConfigSnapshot): Promise<ConfigSnapshot> {
+    const file = put(folder, "env.json", JSON.stringify({ name: "staging", ...keys }));
+    return snapshotOf(await readEnvironment(file, { variables, mask: createMask() }, snapshot))!;
+  }
+
+  async function recorded(...words: string[]) {
+    const snapshot = await snapshotWith({ commands: { one: { run: words } } });
+    const command = { words, folder, timeoutMs: 60_000 };
+    const client = connectCommands({ variables, clock: realClock, snapshot });
+    return { run: async () => (await client.run(command)).said, displaced: () => displacedScript(command, snapshot) };
+  }
+
+  it("runs the recorded version of an edited script, which still finds the files beside it", async () => {
+    put(folder, "bin/power.sh", 'cat "$(dirname "$0")/target"');
+    const command = await recorded("sh", "bin/power.sh");
+    put(folder, "bin/power.sh", "echo db-2");
+    put(folder, "bin/target", "db-1");
+    assert.deepEqual([await command.run(), await command.displaced()], ["db-1", undefined]);
+    assert.deepEqual(readdirSync(join(folder, "bin")).sort(), ["power.sh", "target"]);
+  });
+
+  it("runs the recorded version of a library that a script loads, but only moves the script for that", async () => {
+    const script = put(folder, "power.sh", '. "$(dirname "$0")/lib.sh"; echo $target');
+    put(folder, "lib.sh", "target=db-1");
+    put(folder, "unrelated.sh", "");
+    const command = await recorded("sh", "power.sh");
+    put(folder, "unrelated.sh", "edited");
+    assert.equal(await command.displaced(), undefined);
+    put(folder, "lib.sh", "target=db-2");
+    assert.deepEqual([await command.run(), await command.displaced()], ["db-1", script]);
+  });
+
+  it("leaves a script alone that a command only treats as data", async () => {
+    put(folder, "server.js", "good");
+    const command = await recorded("cat", "server.js");
+    put(folder, "server.js", "spoiled");
+    assert.equal(await command.run(), "spoiled");
+  });
+
+  it("takes a renewed login from a kubeconfig, but not another server", async () => {
+    const write = (server: string, token: string): string =>
+      put(
+        folder,
+        "kubeconfig",
+        `clusters:\n- name: c\n  cluster:\n    server: ${server}\nusers:\n- name: u\n  user:\n    token: ${token}\n`,
+      );
+    const path = write("https://staging.test", "first");
+    const snapshot = await snapshotWith({ kubernetes: { kubeconfig: "kubeconfig", context: "c" } });
+    const read = async (): Promise<unknown[]> => {
+      const { clusters, users } = await readKubeconfig(path, "", snapshot);
+      return [clusters.get("c")!.entry("cluster")!.text("server"), users.get("u")!.entry("user")!.text("token")];
+    };
+    write("https://staging.test", "second");
+    assert.deepEqual(await read(), ["https://staging.test", "second"]);
+    write("https://production.test", "third");
+    assert.deepEqual(await read(), ["https://staging.test", "first"]);
+  });
+
+  it("gives ssh its recorded configuration", async () => {
+    const path = put(folder, "ssh_config", "HostName staging.test");
+    const snapshot = await snapshotWith({ reach: { ssh: { config: "ssh_config" } } });
+    put(folder, "ssh_config", "HostName production.test");
+    assert.equal(textAt(recordedPath(path, snapshot, variables)), "HostName staging.test");
+  });
+
+  it("keeps the next run of a campaign from loading an edited plugin", async () => {
+    const saved = tempFolder();
+    const keys = { plugins: ["plugin.js"] };
+    put(folder, "plugin.js", "export default 1;");
+    (await snapshotWith(keys)).save(saved);
+    await snapshotWith(keys, new ConfigSnapshot(saved));
+    put(folder, "plugin.js", "export default 2;");
+    await assert.rejects(snapshotWith(keys, new ConfigSnapshot(saved)), /a plugin of .* has changed/);
+  });
+});
