@@ -6,12 +6,15 @@ import { advice, messageOf, realClock, startTimeOf, withDeadline, type UndoRecor
 import { differenceOf, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
-import { findMarks, type LeftRun, type MarkedFault } from "../../runner/recovery/index.ts";
+import { findCopy, findMarks, type LeftRun, type MarkedFault } from "../../runner/recovery/index.ts";
 import { leftObservers, nameOf } from "../../runner/undoing/index.ts";
 import { steppedInto } from "../inside.ts";
 import { withWorld } from "../platform/connect.ts";
+import { chooseEnvironment } from "../platform/environment-file.ts";
+import { recordedEnvironment } from "../recover/recorded-environment.ts";
 import { journalNotOurs } from "../recover/recover.ts";
 import { wasStartedHere } from "../recover/vet-journal.ts";
+import { requireMayRun } from "../trust/may-run.ts";
 
 const checkTimeoutMs = 30_000;
 
@@ -80,7 +83,7 @@ export async function checkOpenFaults(run: LeftRun, search: PlatformSearch): Pro
         ),
       );
     try {
-      const environment = isSearched ? search.environment : undefined;
+      const environment = (await ownEnvironment(folder)) ?? (isSearched ? search.environment : undefined);
       if (!environment) return statusWords.unchecked(id, "platform");
       const checks = (await withWorld(environment, (world) => observe(world, record))) ?? [];
       if (checks.length === 0) return statusWords.unchecked(id, "no-check");
@@ -91,4 +94,13 @@ export async function checkOpenFaults(run: LeftRun, search: PlatformSearch): Pro
     }
   };
   return Promise.all(open.map(check));
+}
+
+/** The environment that a run began with: a check that was edited since may look at something else. */
+async function ownEnvironment(folder: string): Promise<Environment | undefined> {
+  const source = steppedInto() === undefined ? recordedEnvironment(folder) : undefined;
+  const chosen = source && (await chooseEnvironment(source, "undo"));
+  if (!chosen || chosen.environment.enter) return undefined;
+  await requireMayRun({ ...chosen, record: findCopy(folder, process.env)?.folder ?? folder });
+  return chosen.environment;
 }

@@ -1,15 +1,28 @@
 // An environment file says where its lock is now. A run keeps the lock that it began with, so after the file has been
 // edited or deleted, only this machine's records lead to it.
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { idsOf, localLockName, locksOfMachine, type LockRecord, type LockStore } from "../../runner/recovery/index.ts";
-import { chooseEnvironment, isBadEnvironment, type ChosenEnvironment } from "../platform/environment-file.ts";
-import type { NamedPlatform } from "../terminal/arguments.ts";
+import {
+  idsOf,
+  isLocal,
+  localLockName,
+  locksOfMachine,
+  savedSnapshots,
+  type LockRecord,
+  type LockStore,
+} from "../../runner/recovery/index.ts";
+import {
+  chooseEnvironment,
+  isBadEnvironment,
+  type ChosenEnvironment,
+  type EnvironmentSource,
+} from "../platform/environment-file.ts";
+import { withLockOf } from "../platform/locks.ts";
 import { warn } from "../terminal/output.ts";
 
 /** The named environment, or the error that makes its file unusable. Both are missing if none was named. */
-export async function tryEnvironment(named: NamedPlatform): Promise<{ chosen?: ChosenEnvironment; error?: Error }> {
+export async function tryEnvironment(named: EnvironmentSource): Promise<{ chosen?: ChosenEnvironment; error?: Error }> {
   try {
     return { chosen: await chooseEnvironment(named, "lock") };
   } catch (error) {
@@ -39,6 +52,18 @@ export async function earlierLocks({ file, current, run }: Search): Promise<Earl
   const isNamed = (ids: readonly string[]): boolean => !current && run !== undefined && ids.includes(run);
   const known = current ? [current] : [];
   const locks: EarlierLock[] = [];
+  for (const { environmentFile: env, folder, load } of savedSnapshots(process.env)) {
+    if (env !== path && !isNamed([basename(folder)])) continue;
+    const { chosen } = await tryEnvironment({ env, snapshot: load() });
+    // A lab's own lock is among this machine's.
+    if (!chosen || chosen.environment.enter || known.some((one) => isSameLock(one, chosen.environment))) continue;
+    known.push(chosen.environment);
+    locks.push({
+      isOwnHolder: (record) => idsOf(record).includes(basename(folder)) || (isLocal(record) && record.file === env),
+      open: (work) => withLockOf(chosen, ([store], environment) => work(store!, environment)),
+    });
+  }
+  // A campaign between two runs has no run's snapshot, and neither has a run that is still planning.
   for (const store of locksOfMachine(process.env, realClock)) {
     if (known.some((one) => store.where.endsWith(localLockName(one)))) continue;
     const record = await readOrWarn(store);
@@ -46,6 +71,12 @@ export async function earlierLocks({ file, current, run }: Search): Promise<Earl
       locks.push({ isOwnHolder: () => true, open: (work) => work(store) });
   }
   return locks;
+}
+
+function isSameLock(one: Environment, other: Environment): boolean {
+  const placeOf = (environment: Environment): string =>
+    JSON.stringify([localLockName(environment), environment.lock?.lease, environment.lock?.file]);
+  return placeOf(one) === placeOf(other);
 }
 
 /** Another environment's damaged lock must not keep this one from being stopped. */

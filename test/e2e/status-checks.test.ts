@@ -42,4 +42,12 @@ describe("firedrill status without --env", function () {
     await service.expect(0, "trust", "--yes");
     assert.match(await status(6), /^broken now +fault away of run \S+ has left its ownership tags/m);
   });
+
+  it("asks a dead run's own check whether its fault is in force, whatever the file says now", async () => {
+    await killRun("env.json");
+    service.environment({ commands: { down: { run: ["true"], undo: ["true"], inForce: ["false"] } } });
+    assert.match(await status(6), /checked just now: fault away is in force \(test -e down says yes\)/);
+    rmSync(at("down"));
+    assert.match(await status(6), /checked just now: fault away is no longer in force \(test -e down says no\)/);
+  });
 });

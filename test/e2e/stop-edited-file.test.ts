@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, patiently } from "../eventually.ts";
-import { put } from "../scratch.ts";
+import { put, textAt } from "../scratch.ts";
 import { startFiredrill, type Running } from "./firedrill.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
@@ -42,6 +42,14 @@ describe("firedrill stop, after the environment file has changed,", function () 
     await expectUndone();
   });
 
+  it("finds a lock file that only the deleted file named", async () => {
+    service.environment({ lock: { file: at("lock") } });
+    await startRun();
+    rmSync(at("env.json"));
+    await service.expect(0, "stop", ...env);
+    await expectUndone();
+  });
+
   it("stops the run under its own lock if the file now names another", async () => {
     await startRun();
     withStore();
@@ -57,6 +65,15 @@ describe("firedrill stop, after the environment file has changed,", function () 
     mistype();
     assert.match((await service.expect(0, "stop", ...env)).stderr, /the environment's store was not read/);
     await expectUndone();
+  });
+
+  it("sets a hold in the store that the run began with", async () => {
+    withStore();
+    await startRun();
+    mistype();
+    await service.expect(0, "stop", "--hold", "incident 42", ...env);
+    await expectUndone();
+    assert.match(textAt(at("store/locks/small.hold")), /incident 42/);
   });
 
   it("holds only this machine if nothing leads to the store, says so, and exits with 4", async () => {
