@@ -129,14 +129,13 @@ describe("the isolation of tests @linux", () => {
       [
         `const sleep = (seconds) => spawn("sleep", [seconds], { stdio: "ignore" });
         let shared;
-        after(() => shared.kill());
         it("detached", () => void execFileSync("sh", ["-c", "env -i setsid -f unshare --net sleep 601"], { stdio: "ignore" }));
         it("on its way out", () => void sleep("0.05"));
         it("starts a shared fixture", () => startShared(async () => void (shared = sleep("602"))));
         describe("tidy", () => {
           let server;
           before(() => void (server = sleep("603")));
-          after(() => server.kill());
+          after(() => void [server.kill(), shared.kill()]);
           it("restarts its server", async () => { server.kill(); await once(server, "exit"); server = sleep("603"); });
           it("uses both", () => void [process.kill(server.pid, 0), process.kill(shared.pid, 0)]);
         });
