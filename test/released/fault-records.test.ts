@@ -3,24 +3,25 @@ import { readFileSync } from "node:fs";
 import { cases, recordFault } from "./fault-records.ts";
 
 type Recorded = Awaited<ReturnType<typeof recordFault>>["recorded"];
-const file = new URL("fault-records-0.3.0.json", import.meta.url);
-const released = JSON.parse(readFileSync(file, "utf8")) as Record<string, Recorded>;
 
-describe("a fault of version 0.3.0", () => {
-  for (const [name, given] of Object.entries(cases)) {
-    const { undo, ...expected } = released[name]!;
-    it(`keeps its plan hash, calls and marks: ${name}`, async () => {
-      const { hash, calls, marks } = (await recordFault(given)).recorded;
-      assert.deepEqual({ hash, calls, marks }, expected);
-    });
-
-    if (!undo) continue;
-    for (const from of ["record", "marks"])
-      it(`is undone from its ${from}: ${name}`, async () => {
-        const { one, plan, untouched } = await recordFault(given);
-        assert.notDeepEqual(one.aws.state(), untouched);
-        await (from === "record" ? one.undo({ ...plan, undo }) : one.sweep());
-        assert.deepEqual(one.aws.state(), untouched);
+for (const release of ["0.3.0", "0.4.0"])
+  describe(`a fault of version ${release}`, () => {
+    const file = new URL(`fault-records-${release}.json`, import.meta.url);
+    const released = JSON.parse(readFileSync(file, "utf8")) as Record<string, Recorded>;
+    for (const [name, { undo, ...expected }] of Object.entries(released)) {
+      const given = cases[name]!;
+      it(`keeps its plan hash, calls and marks: ${name}`, async () => {
+        const { hash, calls, marks } = (await recordFault(given)).recorded;
+        assert.deepEqual({ hash, calls, marks }, expected);
       });
-  }
-});
+
+      if (!undo) continue;
+      for (const from of ["record", "marks"])
+        it(`is undone from its ${from}: ${name}`, async () => {
+          const { one, plan, untouched } = await recordFault(given);
+          assert.notDeepEqual(one.aws.state(), untouched);
+          await (from === "record" ? one.undo({ ...plan, undo }) : one.sweep());
+          assert.deepEqual(one.aws.state(), untouched);
+        });
+    }
+  });

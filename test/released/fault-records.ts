@@ -1,4 +1,5 @@
 // fault-records-0.3.0.json is what `recordFault` returned for each case in a checkout of that version.
+// fault-records-0.4.0.json has the cases for which 0.4.0 returned something else.
 import type { UndoRecord } from "../../runner/core/index.ts";
 import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
 import { fingerprint, type Fingerprinted } from "../../runner/planning/approval.ts";

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { parseReport, reportOf, writeReports } from "../../cli/results/judged-run.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { tempFolder, textAt } from "../scratch.ts";
+import { assertKept } from "./kept.ts";
 import { storedRuns, unpack } from "./stored-runs.ts";
 
 describe("a stored run", () => {
@@ -20,7 +21,20 @@ describe("a stored run", () => {
         [],
       );
     });
+
+  for (const { name, release } of storedRuns.filter(({ rules }) => rules >= 4))
+    it(`of ${release} keeps every figure of its report.json: ${name}`, async () => {
+      const folder = unpack(name, tempFolder());
+      const then = figuresIn(textAt(folder, "report.json"));
+      await writeReports(folder, (await reportOf(folder)).run);
+      assertKept(then, figuresIn(textAt(folder, "report.json")), "report.json");
+    });
 });
+
+/** A report without its texts, whose wording may improve. */
+function figuresIn(report: string): unknown {
+  return JSON.parse(report, (_key, value: unknown) => (typeof value === "string" ? undefined : value));
+}
 
 function resultsOf({ verdict, slos, probes, faults, phases, milestones, waterfall }: JudgedRun): unknown {
   return {
