@@ -1,5 +1,6 @@
 // Undoing uses the environment from a run's snapshot, as the file may have been edited or deleted since.
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
+import type { Environment } from "../../runner/environment/index.ts";
 import { savedSnapshots, snapshotOfRun } from "../../runner/recovery/index.ts";
 import { chooseEnvironment, isBadEnvironment, type EnvironmentSource } from "../platform/environment-file.ts";
 
@@ -20,5 +21,18 @@ export async function withRecordedEnvironment<T extends EnvironmentSource>(optio
   } catch (error) {
     if (!isBadEnvironment(error)) throw error;
     return { ...options, snapshot: saved.load() };
+  }
+}
+
+/** The environment that a run began with, by the run's name. It is only for comparing, so it may lack its secrets. */
+export async function environmentOfRun(run: string): Promise<Environment | undefined> {
+  const saved = savedSnapshots(process.env).find(({ folder }) => basename(folder) === run);
+  if (!saved) return undefined;
+  try {
+    return (await chooseEnvironment({ env: saved.environmentFile, snapshot: saved.load() }, "name"))!.environment;
+  } catch (error) {
+    // A snapshot that has become invalid must not keep a sweep from undoing.
+    if (!isBadEnvironment(error)) throw error;
+    return undefined;
   }
 }

@@ -37,6 +37,7 @@ import { completeLost } from "../store/lost-runs.ts";
 import { print, warn } from "../terminal/output.ts";
 import type { recover } from "./command.ts";
 import { notifyStuck } from "./notify-stuck.ts";
+import { environmentOfRun } from "./recorded-environment.ts";
 import { recordText } from "./undo-run.ts";
 
 /**
@@ -69,6 +70,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
         run: id,
         folder: resolve(options.out),
         words: recoveryWords,
+        environmentOfRun,
         note: (fact) => warn(sweepNoteInWords(fact)),
         onUndone: (found, undone) =>
           say(undoneText(titleOf(found), undone), { type: "undone", ...named(found), ...undone }),

@@ -227,6 +227,8 @@ interface Recoverable {
    * them against the environment.
    */
   reaches?(record: UndoRecord, environment: Environment): readonly MachineRef[];
+  /** For a sweep: adds what an earlier version left out of its record, from the environment that the run began with. */
+  upgradeRecord?(record: UndoRecord, original: Environment): UndoRecord;
 }
 
 /** What only one platform needs to know of a fault. A fault may act on several. */

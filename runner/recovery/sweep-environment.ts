@@ -5,7 +5,7 @@ import { sweepUntagged } from "./sweep-untagged.ts";
 import { sweep, type SweepInput, type Swept } from "./sweep.ts";
 
 type Input = Parameters<typeof lockForSweep>[0] &
-  Pick<SweepInput, "onUndone"> & {
+  Pick<SweepInput, "environmentOfRun" | "onUndone"> & {
     /** Called with the lock still held, unless there was nothing to do. @returns whether nothing needs a human */
     conclude(swept: Swept, isIdle: boolean): Promise<boolean>;
   };

@@ -2,7 +2,7 @@ import { messageOf, singleLine, type UndoRecord } from "../core/index.ts";
 import type { Fault } from "../kinds/index.ts";
 import { expiryGraceMs, undoFault, whyNotToReach } from "../undoing/index.ts";
 import type { untaggedBy } from "./lock/record.ts";
-import type { FoundFault, SweepInput, Swept } from "./sweep.ts";
+import { upgradedRecord, type FoundFault, type SweepInput, type Swept } from "./sweep.ts";
 
 type Untagged = ReturnType<typeof untaggedBy>[number];
 
@@ -11,7 +11,7 @@ type Untagged = ReturnType<typeof untaggedBy>[number];
  * it is in force. The opposite answer proves nothing: the check may only work on the machine that injected it.
  */
 export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept, input: SweepInput): Promise<Swept> {
-  const { world, kinds, clock, expiredOnly, onUndone, note } = input;
+  const { world, kinds, clock, expiredOnly, environmentOfRun, onUndone, note } = input;
   const undone = [...swept.undone];
   const forHuman = [...swept.forHuman];
   const notDue = [...(swept.notDue ?? [])];
@@ -27,7 +27,8 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
     }
     const fault = planned && Object.hasOwn(kinds.faults, planned.kind) ? kinds.faults[planned.kind] : undefined;
     // The record is from before the injection, when no mark had been set.
-    const { marks: _marks, ...record } = planned?.undo ?? {};
+    const { marks: _marks, ...unmarked } = planned?.undo ?? {};
+    const record = fault ? await upgradedRecord(fault, unmarked, run, environmentOfRun) : unmarked;
     if (!planned || !fault || !(await isSeenInForce(fault, record, { id: run, drill: planned.drill }, input))) {
       // The lock's own text has the lost machine's paths.
       const here =

@@ -11,6 +11,7 @@ import {
   type Undone,
 } from "../undoing/index.ts";
 import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
 import { leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { expiryOf } from "./marks.ts";
@@ -77,6 +78,8 @@ export interface SweepInput {
   readonly died?: readonly { readonly run: string; readonly renewed: string }[];
   /** Leaves alone what isn't overdue: its run may be alive on a machine that doesn't share the lock. */
   readonly expiredOnly?: boolean | undefined;
+  /** The environment that a run began with, if this machine has its snapshot. */
+  readonly environmentOfRun?: (run: string) => Promise<Environment | undefined>;
   onUndone(found: FoundFault, undone: Undone): void;
   note(fact: SweepNote): void;
 }
@@ -105,6 +108,7 @@ export async function sweep({
   clock,
   died = [],
   expiredOnly,
+  environmentOfRun,
   onUndone,
   note,
 }: SweepInput): Promise<Swept> {
@@ -142,7 +146,7 @@ export async function sweep({
       const result = await undoFault({
         id: found.fault,
         fault,
-        record,
+        record: await upgradedRecord(fault, record, found.run, environmentOfRun),
         world,
         clock,
         run,
@@ -177,6 +181,16 @@ export async function sweep({
     }
     await clock.sleep(lookAgainMs);
   }
+}
+
+export async function upgradedRecord(
+  fault: Fault,
+  record: UndoRecord,
+  run: string,
+  environmentOfRun: SweepInput["environmentOfRun"],
+): Promise<UndoRecord> {
+  const original = fault.upgradeRecord && (await environmentOfRun?.(run));
+  return original ? fault.upgradeRecord!(record, original) : record;
 }
 
 export type SweepScope = Pick<SweepInput, "world" | "kinds" | "clock" | "expiredOnly">;

@@ -115,6 +115,13 @@ describe("configuration that is edited", function () {
         assert.deepEqual([service.isDown(), existsSync(at("wrong-undo"))], [false, false]);
       });
 
+    it("is not offered by a sweep as the command to run by hand", async () => {
+      await killDuringFault("--no-watchdog");
+      put(service.folder, "env.json", textAt(at("env.json")).replace("restore.sh", "other.sh"));
+      const { stdout } = await service.expect(6, "recover", "--sweep", ...env);
+      assert.match(stdout, /or by hand:\s+cd \S+ && sh restore\.sh\n/);
+    });
+
     it("is not run as the undo if the snapshot is lost, and a human is called until it is restored", async () => {
       await killDuringFault("--no-watchdog");
       rmSync(at("state/firedrill/runs"), { recursive: true });

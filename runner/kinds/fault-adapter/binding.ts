@@ -74,6 +74,7 @@ type Declaration =
   | "fromTags"
   | "claims"
   | "reaches"
+  | "upgradeRecord"
   | "byHand"
   | "undoWithinMs";
 

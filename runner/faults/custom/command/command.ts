@@ -9,6 +9,7 @@ import {
   takesTargets,
   undoDigest,
   type CommandSettings,
+  type Environment,
 } from "../../../environment/index.ts";
 import {
   faultKind,
@@ -165,9 +166,16 @@ export default faultKind(
     },
 
     byHand(undoRecord, environment) {
-      const { command, targets } = record.parse(undoRecord);
-      const { folder, undo } = environment.commands?.[command] ?? {};
-      return undo ? [`${folder === undefined ? "" : `cd ${quoted(folder)} && `}${textOf(undo, targets)}`] : [];
+      const state = record.parse(undoRecord);
+      const { folder, undo } = commandIfUnchanged(state, environment) ?? {};
+      return undo ? [`${folder === undefined ? "" : `cd ${quoted(folder)} && `}${textOf(undo, state.targets)}`] : [];
+    },
+
+    // Version 0.4.0 recorded no digest, but kept a copy of the scripts.
+    upgradeRecord(undoRecord, original) {
+      const command = original.commands?.[record.parse(undoRecord).command];
+      const digest = command?.undo && undoDigest(command);
+      return { ...(digest && { undoDigest: digest }), ...undoRecord };
     },
 
     reaches(undoRecord, environment) {
@@ -185,19 +193,22 @@ function commandOf({ fault, state, world }: StateContext<State> & Clients): Comm
 /**
  * The command, if it still undoes the fault as was recorded. A run's own snapshot is that record. Without it, as on
  * another machine or in a sweep, the command comes from a file that may have been edited since.
- *
- * @throws NeedsHuman if it differs: it would restore something else, and its check would confirm that
  */
-function recordedCommand(context: StateContext<State> & Clients): CommandSettings {
-  const { command: name, targets, undo, undoDigest: digest } = context.state;
-  const { environment } = context.world;
+function commandIfUnchanged(state: State, environment: Environment): CommandSettings | undefined {
+  const { command: name, targets, undo, undoDigest: digest } = state;
   const command = environment.commands?.[name];
-  if (command && snapshotOf(environment)?.loadedFrom !== undefined) return command;
+  if (!command || snapshotOf(environment)?.loadedFrom !== undefined) return command;
   const isSame =
-    command !== undefined &&
     isSameCommand(command.undo ? textOf(command.undo, targets) : "", undo) &&
     (digest === undefined || digest === (undoDigest(command) ?? digest));
-  if (isSame) return command;
+  return isSame ? command : undefined;
+}
+
+/** @throws NeedsHuman if the command has changed: it would restore something else, and its check would confirm that */
+function recordedCommand({ state, world }: StateContext<State> & Clients): CommandSettings {
+  const command = commandIfUnchanged(state, world.environment);
+  if (command) return command;
+  const { command: name, undo } = state;
   throw new NeedsHuman(
     `command ${name} was not run, because it or one of its scripts has changed since the fault was injected, and the run's snapshot is not available here. Recover with the environment file and scripts that the run used. Its undo was: ${undo || "none"}`,
   );
