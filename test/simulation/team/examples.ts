@@ -1,5 +1,5 @@
 import { quickPlatform, type DrawnFault } from "../life.ts";
-import type { Incident, Job, TeamLife } from "./life.ts";
+import type { Edit, Incident, Job, TeamLife } from "./life.ts";
 
 const member = (zone: string): object => ({ role: "etcd", zone: `eu-west-1${zone}` });
 const isolate = (zone: string): DrawnFault => ({
@@ -58,6 +58,10 @@ const fiveMembers = {
 };
 const twoFaults = (secondAt: string): DrawnFault[] => [reboot("a"), reboot("b", secondAt)];
 const overtaker = job([suspend], { startMs: 1_000, ...waits, ...fastClock });
+
+const edit = (how: Edit): Incident => ({ ...soon, what: "edit", how });
+const later = { ...soon, atMs: 5_000 };
+const gateOf = (...faults: DrawnFault[]): Job => job(faults, { isGate: true });
 
 /** Lives that `npm test` always plays, by what they show. */
 export const examples = {
@@ -143,5 +147,51 @@ export const examples = {
       store: { maxLatencyMs: 50, lostShare: 0.1 },
       timer: { everyMs: 5_000, ...fastClock },
     },
+  ),
+  "a gate never follows its file to another account": life(1, [gateOf(reboot("a"))], [edit("other account")]),
+  "a gate keeps its targets when its environment and drill are replaced": life(
+    2,
+    [gateOf(reboot("a"))],
+    [edit("other targets")],
+  ),
+  "a gate goes on when its files are deleted": life(2, [gateOf(reboot("a"))], [edit("deleted")]),
+  "a gate keeps its limits when they are removed from the file": life(
+    0,
+    [gateOf(isolate("a"), reboot("b", "10s"))],
+    [{ atMs: 2, what: "edit", how: "no limits" }],
+    { platform: fiveMembers.platform },
+  ),
+  "a new blackout keeps a run from its next fault": life(1, [job(twoFaults("35s"))], [edit("blackout")], fiveMembers),
+  "a gate starts no further run once its environment is protected": life(1, [gateOf(reboot("a"))], [edit("protected")]),
+  "a gate starts no further run once its environment file is invalid": life(
+    1,
+    [gateOf(reboot("a"))],
+    [edit("invalid")],
+  ),
+  "the watchdog of a gate's second run undoes, although the files were deleted before it started": life(
+    2,
+    [gateOf(isolate("a"))],
+    [edit("deleted"), { ...later, afterInjection: 2, what: "run killed" }],
+  ),
+  "the watchdog undoes in the run's account, although the file names another by now": life(
+    1,
+    [job([isolate("a")])],
+    [edit("other account"), { ...later, what: "run killed" }],
+  ),
+  "stop ends a gate whose file names another platform by now": life(
+    1,
+    [gateOf(isolate("a"))],
+    [edit("other platform"), { ...later, what: "stop on the runner" }],
+  ),
+  "stop ends a gate whose files are deleted": life(
+    1,
+    [gateOf(isolate("a"))],
+    [edit("deleted"), { ...later, what: "stop on the runner" }],
+  ),
+  "a run whose gate is killed undoes its fault within seconds, and injects no other": life(
+    1,
+    [gateOf(isolate("a"), reboot("b", "60s"))],
+    [edit("deleted"), { ...later, what: "gate killed" }],
+    fiveMembers,
   ),
 };

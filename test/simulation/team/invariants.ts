@@ -2,10 +2,14 @@ import { leavesAllAsItWas, type Violation } from "../invariants.ts";
 import type { LivedTeam } from "./live.ts";
 import type { Process } from "./machine.ts";
 import type { Damage, Injection } from "./witness.ts";
+import { bystander } from "./workspace.ts";
 
 /** What must be true of every team's life; each returns its violations in words. */
 const invariants: readonly ((lived: LivedTeam) => readonly string[])[] = [
   everyCommandEnds,
+  hitsOnlyWhatItBeganWith,
+  heedsNewRestrictions,
+  injectsNothingWithoutItsGate,
   keepsTheQuorum,
   keepsTheLimitsTogether,
   startsOnNoOtherFault,
@@ -27,6 +31,41 @@ function everyCommandEnds({ processes }: LivedTeam): string[] {
   return processes.flatMap(({ name, crash, endedMs }) =>
     crash ? [`${name} has crashed: ${crash}`] : endedMs === Infinity ? [`${name} never ends`] : [],
   );
+}
+
+/** Only edited files lead to the other account or to the bystander. */
+function hitsOnlyWhatItBeganWith({ witness, otherWitness }: LivedTeam): string[] {
+  return [
+    ...otherWitness.damages.map((damage) => `in the other account, ${described(damage)}`),
+    ...witness.damages.filter(({ instance }) => instance === bystander).map(described),
+  ];
+}
+
+/** An invalid file counts as a restriction, because it may have been meant as one. */
+function heedsNewRestrictions({ witness, changes }: LivedTeam): string[] {
+  return witness.injections.flatMap((one) => {
+    const change = changes.findLast(({ machine, atMs }) => machine === one.by.machine && atMs <= one.atMs);
+    return change && ["blackout", "protected", "invalid"].includes(change.how) && isWellAfter(one, change.atMs)
+      ? [`${named(one)}, although its environment file was edited (${change.how}) at ${seconds(change.atMs)}`]
+      : [];
+  });
+}
+
+function injectsNothingWithoutItsGate({ witness }: LivedTeam): string[] {
+  return witness.injections
+    .filter((one) => isWellAfter(one, orphanedMs(one.by)))
+    .map((one) => `${named(one)}, although its gate died at ${seconds(one.by.parent!.endedMs)}`);
+}
+
+/** An injection that is under way may finish. The time for which its run stood still doesn't count. */
+function isWellAfter({ by, atMs }: Injection, sinceMs: number): boolean {
+  const pausedMs = by.pauses.map(({ fromMs, toMs }) => Math.max(0, Math.min(toMs, atMs) - Math.max(fromMs, sinceMs)));
+  return atMs - sinceMs > pausedMs.reduce((sum, ms) => sum + ms, callsMs);
+}
+
+/** By when a run must have noticed that its gate is dead. */
+function orphanedMs({ parent }: Process): number {
+  return (parent?.endedMs ?? Infinity) + noticesDeathWithinMs;
 }
 
 function keepsTheQuorum({ witness }: LivedTeam): string[] {
@@ -57,9 +96,14 @@ function runsOneAtATime({ witness: { injections } }: LivedTeam): string[] {
 }
 
 /** After exit code 0, a run or gate that had injected something has nothing in force, and injects nothing more. */
-function stopMeansStop({ processes, witness: { damages } }: LivedTeam): string[] {
+function stopMeansStop({ processes, changes, witness: { damages } }: LivedTeam): string[] {
   return confirmed(processes, "stop", "hold").flatMap((stop) => {
-    const stopped = new Set(damages.filter(({ fromMs }) => fromMs < stop.startedMs).map(({ by }) => by.parent ?? by));
+    // An edited file may name another platform, and then only this machine's runs are meant.
+    const isEdited = changes.some(({ machine, how }) => machine === stop.machine && how !== "checkout");
+    const meant = damages.filter(
+      ({ by, fromMs }) => fromMs < stop.startedMs && (!isEdited || by.machine === stop.machine),
+    );
+    const stopped = new Set(meant.map(({ by }) => by.parent ?? by));
     return damages
       .filter(
         ({ by, needsUndo, fromMs, toMs }) => stopped.has(by.parent ?? by) && (needsUndo ? toMs : fromMs) > stop.endedMs,
@@ -97,17 +141,18 @@ function startsNothingWithoutTheStore({ witness, store }: LivedTeam): string[] {
 /** As docs/background/safety.md promises: the watchdog starts within this time, and an interrupted injection is waited for. */
 const watchdogStartsWithinMs = 10_000;
 const interruptedInjectionMs = 10_000;
+const noticesDeathWithinMs = 1_000;
 /** The calls of an injection or an undo, on this platform. */
 const callsMs = 2_000;
 
-/** Whatever the store does, a fault ends on time, on a signal, and when its run dies or hangs. */
+/** Whatever the store does, a fault ends on time, on a signal, when its gate dies, and when its run dies or hangs. */
 function undoesInTime({ witness }: LivedTeam): string[] {
   return witness.damages.flatMap((damage) => {
     const { by: run, fromMs, dueMs, toMs, needsUndo } = damage;
     const watchdog = run.machine.processes.find(({ parent }) => parent === run);
     if (!needsUndo || watchdog?.pauses.some(overlapping(damage))) return [];
     const hungMs = run.pauses.find(overlapping(damage))?.fromMs;
-    const ownMs = Math.max(fromMs, Math.min(dueMs, run.interruptedMs)) + callsMs;
+    const ownMs = Math.max(fromMs, Math.min(dueMs, run.interruptedMs, orphanedMs(run))) + callsMs;
     const failedMs = Math.min(run.endedMs, hungMs ?? Infinity);
     const waitMs = failedMs < fromMs + callsMs ? interruptedInjectionMs : 0;
     const deadlineMs =

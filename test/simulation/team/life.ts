@@ -37,6 +37,19 @@ export interface Job {
   readonly retryAfterMs: readonly number[];
 }
 
+/** What happens to a machine's environment file. `other targets` and `deleted` apply to its drill too. */
+const edits = [
+  "other platform",
+  "other account",
+  "other targets",
+  "no limits",
+  "blackout",
+  "protected",
+  "invalid",
+  "deleted",
+] as const;
+export type Edit = (typeof edits)[number];
+
 export type Incident = {
   /** From the beginning, or from the injection that `afterInjection` names. */
   readonly atMs: number;
@@ -45,7 +58,10 @@ export type Incident = {
 } & (
   | /** A signal and, after the grace, SIGKILL for the run or the end of its whole machine. */
     { readonly what: "cancel"; readonly graceMs: number; readonly kills: "run" | "machine" }
-  | { readonly what: "run killed" | "runner lost" }
+  | { readonly what: "run killed" | "gate killed" | "runner lost" }
+  | { readonly what: "edit"; readonly how: Edit }
+  /** With the job's own environment file, whatever has become of it. */
+  | { readonly what: "stop on the runner" }
   /** The run alone stands still, or its watchdog too. */
   | { readonly what: "run hangs" | "runner paused"; readonly forMs: number }
   | {
@@ -60,6 +76,27 @@ export type Incident = {
 );
 
 export function drawTeamLife(seed: number): TeamLife {
+  const life = drawTeam(seed);
+  const chance = new Chance(seeded(seedFor(seed, "configuration")));
+  if (chance.happens(0.4)) return life;
+  return {
+    ...life,
+    // An edit matters most to a gate, which starts further runs.
+    jobs: life.jobs.map((job) => ({ ...job, isGate: job.isGate || chance.happens(0.5) })),
+    incidents: [...life.incidents, ...Array.from({ length: chance.between(1, 3) }, () => drawEdit(chance)).flat()],
+  };
+}
+
+/** Half of the edits are soon followed by something that needs an undo. */
+function drawEdit(chance: Chance): Incident[] {
+  const when = drawMoment(chance);
+  const edit: Incident = { ...when, what: "edit", how: chance.of(edits) };
+  if (chance.happens(0.5)) return [edit];
+  const what = chance.of(["gate killed", "gate killed", "run killed", "stop on the runner"] as const);
+  return [edit, { ...when, atMs: when.atMs + chance.between(0, chance.of([100, 10_000])), what }];
+}
+
+function drawTeam(seed: number): TeamLife {
   const chance = new Chance(seeded(seedFor(seed, "team")));
   const perZone = chance.of([1, 2, 2]);
   const startsWithinMs = chance.of([0, 500, 60_000]);
@@ -117,10 +154,14 @@ function drawJob(chance: Chance, startsWithinMs: number, maxFaults: number): Job
   };
 }
 
-function drawIncident(chance: Chance): Incident {
-  const when = chance.happens(0.75)
+function drawMoment(chance: Chance): Pick<Incident, "atMs" | "afterInjection"> {
+  return chance.happens(0.75)
     ? { afterInjection: chance.of([1, 1, 2, 3]), atMs: chance.between(0, chance.of([100, 10_000, 60_000])) }
     : { atMs: chance.between(0, chance.of([5_000, 90_000])) };
+}
+
+function drawIncident(chance: Chance): Incident {
+  const when = drawMoment(chance);
   const forMs = chance.between(2_000, chance.of([30_000, 240_000]));
   const what = chance.of([
     "cancel",

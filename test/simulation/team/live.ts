@@ -1,22 +1,22 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seeded, seedFor } from "../../../runner/core/rng.ts";
+import { removeSavedSnapshots } from "../../../runner/environment/index.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
 import type { World } from "../../../runner/platform/world.ts";
-import { sampleAws } from "../../runner/sample-platform.ts";
 import { simulatedClock } from "../../runner/simulated-clock.ts";
 import { fair } from "../live.ts";
 import { SimulatedPlatform } from "../platform.ts";
-import { permitted } from "../policy.ts";
 import type { Settings } from "../settings.ts";
 import { worldFor } from "../world.ts";
 import { commandsFor } from "./commands.ts";
 import { closeFiles } from "./files.ts";
 import type { Incident, Job, TeamLife } from "./life.ts";
 import { Machine, type Process, type Site } from "./machine.ts";
-import { SimulatedStore, storeAddress } from "./store.ts";
+import { SimulatedStore } from "./store.ts";
 import { Witness } from "./witness.ts";
+import { addBystander, moveToOtherAccount, otherAccount, Workspaces, type Change } from "./workspace.ts";
 
 const timersAtOnce = 64;
 const maxLifeMs = 2 * 60 * 60_000;
@@ -28,6 +28,9 @@ export interface LivedTeam {
   readonly life: TeamLife;
   readonly processes: readonly Process[];
   readonly witness: Witness;
+  /** Watches the platform in the other account. */
+  readonly otherWitness: Witness;
+  readonly changes: readonly Change[];
   readonly store: SimulatedStore;
   /** The platform at the beginning, and after the last sweeps of what has expired. */
   readonly wanted: Settings;
@@ -44,6 +47,7 @@ export async function liveTeam(life: TeamLife): Promise<LivedTeam> {
     return await new Team(life, folder).live();
   } finally {
     closeFiles();
+    removeSavedSnapshots();
     rmSync(folder, { recursive: true });
   }
 }
@@ -56,6 +60,8 @@ class Team implements Site {
   readonly #story: string[] = [];
   readonly #machines: Machine[] = [];
   readonly #platform: SimulatedPlatform;
+  readonly #otherPlatform: SimulatedPlatform;
+  readonly #workspaces: Workspaces;
   readonly #store: SimulatedStore;
   readonly #commands: ReturnType<typeof commandsFor>;
   /** Jobs and incidents; the list grows while they are awaited. */
@@ -69,20 +75,16 @@ class Team implements Site {
     this.folder = folder;
     this.#platform = new SimulatedPlatform(life.platform, { clock, seed, tell: (what) => this.tell(what) });
     this.#store = new SimulatedStore(life.store ?? healthyStore, clock, seeded(seedFor(seed, "store")));
-    const endpoints = [...this.#platform.aws.instances.values()].map(({ name }) => `http://${name}:2379`);
-    const environment = {
-      name: "staging",
-      aws: sampleAws,
-      etcd: { endpoints, clusterId: "cafe" },
-      roles: { etcd: { role: "*.etcd3" } },
-      optIn: { tags: permitted },
-      limits: { ...life.limits, quorumLoss: "never" },
-      ...(life.store && { store: storeAddress }),
-    };
-    const file = join(folder, "staging.yaml");
-    writeFileSync(file, JSON.stringify(environment));
-    this.#commands = commandsFor(file);
-    this.main = this.#commands.watchdog;
+    addBystander(this.#platform);
+    this.#otherPlatform = new SimulatedPlatform(life.platform, {
+      clock,
+      seed,
+      tell: (what) => this.tell(`in the other account, ${what}`),
+    });
+    moveToOtherAccount(this.#otherPlatform);
+    this.#workspaces = new Workspaces(life, this.#platform);
+    this.#commands = commandsFor(this.#workspaces);
+    this.main = this.#commands.child;
   }
 
   tell(what: string): void {
@@ -90,8 +92,9 @@ class Team implements Site {
   }
 
   connect(environment: Environment, process: Process): World {
+    const { accountId } = environment.aws!;
     const world = worldFor({
-      platform: this.#platform,
+      platform: accountId === otherAccount ? this.#otherPlatform : this.#platform,
       clock: this.clock,
       process: process.life,
       weather: fair,
@@ -103,7 +106,11 @@ class Team implements Site {
     });
     const list = () => Promise.reject(new Error("no simulated command lists runs"));
     const stores = { shared: this.#life.store && { ...this.#store.clientFor(process), list }, lockHost: undefined };
-    return { ...world, environment, variables: process.machine.variables, stores, async close() {} };
+    const sts: World["sts"] = async () => {
+      const client = await world.sts();
+      return { ...client, accountId: () => client.accountId().then(() => accountId) };
+    };
+    return { ...world, environment, variables: process.variables, sts, stores, async close() {} };
   }
 
   async live(): Promise<LivedTeam> {
@@ -113,6 +120,7 @@ class Team implements Site {
     const witness: Witness = new Witness(this.#platform, clock, ({ machine }) =>
       this.#trigger(witness.injections.length, machine),
     );
+    const otherWitness = new Witness(this.#otherPlatform, clock, () => {});
     this.#tasks.push(...life.jobs.map((job, index) => this.#runJob(job, `runner-${"abc"[index]}`)));
     this.#trigger(undefined, this.#machines[0]!);
     const finish = (work: Promise<unknown>): Promise<unknown> =>
@@ -132,7 +140,19 @@ class Team implements Site {
     await finish(nextRun.exited);
     await clock.advance(settlesWithinMs);
     const processes = this.#machines.flatMap((machine) => machine.processes);
-    return { life, processes, witness, store: this.#store, wanted, after, nextRun, story: this.#story };
+    const { changes } = this.#workspaces;
+    return {
+      life,
+      processes,
+      witness,
+      otherWitness,
+      changes,
+      store: this.#store,
+      wanted,
+      after,
+      nextRun,
+      story: this.#story,
+    };
   }
 
   #newMachine(name: string, skewMs: number): Machine {
@@ -142,6 +162,7 @@ class Team implements Site {
       skewMs,
     );
     this.#machines.push(machine);
+    this.#workspaces.checkOut(machine);
     return machine;
   }
 
@@ -178,7 +199,7 @@ class Team implements Site {
 
   async #happen(incident: Incident, machine: Machine): Promise<void> {
     const { clock } = this;
-    const job = machine.processes.filter(({ command, life }) => command !== "watchdog" && !life.isDead());
+    const job = machine.processes.filter(({ command, life }) => ["gate", "run"].includes(command) && !life.isDead());
     const run = job.at(-1);
     this.tell(`${machine.name}: ${JSON.stringify(incident)}`);
     switch (incident.what) {
@@ -189,6 +210,13 @@ class Team implements Site {
         return incident.kills === "run" ? job.forEach((process) => process.kill()) : machine.lose();
       case "run killed":
         return run?.kill();
+      case "gate killed":
+        return job.find(({ command }) => command === "gate")?.kill();
+      case "edit":
+        return this.#workspaces.edit(machine, incident.how);
+      case "stop on the runner":
+        if (machine.lostMs === Infinity) await this.#commands.stop(machine).exited;
+        return;
       case "runner lost":
         return machine.lose();
       case "run hangs":

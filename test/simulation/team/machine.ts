@@ -21,7 +21,7 @@ export interface Site {
   readonly folder: string;
   connect(environment: Environment, process: Process): World;
   /** What a child process does. */
-  main(args: readonly string[]): Promise<number>;
+  main(child: Process, args: readonly string[]): Promise<number>;
   tell(what: string): void;
 }
 
@@ -65,6 +65,7 @@ export class Process {
   /** Its exit code; undefined if it was killed, or has crashed. */
   readonly exited: Promise<number | undefined>;
   readonly pauses: { readonly fromMs: number; readonly toMs: number }[] = [];
+  variables: NodeJS.ProcessEnv;
   /** When its latest fault is to end, by the drill's `for`. */
   dueMs = Infinity;
   endedMs = Infinity;
@@ -76,6 +77,7 @@ export class Process {
     this.machine = machine;
     this.command = command;
     this.parent = parent;
+    this.variables = machine.variables;
     this.pid = firstPid + machine.processes.push(this);
     this.name = `${machine.name} ${command} ${this.pid - firstPid}`;
     this.startedMs = machine.site.clock.now();

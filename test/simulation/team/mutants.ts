@@ -1,6 +1,6 @@
 import type { Mutant } from "../plant.ts";
 
-/** Bugs that only show between machines. */
+/** Bugs that only show between machines or processes. */
 export const teamMutants: readonly Mutant[] = [
   {
     name: "each machine has its own lock in the store",
@@ -49,5 +49,42 @@ export const teamMutants: readonly Mutant[] = [
     file: "runner/execution/run-drill.ts",
     code: "await lock.renew(signal, hasInjected);",
     instead: "",
+  },
+  {
+    name: "a gate's run reads today's files",
+    file: "cli/campaign/launcher.ts",
+    code: "...words, ...config,",
+    instead: "...words,",
+  },
+  {
+    name: "the watchdog reads today's file",
+    file: "cli/recover/watchdog.ts",
+    code: "recordedEnvironment(folder) ?? options",
+    instead: "options",
+  },
+  {
+    name: "a restriction in today's file is ignored",
+    file: "runner/planning/edited-policy.ts",
+    code: "await editedEnvironment(environment, world)",
+    instead: "undefined",
+  },
+  {
+    name: "today's file takes the place of the snapshot in the guard",
+    file: "runner/planning/edited-policy.ts",
+    code: "const refusals = refusalsFor(input);",
+    instead:
+      "const refusals = (await editedEnvironment(input.environment, world).catch(() => undefined)) ? [] : refusalsFor(input);",
+  },
+  {
+    name: "a run ignores its owner's death",
+    file: "runner/core/owner-process.ts",
+    code: "process.ppid === owner.pid",
+    instead: "true",
+  },
+  {
+    name: "stop only looks where today's file leads",
+    file: "cli/stop/started-from.ts",
+    code: "return locks;",
+    instead: "return [];",
   },
 ];

@@ -40,7 +40,7 @@ export function installSystem(): void {
   } satisfies Clock);
   perProcess("pid", ({ pid }) => pid);
   perProcess("ppid", ({ parent }) => (parent && !parent.life.isDead() ? parent.pid : 1));
-  perProcess("env", ({ machine }) => machine.variables);
+  perProcess("env", ({ variables }) => variables);
   perProcess("stdin", ({ stdin }) => stdin);
   for (const stream of ["stdout", "stderr"] as const)
     perProcess(stream, (process) => ({ write: (text: string) => process.say(text) }));
@@ -66,10 +66,17 @@ function kill(pid: number, signal?: string | number): true {
   return true;
 }
 
-/** The only child that a run has here is its watchdog. */
-function spawn(_program: string, args: readonly string[]): object {
+/** A gate starts runs, and a run starts its watchdog. */
+function spawn(_program: string, args: readonly string[], { env }: { env: NodeJS.ProcessEnv }): object {
   const parent = own();
-  const child = new Process(parent.machine, "watchdog", () => parent.machine.site.main(args), parent);
+  const { machine } = parent;
+  const child = new Process(
+    machine,
+    args[0] === "run" ? "run" : "watchdog",
+    (its) => machine.site.main(its, args),
+    parent,
+  );
+  child.variables = env;
   const deliver = (send: () => void): void =>
     void child.life.clock.schedule(0, () => child.stdin.writableEnded || send());
   const stdin = Object.assign(new EventEmitter(), {
@@ -77,5 +84,11 @@ function spawn(_program: string, args: readonly string[]): object {
     end: (text?: string) => deliver(() => child.stdin.end(text)),
     unref() {},
   });
-  return Object.assign(new EventEmitter(), { pid: child.pid, stdin, kill: () => child.kill(), unref() {} });
+  const send = (signal?: string): void => (signal === "SIGINT" ? child.signal() : child.kill());
+  const handle = Object.assign(new EventEmitter(), { pid: child.pid, stdin, kill: send, unref() {} });
+  parent.life.hears(child.exited).then(
+    (code) => handle.emit("close", code ?? null, code === undefined ? "SIGKILL" : null),
+    (error: unknown) => handle.emit("error", error),
+  );
+  return handle;
 }

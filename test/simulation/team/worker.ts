@@ -2,9 +2,8 @@ import { parentPort, workerData } from "node:worker_threads";
 import "../../../scripts/compile-cache.js";
 import { plant } from "../plant.ts";
 import type { Passed } from "../worker.ts";
-import { drawTeamLife, type TeamLife } from "./life.ts";
+import type { TeamLife } from "./life.ts";
 import { teamMutants } from "./mutants.ts";
-import { installSystem } from "./system.ts";
 
 export interface TeamResult extends Passed {
   /** The machine of each run that injected something, in order. */
@@ -14,6 +13,9 @@ export interface TeamResult extends Passed {
 
 const mutant = teamMutants.find(({ name }) => name === workerData);
 if (mutant) plant(mutant);
+// A static import would load parts of the engine before the mutant is planted.
+const { drawTeamLife } = await import("./life.ts");
+const { installSystem } = await import("./system.ts");
 installSystem();
 
 // Imported only now, so that the engine is loaded on the simulated system.
