@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { eventually } from "../eventually.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
 describe("stopping and recovering", function () {
@@ -20,14 +21,17 @@ describe("stopping and recovering", function () {
       deny: { names: ["m2"] },
       commands: { down: { run: ["touch", "down", "$names"], undo: ["rm", "-f", "down", "$names"] } },
     };
-    service.environment(platform);
+    service.environment({ ...platform, ...unset() });
     const drill = readFileSync(at("long.json"), "utf8");
     writeFileSync(at("long.json"), drill.replace('"run":"down"', '"run":"down","select":{"names":["m1"]}'));
-    const run = service.start(["run", "long.json", ...env, "--yes", "--no-watchdog"]);
+    const run = service.start(["run", "long.json", ...env, "--yes", "--no-watchdog"], {
+      NOT_SET: "0123456789abcdef0123",
+    });
     await run.says(/fault away: injected/);
+    await eventually("the notice of its start", () => service.posted.length > 0);
     run.child.kill("SIGKILL");
     await run.ended;
-    service.environment({ ...platform, ...unset() });
+    service.posted.length = 0;
 
     cpSync(at("runs", service.runs()[0]!), at("brought"), { recursive: true });
     const journal = at("brought/journal.ndjson");

@@ -210,7 +210,7 @@ function recordedCommand({ state, world }: StateContext<State> & Clients): Comma
   if (command) return command;
   const { command: name, undo } = state;
   throw new NeedsHuman(
-    `command ${name} was not run, because it or one of its scripts has changed since the fault was injected, and the run's snapshot is not available here. Recover with the environment file and scripts that the run used. Its undo was: ${undo || "none"}`,
+    `command ${name} was not run, because it or one of its scripts has changed since the fault was injected. Recover the run by its name on the machine that ran it, or restore the files that it used. Its undo was: ${undo || "none"}`,
   );
 }
 
