@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
-import { basename, dirname, isAbsolute, resolve } from "node:path";
+import { dirname, isAbsolute, resolve } from "node:path";
 import { z } from "zod";
 import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
@@ -190,7 +190,6 @@ type WithCommands = { readonly commands?: Commands | undefined };
 
 /** Kept apart from the commands, which go into journals in the file's own format. */
 const digests = new WeakMap<object, { readonly whenRead: string; readonly unhashed: readonly string[] }>();
-const undoDigests = new WeakMap<object, string>();
 
 /** A digest of everything a command would run, including its scripts. The same in every checkout, wherever that is. */
 export function commandDigest(command: object): string {
@@ -200,11 +199,6 @@ export function commandDigest(command: object): string {
 /** One line for each script of a command that its digest can't cover. */
 export function unhashedScripts(command: object): readonly string[] {
   return digests.get(command)?.unhashed ?? [];
-}
-
-/** Like {@link commandDigest}, but only for what undoes a command and verifies that. Undefined if it wasn't read from a file. */
-export function undoDigest(command: CommandSettings): string | undefined {
-  return undoDigests.get(command);
 }
 
 /**
@@ -220,15 +214,10 @@ export async function inOwnFolder(
 ): Promise<Commands> {
   const placed = Object.entries(commands).map(async ([name, settings]) => {
     const command = { ...settings, folder: settings.folder ?? dirname(resolve(file)) };
-    const { run, undo = [], inForce = [], folder = "." } = written[name]!;
+    const { run, undo = [], inForce = [] } = written[name]!;
     const from = { program: dirname(file), args: command.folder };
     const scripts = await Promise.all([run, undo, inForce].map((words) => scriptDigests(words, from, snapshot)));
     rememberDigest(command, written[name], scripts);
-    // Each checkout may have its own path to a script.
-    const portable = [undo, inForce].map((words) =>
-      words.map((word, index) => (index === 0 || isScriptName(word) ? basename(word) : word)),
-    );
-    undoDigests.set(command, hashOf([portable, folder, scripts.slice(1)]).slice(0, 16));
     return [name, command] as const;
   });
   return Object.fromEntries(await Promise.all(placed));

@@ -6,7 +6,6 @@ export {
   isScriptName,
   scriptDigests,
   takesTargets,
-  undoDigest,
   unhashedAmong,
   unhashedScripts,
   withTargets,
@@ -86,4 +85,4 @@ export {
   savedSnapshot,
   snapshotOf,
 } from "./recorded-files.ts";
-export { displacedScript, withRecordedScripts } from "./recorded-scripts.ts";
+export { displacedScript, undoDigest, withRecordedScripts } from "./recorded-scripts.ts";

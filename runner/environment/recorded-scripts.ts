@@ -1,12 +1,15 @@
 // Commands run the scripts of their snapshot. A script runs in place while it is unchanged. Scripts often find other
 // files by their own location, so the recorded version of one that has changed is put beside it while it runs.
-import { randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 import { accessSync, constants, existsSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, extname, join, resolve } from "node:path";
+import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { readWhole } from "../../scenarios/read-file.ts";
-import { isScriptName } from "./command-settings.ts";
-import { recordedPath, unlessRefused } from "./recorded-files.ts";
+import { writtenIn } from "../../scenarios/schema.ts";
+import { hashOf } from "../core/index.ts";
+import { isScriptName, type CommandSettings } from "./command-settings.ts";
+import type { Environment } from "./environment.ts";
+import { recordedPath, snapshotOf, unlessRefused } from "./recorded-files.ts";
 
 interface Invocation {
   readonly words: readonly string[];
@@ -100,4 +103,25 @@ export async function displacedScript(
     if (usesLocation && (await placeFor(script, snapshot)) === "snapshot") return script;
   }
   return undefined;
+}
+
+/**
+ * Identifies what undoes a command and verifies that: the words, the folder, and the scripts that they execute or may
+ * load. It is the same in every checkout. Undefined without an undo, or if the environment wasn't read from a file.
+ */
+export function undoDigest(
+  { undo, inForce = [], folder = "." }: CommandSettings,
+  environment: Environment,
+): string | undefined {
+  const [snapshot, file] = [snapshotOf(environment), writtenIn(environment.limits)];
+  if (!undo || !snapshot || file === undefined) return undefined;
+  const parts = [undo, inForce].map((words) => {
+    const scripts = scriptsRunBy({ words, folder }, snapshot);
+    return words.map((word, index) => {
+      const script = scripts.get(index);
+      if (script === undefined) return index === 0 ? basename(word) : word;
+      return [script, ...neighboursUsedBy(script, snapshot).sort()].map((path) => hash("sha256", snapshot.get(path)!));
+    });
+  });
+  return hashOf([parts, relative(dirname(file), folder)]).slice(0, 16);
 }

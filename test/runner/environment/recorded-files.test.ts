@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { createMask, realClock } from "../../../runner/core/index.ts";
-import { displacedScript, readEnvironment, recordedPath, snapshotOf } from "../../../runner/environment/index.ts";
+import {
+  displacedScript,
+  readEnvironment,
+  recordedPath,
+  snapshotOf,
+  undoDigest,
+} from "../../../runner/environment/index.ts";
 import { readKubeconfig } from "../../../runner/platform/kubernetes/kubeconfig.ts";
 import { connectCommands } from "../../../runner/platform/machines/commands.ts";
 import { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
@@ -53,6 +59,22 @@ describe("the files in an environment's snapshot", () => {
     const command = await recorded("cat", "server.js");
     put(folder, "server.js", "spoiled");
     assert.equal(await command.run(), "spoiled");
+  });
+
+  it("gives an undo a digest that follows the scripts it runs, wherever they are, but not its data", async () => {
+    const elsewhere = put(tempFolder(), "on.sh", "echo db-1");
+    const digest = async (): Promise<string | undefined> => {
+      const commands = { one: { run: ["true"], undo: ["sh", elsewhere], inForce: ["grep", "off", "server.js"] } };
+      const file = put(folder, "env.json", JSON.stringify({ name: "staging", commands }));
+      const environment = await readEnvironment(file, { variables, mask: createMask() });
+      return undoDigest(environment.commands!["one"]!, environment);
+    };
+    put(folder, "server.js", "on");
+    const before = await digest();
+    put(folder, "server.js", "off");
+    assert.equal(await digest(), before);
+    put(dirname(elsewhere), "on.sh", "echo db-2");
+    assert.notEqual(await digest(), before);
   });
 
   it("takes a renewed login from a kubeconfig, but not another server", async () => {

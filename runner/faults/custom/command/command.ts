@@ -64,7 +64,7 @@ export default faultKind(
       const command = commandNamed(`fault ${fault}`, run, world.environment);
       const targets = givenAs(context.targets);
       for (const why of await commandObjections(command, targets, world)) refuse(why);
-      const digest = command.undo && undoDigest(command);
+      const digest = undoDigest(command, world.environment);
       return {
         command: run,
         targets,
@@ -174,7 +174,7 @@ export default faultKind(
     // Version 0.4.0 recorded no digest, but kept a copy of the scripts.
     upgradeRecord(undoRecord, original) {
       const command = original.commands?.[record.parse(undoRecord).command];
-      const digest = command?.undo && undoDigest(command);
+      const digest = command && undoDigest(command, original);
       return { ...(digest && { undoDigest: digest }), ...undoRecord };
     },
 
@@ -200,7 +200,7 @@ function commandIfUnchanged(state: State, environment: Environment): CommandSett
   if (!command || snapshotOf(environment)?.loadedFrom !== undefined) return command;
   const isSame =
     isSameCommand(command.undo ? textOf(command.undo, targets) : "", undo) &&
-    (digest === undefined || digest === (undoDigest(command) ?? digest));
+    (digest === undefined || digest === (undoDigest(command, environment) ?? digest));
   return isSame ? command : undefined;
 }
 
