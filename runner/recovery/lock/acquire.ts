@@ -50,6 +50,8 @@ export interface AcquireInput {
 /** How long a campaign's run waits for a sweep or a recovery that has come in between. */
 const recoveryTimeoutMs = 120_000;
 const maxRememberedRuns = 20;
+/** A slow store delays a renewal that is due by this many calls: reading the hold, reading the lock twice, and writing it. */
+const callsPerRenewal = 4;
 
 export function holderFor({ run, environment, folder, job, clock, process = thisProcess() }: AcquireInput): Holder {
   const now = timestamp(clock);
@@ -200,9 +202,12 @@ export async function skewOf(
 ): Promise<string | undefined> {
   if (expired.vacant || isLocal(expired)) return undefined;
   const untilMs = clock.now() + defaultRenewalMs + 2 * store.lookEveryMs;
-  while (clock.now() < untilMs) {
+  let slowestReadMs = 0;
+  while (clock.now() < untilMs + callsPerRenewal * slowestReadMs) {
     await clock.sleep(store.lookEveryMs, interrupt);
+    const askedMs = clock.now();
     const again = await store.read();
+    slowestReadMs = Math.max(slowestReadMs, clock.now() - askedMs);
     if (!again || again.vacant) return undefined;
     if (again.renewed === expired.renewed) continue;
     if (!isOver(again, clock)) return words.obstacle(whyNot(again, store, clock));

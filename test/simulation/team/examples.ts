@@ -148,6 +148,15 @@ export const examples = {
       timer: { everyMs: 5_000, ...fastClock },
     },
   ),
+  "a timer whose clock is ahead leaves a live run's fault alone, even if a slow store delays its renewals": life(
+    1,
+    [job([{ ...suspend, for: "4m" }], { skewMs: -240_000 })],
+    [],
+    {
+      store: { maxLatencyMs: 4_000, lostShare: 0 },
+      timer: { everyMs: 5_000, ...fastClock },
+    },
+  ),
   "a gate never follows its file to another account": life(1, [gateOf(reboot("a"))], [edit("other account")]),
   "a gate keeps its targets when its environment and drill are replaced": life(
     2,

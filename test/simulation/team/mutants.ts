@@ -51,6 +51,12 @@ export const teamMutants: readonly Mutant[] = [
     instead: "",
   },
   {
+    name: "a holder gets no extra time to renew its lock in a slow store",
+    file: "runner/recovery/lock/acquire.ts",
+    code: "untilMs + callsPerRenewal * slowestReadMs",
+    instead: "untilMs",
+  },
+  {
     name: "a gate's run reads today's files",
     file: "cli/campaign/launcher.ts",
     code: "...words, ...config,",
