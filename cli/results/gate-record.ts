@@ -117,6 +117,8 @@ export function progressRecorder(folder: string, suite: string, drills: readonly
   const all = waiting.length;
   const write = (done: number): void => {
     const progress: GateProgress = { suite, all, done, next: waiting[0] ?? null };
+    // `git clean` may have removed it.
+    mkdirSync(folder, privateFolder);
     replaceFile(join(folder, progressFile), JSON.stringify(progress));
   };
   write(0);
