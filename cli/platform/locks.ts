@@ -16,6 +16,7 @@ import {
   leftRuns,
   NotBegun,
   orphanedRuns,
+  snapshotOfRun,
   readLeftRun,
   type Hold,
   type LeftRun,
@@ -115,15 +116,18 @@ export async function lostRuns(locks: readonly { store: LockStore; record: LockR
 export async function leftHere(
   out: string,
   held: readonly LockRecord[],
-  environment?: Environment,
+  chosen?: { readonly environment: Environment; readonly file: string },
 ): Promise<LeftRun[]> {
   const orphans = await orphanedRuns(
     process.env,
     ({ folder }) => dirname(folder) === resolve(out) || held.some(({ run }) => run === basename(folder)),
   );
-  const isHere = ({ started }: LeftRun): boolean =>
-    environment === undefined || platformKey(environment) === platformKey(started.environment);
-  return [...(await leftRuns(out, environment)), ...orphans.filter((run) => run.open.length > 0 && isHere(run))];
+  // A run that began with the chosen file counts even if that now describes another platform.
+  const isHere = ({ started, folder }: LeftRun): boolean =>
+    chosen === undefined ||
+    platformKey(chosen.environment) === platformKey(started.environment) ||
+    snapshotOfRun(folder, process.env)?.environmentFile === resolve(chosen.file);
+  return [...(await leftRuns(out)), ...orphans].filter((run) => run.open.length > 0 && isHere(run));
 }
 
 export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; hold: Hold }[]> {

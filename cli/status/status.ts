@@ -47,7 +47,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   const left = await leftHere(
     out,
     locks.map(({ record }) => record),
-    chosen?.environment,
+    chosen,
   );
   const alive = [...underWay, ...running.flatMap(({ campaign }) => campaign?.run ?? [])];
   const search = chosen ? await searchPlatform(chosen.environment, alive) : await searchDefault(alive);
