@@ -39,6 +39,7 @@ import { userAtHost } from "../who-runs.ts";
 import type { run as declared } from "./command.ts";
 import { monologue, onTerminal } from "./conversation.ts";
 import { drillsOf } from "./drills.ts";
+import { watchHours } from "./edited-hours.ts";
 import { People } from "./people.ts";
 import { namedOptions, platformOfDay } from "./platform.ts";
 import { dayReporter } from "./progress.ts";
@@ -76,6 +77,7 @@ export async function gamedayRunCommand(file: string | undefined, options: RunOp
   const outside = outsideHours(started.gameday, { wallMs: realClock.wall(), takesMs: 0 });
   if (outside.length > 0) throw new Refused(outside);
   await requireSigning(environment);
+  const editedHours = watchHours(started.file);
 
   const interrupt = new AbortController();
   const where = { id: started.day, folder, out, platforms: onePlatform(environment, platform) };
@@ -121,6 +123,7 @@ export async function gamedayRunCommand(file: string | undefined, options: RunOp
       await conduct(campaign, {
         ...shared,
         steps,
+        editedHours,
         people,
         words: wordsFor(day),
         reporter: dayReporter(people, conversation, realClock),

@@ -64,6 +64,10 @@ export const dayReasons = {
   noGoAfter: (title: string, wasRun: boolean) => `no-go after “${title}”${wasRun ? "" : " could not be run"}`,
   stoppedBy: (who: string, why: string) => `stopped by ${who}${because(why)}`,
   leftOutBy: (who: string, why: string) => `left out by ${who}${because(why)}`,
+  forbiddenByEdit: (file: string, why: string) =>
+    `${file} was edited after the day began, and now forbids this: ${why}`,
+  invalidAfterEdit: (file: string, why: string) =>
+    `${file} was edited after the day began, and is now invalid, so it can't be checked for new blackouts: ${why}`,
   interruptedBy: (how: string) => `interrupted by ${how}`,
   unanswered: (question: string) => `nobody was there to answer: ${question}`,
 };

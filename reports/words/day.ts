@@ -58,6 +58,9 @@ export function dayEnd({ day }: JudgedDay): string | null {
 export function dayExit({ exitCode, drills }: JudgedDay): string {
   if (exitCode === 6 && !drills.some((drill) => drill.exitCode === 6 || drill.mayBeLeft))
     return "the platform was left unhealthy, and a human is needed";
+  // Other drills of the day may have run, so "nothing was touched" would be wrong.
+  if (exitCode === 2) return "a drill was not run because of bad input";
+  if (exitCode === 3) return "a drill was refused";
   return exitCode === 4 ? "inconclusive: a drill could not be judged, or was not run" : exitMeaning(exitCode);
 }
 

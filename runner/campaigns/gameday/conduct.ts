@@ -57,6 +57,8 @@ export interface DayWords {
 }
 
 interface ConductInput {
+  /** Why the day's file, if it has been edited since the day began, forbids a drill at this time. */
+  readonly editedHours?: (span: { wallMs: number; takesMs: number }) => Promise<string[]>;
   readonly journal: DayJournal;
   /** The journal's steps, with the secrets that it masks. */
   readonly steps?: readonly PlannedStep[];
@@ -171,7 +173,9 @@ export async function conduct(campaign: Campaign, input: ConductInput): Promise<
   }
 
   async function isOutside(step: number, takesMs: number): Promise<boolean> {
-    const why = outsideHours(gameday, { wallMs: clock.wall(), takesMs });
+    const span = { wallMs: clock.wall(), takesMs };
+    const why = outsideHours(gameday, span);
+    if (why.length === 0 && input.editedHours) why.push(...(await input.editedHours(span)));
     if (why.length > 0) await skip(step, "hours", why.join("; "), exitCodes.refused);
     return why.length > 0;
   }
