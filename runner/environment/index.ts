@@ -77,6 +77,7 @@ export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLooku
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
 export { missingPackages, moduleDigests, moduleHashes, moduleLinks } from "./module-files.ts";
 export {
+  invocationsOf,
   isInWorkspace,
   maxRecordedBytes,
   recordedKubeconfig,
@@ -85,4 +86,4 @@ export {
   savedSnapshot,
   snapshotOf,
 } from "./recorded-files.ts";
-export { displacedScript, undoDigest, withRecordedScripts } from "./recorded-scripts.ts";
+export { displacedScript, replacedInputs, undoDigest, withRecordedScripts } from "./recorded-scripts.ts";

@@ -1,10 +1,19 @@
 // The files that an environment names are part of its snapshot.
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve, sep } from "node:path";
 import { pathInSnapshot, type ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
-import { FileRefused, readText, textOf } from "../../scenarios/read-file.ts";
+import { FileRefused, readText, readWhole, textOf } from "../../scenarios/read-file.ts";
 import { copiesFolder, privateFolder } from "../core/index.ts";
+import {
+  contentInGit,
+  isKubeconfig,
+  isRecordedScript,
+  maxInputBytes,
+  namedByCommand,
+  namedByScript,
+  type Invocation,
+} from "./command-inputs.ts";
 import { isScript, isScriptName } from "./command-settings.ts";
 import { settingsIn } from "./declared.ts";
 import type { Environment } from "./environment.ts";
@@ -28,8 +37,8 @@ export function isInWorkspace(path: string, environmentFile: string): boolean {
 }
 
 /**
- * Adds the files that decide what a run does and where: the scripts of commands, the scripts beside those, and the
- * kubeconfig and ssh configuration. Keys, certificates and tokens are left out, because they are renewed.
+ * Adds the files that decide what a run does and where: the scripts of commands, the scripts beside those, their inputs,
+ * and the kubeconfig and ssh configuration. Keys, certificates and tokens are left out, because they are renewed.
  */
 export async function recordFiles(environment: Environment, file: string, snapshot: ConfigSnapshot): Promise<void> {
   snapshots.set(environment.limits, snapshot);
@@ -43,18 +52,54 @@ export async function recordFiles(environment: Environment, file: string, snapsh
       if (isOwn && paths.has(path)) for (const neighbour of scriptsIn(dirname(path))) paths.add(neighbour);
     }
   };
-  const isOwnLogin = (path: string): boolean =>
-    [".kube", ".ssh"].some((folder) => path.startsWith(join(homedir(), folder) + sep));
   for (const { declared, value } of settingsIn(environment)) {
     if (declared.is === "command") await addScripts(value as string[], dirname(file));
     if (declared.is !== "path" || !declared.format) continue;
     for (const path of String(value).split(delimiter))
       if (isInWorkspace(path, file) && !isOwnLogin(path)) paths.add(path);
   }
-  for (const { run, undo = [], inForce = [], folder = "." } of Object.values(environment.commands ?? {}))
-    for (const words of [run, undo, inForce]) await addScripts(words, folder);
+  const invocations = invocationsOf(environment);
+  for (const { words, folder } of invocations) await addScripts(words, folder);
   // Whoever needs a file that can't be read will report it.
   for (const path of paths) await unlessRefused(snapshot.read(path, maxRecordedBytes));
+  // A saved snapshot is complete: whatever has appeared since is not what the run began with.
+  if (snapshot.loadedFrom === undefined) await recordInputs(invocations, file, snapshot);
+}
+
+/** Each `run`, `undo` and `inForce` of an environment's commands. */
+export function invocationsOf({ commands = {} }: Pick<Environment, "commands">): Invocation[] {
+  return Object.values(commands).flatMap(({ run, undo, inForce, folder = "." }) =>
+    [run, undo, inForce].flatMap((words) => (words ? { words, folder } : [])),
+  );
+}
+
+/** Adds the scripts, kubeconfigs and tracked files that commands name. Other files are logs, state or secrets. */
+async function recordInputs(invocations: readonly Invocation[], file: string, snapshot: ConfigSnapshot): Promise<void> {
+  const seen = new Set<string>();
+  const isInput = async (path: string): Promise<boolean> => {
+    if (seen.has(path) || !isInWorkspace(path, file) || isOwnLogin(path)) return false;
+    seen.add(path);
+    const bytes = isFile(path) ? await unlessRefused(readWhole(path, maxInputBytes)) : undefined;
+    if (!bytes) return false;
+    return isKubeconfig(bytes) || (await isScript(path)) || (await contentInGit(path)) !== undefined;
+  };
+  for (const invocation of invocations) {
+    // The set grows while it is walked.
+    const paths = new Set(namedByCommand(invocation));
+    for (const path of paths) {
+      if (!snapshot.get(path) && (await isInput(path))) await unlessRefused(snapshot.read(path, maxInputBytes));
+      if (isRecordedScript(path, snapshot))
+        for (const named of namedByScript(path, invocation.folder, snapshot)) paths.add(named);
+    }
+  }
+}
+
+function isOwnLogin(path: string): boolean {
+  return [".kube", ".ssh"].some((folder) => path.startsWith(join(homedir(), folder) + sep));
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
 }
 
 function scriptsIn(folder: string): string[] {

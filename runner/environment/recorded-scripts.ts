@@ -4,33 +4,74 @@ import { hash, randomUUID } from "node:crypto";
 import { accessSync, constants, existsSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
-import { readWhole } from "../../scenarios/read-file.ts";
+import { readWhole, textOf } from "../../scenarios/read-file.ts";
 import { writtenIn } from "../../scenarios/schema.ts";
+import { quoted } from "../../scenarios/shell.ts";
 import { hashOf } from "../core/index.ts";
+import {
+  contentInGit,
+  fileTools,
+  isKubeconfig,
+  isRecordedScript,
+  maxInputBytes,
+  namedByCommand,
+  recordedInputs,
+  type Invocation,
+} from "./command-inputs.ts";
 import { isScriptName, type CommandSettings } from "./command-settings.ts";
 import type { Environment } from "./environment.ts";
-import { recordedPath, snapshotOf, unlessRefused } from "./recorded-files.ts";
+import { recordedKubeconfig, recordedPath, snapshotOf, unlessRefused } from "./recorded-files.ts";
 
-interface Invocation {
-  readonly words: readonly string[];
-  readonly folder: string;
+/** A file as one of a command's words names it. */
+interface Mention {
+  readonly path: string;
+  readonly index: number;
+  /** Where its name begins and ends in the word. */
+  readonly range: readonly [number, number];
+  readonly isInShellCode?: true;
 }
 
-/** To these programs a script is only data, and may be the very file that a fault changes or removes. */
-const fileTools =
-  /^(?:cat|chmod|chown|cmp|cp|diff|git|[ef]?grep|install|ln|ls|mv|patch|rm|rsync|sed|stat|test|touch|truncate|\[)$/;
+/** The program of each command in a line of shell code, or the script that an interpreter gets. */
+const shellProgram =
+  /(?<=(?:^|[;&|(\n])\s*(?:(?:exec|\.|source|(?:ba|z)?sh|python3?|node|ruby|perl)\s+)?)[\w./@+-]+(?=$|[\s;&|)])/g;
 
-/** The recorded scripts that a command executes, by their position among its words. */
-function scriptsRunBy({ words, folder }: Invocation, snapshot: ConfigSnapshot): Map<number, string> {
-  const scripts = new Map<number, string>();
+/** The recorded scripts that a command executes. */
+function scriptsRunBy({ words, folder }: Invocation, snapshot: ConfigSnapshot): Mention[] {
+  const scripts: Mention[] = [];
   for (const [index, word] of words.entries()) {
     const path = resolve(folder, word);
     const bytes = snapshot.get(path);
     if (!bytes && fileTools.test(basename(word))) break;
-    const isRun = index === 0 ? word.includes("/") : isScriptName(word) || bytes?.toString("latin1", 0, 2) === "#!";
-    if (bytes && isRun) scripts.set(index, path);
+    if (index === 0 ? bytes && word.includes("/") : isRecordedScript(path, snapshot))
+      scripts.push({ path, index, range: [0, word.length] });
+    else if (index > 0 && /^(?:ba|da|z)?sh$/.test(basename(words[0]!)) && /^-[a-z]*c$/.test(words[index - 1]!))
+      for (const { 0: name, index: at } of word.matchAll(shellProgram))
+        if (/[./]/.test(name) && isRecordedScript(resolve(folder, name), snapshot))
+          scripts.push({ path: resolve(folder, name), index, range: [at, at + name.length], isInShellCode: true });
   }
   return scripts;
+}
+
+/**
+ * Whether a recorded data file now has other settings. A fault may change a file too, and its undo then needs that very
+ * file. So only two changes count: a checkout, after which the file equals git's index, and an edited kubeconfig.
+ */
+async function isReplaced(path: string, snapshot: ConfigSnapshot): Promise<boolean> {
+  const recorded = snapshot.get(path)!;
+  if (isRecordedScript(path, snapshot)) return false;
+  const current = await unlessRefused(readWhole(path, maxInputBytes));
+  if (!current || current.equals(recorded)) return false;
+  if (isKubeconfig(recorded)) return (await recordedKubeconfig(path, maxInputBytes, snapshot)) !== textOf(current);
+  return (await contentInGit(path))?.equals(current) ?? false;
+}
+
+/** The data files that a command or its scripts name, and that have been replaced since the snapshot was taken. */
+export async function replacedInputs(command: Invocation, snapshot: ConfigSnapshot | undefined): Promise<string[]> {
+  if (!snapshot) return [];
+  const replaced: string[] = [];
+  for (const path of recordedInputs(namedByCommand(command), command.folder, snapshot))
+    if (await isReplaced(path, snapshot)) replaced.push(path);
+  return replaced;
 }
 
 /** The recorded scripts beside this one that it mentions, directly or through another, and so may load. */
@@ -44,13 +85,20 @@ function neighboursUsedBy(script: string, snapshot: ConfigSnapshot): string[] {
   return [...used].slice(1);
 }
 
-/** Where the recorded version of a script can run. If a neighbour has changed, only the snapshot's folder has both. */
-async function placeFor(script: string, snapshot: ConfigSnapshot): Promise<"original" | "beside" | "snapshot"> {
+/** Where the recorded version of a script can run. If a file that it uses has changed, only the snapshot's folder has both. */
+async function placeFor(
+  script: string,
+  folder: string,
+  snapshot: ConfigSnapshot,
+): Promise<"original" | "beside" | "snapshot"> {
   const isUnchanged = async (path: string): Promise<boolean> => {
     const recorded = snapshot.get(path)!;
     return (await unlessRefused(readWhole(path, recorded.length)))?.equals(recorded) ?? false;
   };
   for (const neighbour of neighboursUsedBy(script, snapshot)) if (!(await isUnchanged(neighbour))) return "snapshot";
+  for (const input of recordedInputs([script], folder, snapshot).slice(1))
+    if (isRecordedScript(input, snapshot) ? !(await isUnchanged(input)) : await isReplaced(input, snapshot))
+      return "snapshot";
   if (await isUnchanged(script)) return "original";
   return isWritable(dirname(script)) ? "beside" : "snapshot";
 }
@@ -65,7 +113,7 @@ function isWritable(folder: string): boolean {
   }
 }
 
-/** Calls `run` with the command's words, in which each script that has changed is replaced by its recorded version. */
+/** Calls `run` with the command's words, in which each script or input that has changed is replaced by its recorded version. */
 export async function withRecordedScripts<T>(
   command: Invocation,
   { snapshot, variables }: { readonly snapshot?: ConfigSnapshot | undefined; readonly variables: NodeJS.ProcessEnv },
@@ -75,14 +123,25 @@ export async function withRecordedScripts<T>(
   const words = [...command.words];
   const temporary: string[] = [];
   try {
-    for (const [index, script] of scriptsRunBy(command, snapshot)) {
-      const place = await placeFor(script, snapshot);
-      if (place === "snapshot") words[index] = recordedPath(script, snapshot, variables);
+    for (const path of await replacedInputs(command, snapshot))
+      for (const [index, word] of words.entries()) {
+        const name = word.replace(/^-[\w-]+=/, "");
+        if (resolve(command.folder, name) === path)
+          words[index] = word.slice(0, -name.length) + recordedPath(path, snapshot, variables);
+      }
+    // From the end, so that a replacement doesn't move the names that are still to come.
+    for (const { path: script, index, range, isInShellCode } of scriptsRunBy(command, snapshot).toReversed()) {
+      const runFrom = (path: string): void => {
+        const word = words[index]!;
+        words[index] = word.slice(0, range[0]) + (isInShellCode ? quoted(path) : path) + word.slice(range[1]);
+      };
+      const place = await placeFor(script, command.folder, snapshot);
+      if (place === "snapshot") runFrom(recordedPath(script, snapshot, variables));
       if (place !== "beside") continue;
       const copy = join(dirname(script), `.firedrill-${randomUUID().slice(0, 8)}-${basename(script)}`);
       temporary.push(copy);
       writeFileSync(copy, snapshot.get(script)!, { flag: "wx", mode: 0o700 });
-      words[index] = copy;
+      runFrom(copy);
     }
     return await run(words);
   } finally {
@@ -98,9 +157,9 @@ export async function displacedScript(
   snapshot: ConfigSnapshot | undefined,
 ): Promise<string | undefined> {
   if (!snapshot) return undefined;
-  for (const script of scriptsRunBy(command, snapshot).values()) {
+  for (const { path: script } of scriptsRunBy(command, snapshot)) {
     const usesLocation = existsSync(script) && ownLocation.test(String(snapshot.get(script)));
-    if (usesLocation && (await placeFor(script, snapshot)) === "snapshot") return script;
+    if (usesLocation && (await placeFor(script, command.folder, snapshot)) === "snapshot") return script;
   }
   return undefined;
 }
@@ -118,7 +177,8 @@ export function undoDigest(
   const parts = [undo, inForce].map((words) => {
     const scripts = scriptsRunBy({ words, folder }, snapshot);
     return words.map((word, index) => {
-      const script = scripts.get(index);
+      // Version 0.4.0 kept no copy of a script behind `sh -c`, so its records would never match.
+      const script = scripts.find((one) => one.index === index && !one.isInShellCode)?.path;
       if (script === undefined) return index === 0 ? basename(word) : word;
       return [script, ...neighboursUsedBy(script, snapshot).sort()].map((path) => hash("sha256", snapshot.get(path)!));
     });

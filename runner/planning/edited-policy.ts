@@ -1,7 +1,7 @@
 import { ScenarioError } from "../../scenarios/problem.ts";
 import { writtenIn } from "../../scenarios/schema.ts";
 import { ExpectedError } from "../core/index.ts";
-import { editedEnvironment } from "../environment/index.ts";
+import { editedEnvironment, invocationsOf, replacedInputs, snapshotOf } from "../environment/index.ts";
 import type { World } from "../platform/index.ts";
 import { refusalsFor, type GuardInput } from "./guard.ts";
 
@@ -13,6 +13,14 @@ export async function currentRefusals(input: GuardInput, world: Pick<World, "var
   const refusals = refusalsFor(input);
   if (refusals.length > 0) return refusals;
   const { environment } = input;
+  // A script may read such a file by any path, so it can't be made to use the recorded version.
+  for (const command of invocationsOf(environment)) {
+    const [replaced] = await replacedInputs(command, snapshotOf(environment));
+    if (replaced)
+      return [
+        `${replaced} was replaced after the run or its campaign began, so a command that uses it might hit something else; restore the file, or start again`,
+      ];
+  }
   const edit = `${writtenIn(environment.limits)} was edited after the run or its campaign began`;
   try {
     const edited = await editedEnvironment(environment, world);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { appendFileSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { eventually, patiently } from "../eventually.ts";
@@ -21,6 +22,14 @@ describe("configuration that is edited", function () {
     const inForce = ["test", "-e", target === "staging" ? "down" : target];
     const commands = { down: { run: ["sh", "hit.sh"], undo: ["sh", "restore.sh"], inForce } };
     service.environment({ name: target, commands, ...more });
+  };
+  const checkOut = (target: string): void => {
+    put(service.folder, "target.txt", target);
+    for (const args of [
+      ["init", "-q"],
+      ["add", "target.txt"],
+    ])
+      execFileSync("git", ["-C", service.folder, ...args]);
   };
   const duringFirstFault = async (args: string[], edit: () => void): Promise<Running> => {
     aimAt("staging");
@@ -60,6 +69,24 @@ describe("configuration that is edited", function () {
       assert.deepEqual(readdirSync(at("state/firedrill/runs")), []);
     });
 
+    it("doesn't crash a gate when its folder of runs is deleted too", async () => {
+      const running = await duringFirstFault(gate, () => rmSync(at("runs"), { recursive: true }));
+      assert.deepEqual([(await running.ended).code, hits(), service.isDown()], [0, ["staging", "staging"], false]);
+    });
+
+    it("stops a gate before its next fault if a checkout replaces a file that a script reads", async () => {
+      const run = ["sh", "-c", "cat target.txt >> hits; touch down; until [ -e go ]; do sleep 0.05; done"];
+      service.environment({ commands: { down: { run, undo: ["rm", "-f", "down"], inForce: ["test", "-e", "down"] } } });
+      checkOut("staging");
+      const running = service.start([...gate, ...env]);
+      await eventually("the first fault", () => service.isDown(), patiently);
+      checkOut("production");
+      put(service.folder, "go", "");
+      const { code, stdout } = await running.ended;
+      assert.match(stdout.replaceAll(/\s+/g, " "), /target\.txt was replaced after the run or its campaign began/);
+      assert.deepEqual([code, hits(), service.isDown()], [3, ["staging"], false]);
+    });
+
     const blackouts = [{ from: "2000-01-01", to: "2100-01-01", why: "a freeze" }];
     for (const [what, more, says] of [
       ["a blackout", { timeZone: "UTC", blackouts }, /env\.json was edited .* now forbids this: .*a freeze/],
@@ -71,6 +98,16 @@ describe("configuration that is edited", function () {
         assert.match(stdout.replaceAll(/\s+/g, " "), says);
         assert.deepEqual([code, hits(), service.isDown()], [3, ["staging"], false]);
       });
+
+    it("stops a game day before its next drill if it adds a blackout to the day's own file", async () => {
+      const day = await duringFirstFault(["gameday", "run", "day.json", "--yes"], () =>
+        put(service.folder, "day.json", JSON.stringify({ ...JSON.parse(textAt(at("day.json"))), blackouts })),
+      );
+      const { code, stdout } = await day.ended;
+      assert.match(stdout, /day\.json was edited .* now forbids this: .*a freeze[^]*Exit code 3: a drill was refused/);
+      await service.expect(3, "gameday", "run", "--resume", /--resume (\S+)/.exec(stdout)![1]!, "--yes");
+      assert.deepEqual([code, hits(), service.isDown()], [3, ["staging"], false]);
+    });
 
     it("is used by the next slot of a schedule", async () => {
       const running = await duringFirstFault(schedule, () => {
@@ -100,6 +137,33 @@ describe("configuration that is edited", function () {
     it("doesn't change what its watchdog undoes", async () => {
       await killDuringFault();
       await eventually("the undo", () => !service.isDown(), patiently);
+    });
+
+    it("keeps an undo from running on what a checkout has put in its settings, and calls a human", async () => {
+      const shell = (code: string): string[] => ["sh", "-c", `t=$(cat target.txt); ${code}`];
+      const run = shell("echo $t >> hits; touch $t; until [ -e go ]; do sleep 0.05; done");
+      service.environment({
+        commands: { down: { run, undo: shell("echo $t >> undone; rm -f $t"), inForce: shell("test -e $t") } },
+      });
+      checkOut("down");
+      const running = service.start(["run", "long.json", "--yes", "--no-watchdog", ...env]);
+      put(service.folder, "go", "");
+      await running.says(/says yes/);
+      running.child.kill("SIGKILL");
+      await running.ended;
+      checkOut("production");
+      assert.match((await service.expect(6, "recover")).stdout, /target\.txt was replaced after the run began/);
+      assert.equal(existsSync(at("undone")), false);
+      checkOut("down");
+      await service.expect(0, "recover");
+      assert.equal(service.isDown(), false);
+    });
+
+    it("doesn't hide its fault from status if it describes another platform", async () => {
+      await killDuringFault("--no-watchdog");
+      aimAt("production");
+      assert.match((await service.expect(6, "status", ...env)).stdout, /is in force/);
+      await service.expect(0, "recover");
     });
 
     for (const [what, edit, words] of [

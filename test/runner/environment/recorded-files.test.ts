@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createMask, realClock } from "../../../runner/core/index.ts";
@@ -52,6 +53,66 @@ describe("the files in an environment's snapshot", () => {
     assert.equal(await command.displaced(), undefined);
     put(folder, "lib.sh", "target=db-2");
     assert.deepEqual([await command.run(), await command.displaced()], ["db-1", script]);
+  });
+
+  /** Changes a file as a checkout does: afterwards, it equals git's index. */
+  function checkOut(name: string, text: string): void {
+    put(folder, name, text);
+    for (const args of [
+      ["init", "-q"],
+      ["add", name],
+    ])
+      execFileSync("git", ["-C", folder, ...args]);
+  }
+
+  for (const [program, script, module, text] of [
+    ["python3", "from lib.target import name\nprint(name)", "lib/target.py", 'name = "%"'],
+    ["python3", "from lib import target\nprint(target.name)", "lib/target.py", 'name = "%"'],
+    ["node", 'console.log(require("./lib/target"))', "lib/target.js", 'module.exports = "%"'],
+  ] as const)
+    it(`runs the recorded version of a module in another folder: ${script.split("\n")[0]}`, async () => {
+      const name = put(folder, program === "node" ? "ops/power.js" : "ops/power.py", script);
+      put(folder, `ops/${module}`, text.replace("%", "db-1"));
+      const command = await recorded(program, name);
+      put(folder, `ops/${module}`, text.replace("%", "db-2"));
+      assert.equal(await command.run(), "db-1");
+    });
+
+  it("runs the recorded version of the scripts that sh -c starts", async () => {
+    put(folder, "power.sh", "printf db-1$1");
+    const command = await recorded("sh", "-c", "sh power.sh a && sh ./power.sh b; tail -c 3 power.sh");
+    put(folder, "power.sh", "printf db-2$1");
+    assert.equal(await command.run(), "db-1adb-1b2$1");
+  });
+
+  it("reads the recorded version of settings that a checkout has replaced", async () => {
+    put(folder, "power.sh", '. "$(dirname "$0")/target.env"; echo $target $(cat "${1#*=}")');
+    checkOut("target.env", "target=db-1");
+    checkOut("zone.txt", "a");
+    const command = await recorded("sh", "power.sh", "--zone=zone.txt");
+    checkOut("target.env", "target=db-2");
+    checkOut("zone.txt", "b");
+    assert.equal(await command.run(), "db-1 a");
+  });
+
+  it("gives a command a tracked file as it is now if no checkout has changed it, since a fault may have", async () => {
+    checkOut("flags.txt", "on");
+    const command = await recorded("head", "flags.txt");
+    put(folder, "flags.txt", "off");
+    assert.equal(await command.run(), "off");
+  });
+
+  it("gives a command the recorded version of a kubeconfig whose context was switched", async () => {
+    put(folder, "kubeconfig", "current-context: staging");
+    const command = await recorded("head", "kubeconfig");
+    put(folder, "kubeconfig", "current-context: production");
+    assert.equal(await command.run(), "current-context: staging");
+  });
+
+  it("doesn't record an untracked file that a script names, as it may be a secret", async () => {
+    checkOut("power.sh", "cat token");
+    const token = put(folder, "token", "sesame");
+    assert.equal((await snapshotWith({ commands: { one: { run: ["sh", "power.sh"] } } })).get(token), undefined);
   });
 
   it("leaves a script alone that a command only treats as data", async () => {

@@ -5,6 +5,7 @@ import {
   commandFor,
   commandNamed,
   displacedScript,
+  replacedInputs,
   snapshotOf,
   takesTargets,
   undoDigest,
@@ -114,7 +115,16 @@ export default faultKind(
       const text = textOf(command.undo, targets);
       const check = { words: command.inForce ?? [], folder: command.folder ?? "." };
       const displaced = await displacedScript(check, snapshotOf(world.environment));
-      const isBlind = displaced && !(await checkEach(client, command, targets, signal)).some(({ active }) => active);
+      const inputs = [{ ...check, words: command.undo }, check].map((one) =>
+        replacedInputs(one, snapshotOf(world.environment)),
+      );
+      const [replaced] = (await Promise.all(inputs)).flat();
+      const isBlind =
+        (displaced || replaced) && !(await checkEach(client, command, targets, signal)).some(({ active }) => active);
+      if (isBlind && replaced)
+        throw new NeedsHuman(
+          `the undo of ${name} was not run, because it might restore something else: ${replaced} was replaced after the run began, and no inForce check sees the fault now. Restore that file, then recover the run`,
+        );
       const ended = await client.run(asOwn(command, command.undo, targets), {
         signal,
         heard: (line) => note(`undo of ${name}: ${line}`),
@@ -123,7 +133,7 @@ export default faultKind(
         throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
       if (isBlind)
         throw new NeedsHuman(
-          `the undo can't be verified: the scripts beside ${displaced} have been edited, and their recorded copies did not see the fault before the undo either; restore those scripts, then recover the run`,
+          `the undo can't be verified: scripts that ${displaced} uses have been edited, and their recorded copies did not see the fault before the undo either; restore those scripts, then recover the run`,
         );
       return `ran ${text}`;
     },
