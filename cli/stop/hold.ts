@@ -56,7 +56,7 @@ async function holdWithoutFile(reason: string, file: string, error: Error): Prom
   let isReached = false;
   for (const lock of locks) {
     try {
-      await lock.open(async (store, environment) => {
+      await lock.withStore(async (store, environment) => {
         print(stopWords.holdingEarlier(file, store.where));
         codes.push(await holdAndStop(reason, store, environment));
         isReached ||= environment !== undefined || !isCounterpart(store);

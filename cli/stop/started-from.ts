@@ -35,7 +35,7 @@ export interface EarlierLock {
   /** Whether this holder is the one that led to the lock. Its run may have died long ago, and another taken over. */
   isOwnHolder(record: LockRecord): boolean;
   /** @param work gets the environment that the run began with, unless only this machine's part of the lock is known */
-  open<T>(work: (store: LockStore, environment?: Environment) => Promise<T>): Promise<T>;
+  withStore<T>(work: (store: LockStore, environment?: Environment) => Promise<T>): Promise<T>;
 }
 
 interface Search {
@@ -60,7 +60,7 @@ export async function earlierLocks({ file, current, run }: Search): Promise<Earl
     known.push(chosen.environment);
     locks.push({
       isOwnHolder: (record) => idsOf(record).includes(basename(folder)) || (isLocal(record) && record.file === env),
-      open: (work) => withLockOf(chosen, ([store], environment) => work(store!, environment)),
+      withStore: (work) => withLockOf(chosen, ([store], environment) => work(store!, environment)),
     });
   }
   // A campaign between two runs has no run's snapshot, and neither has a run that is still planning.
@@ -68,7 +68,7 @@ export async function earlierLocks({ file, current, run }: Search): Promise<Earl
     if (known.some((one) => store.where.endsWith(localLockName(one)))) continue;
     const record = await readOrWarn(store);
     if (record && (record.file === path || isNamed(idsOf(record))))
-      locks.push({ isOwnHolder: () => true, open: (work) => work(store) });
+      locks.push({ isOwnHolder: () => true, withStore: (work) => work(store) });
   }
   return locks;
 }

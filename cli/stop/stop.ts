@@ -105,7 +105,7 @@ export async function stopEarlier(locks: readonly EarlierLock[], run?: string): 
     return [exitCodes.inconclusive];
   };
   const codes = (
-    await Promise.all(locks.map((lock) => lock.open((store) => stopHolderOf(store, lock)).catch(unreached)))
+    await Promise.all(locks.map((lock) => lock.withStore((store) => stopHolderOf(store, lock)).catch(unreached)))
   ).flat();
   return codes.length > 0 ? worstOf(codes) : undefined;
 }

@@ -144,6 +144,7 @@ export {
   notOurs,
   privateFile,
   privateFolder,
+  privateScript,
   readOwn,
   readPlain,
   replaceFile,

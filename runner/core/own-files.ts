@@ -21,6 +21,7 @@ import { ownFolder } from "./own-folder.js";
  */
 export const privateFile = { mode: 0o600 } as const;
 export const privateFolder = { recursive: true, mode: 0o700 } as const;
+export const privateScript = { mode: 0o700 } as const;
 
 /** Flags for `open` that append to a file or create it, and fail on a symlink. */
 export const appendHere = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);

@@ -7,7 +7,7 @@ import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { readWhole, textOf } from "../../scenarios/read-file.ts";
 import { writtenIn } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { hashOf } from "../core/index.ts";
+import { hashOf, privateScript } from "../core/index.ts";
 import {
   contentInGit,
   fileTools,
@@ -140,7 +140,7 @@ export async function withRecordedScripts<T>(
       if (place !== "beside") continue;
       const copy = join(dirname(script), `.firedrill-${randomUUID().slice(0, 8)}-${basename(script)}`);
       temporary.push(copy);
-      writeFileSync(copy, snapshot.get(script)!, { flag: "wx", mode: 0o700 });
+      writeFileSync(copy, snapshot.get(script)!, { flag: "wx", ...privateScript });
       runFrom(copy);
     }
     return await run(words);

@@ -91,7 +91,7 @@ describe("configuration that is edited", function () {
     for (const [what, more, says] of [
       ["a blackout", { timeZone: "UTC", blackouts }, /env\.json was edited .* now forbids this: .*a freeze/],
       ["protected", { protected: true }, /now forbids this: environment staging is protected/],
-      ["a mistyped blackout @nightly", { blackout: blackouts }, /is now invalid/],
+      ["a mistyped blackout", { blackout: blackouts }, /is now invalid/],
     ] as const)
       it(`stops a gate before its next fault if it adds ${what}`, async () => {
         const { code, stdout } = await (await duringFirstFault(gate, () => aimAt("staging", more))).ended;

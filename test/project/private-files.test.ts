@@ -31,7 +31,8 @@ describe("what a run writes", () => {
     assert.ok(found.length > 20, "what makes files is found");
     const open = found.filter(
       ({ file, line }) =>
-        !/private(File|Folder)/.test(line) && !others.some(([where, what]) => where.test(file) && what.test(line)),
+        !/private(File|Folder|Script)/.test(line) &&
+        !others.some(([where, what]) => where.test(file) && what.test(line)),
     );
     assert.deepEqual(
       open.map(({ at }) => at),
