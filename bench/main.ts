@@ -17,6 +17,7 @@ const names = [
   "judge",
   "writes",
   "error-bar",
+  "partial-outages",
   "chaos-toolkit",
   "etcd-writes",
   "ssh",

@@ -84,6 +84,7 @@ function outputs(run: JudgedRun): Markup | false {
 
 const legend = (run: JudgedRun): Markup => html`<ul class="legend" aria-label="legend">
 <li><i class="good"></i>good</li>
+<li><i class="partial"></i>good for some users only</li>
 <li><i class="late"></i>answered late</li>
 <li><i class="bad"></i>bad</li>${run.probes.some(({ expectsAlert }) => expectsAlert) && html`<li><i class="firing"></i>alert firing</li>`}
 <li><i class="unknown"></i>unknown</li>

@@ -133,6 +133,7 @@ rect.hatch-off { fill: var(--off); } line.hatch-off { stroke: var(--off-deep); s
 .legend li { display: flex; align-items: center; gap: 6px; }
 .legend i, .state-key i { display: inline-block; width: 18px; height: 11px; border-radius: 2px; flex: none; }
 .legend .good { background: var(--good); }
+.legend .partial { background: var(--bad); opacity: 0.3; }
 .legend .late { height: 7px; background: var(--pending); }
 .legend .bad { background: var(--bad); } .legend .firing { background: var(--accent); }
 .legend .unknown { background: repeating-linear-gradient(135deg, var(--unknown) 0 3px, var(--unknown-deep) 3px 5px); }
@@ -168,6 +169,7 @@ rect.hatch-off { fill: var(--off); } line.hatch-off { stroke: var(--off-deep); s
 .tick { stroke: var(--hair); }
 .injection { stroke: var(--accent); stroke-dasharray: 3 3; stroke-opacity: 0.75; }
 .block.good { fill: var(--good); }
+.block.partial { fill: var(--bad); opacity: 0.3; }
 .block.late { fill: var(--pending); transform: scaleY(0.65); transform-box: fill-box; transform-origin: center; }
 .stall .sure { stroke: var(--faint); stroke-width: 2.5; } .stall .error { stroke: var(--faint); stroke-width: 1.2; }
 .block.bad { fill: var(--bad); stroke: var(--bad); } .block.firing { fill: var(--accent); stroke: var(--accent); }

@@ -10,6 +10,7 @@ import type {
   JudgedStream,
   MeasuredWork,
 } from "../../runner/judging/index.ts";
+import { affectedBy } from "../words/affected.ts";
 import {
   callOf,
   cutEvents,
@@ -194,11 +195,11 @@ function outageTable(run: JudgedRun): Markup | null {
   const { shown, more } = cut(all, most.outages);
   return html`<details><summary>${outagesInWords(all.map(({ outage }) => outage))}, with error bars</summary>
 <div class="scroll" tabindex="0" role="region" aria-label="outages"><table class="plain">
-${tableHead([["stream"], ["began"], ["ended"], ["lasted"], ["most frequent reason"]])}
+${tableHead([["stream"], ["began"], ["ended"], ["lasted"], ["affected"], ["most frequent reason"]])}
 <tbody>${shown.map(
     ({ stream, outage }) => html`<tr>${rowHead(name(stream))}${cell(momentWithError(outage.start), "num left")}
 ${cell(outage.end ? momentWithError(outage.end) : "not seen", "num left")}
-${cell(outageLength(outage), "num left")}${cell(name(outage.why))}</tr>`,
+${cell(outageLength(outage), "num left")}${cell(name(affectedBy(outage)))}${cell(name(outage.why))}</tr>`,
   )}</tbody></table></div>${andMore(more, "outage")}</details>`;
 }
 

@@ -2,6 +2,7 @@ import { scaleLinear, scaleUtc } from "d3-scale";
 import { line as pathThrough } from "d3-shape";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedStream, Outage } from "../../runner/judging/index.ts";
+import { affectedBy } from "../words/affected.ts";
 import { cut } from "../words/sentences.ts";
 import { moment, momentWithError, outageLength } from "../words/times.ts";
 import { segmentInWords } from "../words/verdicts.ts";
@@ -168,15 +169,15 @@ export function block(
 
 type Segment = JudgedStream["segments"][number];
 
-const lookOf = ({ value, late, firing }: Segment): Segment["value"] | "late" | "firing" =>
-  firing ? "firing" : late ? "late" : value;
+const lookOf = ({ value, late, partial, firing }: Segment): Segment["value"] | "late" | "partial" | "firing" =>
+  firing ? "firing" : late ? "late" : partial ? "partial" : value;
 
 /**
  * Merges segments too short to see, so that a flapping stream doesn't bloat the page: the worst value within each
  * thousandth of the width wins.
  */
 export function drawable(segments: JudgedStream["segments"], axis: Axis): JudgedStream["segments"] {
-  const rank = { good: 0, late: 1, unknown: 2, bad: 3, firing: 3 } as const;
+  const rank = { good: 0, late: 1, partial: 1, unknown: 2, bad: 3, firing: 3 } as const;
   const joined: Segment[] = [];
   for (const segment of segments) {
     const last = joined.at(-1);
@@ -247,7 +248,7 @@ ${errorBar(axis, outage.start, y)}${outage.end && errorBar(axis, outage.end, y)}
 }
 
 function outageInWords(outage: Outage): string {
-  return `${outage.late ? "stalled for " : ""}${outageLength(outage)}${outage.end === null ? ", no end seen" : ""}`;
+  return `${outage.late ? "stalled for " : ""}${outageLength(outage)}${outage.end === null ? ", no end seen" : ""}${outage.partial ? `, for ${affectedBy(outage)}` : ""}`;
 }
 
 interface BracketText {

@@ -2,6 +2,7 @@ import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { unevenGroups } from "./capacity.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
 import type { JudgedRun, RunFacts, SloFacts } from "../../runner/judging/index.ts";
+import { baselineInWords, partialOutagesInWords } from "./affected.ts";
 import { whatBroke } from "./broken-slo.ts";
 import { callersInHeadline } from "./callers.ts";
 import { whatWasChecked } from "./checks.ts";
@@ -41,6 +42,8 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
   const summary = [
     ...breachOf(run),
     ...story,
+    ...partialOutagesInWords(run),
+    ...baselineInWords(run),
     ...scalingInHeadline(run),
     ...earlyUndoInWords(run).map(sentence),
     ...callersInHeadline(run).filter((one) => !story.includes(one)),

@@ -120,7 +120,8 @@ function serviceOf(name: string, slos: readonly SloFacts[], run: RunFacts): stri
   if (failures !== undefined) return [failures, ...slow];
   // Observers' sentences name no probe, so "none failed" would seem to deny them.
   if (run.slos.some((one) => isToldByObservers(one.probe, run) && watchedBy(one.probe, run).fine === fine)) return slow;
-  return [`${fine}${isKindFine(probe, run) ? "" : label}${blindSpotOf(slos, run)}`, ...slow];
+  const since = (run.run.rules ?? 1) >= 5 && probe.streams.some(({ badBefore }) => badBefore) ? " after that" : "";
+  return [`${fine}${isKindFine(probe, run) ? "" : label}${since}${blindSpotOf(slos, run)}`, ...slow];
 }
 
 /** What failed or stalled, and for how long; undefined if nothing did. */

@@ -210,6 +210,8 @@ function basisOf(slo: SloFacts): string {
       return `checks were already failing when the measurement began (probe ${basis.stream}${because(basis.why)})`;
     case "outage-before":
       return `an outage came before the measurement began, and wasn't measured (probe ${basis.stream}${because(basis.why)})`;
+    case "failing-before":
+      return `it was missed, but the service was failing as badly without the fault: ${basis.failed} of ${count(basis.of, slo.counts === "requests" ? "request" : "check")} failed before it (probe ${slo.probe})`;
     case "login-failed":
       return `firedrill's login to ${basis.origin} failed`;
     case "unwatched":

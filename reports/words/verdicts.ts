@@ -101,8 +101,9 @@ export function outagesInWords(outages: readonly Outage[]): string {
   return areOnlyStalls(outages) ? `${counted}, ${plainWords.onlyStalls}` : counted;
 }
 
-export function segmentInWords({ value, late, firing, why }: JudgedStream["segments"][number]): string {
+export function segmentInWords({ value, late, partial, firing, why }: JudgedStream["segments"][number]): string {
   if (firing) return why || "firing";
+  if (partial) return "good, while other requests failed";
   return `${late ? "answered late" : value}${because(why)}`;
 }
 

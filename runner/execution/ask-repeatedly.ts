@@ -8,7 +8,7 @@ import {
   type Value,
 } from "../core/index.ts";
 import type { Trouble } from "../journal/index.ts";
-import { longestLateMs, toleratedMs } from "../judging/index.ts";
+import { longestLateMs, RecentFailures, toleratedMs } from "../judging/index.ts";
 import type { ProbeStream } from "../kinds/index.ts";
 
 export interface StreamOptions {
@@ -234,6 +234,7 @@ export class StreamState {
   readonly #hasLongChecks: boolean;
   readonly #everyMs: number;
   readonly #indirect: boolean;
+  readonly #recent = new RecentFailures();
   /** When the latest skipped check was due, and for how much longer than usual the answer after it may take. */
   #skip = { dueMs: -Infinity, extraMs: 0 };
 
@@ -272,6 +273,7 @@ export class StreamState {
   /** Takes an observation, in the order in which answers arrive. */
   observe(startMs: number, endMs: number, value: Value, why: string, forGood = false): void {
     if (value !== "unknown") this.isLost = forGood;
+    if (value !== "unknown" && !this.#indirect) this.#recent.add(value === "good");
     if (value === "good" && this.badSince !== undefined)
       this.endedBad = { fromMs: this.badSince, toMs: endMs, why: this.why };
     this.value = value;
@@ -322,6 +324,14 @@ export class StreamState {
     if (nowMs - this.#knownMs > this.#toleratedMs + this.#handoverMs) return false;
     if ((this.#hasLongChecks ? this.#knownMs : this.#goodUntil) < this.#restartedMs) return false;
     return this.goodSince !== undefined && (this.isWall || this.#goodUntil - this.goodSince >= forMs);
+  }
+
+  /**
+   * Whether it is steady, and a partial outage is over too: while only some requests fail, a streak may be luck.
+   * @param toleratedShare the share of failures that is no outage
+   */
+  hasRecovered(forMs: number, nowMs: number, toleratedShare: number): boolean {
+    return this.isSteady(forMs, nowMs) && this.#recent.haveStopped(this.#everyMs, toleratedShare);
   }
 
   isKnownSince(ms: number): boolean {

@@ -1,5 +1,6 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import type { Clock, Plan } from "../core/index.ts";
+import { statedShare } from "../judging/index.ts";
 import { failoverLimits } from "../planning/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 import type { Injection } from "./injection.ts";
@@ -37,7 +38,8 @@ export async function holdFaults(
   );
   for (;;) {
     const nowMs = clock.now();
-    for (const stream of streams) if (stream.isSteady(stableFor, nowMs)) lastSteadyMs.set(stream, nowMs);
+    for (const stream of streams)
+      if (stream.hasRecovered(stableFor, nowMs, statedShare(stream.probe, scenario))) lastSteadyMs.set(stream, nowMs);
     const isUndecided = (stream: StreamState, limitMs: number, minUntilMs: number): boolean => {
       const failingMs = nowMs - (lastSteadyMs.get(stream) ?? startMs);
       if (nowMs < minUntilMs + stream.delayMs) return true;

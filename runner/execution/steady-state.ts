@@ -2,6 +2,7 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Clock } from "../core/index.ts";
 import type { Absence, Trouble } from "../journal/index.ts";
+import { statedShare } from "../judging/index.ts";
 import { routeOf } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import type { TargetRecords } from "../targets/index.ts";
@@ -101,8 +102,9 @@ export async function becomesHealthy(
   restart();
   const isSteady = (): boolean => {
     if (streams.length === 0) return clock.now() - sinceMs >= recovery.stableFor;
-    if (!own.every((stream) => stream.isLost || stream.isSteady(recovery.stableFor + stream.delayMs, clock.now())))
-      return false;
+    const isBack = (stream: StreamState): boolean =>
+      stream.hasRecovered(recovery.stableFor + stream.delayMs, clock.now(), statedShare(stream.probe, input.scenario));
+    if (!own.every((stream) => stream.isLost || isBack(stream))) return false;
     const wholeMs = Math.max(sinceMs, ...own.map(({ goodSince = sinceMs }) => goodSince));
     return (
       !injector.awaitsAlert(own) && walls.every((wall) => wall.isKnownSince(wholeMs)) && callers.areGoodSince(wholeMs)

@@ -42,9 +42,10 @@ export const journalVersion = 1;
 /**
  * From 2 on, a run records what its services answered, and what its faults did until they ended. From 3 on, it keeps a
  * record of each target, and an outage that its own undo ended proves no failover. From 4 on, it has to show that the
- * drill happened as written. Older runs are judged by the rules of their time.
+ * drill happened as written. From 5 on, an outage of some users counts like one of all, and the baseline is evidence.
+ * Older runs are judged by the rules of their time.
  */
-export const judgingRules = 4;
+export const judgingRules = 5;
 
 export const valueOf = { g: "good", b: "bad", u: "unknown" } as const satisfies Record<string, Value>;
 export const letterOf = { good: "g", bad: "b", unknown: "u" } as const satisfies Record<Value, string>;
@@ -148,7 +149,7 @@ const requests = z.object({
   unknown: number.optional(),
   /** How many responses had each status, unless there were only the `ok` ones, with 200. */
   statuses: counts.optional(),
-  /** How many were ok and how many failed, if the name has several addresses. */
+  /** How many were ok and how many failed for each client: an address, a pod, a node or another way in. */
   byAddress: z.record(text, z.tuple([number, number])).optional(),
   /** How many were sent again, because the server closed their connection as they were on their way. */
   resent: number.optional(),

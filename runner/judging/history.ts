@@ -27,6 +27,7 @@ import {
   type ObserverHistory,
 } from "./run-history.ts";
 import { joined, type Stall } from "./observations.ts";
+import { withPartialOutages } from "./partial/partial-outages.ts";
 import { emptyStream, probesOf, readObservations, type StreamRead } from "./stream-history.ts";
 import { readCheck, readRecord } from "./target-history.ts";
 import { readWindow } from "./traffic/window.ts";
@@ -337,7 +338,7 @@ export function readHistory(entries: Iterable<Entry>): History {
   const stalledSpans = joined(blind);
   const rules = first.rules ?? 1;
   const probes = probesOf(first, raw, notes, [...faults.values()]);
-  return {
+  const history: History = {
     started: first,
     rules,
     startedAt: first.at,
@@ -374,6 +375,7 @@ export function readHistory(entries: Iterable<Entry>): History {
     callers,
     silent,
   };
+  return rules < 5 ? history : withPartialOutages(history);
 }
 
 /** Omitted if the journal has only the text, or an unknown code. */

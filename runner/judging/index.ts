@@ -51,3 +51,5 @@ export { alreadyBroken } from "./already-broken.ts";
 export { callersIn, isDown, stillFailing, type CallerRound } from "./callers/counts.ts";
 export { askedService } from "./callers/limits.ts";
 export type { CallerFacts, CallersFacts } from "./facts/callers.ts";
+export { RecentFailures } from "./partial/recent.ts";
+export { statedShare } from "./partial/tolerance.ts";

@@ -28,6 +28,7 @@ import { scoreOf } from "./score.ts";
 import { surgeOf } from "./surges.ts";
 import type { Window } from "./slo/finding.ts";
 import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
+import { allowingForBaseline } from "./slo/baseline.ts";
 import { allowingForEarlyOutage } from "./slo/early-outage.ts";
 import { allowingForExercise } from "./slo/exercise.ts";
 import { allowingForNoLeases } from "./slo/node-leases.ts";
@@ -182,6 +183,7 @@ function judgeSlos(
       (facts) => allowingForExercise(facts, probe, history),
       (facts) => allowingForNoLeases(facts, probe, history),
       (facts) => allowingForEarlyOutage(facts, probe, history),
+      (facts) => allowingForBaseline(facts, probe, history),
       (facts) => noBetterThanTable(facts, probe, history, recoveries),
       allowingForLogins,
       unwatched,
@@ -189,7 +191,7 @@ function judgeSlos(
     ];
     const judged = corrections.reduce((facts, correct) => correct(facts, history), found);
     const causedBy =
-      isOnce || ["until-undo", "undone-early", "login-failed"].includes(judged.basis.code)
+      isOnce || ["until-undo", "undone-early", "login-failed", "failing-before"].includes(judged.basis.code)
         ? undefined
         : causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);

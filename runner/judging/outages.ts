@@ -191,9 +191,24 @@ export function sharedOutages(
       lengthMs: most((one) => one.lengthMs),
       why: mostFrequent(outages.map(({ why }) => why))!,
       ...(outages.every(({ late }) => late) && { late: true }),
+      ...(outages.every(({ partial }) => partial) && {
+        partial: outages.reduce((a, b) => (b.lengthMs > a.lengthMs ? b : a)).partial,
+      }),
       by: [...new Set(all.map(({ by }) => by))].sort(),
     };
   });
+}
+
+/** An observer's clock may be off by `clockMs` at either end of an outage. */
+export function widenedBy<T extends Outage>(clockMs: number, outage: T): T {
+  const wider = ({ min, max }: Bar): Bar => ({ min: min - clockMs, max: max + clockMs });
+  const { start, end, length } = outage;
+  return {
+    ...outage,
+    start: wider(start),
+    end: end && wider(end),
+    length: { min: Math.max(0, length.min - 2 * clockMs), max: length.max + 2 * clockMs },
+  };
 }
 
 const none: readonly Outage[] = [];

@@ -18,6 +18,7 @@ import type { NoteFact, Noticed } from "./facts/run.ts";
 import type { FaultFacts, JudgedChange, MeasuredWork, Note, RunFacts } from "./judged-run.ts";
 import type { ObservationColumns, Stall } from "./observations.ts";
 import type { Outages } from "./outages.ts";
+import type { Attempt } from "./partial/clients.ts";
 import type { WriteHistory } from "./write-history.ts";
 
 export interface LoadHistory {
@@ -41,6 +42,10 @@ export interface StreamHistory extends Outages {
   readonly loneSkips?: ReadonlySet<number>;
   /** By the reason of a bad answer: how its connection failed, if it did. */
   readonly failures?: ReadonlyMap<string, ConnectionFailure>;
+  /** The checks that named their `client`. */
+  readonly attempts?: readonly Attempt[];
+  /** The outages that any good answer ends. Only set if partial ones were looked for. */
+  readonly plainOutages?: Outages["outages"];
   /** For a probe that counts requests; each window is also an observation. */
   readonly requests?: RequestHistory;
   /** For a probe with observers. The outages allow for `clockMs`; those in `own` are on the observer's clock. */

@@ -6,12 +6,12 @@ import type { Window } from "./slo/finding.ts";
 /** A chart can't show more than this, and the report would only grow. */
 const maxSegments = 600;
 
-export const badness = { good: 0, late: 1, unknown: 2, bad: 3 } as const;
+export const badness = { good: 0, late: 1, partial: 1, unknown: 2, bad: 3 } as const;
 
 interface Segment {
   fromMs: number;
   toMs: number;
-  value: Value | "late";
+  value: Value | "late" | "partial";
   why: string;
 }
 
@@ -23,6 +23,7 @@ export function segmentsOf(stream: StreamHistory, everyMs: number): JudgedStream
     joiner.add(range.start[index]!, range.end[index]!, range.valueAt(index), range.whyAt(index));
   return downsampled(withOutages(joiner.segments, stream, everyMs), everyMs).map(({ value, ...rest }) => {
     if (value === "late") return { ...rest, value: "good", late: true };
+    if (value === "partial") return { ...rest, value: "good", partial: true };
     const failure = value === "bad" && stream.failures?.get(rest.why);
     return { ...rest, value, ...(failure && { failure }) };
   });
@@ -34,7 +35,7 @@ export function segmentsOf(stream: StreamHistory, everyMs: number): JudgedStream
  */
 function withOutages(segments: Segment[], stream: StreamHistory, everyMs: number): Segment[] {
   const spans = (stream.by?.own ?? stream).outages
-    .map((outage) => ({ ...spanOf(outage, stream, everyMs), why: outage.why }))
+    .map((outage) => ({ ...spanOf(outage, stream, everyMs), why: outage.why, isPartial: outage.partial }))
     .filter(({ fromMs, toMs }) => fromMs < toMs)
     .sort((a, b) => a.fromMs - b.fromMs);
   let next = 0;
@@ -52,7 +53,7 @@ function withOutages(segments: Segment[], stream: StreamHistory, everyMs: number
       addUntil(span.fromMs);
       addUntil(
         Math.min(span.toMs, segment.toMs),
-        stream.indirect ? { value: "bad", why: span.why } : { value: "late" },
+        stream.indirect ? { value: "bad", why: span.why } : { value: span.isPartial ? "partial" : "late" },
       );
       if (span.toMs > segment.toMs) break;
     }

@@ -14,7 +14,8 @@ import { valueOf, type EntryBodies, type RawObservation } from "../journal/index
 import { describeLocation, destinationOf, routeOf } from "../kinds/index.ts";
 import { connectionFailureOf, spacingOf } from "../platform/index.ts";
 import { ObservationColumns, type Observation, type Stall } from "./observations.ts";
-import { findOutages, toldIn, type Outages, type Told } from "./outages.ts";
+import { findOutages, toldIn, widenedBy, type Outages, type Told } from "./outages.ts";
+import type { Attempt } from "./partial/clients.ts";
 import type { AskedBy, History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { toleratedMs } from "./slo/finding.ts";
 import { withStalls } from "./traffic/stalls.ts";
@@ -37,6 +38,7 @@ export interface StreamRead {
   /** See {@link StreamHistory.failures}. */
   failures?: Map<string, ConnectionFailure>;
   by?: AskedBy;
+  attempts?: Attempt[];
 }
 
 export function emptyStream(): StreamRead {
@@ -69,6 +71,14 @@ export function readObservation(
   const { observations, windows, members, told } = stream;
   const value = valueOf[letter];
   if (detail?.["by"] !== undefined) members.add(detail["by"]);
+  const client = detail?.["client"];
+  if (typeof client === "string" && value !== "unknown")
+    (stream.attempts ??= []).push({
+      client,
+      sentMs: start - zeroMs,
+      answeredMs: end - zeroMs,
+      isGood: value === "good",
+    });
   const besides = detail && toldIn(detail);
   if (besides) told.set(start - zeroMs, besides);
   if (value !== "unknown") stream.isLost = detail?.["forGood"] === true;
@@ -129,6 +139,7 @@ export function probesOf(
             observations,
             ...(loneSkips && { loneSkips }),
             ...(failures && { failures }),
+            ...(read.attempts && { attempts: read.attempts }),
             ...(isLost ? { isLost } : {}),
             ...(indirect ? { indirect } : {}),
             // As long as etcd has a quorum, fewer than half of its members are silent.
@@ -158,16 +169,10 @@ function withClockOf(by: AskedBy | undefined, stream: StreamHistory): StreamHist
   if (!by) return stream;
   const { clockMs } = by;
   const { outages, silences } = stream;
-  const wider = ({ min, max }: Bar): Bar => ({ min: min - clockMs, max: max + clockMs });
   return {
     ...stream,
     by: { ...by, own: { outages, silences } },
-    outages: outages.map(({ start, end, length, ...rest }) => ({
-      ...rest,
-      start: wider(start),
-      end: end && wider(end),
-      length: { min: Math.max(0, length.min - 2 * clockMs), max: length.max + 2 * clockMs },
-    })),
+    outages: outages.map((outage) => widenedBy(clockMs, outage)),
     silences: silences.map(({ from, to }) => ({ from: from - clockMs, to: to + clockMs })),
   };
 }

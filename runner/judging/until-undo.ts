@@ -2,7 +2,7 @@ import { limitsOutages, needsFailover } from "../core/index.ts";
 import { faultBar } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory, StreamHistory } from "./run-history.ts";
-import { isCertain, windowOf, type Window } from "./slo/finding.ts";
+import { windowOf, type Window } from "./slo/finding.ts";
 import { recoveryOf } from "./slo/recovery.ts";
 
 /** When the undo began; infinite for a fault that the platform has to heal. Older journals only imply it. */
@@ -21,6 +21,8 @@ interface FailureAtUndo {
   readonly inForce: Window;
   /** The share of its streams that had no good answer at all; zero if only some checks failed. */
   readonly downShare: number;
+  /** Whether some users had an outage, rather than failures that the drill tolerates. */
+  readonly isOutage: boolean;
 }
 
 /** A shorter failure just before the undo is a hiccup, unless the fault was hardly longer. */
@@ -35,12 +37,17 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
     if (history.plan?.faults.find(({ id }) => id === fault.id)?.undoOnlyCleansUp) return [];
     const minMs = Math.min(Math.max(minFailureMs, probe.timeoutMs), (inForce.toMs - faultBar(fault).max) / 2);
     const beganByMs = inForce.toMs - minMs;
-    const down = probe.streams.filter(({ outages }) =>
-      outages.some((one) => isCertain(one) && one.start.min <= beganByMs && (one.end?.max ?? Infinity) > inForce.toMs),
+    const down = probe.streams.flatMap(
+      ({ outages }) =>
+        outages.find(
+          ({ start, end, length, partial }) =>
+            length.min > 0 && (partial ? start.max : start.min) <= beganByMs && (end?.max ?? Infinity) > inForce.toMs,
+        ) ?? [],
     );
     const isFailing =
       down.length > 0 || probe.streams.some((stream) => failingSinceMs(stream, inForce, stableFor) <= beganByMs);
-    return isFailing ? [{ fault: fault.id, inForce, downShare: down.length / probe.streams.length }] : [];
+    const downShare = down.filter(({ partial }) => !partial).length / probe.streams.length;
+    return isFailing ? [{ fault: fault.id, inForce, downShare, isOutage: down.length > 0 }] : [];
   });
 }
 
@@ -86,10 +93,10 @@ export function allowingForUndo(
   // That the targets themselves are down until the undo is the fault, not a finding. That requests fail is one.
   if (plan?.targetProbes?.includes(probe.name) && facts.counts !== "requests") return facts;
 
-  const wouldBreak = ({ downShare, inForce }: FailureAtUndo): boolean => {
+  const wouldBreak = ({ downShare, isOutage, inForce }: FailureAtUndo): boolean => {
     if (slo.availability !== undefined)
       return 1 - downShare < slo.availability || judgeIn(inForce).verdict === "broken";
-    if (downShare > 0 || slo.errorBudget) return true;
+    if (isOutage || slo.errorBudget) return true;
     // Where the drill says which share of the checks may fail, that SLO decides.
     const hasShare = started.scenario.slos.some((one) => one.probe === slo.probe && one.availability !== undefined);
     return slo.recoversWithin !== undefined && !hasShare;

@@ -66,7 +66,7 @@ function laneIsNotGoodDuringOutage(run: JudgedRun): string[] {
   return [...streamsOf(run.probes), ...seenByObservers(run)].flatMap(({ name, segments, outages }) =>
     outages.flatMap(({ start, end, length }) =>
       segments
-        .filter(({ value, late }) => value === "good" && !late)
+        .filter(({ value, late, partial }) => value === "good" && !late && !partial)
         .filter(
           ({ fromMs, toMs }) =>
             Math.min(toMs, end?.min ?? start.max + length.min) - Math.max(fromMs, start.max) > epsilonMs,
@@ -111,6 +111,7 @@ function noneFailedOnlyWithoutBadAnswer({ probes, verdict }: JudgedRun): string[
   return claims.flatMap(({ kind, fine }) =>
     [...verdict.headline.matchAll(new RegExp(String.raw`${fine}(?: \(probe (.+?)\))?`, "g"))]
       .filter(([, name]) => hasBadAnswer(probes.filter((one) => (name ? one.name === name : one.kind === kind))))
+      .filter(({ 0: said, index }) => !verdict.headline.startsWith(" after that", index + said.length))
       .map(([said]) => `“${said}”, and there are bad answers`),
   );
 }

@@ -43,8 +43,19 @@ const outage = z
     lengthMs: endless.describe("The best single figure for its length"),
     why: recorded.describe("The most frequent reason"),
     late: z.literal(true).optional().describe("A stall: no check failed, but their answers came only when it ended"),
+    partial: z
+      .object({
+        share: number.describe("The share of the requests that failed meanwhile, from 0 to 1"),
+        failed: number,
+        of: number,
+        clients: list(text)
+          .optional()
+          .describe("Who was affected, such as addresses, nodes or partitions. `length` is then the worst one's"),
+      })
+      .optional()
+      .describe("Set if other requests were served meanwhile"),
   })
-  .describe("From the last good answer before it to the first one after");
+  .describe("From the last good answer before it to the first one after, for the users whom it affected");
 
 const segments = list(
   z.object({
@@ -59,6 +70,7 @@ const segments = list(
       .optional()
       .describe("For a probe with `perPod`: the pod whose kept connections failed, if it was only one"),
     late: z.literal(true).optional().describe("The answers were good, but had to wait for the end of an outage"),
+    partial: z.literal(true).optional().describe("The answers were good, but other users had an outage"),
     firing: z.literal(true).optional().describe("The answers were bad because an expected alert was firing"),
   }),
 ).describe("Its answers over time, with equal neighbours joined");

@@ -85,6 +85,10 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
   fact("no-time-after-fault", "The SLO is about the time after the fault, and the run ended first"),
   fact("down-before", "It was already down when the measurement began", { stream: text, why: recorded }),
   fact("outage-before", "It had an outage in the baseline of a run without faults", { stream: text, why: recorded }),
+  fact("failing-before", "It was missed, but the probe failed as badly before the first fault", {
+    failed: number,
+    of: number,
+  }),
   fact("unwatched", "It was met as long as the run lasted, but the run was cut short or never ended", {
     hasEnded: z.boolean(),
     usedSoFar: number.optional().describe("The share of its limit, if the run hasn't ended"),

@@ -115,7 +115,8 @@ export function judgeErrorBudget({ slo, probe, window, rules = 0 }: SloInput): F
 }
 
 function spentOn(stream: StreamHistory, probe: ProbeHistory, window: Window) {
-  const outages = outagesIn(stream, window);
+  // The good answers during a partial outage spend nothing.
+  const outages = outagesIn({ ...stream, outages: stream.plainOutages ?? stream.outages }, window);
   const isolated: number[] = [];
   eachInWindow(stream, window, (start, _end, value) => {
     if (value === "bad" && outagesBetween(outages, start, start).length === 0) isolated.push(start);

@@ -172,10 +172,14 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
     });
     gaps.slice(next).forEach(visit);
   };
-  const best = lastReturn({ ...input, answers: known, isWrong });
+  const best = afterPartial(lastReturn({ ...input, answers: known, isWrong }), stream, window);
   const worst = isAllKnown
     ? best
-    : lastReturn({ ...input, answers: all, isWrong: (one) => one.value === "unknown" || isWrong(one) });
+    : afterPartial(
+        lastReturn({ ...input, answers: all, isWrong: (one) => one.value === "unknown" || isWrong(one) }),
+        stream,
+        window,
+      );
   const earliestMs = Math.min(best.at.min, worst.at.min);
   return {
     ...worst,
@@ -188,6 +192,24 @@ function measure(stream: StreamHistory, probe: ProbeHistory, window: Since, stab
     endsBad: best.endsBad && isNearEnd(lastKnown, probe, window),
     isLost: best.endsBad && stream.isLost === true && !window.isCut,
   };
+}
+
+/** Good answers to other users are no recovery: that takes until the partial outage has ended. */
+function afterPartial(found: Recovered, { outages }: StreamHistory, { fromMs, toMs }: Since): Recovered {
+  const last = outages.findLast(
+    ({ partial, start, end }) => partial && start.max < toMs && (end?.min ?? Infinity) >= fromMs,
+  );
+  if (!last || !found.wasBad) return found;
+  const { passing, ...rest } = found;
+  const wasBack =
+    passing &&
+    !outagesBetween(outages, passing.fromMs, passing.fromMs).some(
+      ({ partial, end }) => partial && (end?.min ?? Infinity) >= passing.toMs,
+    );
+  const told = { ...rest, ...(wasBack && { passing }) };
+  if (last.end && last.end.min <= toMs)
+    return { ...told, at: { ...found.at, max: Math.max(found.at.max, Math.min(last.end.max, toMs)) } };
+  return { ...told, at: { ...found.at, max: Infinity }, endsBad: true, last: { value: "bad", why: last.why } };
 }
 
 /** Leaves out checks that were pending at the window's end, and answers that came after the next fault cut it short. */

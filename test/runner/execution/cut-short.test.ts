@@ -126,7 +126,7 @@ describe("a drill with undoEarly", () => {
     ],
     "a success that splits the outage is recorded late": [
       {},
-      { faulted: (n) => (n % 31 < 24 ? "5xx" : [24, 30].includes(n % 31) ? "hang" : "ok") },
+      { faulted: (n) => (n < 55 && n % 31 < 24 ? "5xx" : [24, 30].includes(n) ? "hang" : "ok") },
     ],
   };
   for (const [when, [drill, shop]] of Object.entries(goesOn))
