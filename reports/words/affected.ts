@@ -40,9 +40,14 @@ export function partialOutagesInWords(run: RunFacts): string[] {
   if (!longest) return [];
   const { name, partial } = longest;
   const { clients } = partial;
-  const who = clients ? `Only ${namesOf(clients)} ${was(clients.length)} affected` : "The outage was partial";
+  const { label } = watchedBy(name, run);
+  const share = `${shareInWords(partial)} of the requests`;
   return [
-    sentence(`${who}${watchedBy(name, run).label}: ${shareInWords(partial)} of the requests were lost while it lasted`),
+    sentence(
+      clients
+        ? `only ${namesOf(clients)} ${was(clients.length)} affected${label}: ${share}`
+        : `the outage was partial${label}: it affected ${share}`,
+    ),
   ];
 }
 

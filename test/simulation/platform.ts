@@ -280,11 +280,11 @@ export class SimulatedPlatform {
     const hasDisk = [...this.aws.volumes.values()].some(({ attachment }) => attachment?.instanceId === machine.id);
     const reach = this.#reachOf(machine.id);
     const hasData = !this.#emptied.has(host);
-    // etcd doesn't survive a fault's changes to its machine.
+    // etcd doesn't survive a fault's changes to its machine, except for a disk that is merely slow.
     const hasEnded = this.sabotage.keeps(
       "no-restart",
       machine.id,
-      this.aws.machines.isChanged(machine.id) || this.aws.commands.off.has(machine.id),
+      this.aws.machines.isChanged(machine.id, "disk-slow") || this.aws.commands.off.has(machine.id),
     );
     return {
       runs: this.#hasStarted(machine) && hasDisk && hasData && !hasEnded && !this.services?.isDown(machine.id),

@@ -60,6 +60,8 @@ function joined(all: readonly Candidate[], log: FailureLog): Outage {
   const parts = isExplained ? all.filter((one) => one.client ?? (!one.isInferred && isTotal(one, log))) : all;
   const { start, end } = spanOf(parts);
   const most = (of: (one: Outage) => number): number => parts.reduce((high, one) => Math.max(high, of(one)), 0);
+  // A total outage within a partial one may have been noticed sooner, or have lasted longer.
+  const certainMs = end && !isExplained && parts.some(({ isInferred }) => isInferred) ? end.min - start.max : 0;
   const wholeMs = (end?.max ?? Infinity) - start.min;
   const { lengthMs, why } = parts.reduce((a, b) => (b.lengthMs > a.lengthMs ? b : a));
   const names = [...new Set(clients.map(({ client }) => client))].sort((a, b) =>
@@ -69,7 +71,10 @@ function joined(all: readonly Candidate[], log: FailureLog): Outage {
     start,
     end,
     length: {
-      min: most(({ length }) => length.min),
+      min: Math.max(
+        certainMs,
+        most(({ length }) => length.min),
+      ),
       max: Math.max(
         most(({ length }) => length.max),
         isExplained ? 0 : wholeMs,

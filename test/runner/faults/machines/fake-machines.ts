@@ -22,9 +22,10 @@ export class FakeMachines {
     this.#change = change;
   }
 
-  /** Whether a machine has a temporary change. */
-  isChanged(id: string): boolean {
-    return [...this.inForce.keys()].some((place) => place.startsWith(`${id} `));
+  /** Whether a machine has a temporary change. @param exceptKind leaves out the changes of this kind of fault */
+  isChanged(id: string, exceptKind?: string): boolean {
+    const isLeftOut = (tags: object): boolean => Object.values(tags).join().includes(`"kind":"${exceptKind}"`);
+    return [...this.inForce].some(([place, tags]) => place.startsWith(`${id} `) && !isLeftOut(tags));
   }
 
   client(): MachinesClient {

@@ -34,7 +34,7 @@ describe("an outage of some users", () => {
       assert.ok(length.min > 18_000);
       assert.equal(partial!.failed, failed);
       assert.ok(Math.abs(partial!.of - of) <= 2, `${partial!.of} requests instead of ${of}`);
-      assert.match(run.verdict.headline, /The outage was partial: \d\d% of the requests/);
+      assert.match(run.verdict.headline, /The outage was partial: it affected \d\d% of the requests/);
     });
 
   it("is found at a share of 2% if the rate is high enough", async () => {
