@@ -9,8 +9,11 @@ import { isCertain, notMeasured } from "./finding.ts";
 export function allowingForEarlyOutage(facts: SloFacts, probe: ProbeHistory | undefined, history: History): SloFacts {
   if (history.rules < 4 || facts.verdict !== "held" || measuredIn(history)?.of !== "others") return facts;
   const limitMs = facts.slo.longestOutage ?? 0;
+  // These count failed checks, so answers that were only late wouldn't have broken them during the measurement either.
+  const ignoresLate = history.rules >= 5 && (facts.form === "always" || facts.form === "availability");
+  const couldBreak = ({ length, late }: Outage): boolean => length.max > limitMs && !(late && ignoresLate);
   for (const stream of probe?.streams ?? []) {
-    const outage = stream.outages.find((one) => isEarly(one, stream) && one.length.max > limitMs);
+    const outage = stream.outages.find((one) => isEarly(one, stream) && couldBreak(one));
     if (!outage) continue;
     const { times: _times, ...rest } = facts;
     return { ...rest, ...notMeasured({ code: "outage-before", stream: stream.name, why: outage.why }) };

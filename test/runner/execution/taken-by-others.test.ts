@@ -140,6 +140,38 @@ describe("a drill without faults", () => {
       assert.match(verdict.headline, headline);
     });
 
+  for (const [slo, exitCode] of [
+    [{ always: true }, 0],
+    [{ availability: 0.99 }, 0],
+    [{ longestOutage: 300 }, 4],
+  ] as const)
+    it(`exits with ${exitCode} for ${JSON.stringify(slo)} if answers were only late before it measures`, async () => {
+      const stalling = defineProbe({
+        ...serviceKinds(service).probes["ping"]!,
+        async open(_spec, { name, clock }) {
+          const [fromMs, toMs] = [clock.now() + 200, clock.now() + 800];
+          const check = async () => {
+            await clock.sleep(clock.now() >= fromMs && clock.now() < toMs ? toMs - clock.now() : 1);
+            return { value: "good" } as const;
+          };
+          return { streams: [{ name, check }], close: async () => {} };
+        },
+      });
+      const { entries } = await runDrill(
+        service,
+        {
+          faults: [],
+          observe: 25_000,
+          probes: { p: { kind: "ping", every: 50, timeout: 5_000 } },
+          baseline: { for: 1_000, within: 30_000 },
+          slos: [{ name: "s", probe: "p", ...slo }],
+        },
+        { probes: { ping: stalling } },
+      );
+      const { verdict } = judge(entries);
+      assert.equal(verdict.exitCode, exitCode, verdict.headline);
+    });
+
   for (const [what, brokenMs, exitCode] of [
     ["all is good", 10_000, 0],
     ["something is down, which nobody knows the length of", 60_000, 4],
