@@ -19,9 +19,28 @@ function namesOf(clients: readonly string[]): string {
   return listedInProse(more > 1 ? [...clients.slice(0, maxNames), `${more} more`] : clients);
 }
 
+const fractions: readonly (readonly [number, string])[] = [
+  [3 / 4, "three quarters"],
+  [2 / 3, "two thirds"],
+  [1 / 2, "half"],
+  [1 / 3, "a third"],
+  [1 / 4, "a quarter"],
+  [1 / 5, "a fifth"],
+  [1 / 10, "a tenth"],
+];
+
+/** `about a third of the keys`: the nearest simple fraction, if the sample fits one. */
+function keysInWords(partial: Partial): string {
+  const distance = ([value]: (typeof fractions)[number]): number => Math.abs(value - partial.share);
+  const nearest = fractions.toSorted((a, b) => distance(a) - distance(b))[0]!;
+  const fits = distance(nearest) <= 0.25 * Math.min(nearest[0], 1 - nearest[0]);
+  return `about ${fits ? nearest[1] : shareInWords(partial)} of the keys`;
+}
+
 /** For charts and tables: `33% (partition 7)`, or `all`. */
 export function affectedBy({ partial }: Outage): string {
   if (!partial) return "all";
+  if (partial.byKey) return keysInWords(partial);
   return `${shareInWords(partial)}${partial.clients ? ` (${namesOf(partial.clients)})` : ""}`;
 }
 
@@ -41,6 +60,7 @@ export function partialOutagesInWords(run: RunFacts): string[] {
   const { name, partial } = longest;
   const { clients } = partial;
   const { label } = watchedBy(name, run);
+  if (partial.byKey) return [sentence(`only ${keysInWords(partial)} were affected${label}`)];
   const share = `${shareInWords(partial)} of the requests`;
   return [
     sentence(

@@ -12,6 +12,7 @@ import { rawWindow } from "../judging/index.ts";
 import type { OpenProbe, ProbeStream, Transition } from "../kinds/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
 import { startStream, StreamState } from "./ask-repeatedly.ts";
+import { FailedKeys } from "./traffic/failed-keys.ts";
 import { arrivalsAt, startOpenLoop } from "./traffic/open-loop.ts";
 
 /** Multiples of this spread evenly over an interval, however many there are. */
@@ -105,8 +106,12 @@ export function asker(asking: Asking) {
       const startAtMs = gridMs() + (part ? 0 : together(stagger));
       // Observers count from the start of the run, so that a replacement repeats none of its predecessor's numbers.
       const first = part ? Math.ceil((journal.runTime(startAtMs) * peakFactor(name, surges.all)) / together(of)) : 0;
+      // The windows of observers have to stay aligned, so none of their requests is replaced.
+      const policy = part && sender.keys?.replacesRequest ? undefined : sender.keys;
+      const keys = policy && new FailedKeys({ ...policy, perSecond: perSecond / of, timeoutMs, clock });
       const running = startOpenLoop({
         sender,
+        keys,
         arrivals: (n) => together(n * of + turn + (part ? stagger : 0)),
         numberOf: (n) => ((first + n) * of + turn) * length + index + 1,
         share,
@@ -115,7 +120,10 @@ export function asker(asking: Asking) {
         windowMs: everyMs,
         timeoutMs,
         clock,
-        record: (window) => recorder.counted(window, answerOf(window)),
+        record(window) {
+          recorder.counted(window, answerOf(window));
+          if (keys) state.failingKeysShare = keys.failingShare;
+        },
         blind(fromMs, toMs) {
           // The window with the unsent requests is recorded later. The run must not end as steady before that.
           state.restart();

@@ -234,6 +234,8 @@ export class StreamState {
   readonly #hasLongChecks: boolean;
   readonly #everyMs: number;
   readonly #indirect: boolean;
+  /** While a key that failed has not been served yet: the share of the requests that have failed since. */
+  failingKeysShare = 0;
   readonly #recent = new RecentFailures();
   /** When the latest skipped check was due, and for how much longer than usual the answer after it may take. */
   #skip = { dueMs: -Infinity, extraMs: 0 };
@@ -331,6 +333,7 @@ export class StreamState {
    * @param toleratedShare the share of failures that is no outage
    */
   hasRecovered(forMs: number, nowMs: number, toleratedShare: number): boolean {
+    if (this.failingKeysShare > toleratedShare) return false;
     return this.isSteady(forMs, nowMs) && this.#recent.haveStopped(this.#everyMs, toleratedShare);
   }
 

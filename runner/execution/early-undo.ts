@@ -95,7 +95,7 @@ function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
     const { probe, raw, t } = entry;
     const own = slos.filter((slo) => slo.probe === probe);
     if (own.some(({ never, latency }) => never ?? latency)) return true;
-    const bad = raw.find(([, , letter]) => letter === letterOf.bad);
+    const bad = raw.find(([, , letter, , , requests]) => letter === letterOf.bad || requests?.followUps);
     if (!bad) return false;
     if (!firstBadMs.has(probe)) firstBadMs.set(probe, bad[0]);
     return own.some(

@@ -153,6 +153,10 @@ const requests = z.object({
   byAddress: z.record(text, z.tuple([number, number])).optional(),
   /** How many were sent again, because the server closed their connection as they were on their way. */
   resent: number.optional(),
+  /** Requests for keys that had failed: the key's number, when it was sent counted from `to`, its duration, its result. */
+  followUps: z.array(z.tuple([number, number, number, z.enum(["failed", "served", "readable", "unknown"])])).optional(),
+  /** How many requests were left out to make room for those. */
+  replaced: number.optional(),
   /** The stream's first error of each kind, in the words of the server, TLS or the system. */
   errors: z.record(text, text).optional(),
   /** The longest that firedrill was late in sending one. */

@@ -1,7 +1,8 @@
 import type { Clock } from "../../core/index.ts";
 import { OpenWindow } from "../../judging/index.ts";
-import type { HeardAnswer, Outcome, RequestDetails, RequestWindow, Sender } from "../../platform/index.ts";
+import type { FollowUp, HeardAnswer, Outcome, RequestDetails, RequestWindow, Sender } from "../../platform/index.ts";
 import type { RunningStream } from "../ask-repeatedly.ts";
+import type { FailedKeys } from "./failed-keys.ts";
 
 export interface OpenLoopOptions {
   readonly sender: Sender;
@@ -18,6 +19,8 @@ export interface OpenLoopOptions {
   readonly share?: (() => number) | undefined;
   /** By how much the rate is multiplied at this clock time. */
   rateFactor?(atMs: number): number;
+  /** Follows keys that failed, if the sender has keys. */
+  readonly keys?: FailedKeys | undefined;
   /** Takes each window once all of its requests are settled; a later one may come first. */
   record(window: RequestWindow): void;
   /** The harness stalled, and skipped the requests that were due. */
@@ -33,6 +36,7 @@ interface Request {
   readonly window: OpenWindow;
   readonly index: number;
   readonly deadlineMs: number;
+  followUp: FollowUp | undefined;
   cancel: () => void;
   overdue: boolean;
   unheard: boolean;
@@ -59,7 +63,7 @@ const readMs = 1;
  * a stall are not sent: they count as unknown, and the period as blind.
  */
 export function startOpenLoop(options: OpenLoopOptions): RunningStream {
-  const { sender, arrivals, startAtMs, windowMs, timeoutMs, clock, numberOf = (n) => n + 1 } = options;
+  const { sender, arrivals, startAtMs, windowMs, timeoutMs, clock, keys, numberOf = (n) => n + 1 } = options;
   // Insertion order is deadline order, so one timer for the first is enough.
   let inFlight = new Set<Request>();
   const open = new Set<OpenWindow>();
@@ -74,6 +78,9 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   let aheadMs = 0;
   let factor = 1;
   let owed = 0;
+  let replaced = 0;
+  /** When the last request was due, if a follow-up replaced it. */
+  let replacedMs = Infinity;
   let sentMs = startAtMs;
   let sentBeforeMs = startAtMs;
   let behindUntilMs = -Infinity;
@@ -107,9 +114,16 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
         continue;
       }
       const lateMs = nowMs - dueMs;
+      if (lateMs <= tooLateMs && keys?.takeTurn(nowMs)) {
+        replaced += 1;
+        replacedMs = dueMs;
+        dueMs = advance(dueMs);
+        continue;
+      }
       // A request that is sent early counts from then.
       const fromMs = Math.min(dueMs, nowMs);
       const window = windowAt(dueMs, fromMs);
+      replacedMs = Infinity;
       if (lateMs > tooLateMs) {
         blindFromMs ??= dueMs;
         behindUntilMs = nowMs + behindForMs;
@@ -132,7 +146,8 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
   }
 
   /**
-   * The window in which a request is due. If its first request is sent early, it begins that much earlier.
+   * The window in which a request is due. If its first request is sent early, it begins that much earlier. It also
+   * covers a window whose only request was replaced, which would otherwise look like missing data.
    */
   function windowAt(dueMs: number, fromMs: number): OpenWindow {
     if (dueMs < current.toMs) return current;
@@ -140,7 +155,8 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     // high rates, that takes a full collection twice a second.
     inFlight = new Set(inFlight);
     const index = Math.floor((dueMs - startAtMs) / windowMs);
-    current = new OpenWindow(Math.min(fromMs, startAtMs + index * windowMs), startAtMs + (index + 1) * windowMs);
+    const beginsMs = Math.min(fromMs, startAtMs + index * windowMs, replacedMs < Infinity ? current.toMs : Infinity);
+    current = new OpenWindow(beginsMs, startAtMs + (index + 1) * windowMs);
     open.add(current);
     return current;
   }
@@ -152,6 +168,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       window,
       index: window.add(fromMs, nowMs - fromMs),
       deadlineMs: nowMs + timeoutMs,
+      followUp: undefined,
       cancel: () => {},
       overdue: false,
       unheard: false,
@@ -162,6 +179,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
       nowMs < behindUntilMs,
       (address) => window.sentTo(request.index, address),
       numberOf(next),
+      keys && ((followUp) => (request.followUp = followUp)),
     );
     takeBackDeadline ??= clock.schedule(request.deadlineMs, onDeadline);
   }
@@ -195,6 +213,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     if (details) addDetails(request.window, said, details);
     if (details?.status !== undefined && outcome === said) request.window.countStatus(details.status);
     request.window.settle(request.index, outcome, nowMs, nowMs - sentMs >= readMs ? sentMs : sentBeforeMs);
+    keys?.settled(outcome, request.deadlineMs - timeoutMs, nowMs, request.followUp);
     options.settled?.(request.n, outcome, outcome === said ? answer : undefined);
     if (request.window !== current) closeIfSettled(request.window);
   }
@@ -224,7 +243,10 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     const isFull = window !== current || stopped;
     if (!isFull || !window.isSettled || !open.delete(window)) return;
     const closed = window.close();
-    if (closed) options.record(closed);
+    if (!closed) return;
+    const followUps = keys?.drain();
+    options.record(followUps || replaced > 0 ? { ...closed, ...(followUps && { followUps }), replaced } : closed);
+    replaced = 0;
   }
 
   function onDeadline(): void {
@@ -259,6 +281,7 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
         request.cancel();
       }
       await Promise.all(thinking);
+      keys?.stop();
       closeSettled();
       sender.close();
     },

@@ -51,6 +51,10 @@ const outage = z
         clients: list(text)
           .optional()
           .describe("Who was affected, such as addresses, nodes or partitions. `length` is then the worst one's"),
+        byKey: z
+          .literal(true)
+          .optional()
+          .describe("The same keys kept failing while others were served, so `share` is also a share of the keys"),
       })
       .optional()
       .describe("Set if other requests were served meanwhile"),

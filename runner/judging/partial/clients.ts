@@ -64,12 +64,12 @@ function* ofWindow({ byAddress = {}, ok: allOk, good, bad, endMs }: RequestWindo
 const maxMissedTurns = 4;
 
 /** @param endMs when the stream's last request was sent */
-export function downtimesOf(attempts: Iterable<Attempt>, endMs: number): Downtime[] {
+export function downtimesOf(attempts: Iterable<Attempt>, endMs: number, maxMissed = maxMissedTurns): Downtime[] {
   const all: Downtime[] = [];
   const open = new Map<string, Downtime>();
   const goodMs = new Map<string, number>();
   const hasLeft = ({ lastMs, turnMs }: Downtime, nowMs: number): boolean =>
-    turnMs > 0 && nowMs - lastMs > maxMissedTurns * turnMs;
+    turnMs > 0 && nowMs - lastMs > maxMissed * turnMs;
   const leave = (down: Downtime): void => {
     down.afterMs = down.lastMs + 2 * down.turnMs;
     open.delete(down.client);

@@ -7,6 +7,7 @@ import { outagesBetween, widenedBy, type Outages } from "../outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "../run-history.ts";
 import { attemptsOf, downtimesOf } from "./clients.ts";
 import { failureLogOf, failuresBetween, tally, type Failure, type FailureLog } from "./failures.ts";
+import { keyOutages, withKeyOutages } from "./keys.ts";
 import { merged, type Candidate } from "./merge.ts";
 import { exceeds, findRecurring, type Recurring } from "./recurring.ts";
 import { toleratedShare } from "./tolerance.ts";
@@ -29,11 +30,12 @@ function extended(stream: StreamHistory, probe: ProbeHistory, history: History):
   if (stream.indirect || stream.observations.counts.bad === 0) return stream;
   const log = failureLogOf(stream);
   const found = [...ofClients(stream, log, probe, history), ...ofRecurring(stream, log, probe, history)];
-  const withFound = (plain: Outages, clockMs: number): Outages =>
-    withoutNoise(
-      { ...plain, outages: merged([...plain.outages, ...found.map((one) => widenedBy(clockMs, one))], log) },
-      log,
-    );
+  const ofKeys = keyOutages(stream, log, (period) => toleratedShare(probe, period, history));
+  const withFound = (plain: Outages, clockMs: number): Outages => {
+    const widened = <T extends Outage>(all: readonly T[]) => all.map((one) => widenedBy(clockMs, one));
+    const rest = withoutNoise({ ...plain, outages: merged([...plain.outages, ...widened(found)], log) }, log);
+    return ofKeys.length === 0 ? rest : { ...rest, outages: withKeyOutages(rest.outages, widened(ofKeys), log) };
+  };
   const { outages, silences, by } = stream;
   return {
     ...stream,

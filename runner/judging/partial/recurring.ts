@@ -58,7 +58,8 @@ export function findRecurring(failures: readonly Failure[], search: Search): Rec
   return [...large.map(describe).filter(isOutside), ...found].sort((a, b) => a.first - b.first);
 }
 
-const longestGap = (share: number): number => Math.log(risk) / Math.log(1 - share);
+/** The most good answers in a row that are plausible while this share of the requests fails. */
+export const longestGap = (share: number): number => Math.log(risk) / Math.log(1 - share);
 
 function burstsOf(failures: readonly Failure[]): Burst[] {
   const bursts: Burst[] = [];

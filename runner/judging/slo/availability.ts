@@ -1,4 +1,5 @@
 import type { Bar } from "../../core/index.ts";
+import { failedIn, repeatedKeys } from "../../platform/index.ts";
 import type { Measure, SloBasis } from "../facts/slo.ts";
 import { joined, type Observation, type Stall } from "../observations.ts";
 import { outagesBetween } from "../outages.ts";
@@ -30,6 +31,9 @@ import {
   type SloInput,
   type Window,
 } from "./finding.ts";
+
+/** At least this many requests are sent between two that are replaced. */
+const minRequestsPerTurn = repeatedKeys.everyNth - 1;
 
 interface Counted {
   readonly share: Bar;
@@ -83,9 +87,28 @@ function ofRequests({ probe, window }: SloInput): Counted {
     total((sum) => sum.failed.min),
     total((sum) => sum.unknown),
   ];
-  const mostOk = total((sum) => sum.ok.max) + unknown;
-  const mostFailed = total((sum) => sum.failed.max) + unknown;
+  // Follow-ups of failed keys took the place of some requests. Those would have failed as often as their neighbours.
+  const replaced = probe.streams.map((stream) => replacedIn(stream, window));
+  const mostOk = total((sum) => sum.ok.max) + unknown + replaced.reduce((sum, one) => sum + one.requests, 0);
+  const mostFailed = total((sum) => sum.failed.max) + unknown + replaced.reduce((sum, one) => sum + one.failures, 0);
   return { share: { min: ok / (ok + mostFailed), max: mostOk / (mostOk + failed) }, failed, of: ok + failed, unknown };
+}
+
+/** The requests that follow-ups replaced, and how many of them would have failed at the rate since the previous one. */
+function replacedIn({ requests }: StreamHistory, { fromMs, toMs }: Window): { requests: number; failures: number } {
+  const sum = { requests: 0, failures: 0 };
+  let [failed, of] = [0, 0];
+  for (const window of requests?.windows ?? []) {
+    failed += failedIn(window);
+    if (failed > 0) of += failedIn(window) + window.ok;
+    if (!window.replaced) continue;
+    if (window.toMs > fromMs && window.fromMs < toMs) {
+      sum.requests += window.replaced;
+      sum.failures += (window.replaced * failed) / Math.max(of, minRequestsPerTurn);
+    }
+    [failed, of] = [0, 0];
+  }
+  return sum;
 }
 
 /**

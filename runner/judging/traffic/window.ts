@@ -5,6 +5,7 @@ import {
   whyFailed,
   type GoodEdges,
   type Hole,
+  type KeyAttempt,
   type Outcome,
   type RequestWindow,
 } from "../../platform/index.ts";
@@ -156,6 +157,8 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
     ...(bad && { failed, bad: rawHole(bad, at) }),
     ...(unsure && { unknown, unsure: rawHole(unsure, at) }),
     ...(byAddress && { byAddress }),
+    ...(window.followUps && { followUps: window.followUps.map((one) => rawAttempt(one, toMs)) }),
+    ...(window.replaced ? { replaced: window.replaced } : {}),
     ...(resent ? { resent } : {}),
     ...(errors && { errors }),
     ...(lateMs > 0 ? { late: rounded(lateMs, 2) } : {}),
@@ -181,6 +184,8 @@ export function readWindow(start: number, end: number, raw: RawRequests, at: (ms
     ...(byAddress && { byAddress }),
     ...(resent ? { resent } : {}),
     ...(errors && { errors }),
+    ...(raw.followUps && { followUps: raw.followUps.map((one) => readAttempt(one, at(to))) }),
+    ...(raw.replaced ? { replaced: raw.replaced } : {}),
     lateMs: late,
     ...(hdr === undefined ? {} : { latencies: hdr }),
     ...(good && {
@@ -189,6 +194,16 @@ export function readWindow(start: number, end: number, raw: RawRequests, at: (ms
     ...(bad && { bad: readHole(bad, at) }),
     ...(unsure && { unsure: readHole(unsure, at) }),
   };
+}
+
+type RawAttempt = NonNullable<RawRequests["followUps"]>[number];
+
+function rawAttempt({ key, sentMs, answeredMs, result }: KeyAttempt, toMs: number): RawAttempt {
+  return [key, rounded(sentMs - toMs, 2), rounded(answeredMs - sentMs, 2), result];
+}
+
+function readAttempt([key, offsetMs, tookMs, result]: RawAttempt, toMs: number): KeyAttempt {
+  return { key, sentMs: toMs + offsetMs, answeredMs: toMs + offsetMs + tookMs, result };
 }
 
 function rawHole(

@@ -104,7 +104,9 @@ async function open(
     await clock.sleep(atMs - clock.now(), signal);
   });
   const record = recordWrites(context, noun);
-  const writer = new Writer(store, record, spec.retries, context);
+  // The planned traffic has this much to spare beyond one read for each write. Half is left for repeated reads.
+  const maxFollowUps = (requestRate(spec) * limitMs) / 1_000 / 2;
+  const writer = new Writer(store, record, { retries: spec.retries, maxFollowUps }, context);
   const reader = { store, writer, noun, maxLagMs, clock, timeoutMs, spacingMs: 1_000 / perSecond };
   let result: ReadBack | undefined;
   context.note(`probe ${name} writes ids that start with ${writer.prefix}`);

@@ -3,6 +3,7 @@ import { DeadlineExceeded, messageOf, timedOut, truncated, withDeadline } from "
 import type { Sender } from "../../platform/index.ts";
 import type { ProbeContext } from "../probe.ts";
 import type { SettledWrite, WriteRecord } from "../write-record.ts";
+import { WriteFollowUps } from "./follow-ups.ts";
 import type { Attempt, WriteStore } from "./store.ts";
 
 /** "firedrill" in hexadecimal digits. Ids are UUIDs, which many APIs demand, and end with the write's number. */
@@ -22,6 +23,12 @@ export const maxWriteMs = (timeoutMs: number, retries: number): number =>
 export const reasonOf = (error: unknown, { world }: Pick<ProbeContext, "world">): string =>
   truncated(world.mask.text(messageOf(error)).replaceAll(/\s+/g, " ").trim(), 400);
 
+interface Limits {
+  readonly retries: number;
+  /** How many requests may follow failed writes in the whole run. */
+  readonly maxFollowUps: number;
+}
+
 /** Sends writes with unique ids, and remembers what became of each. */
 export class Writer {
   /** Never from the run's seed: a repeated run must not find the writes of an earlier one. */
@@ -34,10 +41,12 @@ export class Writer {
   readonly #record: WriteRecord;
   readonly #retries: number;
   readonly #context: ProbeContext;
-  readonly #inFlight = new Map<AbortController, Promise<void>>();
+  readonly #inFlight = new Map<AbortController, Promise<unknown>>();
+  readonly #followUps: WriteFollowUps;
   #count = 0;
 
-  constructor(store: WriteStore, record: WriteRecord, retries: number, context: ProbeContext) {
+  constructor(store: WriteStore, record: WriteRecord, { retries, maxFollowUps }: Limits, context: ProbeContext) {
+    this.#followUps = new WriteFollowUps(store, this, context.clock, maxFollowUps);
     this.#store = store;
     this.#record = record;
     this.#retries = retries;
@@ -46,7 +55,9 @@ export class Writer {
 
   /** Reports first attempts only, as retries would hide an outage. A write goes on after it is cancelled here. */
   readonly sender: Sender = {
-    send: (done) => {
+    // A follow-up is up to two requests. They use the rate that is planned for reading back, which is idle until then.
+    keys: { everyNth: 2, replacesRequest: false },
+    send: (done, _isBehind, _sentTo, _n, onKey) => {
       let isReported = false;
       const report = (attempt: Attempt): void => {
         if (isReported) return;
@@ -56,12 +67,12 @@ export class Writer {
         const why = reasonOf(attempt.why, this.#context);
         done(failure, undefined, failure === "unknown" ? { why } : { explain: () => why });
       };
-      const controller = new AbortController();
-      const settled = this.write(controller.signal, this.#retries, report).then((write) => {
-        this.#inFlight.delete(controller);
+      const settled = this.#track(async (signal) => {
+        const write = await this.write(signal, this.#retries, report);
         this.add(write);
+        return write;
       });
-      this.#inFlight.set(controller, settled);
+      onKey?.(this.#followUps.of(settled));
       return () => void (isReported = true);
     },
     close: () => {},
@@ -89,6 +100,18 @@ export class Writer {
     }
   }
 
+  /** Sends a write again that was certainly refused so far. If it may now be stored, it is recorded as one more write. */
+  resend(id: string): Promise<SettledWrite> {
+    return this.#track(async (signal) => {
+      const { clock } = this.#context;
+      const sentMs = clock.now();
+      const { outcome } = await this.#attempt(id, signal);
+      const write = { id, sentMs, endMs: clock.now(), outcome, attempts: 1 };
+      if (outcome !== "refused") this.add(write);
+      return write;
+    });
+  }
+
   add(write: SettledWrite): void {
     (write.outcome === "acknowledged" ? this.acknowledged : this.unacknowledged).push(write.id);
     this.#record.add(write);
@@ -103,6 +126,13 @@ export class Writer {
   async abandon(): Promise<void> {
     for (const controller of this.#inFlight.keys()) controller.abort();
     await this.settle();
+  }
+
+  #track(send: (signal: AbortSignal) => Promise<SettledWrite>): Promise<SettledWrite> {
+    const controller = new AbortController();
+    const settled = send(controller.signal).finally(() => this.#inFlight.delete(controller));
+    this.#inFlight.set(controller, settled);
+    return settled;
   }
 
   async #attempt(id: string, stop: AbortSignal): Promise<Attempt> {

@@ -1,8 +1,9 @@
 import { connect as connectTcp, isIP, type LookupFunction, type TcpNetConnectOpts } from "node:net";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { isSecretHeader } from "../../../scenarios/headers.ts";
-import { readsBody } from "../../../scenarios/traffic.ts";
-import { maskForEchoes, messageOf, quoteFor, type Clock, type Mask } from "../../core/index.ts";
+import { placeholdersIn } from "../../../scenarios/placeholders.ts";
+import { isReadOnly, readsBody } from "../../../scenarios/traffic.ts";
+import { maskForEchoes, messageOf, quoteFor, withDeadline, type Clock, type Mask } from "../../core/index.ts";
 import type { Credentials, Login, LoginHeaders } from "../credentials/index.ts";
 import { hostOf, lookupBy, portOf, workingFamilies, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
@@ -12,11 +13,14 @@ import { openConnections } from "./connections.ts";
 import { explainFailure } from "./errors.ts";
 import { expectationOf, type Checked } from "./expectation.ts";
 import { openSessions } from "./http2.ts";
-import { requestBuilder, serializer } from "./message.ts";
+import { requestBuilder, serializer, uuidOf } from "./message.ts";
 import { openPerPod } from "./per-pod.ts";
 import {
   mostHeard,
+  repeatedKeys,
+  type FollowUp,
   type HeardAnswer,
+  type Outcome,
   type PodAddress,
   type Reply,
   type Requester,
@@ -91,16 +95,38 @@ export function httpSender(spec: RequestSpec, options: SenderOptions): Sender {
     };
   }
 
+  const followUpOf =
+    (n: number, uuid: string | undefined): FollowUp =>
+    async (timeoutMs, stop) => {
+      const ask = (signal: AbortSignal) =>
+        new Promise<Outcome>((resolve) => {
+          let isAnswered = false;
+          const cancel = send(
+            (headers) => build(n, headers, uuid),
+            ({ outcome }) => ((isAnswered = true), resolve(outcome)),
+          );
+          signal.addEventListener("abort", () => void (isAnswered || cancel()));
+        });
+      const outcome = await withDeadline(options.clock, timeoutMs, "a follow-up", ask, stop).catch(() => "timeout");
+      return outcome === "ok" ? "served" : outcome === "unknown" ? "unknown" : "failed";
+    };
+  const inUrl = placeholdersIn(spec.url);
+  const hasUuid = [spec.url, spec.body ?? "", ...Object.values(spec.headers)].flatMap(placeholdersIn).includes("uuid");
+
   return {
+    // Only a read is known to be safe to repeat.
+    ...(inUrl.length > 0 && isReadOnly(spec.method) && !spec.perPod && { keys: repeatedKeys }),
     ready: () => login.ready(),
-    send(done, isBehind, sentTo, n = count++) {
+    send(done, isBehind, sentTo, n = count++, onKey) {
+      const uuid = onKey && hasUuid ? uuidOf(seed, n) : undefined;
+      onKey?.(followUpOf(n, uuid));
       const onChecked: OnChecked = (checked, response) =>
         done(
           checked.outcome,
           hears && response ? hear(response) : undefined,
           response ? { ...checked, status: response.status } : checked,
         );
-      return send((headers) => build(n, headers), onChecked, isBehind, sentTo);
+      return send((headers) => build(n, headers, uuid), onChecked, isBehind, sentTo);
     },
     close,
   };

@@ -27,6 +27,11 @@ export {
   type RequestSpec,
   type RequestWindow,
   type Sender,
+  repeatedKeys,
+  type FollowUp,
+  type FollowUpResult,
+  type KeyAttempt,
+  type KeyPolicy,
 } from "./request.ts";
 export { fieldAt } from "./json-path.ts";
 export { requestWarnings } from "./warnings.ts";

@@ -16,7 +16,7 @@ export function requestBuilder(
   { url, method, headers, body = "" }: RequestSpec,
   userAgent: string,
   seed?: string,
-): (n: number, login?: Headers) => HttpRequest {
+): (n: number, login?: Headers, uuid?: string) => HttpRequest {
   const own = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
   const used = new Set([url, body, ...Object.values(own)].flatMap(placeholdersIn));
   const hasLength = !isChunked(own) && (body !== "" || !isReadOnly(method));
@@ -34,10 +34,10 @@ export function requestBuilder(
   );
   let [base, baseLogin]: [Headers, Headers | undefined] = [common, undefined];
   let last: HttpRequest | undefined;
-  return (n, login) => {
+  return (n, login, uuid) => {
     if (login !== baseLogin) [base, baseLogin] = [{ ...common, ...login }, login];
     else if (last && used.size === 0) return last;
-    const values = { n, uuid: used.has("uuid") ? uuidOf(seed, n) : "" };
+    const values = { n, uuid: used.has("uuid") ? (uuid ?? uuidOf(seed, n)) : "" };
     const request = { method, path: fillPath(values), headers: { ...base }, body: fillBody(values) };
     for (const { name, fill } of varying) request.headers[name] = login?.[name] ?? fill(values);
     if (setsLength) request.headers["content-length"] = `${request.body.length}`;
@@ -46,7 +46,7 @@ export function requestBuilder(
 }
 
 /** Never from the run's seed: a repeated run must not repeat its idempotency keys. */
-function uuidOf(seed: string | undefined, n: number): string {
+export function uuidOf(seed: string | undefined, n: number): string {
   if (seed === undefined) return randomUUID();
   return hash("sha256", `${seed} ${n}`).replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, "$1-$2-4$3-8$4-$5");
 }

@@ -97,8 +97,39 @@ export interface RequestDetails {
   readonly wasResent?: boolean;
 }
 
+/**
+ * `readable`: the request could not safely be sent again, but a read of its key was answered. `unknown`: the key can't
+ * be followed any further.
+ */
+export type FollowUpResult = "failed" | "served" | "readable" | "unknown";
+
+/** Asks again for the key of one failed request, in a way that changes no data twice. Never throws. */
+export type FollowUp = (timeoutMs: number, signal: AbortSignal) => Promise<FollowUpResult>;
+
+/** How follow-ups fit into the traffic that a probe has declared. */
+export interface KeyPolicy {
+  /** There is at most one follow-up for this many requests. */
+  readonly everyNth: number;
+  /** The probe has no traffic to spare, so a follow-up is sent instead of a request. */
+  readonly replacesRequest: boolean;
+}
+
+/** For reads, which are simply sent again. */
+export const repeatedKeys: KeyPolicy = { everyNth: 10, replacesRequest: true };
+
+/** A request that failed, or a follow-up of it. */
+export interface KeyAttempt {
+  /** Numbers the followed keys of a stream. */
+  readonly key: number;
+  readonly sentMs: number;
+  readonly answeredMs: number;
+  readonly result: FollowUpResult;
+}
+
 /** Sends requests that are all alike. */
 export interface Sender {
+  /** Set if each request has a new key, and failed ones can be followed. */
+  readonly keys?: KeyPolicy;
   /**
    * Waits for its first token, if it logs in.
    *
@@ -113,6 +144,7 @@ export interface Sender {
    *   promise
    * @param isBehind this process can't keep up: a request that needs a new connection may be left out, as unknown
    * @param n the value of `{{n}}`; by default the sender counts from 0
+   * @param onKey with `keys`: learns how to follow this request if it fails
    * @returns a function that cancels it and closes its connection
    */
   send(
@@ -120,6 +152,7 @@ export interface Sender {
     isBehind?: boolean,
     sentTo?: SentTo,
     n?: number,
+    onKey?: (followUp: FollowUp) => void,
   ): () => void;
   close(): void;
 }
@@ -182,6 +215,10 @@ export interface RequestWindow {
   readonly errors?: Readonly<Record<string, string>>;
   /** Only while the name has several addresses. With {@link PerPod}, by the pods' names. */
   readonly byAddress?: Readonly<Record<string, [ok: number, failed: number]>>;
+  /** Of keys that failed in this window or earlier. They are in none of the counts. */
+  readonly followUps?: readonly KeyAttempt[];
+  /** How many requests were left out to make room for follow-ups, since the previous window. */
+  readonly replaced?: number;
   /** The harness's longest delay in sending one. */
   readonly lateMs: number;
   /** From when each was due until it was answered, for those that were ok: an HdrHistogram, see `encodeLatencies`. */

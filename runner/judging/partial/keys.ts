@@ -1,0 +1,117 @@
+// The outage of a group of keys, such as those of one shard. A probe follows only a few of the keys that failed, so
+// they are a sample: they give the outage's length, and the ordinary requests give its share.
+import { mostFrequent, rounded } from "../../core/index.ts";
+import { failedIn, type KeyAttempt, type RequestWindow } from "../../platform/index.ts";
+import type { Outage } from "../judged-run.ts";
+import type { StreamHistory } from "../run-history.ts";
+import type { Window } from "../slo/finding.ts";
+import { downtimesOf, type Downtime } from "./clients.ts";
+import { failuresBetween, type FailureLog } from "./failures.ts";
+import { longestGap, noiseShare } from "./recurring.ts";
+
+/** If random failures would hit one key so often in a row with a higher chance than this, the key is not the cause. */
+const maxChance = 1e-4;
+
+interface KeyDowntime extends Downtime {
+  /** The result of its last follow-up. */
+  readonly result: KeyAttempt["result"];
+}
+
+/** The outages of the followed keys, joined where they overlap. */
+export function keyOutages(stream: StreamHistory, log: FailureLog, tolerated: (period: Window) => number): Outage[] {
+  const { windows = [], spacingMs = 0 } = stream.requests ?? {};
+  const groups: KeyDowntime[][] = [];
+  for (const down of downtimesOfKeys(windows)) {
+    const { failed, of } = countBetween(windows, down.firstMs, down.lastMs);
+    if (of === 0 || Math.max(noiseShare, failed / of) ** (down.failed - 1) > maxChance) continue;
+    if (groups.at(-1)?.some(({ lastMs }) => down.firstMs <= lastMs)) groups.at(-1)!.push(down);
+    else groups.push([down]);
+  }
+  return groups.flatMap((keys) => {
+    const highest = (of: (key: KeyDowntime) => number): number => Math.max(...keys.map(of));
+    const [{ firstMs, knownMs }, lastMs] = [keys[0]!, highest((key) => key.lastMs)];
+    const { failed, of } = countBetween(windows, firstMs, lastMs);
+    if (failed === 0 || failed / of <= tolerated({ fromMs: firstMs, toMs: lastMs })) return [];
+    // For this long, all new keys may have missed the group by chance.
+    const unseenMs = (longestGap(failed / of) + 1) * spacingMs;
+    const start = {
+      min: Math.min(firstMs - spacingMs, Math.max(firstMs < 0 ? -Infinity : 0, firstMs - unseenMs)),
+      max: knownMs,
+    };
+    const endMs = highest((key) => latestEndMs(key, unseenMs));
+    const end = endMs < Infinity ? { min: Math.max(lastMs, knownMs), max: Math.max(endMs, knownMs) } : null;
+    const length = { min: highest((key) => Math.max(0, key.lastMs - key.knownMs)), max: endMs - start.min };
+    const seenMs = highest((key) => key.lastMs - key.firstMs + key.turnMs / 2);
+    return {
+      start,
+      end,
+      length,
+      lengthMs: Math.min(Math.max(length.min, seenMs), length.max),
+      why: mostFrequent(failuresBetween(log, firstMs, lastMs).map(({ why }) => why))!,
+      partial: { share: rounded(failed / of, 4), failed, of, byKey: true as const },
+    };
+  });
+}
+
+/** Reads may be back before writes, and a key that was given up may have gone on failing. */
+function latestEndMs({ result, lastMs, afterMs }: KeyDowntime, unseenMs: number): number {
+  if (result === "failed" || result === "served") return afterMs;
+  return Math.max(lastMs + unseenMs, result === "readable" ? afterMs : lastMs);
+}
+
+function downtimesOfKeys(windows: readonly RequestWindow[]): KeyDowntime[] {
+  const all = windows.flatMap(({ followUps = [] }) => followUps).sort((a, b) => a.sentMs - b.sentMs);
+  const results = new Map(all.map(({ key, result }) => [String(key), result]));
+  const attempts = all
+    .filter(({ result }) => result !== "unknown")
+    .map(({ key, sentMs, answeredMs, result }) => ({
+      client: String(key),
+      sentMs,
+      answeredMs,
+      isGood: result !== "failed",
+    }));
+  // A key never leaves: its follow-ups merely pause while nobody is served.
+  return downtimesOf(attempts, Infinity, Infinity).map((down) => ({ ...down, result: results.get(down.client)! }));
+}
+
+function countBetween(windows: readonly RequestWindow[], fromMs: number, toMs: number) {
+  let [failed, of] = [0, 0];
+  for (const window of windows) {
+    if (window.toMs <= fromMs || window.fromMs > toMs) continue;
+    failed += failedIn(window);
+    of += failedIn(window) + window.ok;
+  }
+  return { failed, of };
+}
+
+/** Adds the outages of keys to a stream's others. Those that describe the same event become one. */
+export function withKeyOutages(outages: readonly Outage[], ofKeys: readonly Outage[], log: FailureLog): Outage[] {
+  let all = [...outages];
+  for (const own of ofKeys) {
+    // Error bars that merely touch don't make two outages one.
+    const same = all.filter(
+      ({ start, end }) => start.max <= (own.end?.min ?? Infinity) && own.start.max <= (end?.min ?? Infinity),
+    );
+    all = [...all.filter((one) => !same.includes(one)), joined(own, same, log)];
+  }
+  return all.sort((a, b) => a.start.max - b.start.max);
+}
+
+function joined(own: Outage, others: readonly Outage[], log: FailureLog): Outage {
+  const all = [own, ...others];
+  const highest = (of: (one: Outage) => number): number => Math.max(...all.map(of));
+  const start = { min: -highest((one) => -one.start.min), max: -highest((one) => -one.start.max) };
+  const lastMs = highest(({ end }) => end?.min ?? -Infinity);
+  const latestMs = highest(({ end }) => end?.max ?? Infinity);
+  // If nothing failed after the followed keys were served, their end is more exact than an inferred one.
+  const isLast = own.end !== null && failuresBetween(log, own.end.max, latestMs).length === 0;
+  const endMs = isLast ? Math.max(own.end!.max, lastMs) : latestMs;
+  const end = endMs < Infinity ? { min: lastMs, max: endMs } : null;
+  const length = { min: highest((one) => one.length.min), max: endMs - start.min };
+  const lengthMs = Math.min(
+    highest((one) => one.lengthMs),
+    length.max,
+  );
+  const named = others.find(({ partial }) => partial?.clients);
+  return { ...own, start, end, length, lengthMs, partial: named?.partial ?? own.partial! };
+}
