@@ -162,7 +162,7 @@ const clusterNodes = inFolder(
 );
 const clusterSecrets = inFolder("in-cluster", "secrets audit-trail");
 const hostsDatabase = inFolder("hosts", "failover postgres-* roles");
-const hostsRedis = inFolder("hosts", "redis");
+const hostsRedis = inFolder("hosts", "redis redis-cluster");
 const hostsGalera = inFolder("hosts", "galera");
 const hostsChores = inFolder("hosts", "etcd-chores");
 const hostsQuestions = inFolder("hosts", "questions");
@@ -369,7 +369,7 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
   ...needing(programsFor.hosts, {
     "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
-    "hosts-redis": oneStep("Redis with Sentinel, on those hosts", hostsRedis),
+    "hosts-redis": oneStep("Redis with Sentinel, on those hosts, and Redis Cluster", hostsRedis),
     "hosts-galera": oneStep("MariaDB with Galera, on those hosts", hostsGalera),
     "hosts-examples": oneStep("the examples that run on hosts", hostsExamples),
     "hosts-questions": oneStep("what a database team asks, answered on those hosts", hostsQuestions),
