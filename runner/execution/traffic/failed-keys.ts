@@ -1,7 +1,7 @@
 // If every request has a new key, the outage of one shard looks like scattered failures. A real user whose request
 // fails keeps needing the same thing, so a few of the keys that failed are asked for again until they are served.
 import type { Clock } from "../../core/index.ts";
-import type { FollowUp, KeyAttempt, KeyPolicy, Outcome } from "../../platform/index.ts";
+import type { FollowUp, FollowUpResult, KeyAttempt, KeyPolicy, Outcome } from "../../platform/index.ts";
 
 const maxKeys = 3;
 const minIntervalMs = 250;
@@ -82,7 +82,12 @@ export class FailedKeys {
     if (!key) return false;
     // At a fixed pace, a round-robin balancer could send all follow-ups to the same backend.
     this.#turns = -Math.round((++this.#sent * goldenRatio) % 1);
-    void this.#follow(key, nowMs);
+    key.lastMs = nowMs;
+    key.inFlight = new AbortController();
+    key.followUp(this.#options.timeoutMs, key.inFlight.signal).then(
+      (result) => this.#record(key, result),
+      () => this.#record(key, "unknown"),
+    );
     return this.#options.replacesRequest;
   }
 
@@ -102,10 +107,7 @@ export class FailedKeys {
     return !inFlight && this.#goodMs > lastMs && nowMs - lastMs >= intervalMs;
   }
 
-  async #follow(key: FailedKey, sentMs: number): Promise<void> {
-    key.lastMs = sentMs;
-    key.inFlight = new AbortController();
-    const result = await key.followUp(this.#options.timeoutMs, key.inFlight.signal);
+  #record(key: FailedKey, result: FollowUpResult): void {
     key.inFlight = undefined;
     if (!this.#keys.has(key)) return;
     if (result !== "failed") this.#keys.delete(key);
@@ -113,6 +115,6 @@ export class FailedKeys {
     if (result !== "failed" && key.original) return;
     if (key.original) this.#attempts.push(key.original);
     key.original = undefined;
-    this.#attempts.push({ key: key.id, sentMs, answeredMs: this.#options.clock.now(), result });
+    this.#attempts.push({ key: key.id, sentMs: key.lastMs, answeredMs: this.#options.clock.now(), result });
   }
 }

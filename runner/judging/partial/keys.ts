@@ -32,8 +32,9 @@ export function keyOutages(stream: StreamHistory, log: FailureLog, tolerated: (p
     const [{ firstMs, knownMs }, lastMs] = [keys[0]!, highest((key) => key.lastMs)];
     const { failed, of } = countBetween(windows, firstMs, lastMs);
     if (failed === 0 || failed / of <= tolerated({ fromMs: firstMs, toMs: lastMs })) return [];
-    // For this long, all new keys may have missed the group by chance.
-    const unseenMs = (longestGap(failed / of) + 1) * spacingMs;
+    // For this long, all new keys may have missed the group by chance. A few failures may overstate its share.
+    const leastShare = Math.max(0.5, failed - 1 - Math.sqrt(failed)) / of;
+    const unseenMs = (longestGap(leastShare) + 1) * spacingMs;
     const start = {
       min: Math.min(firstMs - spacingMs, Math.max(firstMs < 0 ? -Infinity : 0, firstMs - unseenMs)),
       max: knownMs,

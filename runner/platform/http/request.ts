@@ -103,7 +103,7 @@ export interface RequestDetails {
  */
 export type FollowUpResult = "failed" | "served" | "readable" | "unknown";
 
-/** Asks again for the key of one failed request, in a way that changes no data twice. Never throws. */
+/** Asks again for the key of one failed request, in a way that changes no data twice. */
 export type FollowUp = (timeoutMs: number, signal: AbortSignal) => Promise<FollowUpResult>;
 
 /** How follow-ups fit into the traffic that a probe has declared. */
