@@ -34,7 +34,7 @@ function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): strin
   return has("undo") ? ["the undo was verified"] : [];
 }
 
-const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers">, (names: string) => string>> = {
+const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways">, (names: string) => string>> = {
   health: (names) => `the health of ${names}`,
   pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
   targets: (names) => `the targets of ${names}, beyond what AWS reports`,
@@ -55,10 +55,10 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
 /** The line below the headline. Undefined if everything was asked, or the run never got as far as a recovery. */
 export function uncheckedInWords({ verdict, run, callers }: RunFacts): string | undefined {
   if (verdict.unchecked.length === 0 || run.outcome !== "finished") return undefined;
-  const each = verdict.unchecked.flatMap(({ code, names, key }) =>
-    code === "callers"
-      ? []
-      : `${subjects[code](listed(names, 3))} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`,
-  );
+  const each = verdict.unchecked.flatMap(({ code, names, key, service, why }) => {
+    if (code === "callers") return [];
+    if (code === "ways") return `Service ${service!} via ${listed(names, 3)} (${why!})`;
+    return `${subjects[code](listed(names, 3))} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
+  });
   return `Not checked: ${clauses(...each, ...(callers ? uncheckedCallers(callers) : []))}.`;
 }

@@ -135,6 +135,8 @@ export interface Endpoint {
   readonly address: string;
   readonly podUid: string | undefined;
   readonly node: string | undefined;
+  /** The pod's own name in DNS, below that of its Service. */
+  readonly hostname?: string;
   readonly ready: boolean;
 }
 

@@ -173,6 +173,8 @@ export type ObserverGroup = { readonly names: readonly string[]; readonly probes
       readonly namespace?: string;
       readonly mesh?: PodMesh;
       readonly avoidNodes?: readonly string[];
+      /** They only give a probe more source addresses, for a Service with `sessionAffinity`. */
+      readonly areExtraSources?: true;
     }
   | {
       readonly in: "machine";

@@ -1,5 +1,6 @@
 /** What a run hit and nothing asked, so that its verdict says nothing about it. */
 import { hasOwnHealthCheck, type Requirement } from "../journal/index.ts";
+import { routeOf } from "../kinds/index.ts";
 import type { CallersFacts } from "./facts/callers.ts";
 import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
@@ -50,8 +51,28 @@ export function uncheckedOf(
   const unchecked = all.map((one) => ({ ...one, names: [...new Set(one.names)] }));
   return {
     notAsked,
-    unchecked: [...unchecked.filter(({ names }) => names.length > 0), ...(callers ? uncheckedCallers(callers) : [])],
+    unchecked: [
+      ...unchecked.filter(({ names }) => names.length > 0),
+      ...untestedWays(history),
+      ...(callers ? uncheckedCallers(callers) : []),
+    ],
   };
+}
+
+/** The ways into a Service that no probe of the drill has asked. */
+function untestedWays({ started }: History): Unchecked[] {
+  const routes = Object.values(started.scenario.probes).flatMap((spec) => routeOf(spec) ?? []);
+  return [...Map.groupBy(routes, ({ service }) => service)].flatMap(([service, all]) => {
+    const asked = new Set(all.flatMap(({ ways }) => ways?.asked ?? []).map(({ name }) => name));
+    const untested = all.flatMap(({ ways }) => ways?.untested ?? []).filter(({ name }) => !asked.has(name));
+    const distinct = [...Map.groupBy(untested, ({ name }) => name).values()].map(([first]) => first!);
+    return [...Map.groupBy(distinct, ({ why }) => why)].map(([why, some]): Unchecked => ({
+      code: "ways",
+      names: some.map(({ name }) => name),
+      service,
+      why,
+    }));
+  });
 }
 
 function uncheckedCallers({ unread, calls }: CallersFacts): Unchecked[] {

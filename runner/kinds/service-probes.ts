@@ -4,9 +4,10 @@ import type { ProbeSpec } from "../../scenarios/schema.ts";
 import { parseService, serviceHelp, serviceHost, serviceSchema, type ServiceRef } from "../../scenarios/service.ts";
 import type { PodMesh } from "../core/index.ts";
 import { policyTypes, type PodAddress } from "../platform/index.ts";
-import type { Probe } from "./probe.ts";
+import type { OpenProbe, Probe } from "./probe.ts";
 import { inNamespaces } from "./rbac.ts";
 import type { ServiceSupport } from "./service-requests.ts";
+import type { PlannedWays } from "./ways-in.ts";
 
 /** What planning adds to a probe that named a Service, as its `serviceRoute`. */
 export interface ServiceRoute {
@@ -21,6 +22,7 @@ export interface ServiceRoute {
   readonly obstacle?: string;
   /** Each is asked at its own address, on connections that are kept. */
   readonly pods?: readonly PodAddress[];
+  readonly ways?: PlannedWays;
 }
 
 export function routeOf(spec: ProbeSpec): ServiceRoute | undefined {
@@ -66,7 +68,14 @@ const mesh = z
   .optional()
   .describe("With `service`: whether to ask from an observer inside its mesh; by default wherever that is possible");
 
-/** Adds `service` and `mesh` to a kind. If it has a `service` of its own, that applies whenever an address is given. */
+const waysIn = z
+  .boolean()
+  .optional()
+  .describe(
+    "With `service`: `false` asks only the Service's name, and lists its other ways in, such as its pods' own names, as not checked",
+  );
+
+/** Adds `service`, `mesh` and `waysIn` to a kind. If it has a `service` of its own, that applies whenever an address is given. */
 export function withService<P extends object>(kind: Probe<P>, support: ServiceSupport): Probe<P> {
   const { key, shape = {} } = support;
   const { [key]: address, service: own } = kind.schema.shape as Record<string, z.ZodType>;
@@ -88,7 +97,7 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
         : support.validate?.(written);
     }
     if (service !== undefined && !own?.safeParse(service).success) return ["service", `give either service or ${key}`];
-    const stray = ["mesh", ...Object.keys(shape)].find((one) => written[one] !== undefined);
+    const stray = ["mesh", "waysIn", ...Object.keys(shape)].find((one) => written[one] !== undefined);
     return stray === undefined ? undefined : [stray, `it only applies to a Kubernetes Service, not with ${key}`];
   }
 
@@ -102,7 +111,26 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
         : serviceSchema.optional().describe(about),
       ...shape,
       mesh,
+      waysIn,
     }),
+    async open(spec, context) {
+      const { asked } = routeOf(spec)?.ways ?? {};
+      // A request keeps its URL whichever way it takes, so its sender chooses among them.
+      if (!asked || key === "url") return kind.open(spec, context);
+      const own = String(spec[key]);
+      const ways = [
+        { client: own.replace(/:\d+$/, ""), to: own },
+        ...asked.map((way) => ({
+          client: way.name,
+          to: `${way.address.includes(":") ? `[${way.address}]` : way.address}:${way.port}`,
+        })),
+      ];
+      const open = async ({ client, to }: (typeof ways)[number]) => ({
+        client,
+        probe: await kind.open({ ...spec, [key]: to }, context),
+      });
+      return takingTurns(await Promise.all(ways.map(open)));
+    },
     validate(entry, path) {
       const [at, remedy] = problemOf(entry as Record<string, unknown>) ?? [];
       if (at === undefined)
@@ -143,4 +171,27 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
 
 function hostOf({ namespace, name = "service", port }: ServiceRef): string {
   return `${serviceHost({ namespace, name })}:${typeof port === "number" ? port : 80}`;
+}
+
+/**
+ * Joins probes that each check one way in. They take turns, so the rate stays that of one.
+ *
+ * @param ways each with a single stream
+ */
+function takingTurns(ways: readonly { readonly client: string; readonly probe: OpenProbe }[]): OpenProbe {
+  let turn = 0;
+  return {
+    streams: [
+      {
+        ...ways[0]!.probe.streams[0]!,
+        async check(signal, report) {
+          const { client, probe } = ways[turn++ % ways.length]!;
+          report?.({ client });
+          const answer = await probe.streams[0]!.check(signal);
+          return { ...answer, detail: { ...answer.detail, client } };
+        },
+      },
+    ],
+    close: async () => void (await Promise.all(ways.map(({ probe }) => probe.close()))),
+  };
 }

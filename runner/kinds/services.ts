@@ -29,6 +29,7 @@ import {
   type V1Pod,
   type V1Service,
 } from "../platform/index.ts";
+import { pinningOf, waysInto, type WayIn } from "./ways-in.ts";
 
 /** One port of a Service, and what is behind it now. */
 export interface FoundService extends Omit<ServicePort, "name"> {
@@ -47,6 +48,7 @@ export interface FoundService extends Omit<ServicePort, "name"> {
   readonly isReady: boolean;
   /** The setting that keeps each client with some of its pods. */
   readonly pinnedBy: string | undefined;
+  readonly ways: readonly WayIn[];
   readonly mesh: PodMesh | undefined;
   readonly podLabels: Labels | undefined;
   readonly selector: Labels | undefined;
@@ -201,6 +203,10 @@ export async function findService(
     // With two families, a pod has an endpoint in each.
     return addresses.find((one) => one.includes(":") === clusterIP.includes(":")) ?? addresses[0];
   };
+  const served = pods.flatMap(({ uid, name: podName, workload, terminating }) => {
+    const endpoint = endpoints.find(({ podUid, ready }) => ready && podUid === uid);
+    return endpoint && !terminating ? { ...endpoint, pod: podName, workload } : [];
+  });
   const otherPorts = ref.port === undefined ? ports.filter((one) => one !== chosen) : [];
   return {
     ...chosen,
@@ -215,7 +221,8 @@ export async function findService(
     }),
     isHeadless,
     isReady: endpoints.some(({ ready }) => ready),
-    pinnedBy: pinnedBy(service),
+    pinnedBy: pinningOf(service)[0]?.setting,
+    ways: waysInto(service, chosen, served, pod),
     mesh: pod && podMeshOf(pod),
     declaredPorts: (pod?.spec?.containers ?? [])
       .filter((one) => !isProxyContainer(one.name))
@@ -228,12 +235,4 @@ export async function findService(
       .map(({ port }) => port),
     alternatives: [...otherPorts.map(({ port }) => `${name}:${port}`), ...others],
   };
-}
-
-function pinnedBy({ metadata, spec }: V1Service): string | undefined {
-  if (spec?.sessionAffinity === "ClientIP") return "sessionAffinity";
-  if (spec?.internalTrafficPolicy === "Local") return "internalTrafficPolicy";
-  if (spec?.trafficDistribution) return "trafficDistribution";
-  const mode = metadata?.annotations?.["service.kubernetes.io/topology-mode"];
-  return mode?.toLowerCase() === "auto" ? "topology-mode" : undefined;
 }

@@ -126,7 +126,9 @@ export interface Fingerprinted {
  */
 export function fingerprint({ scenario, environment, identity, plan, seed }: Fingerprinted): string {
   const hashed = (fault: PlannedFault): unknown => withReadableHeaders(essence(fault), fault.id, scenario);
-  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(hashed), ...(plan.responses ? [plan.responses.map(hashed)] : []), ...(plan.observers ?? [])])}`;
+  // Further sources only share the requests of the observer that was approved.
+  const observers = plan.observers?.filter((group) => !("areExtraSources" in group)) ?? [];
+  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(hashed), ...(plan.responses ? [plan.responses.map(hashed)] : []), ...observers])}`;
 }
 
 /**
@@ -155,12 +157,13 @@ export function drillFingerprint(scenario: Scenario, environment: Environment): 
 function whatItDoes(scenario: Scenario): unknown {
   // An approval is for the faults' full time, which undoEarly can only shorten.
   const { title: _title, why: _why, failsWhen: _tests, undoEarly: _undoEarly, ...drill } = trackedDrill(scenario);
-  // It is for a Service, whichever pods are behind that at the time.
-  const perPod = Object.entries({ ...drill.probes }).flatMap(([name, spec]) => {
-    const { pods, ...serviceRoute } = routeOf(spec) ?? {};
-    return pods ? [[name, { ...spec, serviceRoute }] as const] : [];
+  // It is for a Service, whichever pods and ways in it has at the time.
+  const ofServices = Object.entries({ ...drill.probes }).flatMap(([name, spec]) => {
+    const { pods, ways, ...serviceRoute } = routeOf(spec) ?? {};
+    const every = ways?.everyAlone === undefined ? {} : { every: ways.everyAlone };
+    return pods || ways ? [[name, { ...spec, ...every, serviceRoute }] as const] : [];
   });
-  return perPod.length === 0 ? drill : { ...drill, probes: { ...drill.probes, ...Object.fromEntries(perPod) } };
+  return ofServices.length === 0 ? drill : { ...drill, probes: { ...drill.probes, ...Object.fromEntries(ofServices) } };
 }
 
 /**

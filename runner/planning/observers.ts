@@ -43,9 +43,9 @@ export function placeObservers(
 ): ObserverGroup[] {
   const avoidNodes = nodesHit(faults, inventory);
   const groups = new Map<string, ObserverGroup>();
-  let pods = 0;
+  let [pods, sources] = [0, 0];
   for (const [probe, spec] of Object.entries(probes)) {
-    const { namespace, mesh } = routeOf(spec) ?? {};
+    const { namespace, mesh, ways } = routeOf(spec) ?? {};
     const beside = { ...(namespace && { namespace }), ...(mesh && { mesh }) };
     const route = JSON.stringify(beside);
     const join = (key: string, make: () => ObserverGroup): void => {
@@ -70,6 +70,16 @@ export function placeObservers(
         }));
       else for (const group of machinesOf(place, probe, inventory, seed)) join(group.machine.id, () => group);
     }
+    const { extraSources } = ways ?? {};
+    if (extraSources)
+      join(`sources ${extraSources} ${route}`, () => ({
+        in: "pods",
+        names: Array.from({ length: extraSources }, () => `source-${(sources += 1)}`),
+        probes: [],
+        ...beside,
+        ...(avoidNodes.length > 0 && { avoidNodes }),
+        areExtraSources: true,
+      }));
   }
   return [...groups.values()];
 }

@@ -16,6 +16,7 @@ import { probesOfEntryUrl } from "../environment/index.ts";
 import {
   hasDefaultInterval,
   readBackends,
+  routeOf,
   serviceNamedBy,
   type Backends,
   type Resolution,
@@ -185,8 +186,13 @@ function withInterval(name: string, spec: ProbeSpec, { scenario, kinds, inventor
   if (!kind?.streamRate) return spec;
   const observers = placeObservers({ ...scenario, probes: { [name]: spec } }, inventory, seed);
   const senders = Math.max(1, observersOf(name, { observers }).length);
-  const every = Math.ceil((1_000 * senders) / kind.streamRate(spec, inventory));
-  return every > kind.defaults.everyMs ? { ...spec, every } : spec;
+  const rate = kind.streamRate(spec, inventory);
+  const every = Math.ceil((1_000 * senders) / rate);
+  if (every <= kind.defaults.everyMs) return spec;
+  const route = routeOf(spec);
+  if (!route?.ways?.extraSources) return { ...spec, every };
+  const everyAlone = Math.max(kind.defaults.everyMs, Math.ceil(1_000 / rate));
+  return { ...spec, every, serviceRoute: { ...route, ways: { ...route.ways, everyAlone } } };
 }
 
 /**

@@ -18,6 +18,7 @@ import {
 import { askOnce, knock, meshFacts, noClusterDns, type ObserverPool, type World } from "../platform/index.ts";
 import { requireMeshAccess } from "./mesh-access.ts";
 import { matchesHost } from "./traffic.ts";
+import { planWays } from "./ways-in.ts";
 
 const reachWithinMs = 1_500;
 
@@ -30,7 +31,7 @@ const reachWithinMs = 1_500;
 export async function resolveService(written: ProbeSpec, kind: Probe, context: ResolveContext): Promise<Resolution> {
   const { world, hit } = context;
   const ref = serviceNamedBy(written, kind)!;
-  const { service: _service, mesh: _mesh, ...settings } = written;
+  const { service: _service, mesh: _mesh, waysIn: _waysIn, ...settings } = written;
   const { traffic } = world.environment;
   // Where no Service could be allowed, none is read.
   if (!traffic?.hosts.some((pattern) => /^(?!\d).*(svc|\*)(:\d+)?$/.test(pattern)))
@@ -40,7 +41,7 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   const service = await once(context, [ref, written.kind], () =>
     findService(ref, backends, client, kind.service!.prefers),
   );
-  const { namespace, name, host, port, alternatives, pinnedBy, targetPort, declaredPorts } = service;
+  const { namespace, name, host, port, alternatives, targetPort, declaredPorts } = service;
   if (!traffic.hosts.some((pattern) => matchesHost(`${host}:${port}`, pattern)))
     throw notAllowed(ref, world.environment);
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
@@ -65,16 +66,30 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
       `port ${port} of Service ${name} speaks gRPC, which a plain request for a path doesn't measure; leave out path to call its health service, or name the port in the probe's service`,
     ]);
   await requireMeshAccess({ ...spec, optional: written.optional }, service, route, world);
+  const placed = { ...spec, ...(observers && { observers }) };
+  const planned = { ...route, ...(pods && { pods }) };
+  const ways = await planWays(
+    { written, spec: placed, service: { ...service, host: reached }, route: planned },
+    context,
+  );
+  const { asked = [], extraSources, untested = [] } = ways ?? {};
+  const further = [
+    ...(asked.length > 0 ? [`; in turn also at ${listed(asked.map((way) => way.name))}`] : []),
+    ...(extraSources ? [`; from ${extraSources} more source addresses, because of its sessionAffinity`] : []),
+  ].join("");
   return {
-    spec: {
-      ...spec,
-      ...(observers && { observers }),
-      serviceRoute: { service: `${namespace}/${name}`, ...route, ...(pods && { pods }) },
-    },
-    says: `${asks}, ${says}${alternatives.length > 0 ? `; not asked: ${listed(alternatives)}` : ""}`,
+    spec: { ...placed, serviceRoute: { service: `${namespace}/${name}`, ...planned, ...(ways && { ways }) } },
+    says: `${asks}, ${says}${further}${alternatives.length > 0 ? `; not asked: ${listed(alternatives)}` : ""}`,
     onlyAsks,
     warnings: [
       ...(ref.name === undefined ? [] : unrelatedServices([name], hit, backends)),
+      ...[...Map.groupBy(untested, ({ why }) => why)].map(
+        ([why, some]) =>
+          `does not test Service ${name} via ${listed(
+            some.map((way) => way.name),
+            3,
+          )}: ${why}`,
+      ),
       ...(route.obstacle ? [`may get no answer: ${route.obstacle}`] : []),
       ...(declaredPorts.length > 0 && !declaredPorts.includes(targetPort)
         ? [
@@ -88,7 +103,6 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
       ...(missesGrpc
         ? [`makes no gRPC call to port ${service.grpcPorts[0]} of Service ${name}; add a grpc probe`]
         : []),
-      ...(pinnedBy && !pods ? [`may only reach some pods of Service ${name}, because of its ${pinnedBy}`] : []),
       ...(service.mesh && !route.mesh && written["mesh"] === undefined
         ? ["asks from outside the mesh, without the routes and retries that meshed clients have"]
         : []),

@@ -39,16 +39,16 @@ class NotFound extends Error {
 }
 
 /**
- * Resolves names for new connections the way the platform's machines do. Results are cached for a second, with one
+ * Resolves names for new connections the way the platform's machines do. By default, results are cached for a second, with one
  * lookup per name at a time; failures aren't cached.
  */
-export function lookupBy(dns: DnsClient, clock: Clock): LookupFunction {
+export function lookupBy(dns: DnsClient, clock: Clock, cacheMs = keptForMs): LookupFunction {
   const kept = new Map<string, { readonly untilMs: number; readonly addresses: Promise<string[]> }>();
 
   const addressesOf = (name: string): Promise<string[]> => {
     const found = kept.get(name);
     if (found && clock.now() < found.untilMs) return found.addresses;
-    const untilMs = clock.now() + keptForMs;
+    const untilMs = clock.now() + cacheMs;
     const addresses = dns.addresses(name);
     kept.set(name, { untilMs: Infinity, addresses });
     addresses.then(

@@ -68,6 +68,7 @@ async function runFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
   });
 
   const client = (clock: SimulatedClock): ObserversClient => ({
+    mayHaveQuota: async () => false,
     preflight: async () => ({ isMeshed: false, obstacle: undefined }),
     async start({ names: [name] }, { files }) {
       const index = Number(name!.slice(1));

@@ -65,3 +65,17 @@ export function acrossAddresses(
     close: () => pools.forEach(({ connections }) => connections.close()),
   };
 }
+
+/** Gives requests to these ways in by turns, and names each as the client of its requests. */
+export function inTurn(ways: readonly (readonly [name: string, connections: Connections])[]): Connections {
+  let turn = 0;
+  return {
+    send(request, onResult, isBehind, sentTo) {
+      const [name, connections] = ways[turn++ % ways.length]!;
+      sentTo?.(name);
+      return connections.send(request, onResult, isBehind);
+    },
+    closeIdle: () => ways.forEach(([, connections]) => connections.closeIdle()),
+    close: () => ways.forEach(([, connections]) => connections.close()),
+  };
+}

@@ -7,7 +7,7 @@ import { maskForEchoes, messageOf, quoteFor, withDeadline, type Clock, type Mask
 import type { Credentials, Login, LoginHeaders } from "../credentials/index.ts";
 import { hostOf, lookupBy, portOf, workingFamilies, type DnsClient } from "../network.ts";
 import type { Patterns } from "../patterns.ts";
-import { acrossAddresses } from "./addresses.ts";
+import { acrossAddresses, inTurn } from "./addresses.ts";
 import { bodyOf, maxBodyBytes, tooLarge } from "./body.ts";
 import { openConnections } from "./connections.ts";
 import { explainFailure } from "./errors.ts";
@@ -62,14 +62,17 @@ interface SharedOptions {
 /** Sends requests only to hosts that the environment lists: the guard has already refused any others. */
 export function connectHttp(dns: DnsClient, options: SharedOptions): HttpClient {
   const lookup = lookupBy(dns, options.clock);
+  const uncachedLookup = lookupBy(dns, options.clock, 0);
   return {
-    sender: (spec, hears, seed) => httpSender(spec, { ...options, lookup, hears, seed }),
+    sender: (spec, hears, seed) => httpSender(spec, { ...options, lookup, uncachedLookup, hears, seed }),
     requester: (spec) => httpRequester(spec, { ...options, lookup }),
   };
 }
 
 export interface SenderOptions extends SharedOptions {
   readonly lookup: LookupFunction;
+  /** For the name of a pod, which disappears before the pod stops answering. A cache would shorten its outage. */
+  readonly uncachedLookup?: LookupFunction;
   readonly hears?: boolean | undefined;
   readonly seed?: string | undefined;
 }
@@ -243,12 +246,12 @@ function openChannel(spec: RequestSpec, options: SenderOptions) {
 
 function connectionsFor(
   spec: RequestSpec,
-  { lookup, clock }: SenderOptions,
+  { lookup, uncachedLookup = lookup, clock }: SenderOptions,
   tls: Login["tls"],
   bodyLimit: (status: number) => number,
 ): Connections {
   const url = new URL(spec.url);
-  const { perPod, method } = spec;
+  const { perPod, waysIn, method } = spec;
   const serialize = serializer(spec);
   const openPool = (connect: Connect): Connections => {
     const pool = { connect, reuse: spec.connection, maxBodyBytes: bodyLimit, clock };
@@ -259,6 +262,11 @@ function connectionsFor(
   const { port } = targetOf(url, spec.proxy);
   const usable = workingFamilies(port, clock);
   const byName = acrossAddresses(lookup, (own) => openPool(connector(spec, own, tls, clock)), usable);
+  if (waysIn)
+    return inTurn([
+      [url.hostname, byName],
+      ...waysIn.map((way) => [way.name, openPool(connector(spec, uncachedLookup, tls, clock, way))] as const),
+    ]);
   if (!perPod) return byName;
   const connectors = new Map(perPod.pods.map((pod) => [pod, connector(spec, lookup, tls, clock, pod)]));
   return openPerPod({

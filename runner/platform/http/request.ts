@@ -2,7 +2,11 @@ import type { z } from "zod";
 import type { requestSchema } from "../../../scenarios/traffic.ts";
 import { ascending, quantile, type Answer, type ConnectionFailure } from "../../core/index.ts";
 
-export type RequestSpec = z.output<typeof requestSchema> & { readonly perPod?: PerPod | undefined };
+export type RequestSpec = z.output<typeof requestSchema> & {
+  readonly perPod?: PerPod | undefined;
+  /** Other addresses that lead to the same service. They take turns with the URL's host. */
+  readonly waysIn?: readonly PodAddress[] | undefined;
+};
 
 export interface PodAddress {
   readonly name: string;

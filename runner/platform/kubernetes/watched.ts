@@ -214,10 +214,11 @@ function watchedSlice({ metadata, endpoints }: V1EndpointSlice): WatchedSlice {
   return {
     ...identityOf(metadata),
     service: metadata?.labels?.["kubernetes.io/service-name"],
-    endpoints: (all ?? []).map(({ addresses, conditions, nodeName, targetRef }) => ({
+    endpoints: (all ?? []).map(({ addresses, conditions, hostname, nodeName, targetRef }) => ({
       address: addresses[0] ?? "",
       podUid: targetRef?.uid,
       node: nodeName,
+      ...(hostname && { hostname }),
       // Missing or null means unknown, which counts as ready.
       ready: conditions?.ready !== false,
     })),

@@ -1,6 +1,8 @@
 // Sends requests at a fixed rate, and prints a line for each. It imports only from Node.
+import { Resolver } from "node:dns";
 import { Agent, request as httpRequest } from "node:http";
 import { connect, type IncomingHttpHeaders } from "node:http2";
+import type { LookupFunction } from "node:net";
 
 export interface Answer {
   /** When the request was sent, since the epoch. */
@@ -15,12 +17,21 @@ export interface HttpOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** How many connections it keeps, and uses in turn. Default: each request has a new one. */
   readonly keptConnections?: number;
+  /** The source address of its connections. */
+  readonly localAddress?: string;
+  /** Asked for each new connection, without a cache. */
+  readonly dnsServer?: string;
 }
 
 const [url, perSecond, timeoutMs, http = "{}"] = process.argv.slice(2);
-const { method, headers, keptConnections = 0 } = JSON.parse(http) as HttpOptions;
+const { method, headers, keptConnections = 0, localAddress, dnsServer } = JSON.parse(http) as HttpOptions;
 const agents = Array.from({ length: keptConnections }, () => new Agent({ keepAlive: true }));
 let turn = 0;
+const lookup: LookupFunction = (name, _options, tell) => {
+  const resolver = new Resolver();
+  resolver.setServers([dnsServer!]);
+  resolver.resolve4(name, (error, found) => tell(error, error ? [] : [{ address: found[0]!, family: 4 }]));
+};
 /** A server may close an idle connection just as it is used again. Browsers send such a request once more. */
 const idleCloseMs = 50;
 
@@ -32,7 +43,8 @@ function httpCall(
   agent: Agent | false = agents[turn++ % agents.length] ?? false,
 ): void {
   const sentMs = performance.now();
-  const request = httpRequest(url!, { agent, method, headers, signal }, (response) => {
+  const options = { agent, method, headers, signal, localAddress, ...(dnsServer && { lookup }) };
+  const request = httpRequest(url!, options, (response) => {
     response
       .on("error", done)
       .on("end", () => done(String(response.statusCode)))

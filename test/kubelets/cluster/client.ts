@@ -13,6 +13,8 @@ import { from } from "./processes.ts";
 export interface ClientOptions extends HttpOptions {
   /** Default: the Service's first. */
   readonly port?: number;
+  /** In place of the cluster IP. */
+  readonly address?: string;
   readonly path?: string;
   readonly perSecond?: number;
   readonly timeoutMs?: number;
@@ -47,10 +49,10 @@ export function summarise(all: readonly Answer[], sinceMs: number): Seen {
 export async function startClient(
   namespace: string,
   service: string,
-  { port, path = "/", perSecond = 20, timeoutMs = 2000, ...http }: ClientOptions = {},
+  { address, port, path = "/", perSecond = 20, timeoutMs = 2000, ...http }: ClientOptions = {},
 ): Promise<Client> {
   const { spec } = await api<V1Service>(`/api/v1/namespaces/${namespace}/services/${service}`);
-  const url = `http://${spec!.clusterIP}:${port ?? spec!.ports![0]!.port}${path}`;
+  const url = `http://${address ?? spec!.clusterIP}:${port ?? spec!.ports![0]!.port}${path}`;
   const script = join(import.meta.dirname, "client-program.ts");
   const settings = [url, String(perSecond), String(timeoutMs), JSON.stringify(http)];
   const [program, ...args] = from("inside", process.execPath, script, ...settings);

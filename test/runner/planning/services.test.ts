@@ -301,7 +301,7 @@ describe("a probe that names a Service", () => {
     assert.deepEqual(warnings, ["may get no answer: Service web has targetPort 3001, but its pods declare 3000"]);
   });
 
-  it("warns if the Service isn't that of the workload that is hit, or keeps a client with one pod", async () => {
+  it("warns if the Service isn't that of the workload that is hit", async () => {
     for (const probe of [
       { service: "shop/cart" },
       { kind: "endpoints", select: { namespace: "shop", names: ["cart"] } },
@@ -309,11 +309,6 @@ describe("a probe that names a Service", () => {
       assert.deepEqual((await resolved(probe)).warnings, [
         "watches Service cart, which doesn't select the pods of deployment/web (web does)",
       ]);
-    const { warnings, caveats } = await resolved({}, { service: { sessionAffinity: "ClientIP" } });
-    assert.deepEqual(
-      [warnings, caveats],
-      [[], ["may only reach some pods of Service web, because of its sessionAffinity"]],
-    );
   });
 });
 

@@ -115,7 +115,8 @@ const probe = defineProbe<Spec>({
     const http = await context.world.http();
     const shape = requestSchema.keyof().options;
     const request = Object.fromEntries(shape.map((key) => [key, spec[key]])) as z.output<typeof requestSchema>;
-    const through = (proxy: string | undefined): Sender => http.sender({ ...request, proxy, perPod: perPodOf(spec) });
+    const routed = { perPod: perPodOf(spec), waysIn: routeOf(spec)?.ways?.asked };
+    const through = (proxy: string | undefined): Sender => http.sender({ ...request, proxy, ...routed });
     const { hostAddress = "localhost" } = context;
     const ownProxy = `${hostAddress.includes(":") ? `[${hostAddress}]` : hostAddress}:${spec.proxyPort}`;
     const senders =
