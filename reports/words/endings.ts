@@ -247,6 +247,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return note.skipped === undefined
         ? `couldn't check the ${note.what} of the machines that were hit: ${note.why ?? `these credentials lack ${note.what === "target groups" ? "elasticloadbalancing:DescribeTargetGroups or DescribeTargetHealth" : "ecs:List* or ecs:Describe*"}`}`
         : `didn't look for the machines that were hit in ${count(note.skipped, "more target group")}; name theirs in a targets-healthy probe`;
+    case "ways-untested":
+      return `not probing ${listedInProse(note.names)}: ${note.why}`;
     case "slow-api":
       return `AWS is slow: listing machines took ${roughTime(note.tookMs)}, so ${note.raised ? `the timeout of ${note.raised.probes.join(", ")} is raised to ${time(note.raised.timeoutMs)}` : "probes that watch them may need a longer timeout"}`;
     case "refresh-unchecked":

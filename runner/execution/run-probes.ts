@@ -16,6 +16,7 @@ import {
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { Journal, JournalWords, Milestone, RunNote } from "../journal/index.ts";
+import { breaksNothing } from "../judging/index.ts";
 import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts";
 import { focusOf, rightsOf, withZones } from "../planning/index.ts";
 import {
@@ -247,13 +248,14 @@ async function openAll({
     const { every: everyMs = kind.defaults.everyMs, timeout: timeoutMs = kind.defaults.timeoutMs } = spec;
     const { world, clock, run, hit, changes, inForce, platform, kubernetes, heartbeats, answers, milestone, note } =
       context;
-    const own = {
+    const own: ProbeContext = {
       world,
       clock,
       run,
       name,
       timeoutMs,
       expectsAlert: expectsAlert(scenario, name),
+      breaksNothing: breaksNothing(scenario),
       hit,
       lostZones,
       changes,
@@ -266,6 +268,7 @@ async function openAll({
       note,
       areFaultsOver: context.areFaultsOver,
       failRun: context.failRun,
+      recordUntested: (ways) => noteFact(context, { code: "ways-untested", ...ways }),
       ...traces(context.journal, name, spec.kind),
     };
     const probe = await kind.open({ ...spec, ...withZones(spec, plan.zones) }, own);

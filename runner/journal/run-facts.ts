@@ -212,6 +212,11 @@ export const runNotes = [
       isCaveat: flag.describe("The machines are known to serve some"),
     },
   ),
+  fact("ways-untested", "A probe couldn't take these ways into a Service", {
+    service: text,
+    names: list(text),
+    why: text,
+  }),
   fact("slow-api", "AWS took this long to list machines and groups", {
     tookMs: number,
     raised: z

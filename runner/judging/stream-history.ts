@@ -78,6 +78,7 @@ export function readObservation(
       sentMs: start - zeroMs,
       answeredMs: end - zeroMs,
       isGood: value === "good",
+      ...(typeof detail?.["servedAgoMs"] === "number" && { servedMs: start - zeroMs - detail["servedAgoMs"] }),
     });
   const besides = detail && toldIn(detail);
   if (besides) told.set(start - zeroMs, besides);

@@ -32,6 +32,9 @@ export function uncheckedOf(
       key: "roleLookups",
       names: named((one) => history.writes.size > 0 && !knowsRoles && has(one, "undo", "peers") && !has(one, "role")),
     },
+    ...history.notes.flatMap(({ fact }): Unchecked[] =>
+      fact.code === "ways-untested" ? [{ ...fact, code: "ways" }] : [],
+    ),
     {
       code: "service",
       key: "probes",

@@ -124,6 +124,8 @@ export interface ProbeContext {
   readonly timeoutMs: number;
   /** A `firesWithin` is about it. It then reports on the alert itself rather than the platform, and has no lag. */
   readonly expectsAlert?: boolean;
+  /** The run injects no fault, and only measures what others do. Absent in an observer. */
+  readonly breaksNothing?: boolean;
   /** The shared poller of the platform's APIs; undefined if the environment has no AWS. */
   readonly platform: PlatformWatch | undefined;
   /** All watches on the Kubernetes API; undefined if the environment has no Kubernetes. */
@@ -152,6 +154,8 @@ export interface ProbeContext {
   readonly failRun?: ((error: Error) => void) | undefined;
   /** Keeps the output of a check, which began at this clock time, for the report. Absent if there is no report. */
   recordOutput?(startMs: number, result: CheckResult): void;
+  /** Lists ways into a Service that the probe can't take, in the verdict. Absent if there is no report. */
+  recordUntested?(ways: { readonly service: string; readonly names: readonly string[]; readonly why: string }): void;
   /** Records the first state of an autoscaler, or a change. Absent if there is no report. */
   recordScaling?(scaled: Scaled, reading: ScalingReading, at: Pick<Moment, "notYetMs" | "seenMs">): void;
   /**

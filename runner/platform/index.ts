@@ -61,7 +61,7 @@ export {
   type KnownAs,
 } from "./identity.ts";
 export { listManaged, managedReadActions } from "./managed.ts";
-export { knock, linesOf, QueryRefused, workingFamilies, type AddressFilter } from "./network.ts";
+export { hostOf, knock, linesOf, portOf, QueryRefused, workingFamilies, type AddressFilter } from "./network.ts";
 export * from "./postgres/index.ts";
 export type { Variables } from "./proxy.ts";
 export type { TcpResult } from "./tcp.ts";

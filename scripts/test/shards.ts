@@ -95,7 +95,7 @@ const workflows = inFolder(
 const servers = inFolder(
   "e2e",
   `etcd-space forecast kubernetes-resize kubernetes-weather lab-aws-cli late-aws observers own-etcd pasted-commands specimen-mesh
-  specimen-programs kubernetes-model change-rules large-account teardown alerts plan-lists`,
+  specimen-programs kubernetes-model change-rules large-account teardown alerts plan-lists api-outages`,
 );
 const commands = inFolder(
   "e2e",
@@ -110,7 +110,7 @@ const sampledTables = inFolder(
 );
 const tables = inFolder(
   "e2e",
-  "etcd-credentials etcd-endpoints etcd-link etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
+  "etcd-credentials etcd-endpoints etcd-link etcd-member-clients etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
 );
 
 /** Unit tests that go through the whole catalogue, many generated cases, or long runs in simulated time. */

@@ -46,6 +46,8 @@ export interface LocalApiServer extends Authority {
   /** SIGSTOP: once this resolves it is silent, but its connections stay. */
   pause(): Promise<void>;
   resume(): void;
+  /** Starts another server of this cluster, with the same port and certificate. The caller closes it. */
+  startPeer(ip: string): ReturnType<typeof startControlPlane>;
   /** It comes back with empty caches. */
   restart(): Promise<void>;
   close(): Promise<void>;
@@ -61,7 +63,11 @@ const kubeAssets = (): Promise<KubeAssets> =>
   (assets ??= fetchKubernetes().then(() => findKubeAssets({ say: console.error })));
 
 /** Waits until the cluster has its default objects. Tests use `sharedApiServer`. */
-export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags = {}): Promise<LocalApiServer> {
+export async function startLocalApiServer(
+  etcdProgram = "etcd",
+  moreFlags: Flags = {},
+  etcdMembers = 1,
+): Promise<LocalApiServer> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-api-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.once("exit", remove);
@@ -72,7 +78,7 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     return path;
   };
   const [etcd, authority, { version, folder: programs }] = await Promise.all([
-    startLocalEtcd(1, { within: folder, program: etcdProgram }),
+    startLocalEtcd(etcdMembers, { within: folder, program: etcdProgram }),
     createAuthority(),
     kubeAssets(),
   ]);
@@ -84,7 +90,7 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     { level: "None", verbs: ["list", "watch"] },
     { level: "Metadata", users: ["admin", "nobody"] },
   ];
-  const controlPlane = startControlPlane(programs, {
+  const options = {
     folder,
     etcd: etcd.endpoints,
     address: "127.0.0.1",
@@ -115,7 +121,8 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
       "watch-cache-sizes": "endpointslices.discovery.k8s.io#0",
       ...moreFlags,
     },
-  });
+  };
+  const controlPlane = startControlPlane(programs, options);
   const url = `https://127.0.0.1:${port}`;
   const kubeconfigWith: LocalApiServer["kubeconfigWith"] = ({ cluster, user = { token: adminToken } }) =>
     file({
@@ -176,6 +183,12 @@ export async function startLocalApiServer(etcdProgram = "etcd", moreFlags: Flags
     stopControllers: controlPlane.stopControllers,
     pause: () => pauseProcess(controlPlane.apiServer().child.pid!),
     resume: () => void controlPlane.apiServer().child.kill("SIGCONT"),
+    startPeer: (ip) =>
+      startControlPlane(programs, {
+        ...options,
+        folder: mkdtempSync(join(folder, "peer-")),
+        apiServer: { ...options.apiServer, "bind-address": ip, "audit-log-path": "/dev/null" },
+      }),
     async restart() {
       await controlPlane.restartApiServer();
       await untilReady();

@@ -9,6 +9,8 @@ export interface Attempt {
   readonly sentMs: number;
   readonly answeredMs: number;
   readonly isGood: boolean;
+  /** When its last good request was sent, from a probe that only names a client while that is failing. */
+  readonly servedMs?: number;
 }
 
 /** Consecutive failures of one client. */
@@ -74,7 +76,7 @@ export function downtimesOf(attempts: Iterable<Attempt>, endMs: number, maxMisse
     down.afterMs = down.lastMs + 2 * down.turnMs;
     open.delete(down.client);
   };
-  for (const { client, sentMs, answeredMs, isGood } of attempts) {
+  for (const { client, sentMs, answeredMs, isGood, servedMs } of attempts) {
     if (open.has(client) && hasLeft(open.get(client)!, sentMs)) leave(open.get(client)!);
     const down = open.get(client);
     if (isGood) {
@@ -86,7 +88,7 @@ export function downtimesOf(attempts: Iterable<Attempt>, endMs: number, maxMisse
       down.lastMs = sentMs;
       down.failed += 1;
     } else {
-      const beforeMs = goodMs.get(client) ?? sentMs;
+      const beforeMs = servedMs ?? goodMs.get(client) ?? sentMs;
       goodMs.delete(client);
       const times = { beforeMs, firstMs: sentMs, knownMs: answeredMs, lastMs: sentMs, afterMs: Infinity };
       all.push({ client, ...times, failed: 1, turnMs: sentMs - beforeMs });

@@ -20,7 +20,7 @@ import {
 } from "./failure.ts";
 import { readItems, type ItemsOptions } from "./items.ts";
 import { getForwarded, type PodUrl } from "./port-forward.ts";
-import { pacedFetch } from "./transport.ts";
+import { handshake, pacedFetch, type ServerAddress } from "./transport.ts";
 
 export interface KubernetesRequest extends KubernetesCall {
   readonly method?: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
@@ -33,6 +33,8 @@ export interface KubernetesRequest extends KubernetesCall {
   readonly accept?: string;
   /** A probe's request that happens to be a write. There are many, so they aren't reported as changes. */
   readonly isProbing?: true;
+  /** Sends it to this server, once {@link KubernetesConnection.whyUnreachable} has found no objection. */
+  readonly via?: ServerAddress | undefined;
 }
 
 export interface CallOptions {
@@ -87,6 +89,8 @@ export interface KubernetesConnection {
    * @throws KubernetesFailure when there is no connection
    */
   certificates(options?: CallOptions): Promise<SeenCertificate[]>;
+  /** Why requests can't go directly to one of the servers behind the address; undefined if they can. */
+  whyUnreachable?(address: ServerAddress): Promise<string | undefined>;
   /**
    * How far the API server's clock is ahead of this machine's, going by its latest response: milliseconds, 0 if
    * unknown.
@@ -108,7 +112,7 @@ export interface KubernetesOptions {
 }
 
 const usualDeadlineMs = 10_000;
-/** For the extra connection that diagnoses a TLS failure. */
+/** For an extra connection that only tests TLS. */
 const lookDeadlineMs = 2_000;
 
 /**
@@ -134,6 +138,7 @@ export async function openKubernetes(
       body,
       contentType = "application/json",
       accept: form = "application/json",
+      via,
     }: KubernetesRequest,
     signal: AbortSignal,
     audit?: AuditId,
@@ -153,7 +158,7 @@ export async function openKubernetes(
         ...headers,
       },
       body: body ? JSON.stringify(body) : null,
-      dispatcher: transport.dispatcher(tls),
+      dispatcher: transport.dispatcher(tls, via),
       signal,
     });
     aheadMs = clockAhead(response.headers.get("date") ?? undefined, askedMs, clock.wall());
@@ -286,6 +291,19 @@ export async function openKubernetes(
         const { certificatesOf } = await import("./certificates.ts");
         return certificatesOf(config, signal);
       }),
+    async whyUnreachable(address) {
+      if (cluster.proxyUrl !== undefined) return "the API is reached through a proxy";
+      if (cluster.skipTLSVerify) return "the kubeconfig doesn't verify TLS";
+      const { tls } = await config.authenticate();
+      try {
+        const shake = (signal: AbortSignal): Promise<void> => handshake(cluster, tls, address, signal);
+        await withDeadline(clock, lookDeadlineMs, "Kubernetes", shake, closed.signal);
+        return undefined;
+      } catch (error) {
+        if (isTlsFailure(error)) return "its certificate doesn't match the kubeconfig";
+        return inFewWords(silence(error, { verb: "get", resource: "version" }, server));
+      }
+    },
     clockAheadMs: () => aheadMs,
     async close() {
       closed.abort(

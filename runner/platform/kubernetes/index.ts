@@ -23,6 +23,7 @@ export {
 } from "./api.ts";
 export type { CpuAmounts, KubernetesClient, KubernetesObject, ListingOptions, PodRef } from "./client.ts";
 export { PodLists } from "./pod-lists.ts";
+export type { ServerAddress } from "./transport.ts";
 export type { LoadedKubeconfig } from "./config.ts";
 export type { KubernetesConnection, KubernetesOptions, KubernetesRequest } from "./connection.ts";
 export {

@@ -1,16 +1,28 @@
+import { once } from "node:events";
 import { Agent as HttpsAgent } from "node:https";
 import type { Socket } from "node:net";
-import { createSecureContext } from "node:tls";
+import { checkServerIdentity, connect, createSecureContext, type PeerCertificate } from "node:tls";
 import { callbackify } from "node:util";
 import type { Cluster } from "@kubernetes/client-node";
 import { HttpsProxyAgent } from "hpagent";
 import { Agent, buildConnector, fetch, ProxyAgent, type Dispatcher, type RequestInit, type Response } from "undici";
+import { hostOf, nameOf } from "../network.ts";
 import type { TlsOptions } from "./authentication.ts";
+
+/** One of the servers behind the kubeconfig's address. */
+export interface ServerAddress {
+  readonly ip: string;
+  readonly port: number;
+}
 
 /** The connections to one API server, direct or through its proxy. */
 export interface Transport {
-  /** The same pool for as long as the certificates stay the same. */
-  dispatcher(tls: TlsOptions): Dispatcher;
+  /**
+   * The same pool for as long as the certificates stay the same.
+   *
+   * @param via connects there instead, without a proxy; the server must still prove the kubeconfig's name
+   */
+  dispatcher(tls: TlsOptions, via?: ServerAddress): Dispatcher;
   close(): Promise<void>;
 }
 
@@ -25,6 +37,24 @@ const http1 = { allowH2: false } as const;
 const keepAliveMs = 30_000;
 
 export function openTransport(cluster: Cluster): Transport {
+  const routes = new Map<string, Transport>();
+  return {
+    dispatcher(tls, via) {
+      const key = via ? `${via.ip} ${via.port}` : "";
+      if (!routes.has(key))
+        routes.set(
+          key,
+          keepPool((given) => (via ? createDirectPool(cluster, given, via) : createPool(cluster, given))),
+        );
+      return routes.get(key)!.dispatcher(tls);
+    },
+    async close() {
+      await Promise.all([...routes.values()].map((route) => route.close()));
+    },
+  };
+}
+
+function keepPool(create: (tls: TlsOptions) => Dispatcher): Transport {
   const pools = new Set<Dispatcher>();
   let kept: { readonly pool: Dispatcher; readonly identity: string } | undefined;
   return {
@@ -38,7 +68,7 @@ export function openTransport(cluster: Cluster): Transport {
           () => pools.delete(oldest),
           () => pools.delete(oldest),
         );
-      kept = { pool: createPool(cluster, tls), identity };
+      kept = { pool: create(tls), identity };
       pools.add(kept.pool);
       return kept.pool;
     },
@@ -48,10 +78,49 @@ export function openTransport(cluster: Cluster): Transport {
   };
 }
 
-function createPool({ proxyUrl }: Cluster, tls: TlsOptions): Dispatcher {
+/** A server's address comes from the cluster, so only the kubeconfig may decide who gets the credentials. */
+function verifying({ server }: Cluster, tls: TlsOptions) {
+  const url = new URL(server);
+  const servername = tls.servername ?? nameOf(url);
+  return {
+    ...(servername !== undefined && { servername }),
+    rejectUnauthorized: true,
+    checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
+      checkServerIdentity(servername ?? hostOf(url), certificate),
+  };
+}
+
+function createDirectPool(cluster: Cluster, tls: TlsOptions, via: ServerAddress): Dispatcher {
+  const secure = buildConnector({ ...connectOptions(tls), ...verifying(cluster, tls) });
+  return new Agent({
+    ...http1,
+    connect: (to, done) => secure({ ...to, hostname: via.ip, port: String(via.port) }, done),
+  });
+}
+
+/** Completes a TLS handshake with one server, and sends nothing else. @throws the socket's error, or on an abort */
+export async function handshake(
+  cluster: Cluster,
+  tls: TlsOptions,
+  via: ServerAddress,
+  signal: AbortSignal,
+): Promise<void> {
+  const socket = connect({ ...tls, ...verifying(cluster, tls), host: via.ip, port: via.port });
+  try {
+    await once(socket, "secureConnect", { signal });
+  } finally {
+    socket.destroy();
+  }
+}
+
+function connectOptions(tls: TlsOptions) {
   // Without a shared context, each connection parses the certificates again.
   const secureContext = createSecureContext(tls);
-  const options = { ...tls, secureContext, ...http1, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+  return { ...tls, secureContext, ...http1, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+}
+
+function createPool({ proxyUrl }: Cluster, tls: TlsOptions): Dispatcher {
+  const options = connectOptions(tls);
   if (proxyUrl === undefined) return new Agent({ ...http1, connect: options });
   if (!isSocks(proxyUrl)) return new ProxyAgent({ ...http1, uri: proxyUrl, requestTls: options });
   const secure = buildConnector(options);

@@ -5,6 +5,7 @@ import { ExpectedError, slackMs } from "../../../core/index.ts";
 import { defineProbe, type ProbeContext, type ProbeStream, type WritesSettings } from "../../../kinds/index.ts";
 import type { EtcdFleet } from "../../../platform/index.ts";
 import { throughAnyMember } from "./any-member.ts";
+import { withConnectedClients } from "./connected-clients.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "../keyspace/keys.ts";
 import { recordedWrites } from "./recorded-writes.ts";
 import { majorityPrediction, refusalPrediction } from "../../predictions.ts";
@@ -14,6 +15,10 @@ const defaults = { everyMs: 100, timeoutMs: 1000 };
 
 export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; readBack?: WritesSettings | undefined }>({
   summary: "checks that a quorum of etcd acknowledges a small write",
+  notes: [
+    "With `via: any`, a member that is down is no outage, because clients connect to another.",
+    "Clients stay with a member that accepts connections but hangs or rejects writes. In a run without faults, such as `firedrill during`, that is an outage for its clients once it has lasted for `timeout`, unless you set `hedge` or `readBack`. In a drill with faults, use `via: each` or `etcd-members` to see it.",
+  ],
   example: { every: "20ms" },
   schema: z.strictObject({
     via: z
@@ -75,11 +80,19 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
     const streams =
       spec.via === "each"
         ? eachMember(fleet, keys, context)
-        : [{ name: context.name, check: throughAnyMember(fleet.members, keys, spec.hedge, context) }];
+        : [{ name: context.name, check: anyMember(fleet, keys, spec.hedge, context) }];
     return { streams, close: () => keys.close() };
   },
   ...folderUndo,
 });
+
+function anyMember({ members }: EtcdFleet, keys: OwnKeys, hedgeMs: number | undefined, context: ProbeContext) {
+  const failover = (through: OwnKeys): ProbeStream["check"] => throughAnyMember(members, through, hedgeMs, context);
+  // A drill with faults asks whether etcd survives without what they hit, and a probe can't tell which members that is.
+  return context.breaksNothing && hedgeMs === undefined
+    ? withConnectedClients(members, keys, context, failover)
+    : failover(keys);
+}
 
 function eachMember(fleet: EtcdFleet, keys: OwnKeys, { name, run, timeoutMs }: ProbeContext): ProbeStream[] {
   return fleet.members.map((member) => {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { commandLines, ExpectedError, messageOf, slackMs, type Answer } from "../../../core/index.ts";
-import { defineProbe, inOwnNamespace, type ProbeContext } from "../../../kinds/index.ts";
+import { defineProbe, inOwnNamespace, type ProbeContext, type ProbeStream } from "../../../kinds/index.ts";
 import {
   inFewWords,
   isPassing,
@@ -10,10 +10,12 @@ import {
   resources,
   unlessGone,
   type KubernetesConnection,
+  type ServerAddress,
 } from "../../../platform/index.ts";
 import { annotationOf, environmentKey, ownershipTagKeys } from "../../../undoing/index.ts";
 import { ownNamespace, type Environment } from "../../../environment/index.ts";
 import { requireKubernetes, requireNamespace } from "../watching/watches.ts";
+import { ApiServers } from "./api-servers.ts";
 
 const openDeadlineMs = 10_000;
 const cleanDeadlineMs = 5_000;
@@ -21,6 +23,11 @@ const cleanDeadlineMs = 5_000;
 export default defineProbe<{ namespace?: string }>({
   summary: "checks that the Kubernetes API answers reads and writes",
   description: "Reads and writes its own Lease, as two streams: `<name>/read` and `<name>/write`.",
+  notes: [
+    "If there are several API servers, a third stream, `<name>/servers`, writes through each of them in turn, so that an outage of one counts. They are the addresses of the kubeconfig's host name, and the endpoints of the Service `default/kubernetes`, which takes the right to get `endpointslices` there.",
+    "A server that is no longer listed there, or whose port is closed, is skipped, because clients then connect to another.",
+    "A server is only used if it has a valid certificate for the kubeconfig's host. Those that can't be reached at the start are listed as not checked.",
+  ],
   example: { every: "250ms" },
   schema: z.strictObject({
     namespace: z
@@ -83,12 +90,23 @@ export default defineProbe<{ namespace?: string }>({
       if (!(error instanceof KubernetesFailure)) throw error;
       throw new ExpectedError(`probe ${name}: ${error.message}`, error.exitCode, { cause: error });
     }
+    const servers = await ApiServers.find(connection, context);
+    for (const [why, some] of Map.groupBy(servers.untested, ([, reason]) => reason))
+      context.recordUntested?.({ service: "default/kubernetes", names: some.map(([one]) => one).sort(), why });
     // The check's own deadline must expire before the library's.
     const deadlineMs = timeoutMs + slackMs;
+    const throughEach: ProbeStream["check"] = (signal, report) =>
+      answered(() =>
+        servers.takeTurn((server) => {
+          if (server) report?.({ client: `API server ${server.name}` });
+          return lease.write(signal, deadlineMs, server);
+        }, signal),
+      );
     return {
       streams: [
         { name: `${name}/read`, check: (signal) => answered(() => lease.read(signal, deadlineMs)) },
         { name: `${name}/write`, check: (signal) => answered(() => lease.write(signal, deadlineMs)) },
+        ...(servers.canBeProbed ? [{ name: `${name}/servers`, check: throughEach }] : []),
       ],
       close: remove,
     };
@@ -163,9 +181,9 @@ function leaseCalls(connection: KubernetesConnection, namespace: string, { run, 
     },
     read: (signal: AbortSignal, deadlineMs: number) =>
       connection.request(requestFor("get", lease), { signal, deadlineMs }),
-    write: (signal: AbortSignal, deadlineMs: number) =>
+    write: (signal: AbortSignal, deadlineMs: number, via?: ServerAddress) =>
       connection.request(
-        { ...requestFor("patch", lease), isProbing: true, body: { spec: body() } },
+        { ...requestFor("patch", lease), isProbing: true, via, body: { spec: body() } },
         { signal, deadlineMs },
       ),
   };
