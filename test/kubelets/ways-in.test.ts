@@ -6,6 +6,7 @@ import { isGood, type Seen } from "./cluster/client.ts";
 import { createNamespace, from, newUser, run, until, useCluster, workload } from "./cluster/index.ts";
 import type { Namespace, WorkloadOptions } from "./cluster/index.ts";
 import { dnsAddress, nodes } from "./cluster/layout.ts";
+import { installMesh } from "./mesh/index.ts";
 
 const perSecond = 10;
 
@@ -21,6 +22,8 @@ async function teamOf(shop: Namespace, place: "laptop" | "inside") {
   });
   return {
     report: () => user.report(),
+    during: (code: number, ...command: string[]) =>
+      user.expectExit(code, "during", "--env", "env.yaml", "--objective", "longestOutage: 3s", "--", ...command),
     async run(code: number, probe: object, fault?: object): Promise<string> {
       const drill = user.write("drill.yaml", {
         name: "ways",
@@ -115,6 +118,24 @@ describe("the ways in which users reach a Service", function () {
     );
   });
 
+  it("finds during a command that one node's hostPort is down", async () => {
+    const shop = await namespace();
+    const [{ metadata, spec }, service] = workload("web", { args: ["--start-ms=7000"], pod: { hostNetwork: true } });
+    const daemonSet = { selector: spec!.selector, template: spec!.template };
+    await shop.apply({ apiVersion: "apps/v1", kind: "DaemonSet", metadata, spec: daemonSet }, service);
+    await shop.kubectl("rollout", "status", "daemonset/web");
+    const clients = await Promise.all(
+      nodes.map(({ address }) => shop.client("web", { address, port: 8080, perSecond, timeoutMs: 1_000 })),
+    );
+
+    const team = await teamOf(shop, "inside");
+    const replace = "kubectl delete pod --field-selector=spec.nodeName=node-b && kubectl rollout status daemonset/web";
+    await team.during(1, "sh", "-c", replace);
+    const seen = await Promise.all(clients.map((client) => client.stop()));
+    const { streams } = team.report().probes.find((probe) => probe.service === `${shop.name}/web`)!;
+    assert.deepEqual(assertAgrees(streams[0]!.outages, seen).partial?.clients, ["node-b:8080"]);
+  });
+
   it("finds that sessionAffinity keeps some clients with a frozen pod", async () => {
     const shop = await namespace();
     await shop.kubectl("create", "role", "signals", "--verb=patch", "--resource=pods/ephemeralcontainers");
@@ -148,9 +169,14 @@ describe("the ways in which users reach a Service", function () {
     assert.match(said, /Not checked: .*8 sources miss a given pod in about 1% of runs/);
   });
 
-  for (const probe of [{ kind: "http" }, { kind: "tcp", every: "100ms" }])
-    it(`finds with ${probe.kind} that the name of one pod of a StatefulSet is down while its Service answers`, async () => {
+  for (const [how, probe] of [
+    ["with requests", { kind: "http" }],
+    ["with TCP checks", { kind: "tcp", every: "100ms" }],
+    ["through a mesh", { kind: "http", mesh: true }],
+  ] as const)
+    it(`finds ${how} that the name of one pod of a StatefulSet is down while its Service answers`, async () => {
       const shop = await namespace();
+      if ("mesh" in probe) await installMesh("linkerd", { namespaces: [shop.name] });
       const [{ metadata, spec }, service] = workload("web", slowToReady);
       await shop.apply(
         {
@@ -163,7 +189,9 @@ describe("the ways in which users reach a Service", function () {
       );
       await until(
         "both pods",
-        async () => (await shop.pods()).filter(({ status }) => status?.containerStatuses?.[0]?.ready).length === 2,
+        async () =>
+          (await shop.pods()).filter(({ status }) => status?.containerStatuses?.every(({ ready }) => ready)).length ===
+          2,
       );
       const clients = await Promise.all(
         [0, 1].map((n) =>
