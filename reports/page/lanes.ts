@@ -248,7 +248,7 @@ ${errorBar(axis, outage.start, y)}${outage.end && errorBar(axis, outage.end, y)}
 }
 
 function outageInWords(outage: Outage): string {
-  return `${outage.late ? "stalled for " : ""}${outageLength(outage)}${outage.end === null ? ", no end seen" : ""}${outage.partial ? `, for ${affectedBy(outage)}` : ""}`;
+  return `${outage.late ? "stalled for " : ""}${outageLength(outage)}${outage.end === null ? ", no end seen" : ""}${outage.partial ? `, affecting ${affectedBy(outage)}` : ""}`;
 }
 
 interface BracketText {
