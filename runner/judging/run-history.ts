@@ -18,7 +18,6 @@ import type { NoteFact, Noticed } from "./facts/run.ts";
 import type { FaultFacts, JudgedChange, MeasuredWork, Note, RunFacts } from "./judged-run.ts";
 import type { ObservationColumns, Stall } from "./observations.ts";
 import type { Outages } from "./outages.ts";
-import type { Attempt } from "./partial/clients.ts";
 import type { WriteHistory } from "./write-history.ts";
 
 export interface LoadHistory {
@@ -27,6 +26,16 @@ export interface LoadHistory {
   readonly shadow: boolean;
   /** At least one. */
   readonly windows: readonly RequestWindow[];
+}
+
+/** One request of a client. Where only its window is known, the times are the cautious ones. */
+export interface Attempt {
+  readonly client: string;
+  readonly sentMs: number;
+  readonly answeredMs: number;
+  readonly isGood: boolean;
+  /** When its last good request was sent, from a probe that only names a client while that is failing. */
+  readonly servedMs?: number;
 }
 
 /** Times are milliseconds from the first fault. */

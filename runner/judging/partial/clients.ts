@@ -1,17 +1,7 @@
 // A probe stands for many users. Where it says which client each request belongs to, such as an address, a partition
 // or a node, a good answer to one client doesn't end the outage of another.
 import type { RequestWindow } from "../../platform/index.ts";
-import type { EventHistory, StreamHistory } from "../run-history.ts";
-
-/** One request of a client. Where only its window is known, the times are the cautious ones. */
-export interface Attempt {
-  readonly client: string;
-  readonly sentMs: number;
-  readonly answeredMs: number;
-  readonly isGood: boolean;
-  /** When its last good request was sent, from a probe that only names a client while that is failing. */
-  readonly servedMs?: number;
-}
+import type { Attempt, EventHistory, StreamHistory } from "../run-history.ts";
 
 /** Consecutive failures of one client. */
 export interface Downtime {

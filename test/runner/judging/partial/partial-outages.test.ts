@@ -60,7 +60,7 @@ describe("an outage of some users", () => {
 
   it("proves no failover if it lasts until the undo", async () => {
     const run = await judged({ fails: aThirdFor20s, faultMs: 20_000, slos: [{ longestOutage: 60_000 }] });
-    assert.deepEqual([run.verdict.value, run.slos[0]!.basis.code], ["inconclusive", "until-undo"]);
+    assert.deepEqual([run.verdict.value, run.slos[0]!.basis?.code], ["inconclusive", "until-undo"]);
   });
 
   it("undoes the fault early, like a total one", async () => {

@@ -64,7 +64,7 @@ export async function play(scene: Scene): Promise<JudgedRun> {
         send(done, _isBehind, sentTo) {
           const { isBad, client } = next();
           if (client !== undefined) sentTo?.(client);
-          return clock.schedule(clock.now() + latencyMs, () => done(isBad ? "503" : "ok"));
+          return clock.schedule(clock.now() + latencyMs, () => done(isBad ? "5xx" : "ok"));
         },
         close() {},
       };
