@@ -91,13 +91,8 @@ function figuresOf(
   const own = probes.filter(({ name }) => ownProbes.includes(name));
   const [requests, statuses, entryUrls] = [countsOf(own), statusesOf(own), entryAnswersOf(entryUrlNames, run)];
   const names = [...ownProbes, ...entryUrlNames.flatMap(probesOfEntryUrl)];
-  const failing = probes.filter((probe) => names.includes(probe.name) && countsOf([probe]).failed > 0);
   const streams = probes.flatMap((probe) => (names.includes(probe.name) ? probe.streams : []));
-  // While only some pods fail, lucky requests split one outage into many short ones. The time to recover spans them.
-  const recoveries = slos
-    .filter(({ probe, form }) => form === "recoversWithin" && failing.some(({ name }) => name === probe))
-    .flatMap(({ times = [] }) => times);
-  const outage = longest([...streams.flatMap(({ outages }) => outages), ...recoveries].map(({ length }) => length));
+  const outage = longest(streams.flatMap(({ outages }) => outages.map(({ length }) => length)));
   const recovery =
     targets.every(({ state }) => state !== "not-proven") && longest(targets.flatMap(({ back }) => back ?? []));
   const untilUndo = slos.some((slo) => slo.untilUndo && names.includes(slo.probe));

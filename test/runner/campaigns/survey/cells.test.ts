@@ -14,6 +14,7 @@ import {
   type SurveyPlan,
 } from "../../../../runner/campaigns/index.ts";
 import { brokenRun, heldRun } from "../../../reports/sample-runs.ts";
+import { isBetween, play as playScene } from "../../judging/partial/scene.ts";
 import { stalledRun } from "../../judging/stalled-run.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 import { fakeHost, inCampaign } from "../fake-host.ts";
@@ -192,16 +193,19 @@ describe("a survey", () => {
     assert.deepEqual([outcome, all[0]!.causes.length], ["forecast-down held held: 1", 1]);
   });
 
-  it("shows how long requests kept failing, even if some succeeded in between", () => {
-    const length = { min: 220_000, max: 221_000 };
-    const probe = heldRun.probes[0]!;
-    const times = [{ of: "recovery", length, bestMs: length.min }];
+  it("shows how long requests kept failing, even if some succeeded in between", async () => {
+    const run = await playScene({
+      fails: (one) => isBetween(one, 0, 220_000) && one.chance < 1 / 3,
+      faultMs: 230_000,
+      slos: [{ recoversWithin: 10_000 }],
+    });
     const judged = {
-      ...heldRun,
-      probes: [{ ...probe, name: "requests", streams: [{ ...probe.streams[0]!, bad: 169 }] }],
-      slos: [{ ...heldRun.slos[0]!, probe: "requests", form: "recoversWithin" as const, times }],
+      ...run,
+      probes: [{ ...run.probes[0]!, name: "requests" }],
+      slos: [{ ...run.slos[0]!, probe: "requests" }],
     };
-    assert.deepEqual(cellOfRun(planOf().cells[0]!, endedRun(gateDrill("a"), 0, { judged })).outage, length);
+    const { min, max } = cellOfRun(planOf().cells[0]!, endedRun(gateDrill("a"), 1, { judged })).outage!;
+    assert.ok(210_000 < min && min <= 220_000 && 220_000 <= max && max < 230_000, `${min} to ${max} ms`);
     const slos = [{ ...judged.slos[0]!, untilUndo: { fault: "freeze", isPartial: true } }];
     const thawed = cellOfRun(planOf().cells[0]!, endedRun(gateDrill("a"), 0, { judged: { ...judged, slos } }));
     assert.match(cellLabel({ ...thawed, failure: "pod-frozen" }, planOf().services[0]!), / > 3/);
