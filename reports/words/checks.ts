@@ -52,12 +52,17 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
   hits: "the command",
 };
 
+export function untestedWaysInWords({ service, names, why }: Unchecked): string {
+  return `Service ${service!} via ${listed(names, 3)} (${why!})`;
+}
+
 /** The line below the headline. Undefined if everything was asked, or the run never got as far as a recovery. */
 export function uncheckedInWords({ verdict, run, callers }: RunFacts): string | undefined {
   if (verdict.unchecked.length === 0 || run.outcome !== "finished") return undefined;
-  const each = verdict.unchecked.flatMap(({ code, names, key, service, why }) => {
+  const each = verdict.unchecked.flatMap((one) => {
+    const { code, names, key } = one;
     if (code === "callers") return [];
-    if (code === "ways") return `Service ${service!} via ${listed(names, 3)} (${why!})`;
+    if (code === "ways") return untestedWaysInWords(one);
     return `${subjects[code](listed(names, 3))} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
   });
   return `Not checked: ${clauses(...each, ...(callers ? uncheckedCallers(callers) : []))}.`;

@@ -12,6 +12,7 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { listed, count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
+import { untestedWaysInWords } from "./checks.ts";
 import { clauses, sentence, was } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
 import { noCauseFound } from "./survey-causes.ts";
@@ -298,11 +299,13 @@ export function planWarnings(plan: SurveyPlan): string[] {
 
 /** What limits the headline. */
 export function surveyWarnings(result: SurveyResult): string[] {
-  const { stopped, unfinished, retried = [] } = result;
+  const { stopped, unfinished, retried = [], cells } = result;
+  const ways = new Set(cells.flatMap(({ untestedWays = [] }) => untestedWays.map(untestedWaysInWords)));
   return [
     ...(unfinished ? ["The survey has not finished: it is still running, or it was killed."] : []),
     ...(stopped === undefined ? [] : [sentence(`ended early: ${stopped}`)]),
     ...planWarnings(result),
+    ...[...ways].map((way) => `Not checked: ${way}.`),
     ...(retried.length > 0
       ? [`${retryWords.total(retried.length)}: ${listed([...new Set(retried.map(({ cell }) => cell))])}.`]
       : []),

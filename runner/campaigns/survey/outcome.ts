@@ -31,12 +31,14 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
   const ofRun = stateOf(ended);
   const state = killedPods > 0 && ofRun === "held" ? "broken" : ofRun;
   const exitedEarly = state === "held" && isGraceful(cell.failure) ? earlyExitBehindErrors(judged!) : undefined;
+  const untestedWays = judged?.verdict.unchecked?.filter(({ code }) => code === "ways") ?? [];
   return {
     ...cell,
     ...link,
     state: exitedEarly ? "inconclusive" : state,
     ...(exitedEarly && { exitedEarly }),
     ...(killedPods > 0 && { killedPods }),
+    ...(untestedWays.length > 0 && { untestedWays }),
     headline:
       judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
         ? judged.verdict.summary

@@ -239,6 +239,8 @@ export interface SurveyCell extends PlannedCell {
   readonly killedPods?: number;
   /** A container that exited before the rest of its pod, whose health check then failed. The cell is inconclusive. */
   readonly exitedEarly?: string;
+  /** The ways into its Service that users may take, and that its run could not test. */
+  readonly untestedWays?: JudgedRun["verdict"]["unchecked"];
   /** For `surge`: what its autoscaler did. */
   readonly scaling?: NonNullable<JudgedRun["scaling"]>[number]["outcome"];
   /** For `zone-outage`: the worst zone, which the other keys are about. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stopInWords } from "../../../../reports/words/gate.ts";
 import { progressWords } from "../../../../reports/words/survey-progress.ts";
-import { cellLabel } from "../../../../reports/words/survey.ts";
+import { cellLabel, surveyWarnings } from "../../../../reports/words/survey.ts";
 import {
   cellOfRun,
   runGate,
@@ -14,6 +14,7 @@ import {
   type SurveyPlan,
 } from "../../../../runner/campaigns/index.ts";
 import { brokenRun, heldRun } from "../../../reports/sample-runs.ts";
+import { surveyOf } from "../../../reports/survey/sample.ts";
 import { isBetween, play as playScene } from "../../judging/partial/scene.ts";
 import { stalledRun } from "../../judging/stalled-run.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
@@ -209,6 +210,15 @@ describe("a survey", () => {
     const slos = [{ ...judged.slos[0]!, untilUndo: { fault: "freeze", isPartial: true } }];
     const thawed = cellOfRun(planOf().cells[0]!, endedRun(gateDrill("a"), 0, { judged: { ...judged, slos } }));
     assert.match(cellLabel({ ...thawed, failure: "pod-frozen" }, planOf().services[0]!), / > 3/);
+  });
+
+  it("lists a way in that its cells could not test, once", () => {
+    const unchecked = [{ code: "ways" as const, service: "shop/web", names: ["node-a:30080"], why: "out of reach" }];
+    const judged = { ...heldRun, verdict: { ...heldRun.verdict, unchecked } };
+    const cells = planOf().cells.map((cell) => cellOfRun(cell, endedRun(gateDrill("a"), 0, { judged })));
+    assert.deepEqual(surveyWarnings(surveyOf([], { cells })), [
+      "Not checked: Service shop/web via node-a:30080 (out of reach).",
+    ]);
   });
 
   it("keeps a verdict whose cause can't be looked up", async () => {
