@@ -40,6 +40,7 @@ function keysInWords(partial: Partial): string {
 /** For charts and tables: `33% (partition 7)`, or `all`. */
 export function affectedBy({ partial }: Outage): string {
   if (!partial) return "all";
+  if (partial.totalMs !== undefined) return `all for ${roughTime(partial.totalMs)}, ${shareInWords(partial)} overall`;
   if (partial.byKey) return keysInWords(partial);
   return `${shareInWords(partial)}${partial.clients ? ` (${namesOf(partial.clients)})` : ""}`;
 }
@@ -60,8 +61,14 @@ export function partialOutagesInWords(run: RunFacts): string[] {
   const { name, partial } = longest;
   const { clients } = partial;
   const { label } = watchedBy(name, run);
-  if (partial.byKey) return [sentence(`only ${keysInWords(partial)} were affected${label}`)];
   const share = `${shareInWords(partial)} of the requests`;
+  if (partial.totalMs !== undefined)
+    return [
+      sentence(
+        `nobody was served for ${roughTime(partial.totalMs)} of that outage${label}, and ${share} failed during it`,
+      ),
+    ];
+  if (partial.byKey) return [sentence(`only ${keysInWords(partial)} were affected${label}`)];
   return [
     sentence(
       clients

@@ -55,6 +55,7 @@ const outage = z
           .literal(true)
           .optional()
           .describe("The same keys kept failing while others were served, so `share` is also a share of the keys"),
+        totalMs: number.optional().describe("For this long nobody was served, if that is a large part of the outage"),
       })
       .optional()
       .describe("Set if other requests were served meanwhile"),

@@ -7,6 +7,7 @@ import type { StreamHistory } from "../run-history.ts";
 import type { Window } from "../slo/finding.ts";
 import { downtimesOf, type Downtime } from "./clients.ts";
 import { failuresBetween, type FailureLog } from "./failures.ts";
+import { isNotableTotal } from "./merge.ts";
 import { longestGap, noiseShare } from "./recurring.ts";
 
 /** If random failures would hit one key so often in a row with a higher chance than this, the key is not the cause. */
@@ -114,5 +115,7 @@ function joined(own: Outage, others: readonly Outage[], log: FailureLog): Outage
     length.max,
   );
   const named = others.find(({ partial }) => partial?.clients);
-  return { ...own, start, end, length, lengthMs, partial: named?.partial ?? own.partial! };
+  const totalMs = highest((one) => (one.partial ? (one.partial.totalMs ?? 0) : one.lengthMs));
+  const partial = { ...(named?.partial ?? own.partial!), ...(isNotableTotal(totalMs, lengthMs) && { totalMs }) };
+  return { ...own, start, end, length, lengthMs, partial };
 }

@@ -16,7 +16,6 @@ const maxNamed = 50;
 /** Joins the outages that describe the same event, and says of each whom it affected. */
 export function merged(candidates: readonly Candidate[], log: FailureLog): Outage[] {
   const groups: { untilMs: number; all: Candidate[] }[] = [];
-  const isPlain = (one: Candidate): boolean => !one.client && !one.isInferred;
   // Error bars that merely touch don't make two outages one, so each is placed by its first and last failure.
   const placed = candidates.map((one) => {
     const failures = failuresIn(one, log);
@@ -33,6 +32,15 @@ export function merged(candidates: readonly Candidate[], log: FailureLog): Outag
       ? all.map((one) => ({ ...one, ...(!isTotal(one, log) && { partial: shareOf(one, log) }) }))
       : joined(all, log),
   );
+}
+
+/** Whether a time in which nobody was served is too large a part of a partial outage to be a run of bad luck. */
+export function isNotableTotal(totalMs: number, outageMs: number): boolean {
+  return totalMs >= Math.max(1_000, outageMs / 4);
+}
+
+function isPlain({ client, isInferred }: Candidate): boolean {
+  return !client && !isInferred;
 }
 
 function failuresIn({ start, end }: Span, log: FailureLog) {
@@ -59,7 +67,7 @@ function joined(all: readonly Candidate[], log: FailureLog): Outage {
   const isExplained = clients.length > 0 && ofClients >= nearlyAll * shareOf(spanOf(all), log).failed;
   const parts = isExplained ? all.filter((one) => one.client ?? (!one.isInferred && isTotal(one, log))) : all;
   const { start, end } = spanOf(parts);
-  const most = (of: (one: Outage) => number): number => parts.reduce((high, one) => Math.max(high, of(one)), 0);
+  const most = (of: (one: Candidate) => number): number => parts.reduce((high, one) => Math.max(high, of(one)), 0);
   // A total outage within a partial one may have been noticed sooner, or have lasted longer.
   const certainMs = end && !isExplained && parts.some(({ isInferred }) => isInferred) ? end.min - start.max : 0;
   const wholeMs = (end?.max ?? Infinity) - start.min;
@@ -67,6 +75,7 @@ function joined(all: readonly Candidate[], log: FailureLog): Outage {
   const names = [...new Set(clients.map(({ client }) => client))].sort((a, b) =>
     a.localeCompare(b, "en", { numeric: true }),
   );
+  const totalMs = most((one) => (isPlain(one) && isTotal(one, log) ? one.lengthMs : 0));
   return {
     start,
     end,
@@ -82,7 +91,11 @@ function joined(all: readonly Candidate[], log: FailureLog): Outage {
     },
     lengthMs,
     why,
-    partial: { ...shareOf({ start, end }, log), ...(isExplained && { clients: names.slice(0, maxNamed) }) },
+    partial: {
+      ...shareOf({ start, end }, log),
+      ...(isExplained && { clients: names.slice(0, maxNamed) }),
+      ...(isNotableTotal(totalMs, lengthMs) && { totalMs }),
+    },
   };
 }
 

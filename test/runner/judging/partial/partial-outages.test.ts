@@ -43,6 +43,14 @@ describe("an outage of some users", () => {
     assert.equal(run.verdict.value, "broken");
   });
 
+  it("says for how long nobody was served, if it began as a total outage", async () => {
+    const run = await judged({
+      fails: (one) => isBetween(one, 0, 14_000) || (isBetween(one, 0, 22_000) && one.chance < 0.5),
+    });
+    assertOneOutage(run, 22_000);
+    assert.match(run.verdict.summary, /Nobody was served for 14 s of that outage, and 8\d% of the requests failed/);
+  });
+
   it("holds if it is within the limit", async () => {
     const run = await judged({ fails: aThirdFor20s, slos: [{ longestOutage: 25_000 }, { recoversWithin: 25_000 }] });
     assert.equal(run.verdict.value, "held");
