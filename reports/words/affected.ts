@@ -8,6 +8,8 @@ import { sentence, was } from "./sentences.ts";
 type Partial = NonNullable<Outage["partial"]>;
 
 const maxNames = 4;
+/** The share of fewer requests than this says little about who was affected. */
+const minSample = 10;
 
 /** `33%`. A share is a sample, so decimals would claim too much. */
 export function shareInWords({ share }: Partial): string {
@@ -54,7 +56,8 @@ export function partialOutagesInWords(run: RunFacts): string[] {
     .flatMap(({ name, streams }) => {
       const outages = streams.flatMap((stream) => stream.outages).filter(({ end }) => (end?.min ?? Infinity) > 0);
       const outage = outages.toSorted((a, b) => b.lengthMs - a.lengthMs)[0];
-      return outage?.partial && outage.length.min > 0 ? { name, outage, partial: outage.partial } : [];
+      const isTelling = outage?.partial?.clients ?? (outage?.partial?.of ?? 0) >= minSample;
+      return outage?.partial && isTelling && outage.length.min > 0 ? { name, outage, partial: outage.partial } : [];
     })
     .toSorted((a, b) => b.outage.lengthMs - a.outage.lengthMs)[0];
   if (!longest) return [];

@@ -13,6 +13,9 @@ import { longestGap, noiseShare } from "./recurring.ts";
 /** If random failures would hit one key so often in a row with a higher chance than this, the key is not the cause. */
 const maxChance = 1e-4;
 
+/** A baseline that would have missed a share of failures with a lower chance than this didn't have it. */
+const minChanceUnseen = 0.05;
+
 interface KeyDowntime extends Downtime {
   /** The result of its last follow-up. */
   readonly result: KeyAttempt["result"];
@@ -32,7 +35,9 @@ export function keyOutages(stream: StreamHistory, log: FailureLog, tolerated: (p
     const highest = (of: (key: KeyDowntime) => number): number => Math.max(...keys.map(of));
     const [{ firstMs, knownMs }, lastMs] = [keys[0]!, highest((key) => key.lastMs)];
     const { failed, of } = countBetween(windows, firstMs, lastMs);
-    if (failed === 0 || failed / of <= tolerated({ fromMs: firstMs, toMs: lastMs })) return [];
+    if (failed === 0) return [];
+    const isTolerated = failed / of <= tolerated({ fromMs: firstMs, toMs: lastMs });
+    if (isTolerated && mayAlwaysFail(keys, failed / of, windows)) return [];
     // For this long, all new keys may have missed the group by chance. A few failures may overstate its share.
     const leastShare = Math.max(0.5, failed - 1 - Math.sqrt(failed)) / of;
     const unseenMs = (longestGap(leastShare) + 1) * spacingMs;
@@ -53,6 +58,16 @@ export function keyOutages(stream: StreamHistory, log: FailureLog, tolerated: (p
       partial: { share: rounded(failed / of, 4), failed, of, byKey: true as const },
     };
   });
+}
+
+/**
+ * A service may reject some keys with or without a fault, and a drill may tolerate their share. That can't be the case
+ * for keys that were served again, or if such a share would have shown before the fault.
+ */
+function mayAlwaysFail(keys: readonly KeyDowntime[], share: number, windows: readonly RequestWindow[]): boolean {
+  if (keys.some(({ result }) => result === "served" || result === "readable")) return false;
+  const before = countBetween(windows, -Infinity, 0);
+  return before.failed >= (share * before.of) / 2 || (1 - share) ** before.of > minChanceUnseen;
 }
 
 /** Reads may be back before writes, and a key that was given up may have gone on failing. */

@@ -207,9 +207,21 @@ describe("an outage of some keys", () => {
     assert.deepEqual([outagesOf(run), run.verdict.value], [[], "held"]);
   });
 
-  it("is tolerated if the drill states a larger share", async () => {
-    const slos = [{ longestOutage: 5_000 }, { availability: 0.9 }];
-    const { run } = await play({ mode: "refused", slos, fails: shardDown(1 / 50, Infinity) });
-    assert.equal(run.verdict.value, "held");
+  describe("in a drill that tolerates a larger share of failures", () => {
+    const slos = [{ longestOutage: 5_000 }, { availability: 0.7 }];
+
+    for (const [what, forMs] of [
+      ["for 15 s", 15_000],
+      ["for good", Infinity],
+    ] as const)
+      it(`still counts if a shard is down ${what}`, async () => {
+        const { run } = await play({ mode: "reads", slos, fails: shardDown(0.15, forMs) });
+        assert.deepEqual(verdictsOf(run), ["broken", "held"]);
+      });
+
+    it("is tolerated if the service rejects those keys without the fault too", async () => {
+      const { run } = await play({ mode: "refused", slos, fails: ({ key }) => key < 1 / 50 });
+      assert.equal(run.verdict.value, "held");
+    });
   });
 });

@@ -167,6 +167,24 @@ describe("failures before the fault", () => {
     assert.match(verdict.headline, /failing as badly without the fault: 1\d\d of 1\d\d requests failed before it/);
   });
 
+  it("keep about 2% of failures from being blamed on the fault, but not a rise to 20%", async () => {
+    const verdictAt = async (every: number) => {
+      const run = await judged({
+        perSecond: 50,
+        fails: (one) =>
+          (one.sinceStartMs < 10_000 && one.n % 50 === 5) || (isBetween(one, 0, 20_000) && one.n % every === 0),
+      });
+      return [run.verdict.value, run.slos[0]!.basis?.code === "failing-before"];
+    };
+    assert.deepEqual(
+      [await verdictAt(40), await verdictAt(5)],
+      [
+        ["inconclusive", true],
+        ["broken", false],
+      ],
+    );
+  });
+
   for (const [value, afterMs] of [
     ["broken", 7_000],
     ["held", 0],
