@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, globSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { listProcesses, readProc } from "../../lab/procfs.ts";
 import { eventually, patiently } from "../eventually.ts";
@@ -93,11 +93,16 @@ describe("nothing outlives its owner:", function () {
     service.environment({ store: at("store") });
     const run = service.start(["run", "long.json", "--env", "env.json", "--yes"]);
     await eventually("the fault", () => service.isDown(), patiently);
-    rmSync(at("store"), { recursive: true, maxRetries: 10 });
+    // The run is writing to it, so a recursive deletion could leave part of it.
+    renameSync(at("store"), at("removed"));
     run.child.kill("SIGTERM");
-    await run.ended;
+    const { stdout, stderr } = await run.ended;
     const log = at("runs", service.runs()[0]!, "watchdog.log");
-    await eventually("the watchdog", () => existsSync(log) && /no such folder/.test(textAt(log)), patiently);
+    const logged = (): string => (existsSync(log) ? textAt(log) : "");
+    await eventually("the watchdog", () => /no such folder/.test(logged()), {
+      ...patiently,
+      show: () => stdout + stderr + logged(),
+    });
     for (const folder of ["runs", "state"]) rmSync(at(folder), { recursive: true, maxRetries: 10 });
     await noProcessLeft();
   });
