@@ -285,7 +285,8 @@ recovery: { timeout: 60s, stableFor: 1s }
         .trim()
         .replace(/\nWhat to do: .*$/, "")
         .replace(/\nwhat this platform can run: .*$/, "")
-        .split("\n");
+        // A refusal's commands stand on indented lines of their own.
+        .split(/\n(?! {2}\S)/);
       assert.ok(
         lines.some((line) => says.test(line)),
         `expected ${says} in\n${stderr}`,
