@@ -27,7 +27,7 @@ function settingAt(place: string): string {
 
 /** The name of the header that a setting belongs to. It is empty for a plugin's headers that are not a mapping. */
 function headerOf(setting: string): string | undefined {
-  const found = /(?:^|\.)headers(?:\.(.+)|\[.+)?$/.exec(setting);
+  const found = /(?:^|[._])headers(?:\.(.+)|\[.+)?$/.exec(setting);
   return found ? (found[1] ?? "") : undefined;
 }
 

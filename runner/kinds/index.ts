@@ -164,3 +164,4 @@ export { requireRequests } from "./request-rate.ts";
 export { defineWritesProbe, type WritesSettings } from "./writes/define.ts";
 export { minReadTimeoutMs, type Attempt, type Throttle, type WriteStore } from "./writes/store.ts";
 export { idPattern, numberOfWrite } from "./writes/writer.ts";
+export { Secrets } from "./plugins/faults/secrets.ts";

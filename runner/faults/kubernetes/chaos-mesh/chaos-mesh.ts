@@ -11,6 +11,7 @@ import {
   podSelects,
   podTarget,
   requireOnCluster,
+  Secrets,
   type FaultContext,
 } from "../../../kinds/index.ts";
 import {
@@ -29,6 +30,7 @@ import {
   type KubernetesObject,
   type ObjectRef,
   type V1Pod,
+  type World,
 } from "../../../platform/index.ts";
 import { isAllInjected, isForced, phaseOf, readChaos, stillOpen, type ChaosObject } from "./chaos-mesh-status.ts";
 import {
@@ -144,7 +146,7 @@ export default definePlatformFault<{
         namespace,
         pods: picked.map(refOf),
         peers: peers.map(refOf),
-        spec: spec.spec,
+        spec: secretsOf(world, spec.id).sealSettings(spec.spec),
       },
       ...(kills(spec) && { undoOnlyCleansUp: true as const }),
       waitsMs: injectsWithinMs,
@@ -318,7 +320,16 @@ function refFor(
   return { resource: chaosResource(chaos), namespace, name: objectName(fault, context) };
 }
 
-function objectFor(known: z.output<typeof record>, context: TagContext): object {
+const allSecrets = new WeakMap<World["mask"], Map<string, Secrets>>();
+
+/** The undo record only refers to the secrets in a spec, such as header values. Only the injection needs them. */
+function secretsOf(world: World, fault: string): Secrets {
+  const byFault = allSecrets.get(world.mask) ?? allSecrets.set(world.mask, new Map()).get(world.mask)!;
+  if (!byFault.has(fault)) byFault.set(fault, new Secrets(world));
+  return byFault.get(fault)!;
+}
+
+function objectFor(known: z.output<typeof record>, context: TagContext & { readonly world: World }): object {
   const { fault, lastsMs, chaos, spec, pods, peers } = known;
   return {
     apiVersion: chaosVersion,
@@ -329,7 +340,7 @@ function objectFor(known: z.output<typeof record>, context: TagContext): object 
       labels: { "app.kubernetes.io/managed-by": "firedrill" },
     },
     spec: {
-      ...spec,
+      ...secretsOf(context.world, fault).open(spec),
       ...selecting(pods),
       ...(peers.length > 0 ? { target: selecting(peers) } : {}),
       ...(kills(known) ? {} : { duration: `${Math.ceil((lastsMs + graceMs) / 1_000)}s` }),

@@ -1,3 +1,4 @@
+import { createMask } from "../../../../runner/core/mask.ts";
 import { isIpv6, ruleText } from "../../../../runner/platform/aws/api.ts";
 import type { AutoScalingClient } from "../../../../runner/platform/aws/auto-scaling.ts";
 import type { PublishedEvent } from "../../../../runner/platform/events/event-log.ts";
@@ -63,6 +64,8 @@ export class FakeAws extends FakeAccount {
       machines: async () => machines,
       commands: async () => commands,
       events: async () => events,
+      mask: createMask(),
+      variables: {},
     } as unknown as World;
     return this.chores?.addTo(world) ?? world;
   }

@@ -47,6 +47,19 @@ describe("chaos-mesh", () => {
     ]);
   });
 
+  it("sends header values to the cluster, but keeps them out of its undo record", async () => {
+    const spec = {
+      port: 80,
+      request_headers: { "x-tenant": "acme" },
+      replace: { headers: { "x-key": "open-sesame" } },
+    };
+    const [one, plan] = await planned(chaosMesh, { ...web, chaos: "HTTPChaos", spec });
+    assert.doesNotMatch(JSON.stringify(plan), /acme|open-sesame/);
+    await one.inject(plan);
+    assert.partialDeepStrictEqual(one.aws.kubernetes.all("httpchaos")[0].spec, spec);
+    assert.match(await one.undo(plan), /^deleted HTTPChaos/);
+  });
+
   it("waits for the controller to report all injected, then all recovered", async () => {
     const one = underTest(chaosMesh);
     steps(one);
