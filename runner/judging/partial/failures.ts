@@ -1,5 +1,6 @@
 import { firstWhere } from "../../core/index.ts";
 import { failedIn, type RequestWindow } from "../../platform/index.ts";
+import { outagesBetween } from "../outages.ts";
 import type { StreamHistory } from "../run-history.ts";
 
 /** One failed check, or the failed requests of one window, and the good answers that came before them. */
@@ -26,8 +27,13 @@ export interface FailureLog {
   readonly total: number;
 }
 
-export function failureLogOf({ observations, requests }: StreamHistory): FailureLog {
+export function failureLogOf({ observations, requests, outages, by }: StreamHistory): FailureLog {
   const range = observations.range();
+  // A check that succeeded by waiting for the end of an outage doesn't show that anybody was served during it.
+  const hasWaited = (index: number): boolean =>
+    outagesBetween(by?.own.outages ?? outages, range.start[index]!, range.start[index]!).some(
+      ({ end }) => end && range.start[index]! < end.min && end.max <= range.end[index]!,
+    );
   const failures: Failure[] = [];
   // Each window is also an observation, unless the journal was cut off between the two.
   const windows = requests?.windows.length === range.size ? requests.windows : undefined;
@@ -36,7 +42,7 @@ export function failureLogOf({ observations, requests }: StreamHistory): Failure
     const [value, window] = [range.valueAt(index), windows?.[index]];
     total += window ? window.ok + failedIn(window) : Number(value !== "unknown");
     if (value !== "bad") {
-      good += window ? window.ok : Number(value === "good");
+      good += window ? window.ok : Number(value === "good" && !hasWaited(index));
       continue;
     }
     const { start, end, why } = range.at(index);

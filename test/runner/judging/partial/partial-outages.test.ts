@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { JudgedRun } from "../../../../runner/judging/index.ts";
 import { contradictionsIn } from "../../../reports/invariants.ts";
-import { isBetween, outagesOf, play, type Scene } from "./scene.ts";
+import { isBetween, outagesOf, play, type Request, type Scene } from "./scene.ts";
 
 async function judged(scene: Partial<Scene> & Pick<Scene, "fails">): Promise<JudgedRun> {
   const run = await play({ slos: [{ longestOutage: 5_000 }], faultMs: 30_000, ...scene });
@@ -129,6 +129,21 @@ describe("an outage of some users", () => {
 });
 
 describe("failures that are no partial outage", () => {
+  it("are those of a total outage in which other checks wait for its end, as during an election", async () => {
+    const isDown = (one: Request): boolean => isBetween(one, 1_000, 1_900);
+    const run = await play({
+      isChecks: true,
+      slos: [{ longestOutage: 5_000 }],
+      faultMs: 10_000,
+      fails: (one) => isDown(one) && one.n % 3 === 0,
+      takesMs: (one) => (isDown(one) && one.n % 3 !== 0 ? 1_900 - one.atMs! : undefined),
+    });
+    assert.deepEqual(
+      outagesOf(run).map(({ partial }) => partial),
+      [undefined],
+    );
+  });
+
   it("are an isolated failure near a total outage", async () => {
     const run = await judged({ fails: (one) => isBetween(one, 0, 4_000) || isBetween(one, 5_500, 5_600) });
     assert.deepEqual([run.verdict.value, assertOneOutage(run, 4_000).partial], ["held", undefined]);

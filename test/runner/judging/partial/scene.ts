@@ -19,6 +19,8 @@ export interface Request {
 
 export interface Scene {
   fails(request: Request): boolean;
+  /** How long a single check takes, by default 5 ms. */
+  takesMs?(request: Request): number | undefined;
   /** Names the client of the n-th request, if the probe can tell. */
   readonly clientOf?: (n: number) => string;
   readonly slos: readonly Partial<Slo>[];
@@ -52,13 +54,11 @@ export async function play(scene: Scene): Promise<JudgedRun> {
     async open(_spec, { name, clock }) {
       const startMs = clock.now();
       let count = 0;
-      const next = (): { isBad: boolean; client: string | undefined } => {
+      const next = (): { isBad: boolean; client: string | undefined; takesMs: number } => {
         const [n, nowMs] = [count++, clock.now()];
         const atMs = faultAtMs === undefined ? undefined : nowMs - faultAtMs;
-        return {
-          isBad: scene.fails({ atMs, sinceStartMs: nowMs - startMs, n, chance: rng.next() }),
-          client: clientOf?.(n),
-        };
+        const request = { atMs, sinceStartMs: nowMs - startMs, n, chance: rng.next() };
+        return { isBad: scene.fails(request), client: clientOf?.(n), takesMs: scene.takesMs?.(request) ?? latencyMs };
       };
       const sender: Sender = {
         send(done, _isBehind, sentTo) {
@@ -69,8 +69,8 @@ export async function play(scene: Scene): Promise<JudgedRun> {
         close() {},
       };
       const check = async () => {
-        const { isBad, client } = next();
-        await clock.sleep(latencyMs);
+        const { isBad, client, takesMs } = next();
+        await clock.sleep(takesMs);
         const answer = isBad ? ({ value: "bad", why: "503" } as const) : ({ value: "good" } as const);
         return { ...answer, ...(client !== undefined && { detail: { client } }) };
       };
