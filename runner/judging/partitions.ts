@@ -1,16 +1,7 @@
 import { whyFailed, type RequestWindow } from "../platform/index.ts";
 import type { Outage } from "./judged-run.ts";
+import { downtimesOf, ofPartitions, type Downtime } from "./partial/clients.ts";
 import type { EventHistory, StreamHistory } from "./run-history.ts";
-
-/** Consecutive events of one partition that failed. */
-interface Downtime {
-  /** When the good one before them was sent, and the first and the last of them. */
-  readonly beforeMs: number;
-  readonly firstMs: number;
-  lastMs: number;
-  /** When the next one was acknowledged. */
-  afterMs: number;
-}
 
 /**
  * Partitions take turns, so one that is down fails only now and then. Its outage lasts until it accepts an event itself,
@@ -21,7 +12,7 @@ export function byPartition(stream: StreamHistory, events: EventHistory, timeout
   if (partitions === 1 || !stream.requests) return stream;
   const failed = stream.requests.windows.filter(({ bad }) => bad);
   const [found, silences] = [[...stream.outages], [...stream.silences]];
-  for (const down of downtimesOf(events, timeoutMs)) {
+  for (const down of downtimesOf(ofPartitions(events, timeoutMs), Infinity, Infinity)) {
     // The windows leave out failures that a stall of firedrill may have caused.
     const windows = failed.filter(({ bad }) => bad!.lastMs > down.beforeMs && bad!.firstMs <= down.lastMs);
     if (down.lastMs > down.firstMs && windows.length > 0) found.push(outageOf(down, windows, timeoutMs));
@@ -37,26 +28,6 @@ export function byPartition(stream: StreamHistory, events: EventHistory, timeout
     else outages.push(outage);
   }
   return { ...stream, outages, silences: silences.sort((a, b) => a.from - b.from) };
-}
-
-function downtimesOf({ keys, partitions, sentMs, ackedMs }: EventHistory, timeoutMs: number): Downtime[] {
-  const all: Downtime[] = [];
-  const open: (Downtime | undefined)[] = [];
-  const goodMs: number[] = [];
-  sentMs.forEach((ms, n) => {
-    const partition = (n % keys) % partitions;
-    const down = open[partition];
-    if (ackedMs[n]! - ms <= timeoutMs) {
-      if (down) down.afterMs = ackedMs[n]!;
-      open[partition] = undefined;
-      goodMs[partition] = ms;
-    } else if (down) down.lastMs = ms;
-    else {
-      open[partition] = { beforeMs: goodMs[partition] ?? ms, firstMs: ms, lastMs: ms, afterMs: Infinity };
-      all.push(open[partition]);
-    }
-  });
-  return all;
 }
 
 function outageOf(

@@ -31,7 +31,10 @@ export function* attemptsOf(
   for (const window of stream.requests.windows) if (window.byAddress) yield* ofWindow(window);
 }
 
-function* ofPartitions({ keys, partitions, sentMs, ackedMs }: EventHistory, timeoutMs: number): Iterable<Attempt> {
+export function* ofPartitions(
+  { keys, partitions, sentMs, ackedMs }: EventHistory,
+  timeoutMs: number,
+): Iterable<Attempt> {
   for (const [n, ms] of sentMs.entries()) {
     if (ms === undefined) continue;
     const isGood = ackedMs[n]! - ms <= timeoutMs;
