@@ -35,13 +35,17 @@ export class FailedKeys {
   readonly #counts = { good: 0, failed: 0 };
   readonly #attempts: KeyAttempt[] = [];
   #nextId = 0;
-  #turns = 0;
+  /** The requests that have not been used up by a follow-up. */
+  #credit: number;
+  /** How many turns the next follow-up lets pass. */
+  #delay = 0;
   #sent = 0;
   /** When the latest request that succeeded was sent. */
   #goodMs = -Infinity;
 
   constructor(options: FailedKeysOptions) {
     this.#options = options;
+    this.#credit = options.everyNth * (options.burst - 1);
     // Each key should get about two follow-ups a second.
     this.#capacity = Math.max(1, Math.min(maxKeys, Math.floor(options.perSecond / options.everyNth / 2)));
   }
@@ -77,11 +81,15 @@ export class FailedKeys {
    * @returns whether a follow-up was sent instead of it
    */
   takeTurn(nowMs: number): boolean {
-    if (++this.#turns < this.#options.everyNth || this.#keys.size === 0) return false;
+    const { everyNth, burst } = this.#options;
+    this.#credit = Math.min(this.#credit + 1, everyNth * burst);
+    if (this.#credit < everyNth || this.#keys.size === 0) return false;
     const [key] = [...this.#keys].filter((one) => this.#isDue(one, nowMs)).sort((a, b) => a.lastMs - b.lastMs);
-    if (!key) return false;
+    if (!key || this.#delay-- > 0) return false;
     // At a fixed pace, a round-robin balancer could send all follow-ups to the same backend.
-    this.#turns = -Math.round((++this.#sent * goldenRatio) % 1);
+    const jitter = Math.round((++this.#sent * goldenRatio) % 1);
+    this.#credit -= everyNth + jitter;
+    this.#delay = this.#credit > 0 ? jitter : 0;
     key.lastMs = nowMs;
     key.inFlight = new AbortController();
     key.followUp(this.#options.timeoutMs, key.inFlight.signal).then(
@@ -111,8 +119,7 @@ export class FailedKeys {
     key.inFlight = undefined;
     if (!this.#keys.has(key)) return;
     if (result !== "failed") this.#keys.delete(key);
-    // It was an isolated failure, or its key can't be followed.
-    if (result !== "failed" && key.original) return;
+    if (result === "unknown" && key.original) return;
     if (key.original) this.#attempts.push(key.original);
     key.original = undefined;
     this.#attempts.push({ key: key.id, sentMs: key.lastMs, answeredMs: this.#options.clock.now(), result });

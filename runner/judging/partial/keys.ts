@@ -21,14 +21,84 @@ interface KeyDowntime extends Downtime {
   readonly result: KeyAttempt["result"];
 }
 
-/** The outages of the followed keys, joined where they overlap. */
-export function keyOutages(stream: StreamHistory, log: FailureLog, tolerated: (period: Window) => number): Outage[] {
-  const { windows = [], spacingMs = 0 } = stream.requests ?? {};
+/** A stream's ordinary requests, and what became of the keys that it followed. */
+export interface FollowedKeys {
+  readonly windows: readonly RequestWindow[];
+  readonly spacingMs: number;
+  readonly downtimes: readonly KeyDowntime[];
+}
+
+export function followedKeysOf({ requests }: StreamHistory): FollowedKeys {
+  const { windows = [], spacingMs = 0 } = requests ?? {};
+  return { windows, spacingMs, downtimes: downtimesOfKeys(windows) };
+}
+
+/** A period in which the failures belong to particular keys. */
+export interface KeyedPeriod extends Window {
+  /** How many requests failed while its keys were down, and how many were sent. */
+  readonly failed: number;
+  readonly of: number;
+}
+
+/** The chance with which a coincidence is accepted as evidence for or against such a period. */
+const maxPeriodChance = 0.02;
+
+/**
+ * Tests whether recurring failures belong to keys: follow-ups failed far more often than other requests, and only noise
+ * was left while no followed key was down. No user may then have been down for the whole period, as when a shard flaps.
+ */
+export function keyedPeriod(keys: FollowedKeys, period: Window): KeyedPeriod | undefined {
+  const followed = keys.downtimes.filter((key) => overlaps(key, period));
+  const down = followed.filter(({ failed }) => failed > 1);
+  if (down.length === 0) return undefined;
+  const windows = keys.windows.filter(({ fromMs, toMs }) => toMs > period.fromMs && fromMs <= period.toMs);
+  const inside = countIn(windows, (window) => down.some((key) => overlaps(key, window)));
+  // A key's own outage may end at any time up to its next follow-up, and the next key is chosen after that.
+  const outside = countIn(windows, ({ fromMs, toMs }) =>
+    down.every((key) => toMs <= key.firstMs - key.turnMs || fromMs > key.lastMs + 2 * key.turnMs),
+  );
+  const failedAgain = down.reduce((sum, key) => sum + key.failed - 1, 0);
+  const isKeyed =
+    chanceOfAtLeast(failedAgain, failedAgain + followed.length, inside.failed / inside.of) <= maxPeriodChance &&
+    chanceOfAtLeast(outside.failed, outside.of, noiseShare) > maxPeriodChance;
+  return isKeyed ? { ...period, ...inside } : undefined;
+}
+
+/** Chernoff's bound on the chance that so many trials fail if each does with the probability `share`. */
+function chanceOfAtLeast(failed: number, trials: number, share: number): number {
+  const seen = failed / trials;
+  return seen > share ? (share / seen) ** failed * ((1 - share) / (1 - seen)) ** (trials - failed) : 1;
+}
+
+function overlaps({ firstMs, lastMs }: Downtime, { fromMs, toMs }: Window): boolean {
+  return firstMs <= toMs && fromMs <= lastMs;
+}
+
+/** For this long, all new keys may miss the failing ones by chance. A few failures may overstate their share. */
+function unseenMsOf({ failed, of }: { failed: number; of: number }, spacingMs: number): number {
+  return (longestGap(Math.max(0.5, failed - 1 - Math.sqrt(failed)) / of) + 1) * spacingMs;
+}
+
+/**
+ * The outages of the followed keys. Those with no clear recovery between them are joined: the result lasted at least as
+ * long as its worst key's, and at most from beginning to end, because a key that wasn't followed may have been down
+ * throughout.
+ */
+export function keyOutages(
+  { windows, spacingMs, downtimes }: FollowedKeys,
+  log: FailureLog,
+  keyed: readonly KeyedPeriod[],
+  tolerated: (period: Window) => number,
+): Outage[] {
+  const periodOf = (key: Downtime): KeyedPeriod | undefined => keyed.find((period) => overlaps(key, period));
   const groups: KeyDowntime[][] = [];
-  for (const down of downtimesOfKeys(windows)) {
+  for (const down of downtimes) {
+    if (down.failed === 1) continue;
+    const period = periodOf(down);
     const { failed, of } = countBetween(windows, down.firstMs, down.lastMs);
-    if (of === 0 || Math.max(noiseShare, failed / of) ** (down.failed - 1) > maxChance) continue;
-    if (groups.at(-1)?.some(({ lastMs }) => down.firstMs <= lastMs)) groups.at(-1)!.push(down);
+    if (of === 0 || (!period && Math.max(noiseShare, failed / of) ** (down.failed - 1) > maxChance)) continue;
+    const lullMs = period ? unseenMsOf(period, spacingMs) : 0;
+    if (groups.at(-1)?.some(({ lastMs }) => down.firstMs <= lastMs + lullMs)) groups.at(-1)!.push(down);
     else groups.push([down]);
   }
   return groups.flatMap((keys) => {
@@ -38,9 +108,7 @@ export function keyOutages(stream: StreamHistory, log: FailureLog, tolerated: (p
     if (failed === 0) return [];
     const isTolerated = failed / of <= tolerated({ fromMs: firstMs, toMs: lastMs });
     if (isTolerated && mayAlwaysFail(keys, failed / of, windows)) return [];
-    // For this long, all new keys may have missed the group by chance. A few failures may overstate its share.
-    const leastShare = Math.max(0.5, failed - 1 - Math.sqrt(failed)) / of;
-    const unseenMs = (longestGap(leastShare) + 1) * spacingMs;
+    const unseenMs = unseenMsOf(periodOf(keys[0]!) ?? { failed, of }, spacingMs);
     const start = {
       min: Math.min(firstMs - spacingMs, Math.max(firstMs < 0 ? -Infinity : 0, firstMs - unseenMs)),
       max: knownMs,
@@ -92,9 +160,13 @@ function downtimesOfKeys(windows: readonly RequestWindow[]): KeyDowntime[] {
 }
 
 function countBetween(windows: readonly RequestWindow[], fromMs: number, toMs: number) {
+  return countIn(windows, (window) => window.toMs > fromMs && window.fromMs <= toMs);
+}
+
+function countIn(windows: readonly RequestWindow[], counts: (window: RequestWindow) => boolean) {
   let [failed, of] = [0, 0];
   for (const window of windows) {
-    if (window.toMs <= fromMs || window.fromMs > toMs) continue;
+    if (!counts(window)) continue;
     failed += failedIn(window);
     of += failedIn(window) + window.ok;
   }
@@ -105,9 +177,9 @@ function countBetween(windows: readonly RequestWindow[], fromMs: number, toMs: n
 export function withKeyOutages(outages: readonly Outage[], ofKeys: readonly Outage[], log: FailureLog): Outage[] {
   let all = [...outages];
   for (const own of ofKeys) {
-    // Error bars that merely touch don't make two outages one.
+    // What fails before the keys are seen to be served is part of it. Error bars that merely touch are not.
     const same = all.filter(
-      ({ start, end }) => start.max <= (own.end?.min ?? Infinity) && own.start.max <= (end?.min ?? Infinity),
+      ({ start, end }) => start.max <= (own.end?.max ?? Infinity) && own.start.max <= (end?.min ?? Infinity),
     );
     all = [...all.filter((one) => !same.includes(one)), joined(own, same, log)];
   }

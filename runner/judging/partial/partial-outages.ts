@@ -7,7 +7,14 @@ import { outagesBetween, widenedBy, type Outages } from "../outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "../run-history.ts";
 import { attemptsOf, downtimesOf } from "./clients.ts";
 import { failureLogOf, failuresBetween, tally, type Failure, type FailureLog } from "./failures.ts";
-import { keyOutages, withKeyOutages } from "./keys.ts";
+import {
+  followedKeysOf,
+  keyedPeriod,
+  keyOutages,
+  withKeyOutages,
+  type FollowedKeys,
+  type KeyedPeriod,
+} from "./keys.ts";
 import { merged, type Candidate } from "./merge.ts";
 import { exceeds, findRecurring, type Recurring } from "./recurring.ts";
 import { toleratedShare } from "./tolerance.ts";
@@ -29,8 +36,10 @@ function extended(stream: StreamHistory, probe: ProbeHistory, history: History):
   // What a control plane or a monitoring service reports is a state, not a user's request.
   if (stream.indirect || stream.observations.counts.bad === 0) return stream;
   const log = failureLogOf(stream);
-  const found = [...ofClients(stream, log, probe, history), ...ofRecurring(stream, log, probe, history)];
-  const ofKeys = keyOutages(stream, log, (period) => toleratedShare(probe, period, history));
+  const keys = followedKeysOf(stream);
+  const { ofShares, keyed } = ofRecurring(stream, { log, keys }, probe, history);
+  const found = [...ofClients(stream, log, probe, history), ...ofShares];
+  const ofKeys = keyOutages(keys, log, keyed, (period) => toleratedShare(probe, period, history));
   const withFound = (plain: Outages, clockMs: number): Outages => {
     const widened = <T extends Outage>(all: readonly T[]) => all.map((one) => widenedBy(clockMs, one));
     const rest = withoutNoise({ ...plain, outages: merged([...plain.outages, ...widened(found)], log) }, log);
@@ -89,7 +98,13 @@ function ofClients(stream: StreamHistory, log: FailureLog, probe: ProbeHistory, 
   });
 }
 
-function ofRecurring(stream: StreamHistory, log: FailureLog, probe: ProbeHistory, history: History): Candidate[] {
+/** Failures that keep recurring are one outage, unless they belong to keys, whose own outages then count. */
+function ofRecurring(
+  stream: StreamHistory,
+  { log, keys }: { log: FailureLog; keys: FollowedKeys },
+  probe: ProbeHistory,
+  history: History,
+) {
   const spacingMs = stream.requests?.spacingMs ?? probe.everyMs;
   // The next part of a rolling fault only begins once the probes have recovered.
   const barriersMs = history.faults.flatMap((fault) => (fault.id.includes("/") ? faultBar(fault).min : []));
@@ -98,12 +113,17 @@ function ofRecurring(stream: StreamHistory, log: FailureLog, probe: ProbeHistory
     (one, index) =>
       isSingle(one, log.failures[index + 1]) && all.every(({ first, last }) => index < first || index > last),
   );
-  return all.flatMap((recurring) => {
+  const ofShares: Candidate[] = [];
+  const keyed: KeyedPeriod[] = [];
+  for (const recurring of all) {
     const failures = log.failures.slice(recurring.first, recurring.last + 1);
     const period = { fromMs: failures[0]!.firstMs, toMs: failures.at(-1)!.lastMs };
-    if (!exceeds(failures, toleratedShare(probe, period, history))) return [];
-    return { ...inferred(recurring, log, { spacingMs, isNoisy, barriersMs }), isInferred: true };
-  });
+    if (!exceeds(failures, toleratedShare(probe, period, history))) continue;
+    const ofKeys = keyedPeriod(keys, period);
+    if (ofKeys) keyed.push(ofKeys);
+    else ofShares.push({ ...inferred(recurring, log, { spacingMs, isNoisy, barriersMs }), isInferred: true });
+  }
+  return { ofShares, keyed };
 }
 
 function isSingle({ failed, goodBefore }: Failure, next: Failure | undefined): boolean {

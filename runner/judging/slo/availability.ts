@@ -32,8 +32,8 @@ import {
   type Window,
 } from "./finding.ts";
 
-/** At least this many requests are sent between two that are replaced. */
-const minRequestsPerTurn = repeatedKeys.everyNth - 1;
+/** While a key keeps failing, about this many requests are sent between two that are replaced. */
+const requestsPerTurn = repeatedKeys.everyNth - 1;
 
 interface Counted {
   readonly share: Bar;
@@ -97,16 +97,17 @@ function ofRequests({ probe, window }: SloInput): Counted {
 /** The requests that follow-ups replaced, and how many of them would have failed at the rate since the previous one. */
 function replacedIn({ requests }: StreamHistory, { fromMs, toMs }: Window): { requests: number; failures: number } {
   const sum = { requests: 0, failures: 0 };
-  let [failed, of] = [0, 0];
+  let [failed, of, sent] = [0, 0, 0];
   for (const window of requests?.windows ?? []) {
     failed += failedIn(window);
+    sent += failedIn(window) + window.ok;
     if (failed > 0) of += failedIn(window) + window.ok;
     if (!window.replaced) continue;
     if (window.toMs > fromMs && window.fromMs < toMs) {
       sum.requests += window.replaced;
-      sum.failures += (window.replaced * failed) / Math.max(of, minRequestsPerTurn);
+      sum.failures += (window.replaced * failed) / Math.max(1, of, Math.min(sent, requestsPerTurn));
     }
-    [failed, of] = [0, 0];
+    [failed, of, sent] = [0, 0, 0];
   }
   return sum;
 }

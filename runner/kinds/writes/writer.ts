@@ -56,7 +56,7 @@ export class Writer {
   /** Reports first attempts only, as retries would hide an outage. A write goes on after it is cancelled here. */
   readonly sender: Sender = {
     // A follow-up is up to two requests. They use the rate that is planned for reading back, which is idle until then.
-    keys: { everyNth: 2, replacesRequest: false },
+    keys: { everyNth: 2, burst: 1, replacesRequest: false },
     send: (done, _isBehind, _sentTo, _n, onKey) => {
       let isReported = false;
       const report = (attempt: Attempt): void => {

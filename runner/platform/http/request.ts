@@ -112,14 +112,16 @@ export type FollowUp = (timeoutMs: number, signal: AbortSignal) => Promise<Follo
 
 /** How follow-ups fit into the traffic that a probe has declared. */
 export interface KeyPolicy {
-  /** There is at most one follow-up for this many requests. */
+  /** On average, there is at most one follow-up for this many requests. */
   readonly everyNth: number;
+  /** How many unused follow-ups can be saved up, so that a short outage is measured too. */
+  readonly burst: number;
   /** The probe has no traffic to spare, so a follow-up is sent instead of a request. */
   readonly replacesRequest: boolean;
 }
 
 /** For reads, which are simply sent again. */
-export const repeatedKeys: KeyPolicy = { everyNth: 10, replacesRequest: true };
+export const repeatedKeys: KeyPolicy = { everyNth: 10, burst: 10, replacesRequest: true };
 
 /** A request that failed, or a follow-up of it. */
 export interface KeyAttempt {

@@ -28,13 +28,14 @@ interface Setup {
   readonly slos?: readonly Partial<Slo>[];
   readonly faultMs?: number;
   readonly drill?: Partial<Scenario>;
+  readonly seed?: number;
 }
 
 /** Runs a drill at 10 requests a second against a sharded store, which books a write each time that it gets it. */
-async function play({ fails, mode = "stored", follows, slos, faultMs = 40_000, drill }: Setup) {
+async function play({ fails, mode = "stored", follows, slos, faultMs = 40_000, drill, seed = 3 }: Setup) {
   const service = new Service();
   const { faults, probes } = serviceKinds(service);
-  const [keyRng, rng] = [seeded(3), seeded(4)];
+  const [keyRng, rng] = [seeded(seed), seeded(seed + 1)];
   const keys = Array.from({ length: 5_000 }, () => keyRng.next());
   const rows: string[] = [];
   const requestsMs: number[] = [];
@@ -205,6 +206,52 @@ describe("an outage of some keys", () => {
   it("is not claimed for isolated failures", async () => {
     const { run } = await play({ mode: "refused", fails: ({ atMs, chance }) => atMs >= 0 && chance < 0.005 });
     assert.deepEqual([outagesOf(run), run.verdict.value], [[], "held"]);
+  });
+
+  describe("that comes and goes, or moves from shard to shard", () => {
+    const seeds = Array.from({ length: 5 }, (_, n) => 10 + 2 * n);
+    async function verdicts(setup: Setup): Promise<string[]> {
+      const all = new Set<string>();
+      for (const seed of seeds) all.add((await play({ ...setup, seed })).run.verdict.value);
+      return [...all];
+    }
+    const flapping = ({ atMs, key }: Asked): boolean =>
+      atMs >= 0 && atMs < 32_000 && atMs % 6_000 < 2_000 && key < 1 / 3;
+    /** Each of two shards is down for 4 s. */
+    const inTurn = (pauseMs: number) => (request: Asked) =>
+      shardDown(1 / 3, 4_000)(request) ||
+      shardDown(1 / 3, 4_000)({ ...request, atMs: request.atMs - 4_000 - pauseMs, key: 1 - request.key });
+    const slos = [{ longestOutage: 7_000 }];
+
+    for (const mode of ["reads", "refused", "stored"] as const) {
+      it(`is as long as one downtime of a flapping shard, for ${mode}`, async () => {
+        assert.deepEqual(await verdicts({ mode, slos, fails: flapping }), ["held"]);
+      });
+
+      it(`is as long as one restart if shards restart with a pause between them, for ${mode}`, async () => {
+        for (const seed of seeds) {
+          const outages = outagesOf((await play({ mode, seed, fails: inTurn(5_000) })).run).filter(
+            (one) => one.partial,
+          );
+          assert.equal(outages.length, 2);
+          for (const { length, lengthMs } of outages) assert.ok(lengthMs <= 4_500 && length.max >= 4_000);
+        }
+      });
+
+      it(`may be one restart or both if there is no pause, as other keys may have been down throughout, for ${mode}`, async () => {
+        assert.deepEqual(await verdicts({ mode, slos, fails: inTurn(0) }), ["inconclusive"]);
+      });
+
+      it(`doesn't hide another shard that is down throughout, for ${mode}`, async () => {
+        const fails = (one: Asked): boolean => flapping(one) || shardDown(0.1, 32_000)({ ...one, key: 1 - one.key });
+        assert.deepEqual(await verdicts({ mode, slos, fails }), ["broken"]);
+      });
+
+      it(`doesn't hide failures that belong to no key, for ${mode}`, async () => {
+        const fails = (one: Asked): boolean => flapping(one) || shardDown(0.1, 32_000)({ ...one, key: one.chance });
+        assert.deepEqual(await verdicts({ mode, slos, fails }), ["broken"]);
+      });
+    }
   });
 
   describe("in a drill that tolerates a larger share of failures", () => {
