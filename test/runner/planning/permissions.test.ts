@@ -172,6 +172,22 @@ describe("the permissions that drills need", () => {
     );
   });
 
+  it("let kube-api find the API servers, but a run doesn't require that", () => {
+    const scenario = {
+      ...drillOf({ kind: "pod-kill", select: { namespace: "shop" } }),
+      probes: { api: { kind: "kube-api", every: 500, timeout: 2_000 } },
+    } as never;
+    const environment = sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["shop"] } });
+    const inDefault = (looks: boolean) =>
+      rolesFor(rightsOf([scenario], kinds, { looks, environment }))
+        .filter(({ metadata }) => metadata.namespace === "default")
+        .flatMap(({ rules }) => rules);
+    assert.deepEqual(inDefault(true), [
+      { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: ["get"] },
+    ]);
+    assert.deepEqual(inDefault(false), []);
+  });
+
   it("are enough for a sweep", () => {
     const { iam } = rightsFor({ kind: "instance-isolate" });
     assert.ok(iam.includes("ec2:DescribeTags"));

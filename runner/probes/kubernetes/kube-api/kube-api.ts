@@ -1,6 +1,12 @@
 import { z } from "zod";
 import { commandLines, ExpectedError, messageOf, slackMs, type Answer } from "../../../core/index.ts";
-import { defineProbe, inOwnNamespace, type ProbeContext, type ProbeStream } from "../../../kinds/index.ts";
+import {
+  defineProbe,
+  inNamespaces,
+  inOwnNamespace,
+  type ProbeContext,
+  type ProbeStream,
+} from "../../../kinds/index.ts";
 import {
   inFewWords,
   isPassing,
@@ -39,8 +45,12 @@ export default defineProbe<{ namespace?: string }>({
   permissions: {
     iam: [],
     rbac: [inOwnNamespace("coordination.k8s.io", ["leases"], ["get", "create", "patch", "delete"])],
-    // Lets a sweep find what a dead run left behind.
-    optionalRbac: [inOwnNamespace("coordination.k8s.io", ["leases"], ["list"])],
+    optionalRbac: [
+      // Lets a sweep find what a dead run left behind.
+      inOwnNamespace("coordination.k8s.io", ["leases"], ["list"]),
+      // The endpoints of the Service `default/kubernetes` are the API servers.
+      { ...inNamespaces("discovery.k8s.io", ["endpointslices"], ["get"]), only: "default" },
+    ],
   },
   needs: ["kubernetes"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
