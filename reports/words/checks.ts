@@ -53,7 +53,7 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
 };
 
 export function untestedWaysInWords({ service, names, why }: Unchecked): string {
-  return `Service ${service!} via ${listed(names, 3)} (${why!})`;
+  return `${service === "etcd" ? service : `Service ${service!}`} via ${listed(names, 3)} (${why!})`;
 }
 
 /** The line below the headline. Undefined if everything was asked, or the run never got as far as a recovery. */

@@ -200,6 +200,11 @@ export class Injector {
     return this.#faults().flatMap(({ strikes }) => strikes.hit());
   }
 
+  /** The faults and responses whose injection has begun. */
+  begun(): readonly Injection[] {
+    return this.#injections;
+  }
+
   /** Whether anything is known to have been broken, unlike by an injection that failed at its first call. */
   hasBroken(): boolean {
     return this.#faults().some(({ inForce, strikes }) => inForce ?? strikes.hit().some(({ isUnsure }) => !isUnsure));

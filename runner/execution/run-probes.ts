@@ -16,7 +16,6 @@ import {
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { Journal, JournalWords, Milestone, RunNote } from "../journal/index.ts";
-import { breaksNothing } from "../judging/index.ts";
 import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts";
 import { focusOf, rightsOf, withZones } from "../planning/index.ts";
 import {
@@ -62,6 +61,7 @@ export interface WatchingInput {
   readonly others?: TakenByOthers | undefined;
   changes(): readonly Change[];
   readonly inForce: ProbeContext["inForce"];
+  readonly etcdAbsences?: ProbeContext["etcdAbsences"];
   readonly areFaultsOver?: ProbeContext["areFaultsOver"];
   readonly failRun?: ProbeContext["failRun"];
   /** The share of the drill's HTTP requests to send; all by default. */
@@ -255,7 +255,6 @@ async function openAll({
       name,
       timeoutMs,
       expectsAlert: expectsAlert(scenario, name),
-      breaksNothing: breaksNothing(scenario),
       hit,
       lostZones,
       changes,
@@ -266,6 +265,7 @@ async function openAll({
       answers,
       milestone,
       note,
+      etcdAbsences: context.etcdAbsences,
       areFaultsOver: context.areFaultsOver,
       failRun: context.failRun,
       recordUntested: (ways) => noteFact(context, { code: "ways-untested", ...ways }),

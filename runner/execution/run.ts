@@ -13,6 +13,7 @@ import type { StreamState } from "./ask-repeatedly.ts";
 import { CallerWatch } from "./callers/watch.ts";
 import { checkAfterRecovery } from "./check-once.ts";
 import { watchSlos } from "./early-undo.ts";
+import { followEtcdAbsences } from "./etcd-absences.ts";
 import { Injector, type InjectorInput } from "./inject.ts";
 import { ProxyCheck } from "./proxy-check.ts";
 import { noteFact, noteSleep } from "./record.ts";
@@ -143,6 +144,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       hit: () => injector.hit(),
       changes: () => changes,
       share: () => control.load,
+      etcdAbsences: followEtcdAbsences(inventory, () => injector.begun()),
       areFaultsOver: () => !injector.isUnfinished(),
       inForce: (kind) => injector.inForce(kind),
       surges,

@@ -66,6 +66,10 @@ export class Strikes {
     this.#restoredMs = this.#now();
   }
 
+  get restoredMs(): number | undefined {
+    return this.#restoredMs;
+  }
+
   get isRestored(): boolean {
     return this.#restoredMs !== undefined;
   }

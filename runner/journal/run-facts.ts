@@ -212,7 +212,7 @@ export const runNotes = [
       isCaveat: flag.describe("The machines are known to serve some"),
     },
   ),
-  fact("ways-untested", "A probe couldn't take these ways into a Service", {
+  fact("ways-untested", "A probe couldn't take these ways into a Service or etcd", {
     service: text,
     names: list(text),
     why: text,

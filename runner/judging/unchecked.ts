@@ -19,6 +19,9 @@ export function uncheckedOf(
   const injected = history.faults.filter(({ injectedMs }) => injectedMs !== null);
   const planned = history.plan?.faults.filter(({ id }) => injected.some((fault) => fault.id === id)) ?? [];
   const knowsRoles = history.milestones.some(({ facet }) => facet === "holder");
+  const ways = history.notes.flatMap(({ fact }): Unchecked[] =>
+    fact.code === "ways-untested" ? [{ ...fact, code: "ways" }] : [],
+  );
   const all: Unchecked[] = [
     { code: "health", key: "healthChecks", names: named(lacksHealthCheck) },
     { code: "pods", key: "healthChecks", names: notAsked.pods },
@@ -32,9 +35,8 @@ export function uncheckedOf(
       key: "roleLookups",
       names: named((one) => history.writes.size > 0 && !knowsRoles && has(one, "undo", "peers") && !has(one, "role")),
     },
-    ...history.notes.flatMap(({ fact }): Unchecked[] =>
-      fact.code === "ways-untested" ? [{ ...fact, code: "ways" }] : [],
-    ),
+    // Several probes may have found the same.
+    ...new Map(ways.map((one) => [JSON.stringify(one), one])).values(),
     {
       code: "service",
       key: "probes",

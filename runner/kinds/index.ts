@@ -65,6 +65,7 @@ export {
   type PredictionInput,
   type PlannedHits,
   type CheckResult,
+  type EtcdAbsence,
   type HitTarget,
   type OpenProbe,
   type Probe,

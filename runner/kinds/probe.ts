@@ -124,8 +124,6 @@ export interface ProbeContext {
   readonly timeoutMs: number;
   /** A `firesWithin` is about it. It then reports on the alert itself rather than the platform, and has no lag. */
   readonly expectsAlert?: boolean;
-  /** The run injects no fault, and only measures what others do. Absent in an observer. */
-  readonly breaksNothing?: boolean;
   /** The shared poller of the platform's APIs; undefined if the environment has no AWS. */
   readonly platform: PlatformWatch | undefined;
   /** All watches on the Kubernetes API; undefined if the environment has no Kubernetes. */
@@ -138,6 +136,13 @@ export interface ProbeContext {
   hit(): readonly HitTarget[];
   /** The zones that are meant to be down now. What serves there is no proof that a service survives. Only a run has it. */
   readonly lostZones?: (() => readonly string[]) | undefined;
+  /** The state of an etcd endpoint's member at the start, and the faults that have hit it. Only a run has it. */
+  readonly etcdAbsences?:
+    | ((endpoint: { readonly host: string; readonly port: number }) => {
+        readonly wasHealthy: boolean;
+        readonly absences: readonly EtcdAbsence[];
+      })
+    | undefined;
   /** No fault is in force, or still to come. Only a run has it. */
   readonly areFaultsOver?: (() => boolean) | undefined;
   changes(): readonly Change[];
@@ -154,7 +159,7 @@ export interface ProbeContext {
   readonly failRun?: ((error: Error) => void) | undefined;
   /** Keeps the output of a check, which began at this clock time, for the report. Absent if there is no report. */
   recordOutput?(startMs: number, result: CheckResult): void;
-  /** Lists ways into a Service that the probe can't take, in the verdict. Absent if there is no report. */
+  /** Lists ways into a Service, or into `etcd`, that the probe can't take, in the verdict. Absent if there is no report. */
   recordUntested?(ways: { readonly service: string; readonly names: readonly string[]; readonly why: string }): void;
   /** Records the first state of an autoscaler, or a change. Absent if there is no report. */
   recordScaling?(scaled: Scaled, reading: ScalingReading, at: Pick<Moment, "notYetMs" | "seenMs">): void;
@@ -438,6 +443,18 @@ export type HitTarget = Target & {
   /** The clock time when the fault was undone or, if it has no undo, completed. Absent while it is in force. */
   readonly restoredMs?: number;
 };
+
+/** A fault that has taken an etcd member away. Times are clock times. */
+export interface EtcdAbsence {
+  readonly fault: string;
+  readonly beganMs: number;
+  /** When it was undone or, if it has no undo, completed. */
+  readonly endedMs: number | undefined;
+  /** An undo ends its effect, unlike that of a kill. */
+  readonly isUndone: boolean;
+  /** Which members it affects isn't known, and this may be one. */
+  readonly isUnsure?: true;
+}
 
 /** Where a probe runs, according to the drill: firedrill can't detect that itself. */
 export const vantageSchema = z.union(

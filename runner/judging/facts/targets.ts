@@ -46,12 +46,12 @@ export const uncheckedSchema = z.object({
   code: z
     .enum(["health", "pods", "targets", "role", "service", "command", "replicas", "controllers", "callers", "ways"])
     .describe(
-      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; callers: those in a mesh, for the reasons in `callers`; ways: ways in which users reach a Kubernetes Service",
+      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; callers: those in a mesh, for the reasons in `callers`; ways: ways in which users reach a Kubernetes Service or etcd",
     ),
   names: list(text),
   key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).optional().describe("The key that would ask them"),
   right: text.optional().describe("The right in Kubernetes that is missing"),
-  service: text.optional().describe("The Service that the ways lead to, such as shop/web"),
+  service: text.optional().describe("The Service that the ways lead to, such as shop/web, or else etcd"),
   why: text.optional().describe("Why those ways were not tested"),
 });
 

@@ -5,7 +5,7 @@ import { ExpectedError, slackMs } from "../../../core/index.ts";
 import { defineProbe, type ProbeContext, type ProbeStream, type WritesSettings } from "../../../kinds/index.ts";
 import type { EtcdFleet } from "../../../platform/index.ts";
 import { throughAnyMember } from "./any-member.ts";
-import { withConnectedClients } from "./connected-clients.ts";
+import { MemberWatch, withConnectedClients } from "./connected-clients.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "../keyspace/keys.ts";
 import { recordedWrites } from "./recorded-writes.ts";
 import { majorityPrediction, refusalPrediction } from "../../predictions.ts";
@@ -17,7 +17,8 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   summary: "checks that a quorum of etcd acknowledges a small write",
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
-    "Clients stay with a member that accepts connections but hangs or rejects writes. In a run without faults, such as `firedrill during`, that is an outage for its clients once it has lasted for `timeout`, unless you set `hedge` or `readBack`. In a drill with faults, use `via: each` or `etcd-members` to see it.",
+    "Clients stay with a member that accepts connections but hangs or rejects writes. That is an outage for its clients once it has lasted for `timeout`, unless the drill hit that member and it hasn't served since.",
+    "With `hedge` or `readBack`, or if a fault may have hit it, such a member is listed as not checked instead. Observers always fail over.",
   ],
   example: { every: "20ms" },
   schema: z.strictObject({
@@ -87,11 +88,15 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
 });
 
 function anyMember({ members }: EtcdFleet, keys: OwnKeys, hedgeMs: number | undefined, context: ProbeContext) {
-  const failover = (through: OwnKeys): ProbeStream["check"] => throughAnyMember(members, through, hedgeMs, context);
-  // A drill with faults asks whether etcd survives without what they hit, and a probe can't tell which members that is.
-  return context.breaksNothing && hedgeMs === undefined
-    ? withConnectedClients(members, keys, context, failover)
-    : failover(keys);
+  const watch = new MemberWatch(members, keys, context);
+  const failover = throughAnyMember(members, { ...keys, put: watch.put }, hedgeMs, context);
+  if (hedgeMs === undefined) return withConnectedClients(members, watch, context, failover);
+  let turn = 0;
+  const hedged: ProbeStream["check"] = (signal, report) => {
+    watch.listIfStuck(members[turn++ % members.length]!, "hedge");
+    return failover(signal, report);
+  };
+  return hedged;
 }
 
 function eachMember(fleet: EtcdFleet, keys: OwnKeys, { name, run, timeoutMs }: ProbeContext): ProbeStream[] {

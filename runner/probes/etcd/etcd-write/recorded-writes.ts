@@ -2,6 +2,7 @@ import { z } from "zod";
 import { defineWritesProbe, minReadTimeoutMs } from "../../../kinds/index.ts";
 import { askAny } from "../members/ask-any.ts";
 import { dialTimeoutMs, ownKeys } from "../keyspace/keys.ts";
+import { MemberWatch } from "./connected-clients.ts";
 
 const hedgeMs = 100;
 
@@ -17,6 +18,7 @@ export const recordedWrites = defineWritesProbe({
     const fleet = await world.etcd();
     await fleet.warm(dialTimeoutMs);
     const keys = await ownKeys(fleet, context);
+    const watch = new MemberWatch(fleet.members, keys, context);
     let turn = 0;
     const failover = (withinMs: number) => {
       const first = turn++ % fleet.members.length;
@@ -25,7 +27,9 @@ export const recordedWrites = defineWritesProbe({
     };
     return {
       async write(id) {
-        await askAny(failover(timeoutMs), (member, leftMs) => keys.put(member, id, run.id, leftMs));
+        const order = failover(timeoutMs);
+        watch.listIfStuck(order.members[0]!, "readBack");
+        await askAny(order, (member, leftMs) => watch.put(member, id, run.id, leftMs));
         return { outcome: "acknowledged" };
       },
       async readBack() {

@@ -1,0 +1,61 @@
+// Which of etcd's endpoints a run must not expect to serve, because it has taken their members away.
+import type { EtcdMember, Inventory, Pod, Target } from "../core/index.ts";
+import type { EtcdAbsence, ProbeContext } from "../kinds/index.ts";
+import { isHealthy } from "../planning/index.ts";
+import { membersByPod } from "../platform/index.ts";
+import type { Injection } from "./injection.ts";
+
+type BegunFault = Pick<Injection, "spec" | "plan" | "beganMs"> & {
+  readonly strikes: Pick<Injection["strikes"], "restoredMs">;
+};
+
+/** For `ProbeContext.etcdAbsences`. Undefined without etcd. */
+export function followEtcdAbsences(
+  inventory: Inventory,
+  begun: () => readonly BegunFault[],
+): ProbeContext["etcdAbsences"] {
+  if (!inventory.etcd) return undefined;
+  const { members } = inventory.etcd;
+  const inPods = membersByPod(inventory);
+  const podOf = ({ id }: EtcdMember) => inventory.kubernetes?.pods.find(({ uid }) => inPods.get(uid) === id);
+  const pods = new Map(members.map((member) => [member, podOf(member)]));
+
+  const isHit = (member: EtcdMember, targets: readonly Target[]): boolean =>
+    targets.some((target) => target.etcdMember === member.id || isPod(target, pods.get(member)));
+  const mayBeHit = (member: EtcdMember, { spec, plan: { targets, surge } }: BegunFault): boolean =>
+    (targets.length === 0 && !surge) ||
+    // After a cut between two groups, or around most members, those without a leader need not be the selected ones.
+    ("peers" in spec && spec.peers !== undefined) ||
+    2 * members.filter((one) => isHit(one, targets)).length >= members.length ||
+    targets.some((target) => mayHost(target, member, pods.get(member), members));
+
+  return ({ host, port }) => {
+    const member = members.find(({ endpoint, endpointPort }) => endpoint === host && endpointPort === port);
+    const wasHealthy = member !== undefined && isHealthy(member, inventory);
+    const absences = begun().flatMap((fault): EtcdAbsence[] => {
+      const { spec, plan, beganMs, strikes } = fault;
+      const isUndone = plan.undo !== null && !plan.undoOnlyCleansUp;
+      const absence = { fault: spec.id, beganMs, endedMs: strikes.restoredMs, isUndone };
+      if (member && isHit(member, plan.targets)) return [absence];
+      return !member || mayBeHit(member, fault) ? [{ ...absence, isUnsure: true }] : [];
+    });
+    return { wasHealthy, absences };
+  };
+}
+
+/** By name, which a StatefulSet's pod keeps when it is replaced. */
+function isPod({ kind, namespace, name }: Target, pod: Pod | undefined): boolean {
+  return kind === "pod" && pod !== undefined && namespace === pod.namespace && name === pod.name;
+}
+
+/** Whether a target that isn't known to be this member may still take it down. */
+function mayHost(target: Target, member: EtcdMember, pod: Pod | undefined, members: readonly EtcdMember[]): boolean {
+  const { kind, id, etcdMember, machine = id } = target;
+  // It has joined since the start, perhaps at this member's endpoint.
+  if (etcdMember !== undefined && !members.some((one) => one.id === etcdMember)) return true;
+  if (etcdMember !== undefined && kind !== "instance") return false;
+  if (kind === "external" || machine === member.instanceId) return true;
+  if (!pod) return member.instanceId === undefined && etcdMember === undefined;
+  if (kind === "workload") return target.namespace === pod.namespace && target.workload === pod.workload;
+  return kind !== "pod" && target.node !== undefined && target.node === pod.node;
+}
