@@ -52,8 +52,10 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
   hits: "the command",
 };
 
+export const observerRemoved = "their observer was removed from that node during the run";
+
 export function untestedWaysInWords({ service, names, why }: Unchecked): string {
-  return `${service === "etcd" ? service : `Service ${service!}`} via ${listed(names, 3)} (${why!})`;
+  return `${service === "etcd" ? service : `Service ${service!}`} via ${listed(names, 3)} (${why ?? observerRemoved})`;
 }
 
 /** The line below the headline. Undefined if everything was asked, or the run never got as far as a recovery. */

@@ -1,5 +1,6 @@
 // How a run ended, what it noted on the way, and why what it left is in the way of others.
 import { advice } from "../../runner/core/advice.ts";
+import { observerRemoved } from "./checks.ts";
 import { markFindingInWords } from "./marks.ts";
 import { basename, dirname } from "node:path";
 import { count, listedInProse } from "../../runner/core/counts.ts";
@@ -248,7 +249,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
         ? `couldn't check the ${note.what} of the machines that were hit: ${note.why ?? `these credentials lack ${note.what === "target groups" ? "elasticloadbalancing:DescribeTargetGroups or DescribeTargetHealth" : "ecs:List* or ecs:Describe*"}`}`
         : `didn't look for the machines that were hit in ${count(note.skipped, "more target group")}; name theirs in a targets-healthy probe`;
     case "ways-untested":
-      return `not probing ${listedInProse(note.names)}: ${note.why}`;
+      return `not probing ${listedInProse(note.names)}: ${note.why ?? observerRemoved}`;
     case "slow-api":
       return `AWS is slow: listing machines took ${roughTime(note.tookMs)}, so ${note.raised ? `the timeout of ${note.raised.probes.join(", ")} is raised to ${time(note.raised.timeoutMs)}` : "probes that watch them may need a longer timeout"}`;
     case "refresh-unchecked":
@@ -257,6 +258,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `undo of ${note.fault}: ${note.why}`;
     case "observer-silent":
       return `observer ${note.name} can't be reached${aside(note.why)}; if it is still running, its answers will arrive later`;
+    case "observer-left":
+      return `the observer for the ${note.name} no longer runs on that node`;
     case "observer-back":
       return `observer ${note.name} can be reached again`;
     case "login-failed":

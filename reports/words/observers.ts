@@ -38,7 +38,7 @@ export function whoSawWhat(probes: readonly string[], run: RunFacts): string[] {
       `Nothing is known from ${namesOf(unknown)} for ${unknown.length > 1 ? "up to " : ""}${unknownTime(unknown.flatMap(gapsOf))}.`,
     hit.length > 0 &&
       `${hit.every(isZone) ? `The observer${plural} in` : `Observer${plural}`} ${namesOf(hit)} ran inside what was hit.`,
-  ].filter((sentence) => sentence !== false);
+  ].flatMap((sentence) => (sentence === false ? [] : sentence.replace(/^clients of /, "Clients of ")));
 }
 
 /** With a single observer, it adds nothing to say who saw an outage. */

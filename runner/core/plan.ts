@@ -169,10 +169,12 @@ export type ObserverGroup = { readonly names: readonly string[]; readonly probes
   | {
       readonly in: "pods";
       readonly zone?: string;
-      /** These three are only set for observers that ask a Service. */
+      /** These are only set for observers that ask a Service. */
       readonly namespace?: string;
       readonly mesh?: PodMesh;
       readonly avoidNodes?: readonly string[];
+      /** Its one observer stands for the clients on this node, and can't run elsewhere. */
+      readonly node?: string;
       /** They only give a probe more source addresses, for a Service with `sessionAffinity`. */
       readonly areExtraSources?: true;
     }

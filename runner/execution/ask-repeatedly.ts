@@ -204,6 +204,8 @@ export class StreamState {
   #goodUntil = -Infinity;
   /** It is bad and can't become good again. */
   isLost = false;
+  /** What is lost is its observer, and not what it asks. */
+  hasLeft = false;
   /** The start of the first bad question since the last good answer. */
   badSince: number | undefined;
   /** The latest bad stretch that has ended: from `badSince` to the arrival of the good answer. */
@@ -274,7 +276,7 @@ export class StreamState {
 
   /** Takes an observation, in the order in which answers arrive. */
   observe(startMs: number, endMs: number, value: Value, why: string, forGood = false): void {
-    if (value !== "unknown") this.isLost = forGood;
+    if (value !== "unknown") [this.isLost, this.hasLeft] = [forGood, false];
     if (value !== "unknown" && !this.#indirect) this.#recent.add(value === "good");
     if (value === "good" && this.badSince !== undefined)
       this.endedBad = { fromMs: this.badSince, toMs: endMs, why: this.why };

@@ -295,7 +295,7 @@ async function recover(
   const isHealthy = await becomesHealthy(input, streams, hit, control.ending, () => timeoutMs() + extensionMs());
   recordReturn({ ...input, records, stableForMs: stableFor });
   return isHealthy
-    ? { code: "recovered", lost: troublesOf(streams.filter(({ isLost }) => isLost)) }
+    ? { code: "recovered", lost: troublesOf(streams.filter(({ isLost, hasLeft }) => isLost && !hasLeft)) }
     : { code: "recovery-timeout", timeoutMs: timeoutMs(), troubles: troublesOf(streams), absent: records.absent() };
 }
 

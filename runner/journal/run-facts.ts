@@ -215,7 +215,7 @@ export const runNotes = [
   fact("ways-untested", "A probe couldn't take these ways into a Service or etcd", {
     service: text,
     names: list(text),
-    why: text,
+    why: text.optional().describe("Absent if their observer was removed from its node"),
   }),
   fact("slow-api", "AWS took this long to list machines and groups", {
     tookMs: number,
@@ -231,6 +231,7 @@ export const runNotes = [
   failedLogin,
   fact("observer-silent", "An observer can't be reached", { name: text, why: text }),
   fact("observer-back", "An observer can be reached again", { name: text }),
+  fact("observer-left", "The observer for a node's clients no longer runs on that node", { name: text }),
   fact("observer-replaced", "An observer was started again; what it hadn't handed over is lost", { name: text }),
   fact("observers-left", "Observers couldn't be removed", { why: text }),
   fact("close-error", "Something wasn't released cleanly; without `what`, a probe", {

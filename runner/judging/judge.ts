@@ -21,7 +21,7 @@ import { measuredIn, type FaultHistory, type History, type ProbeHistory } from "
 import { judgedResponses } from "./responses.ts";
 import { isOpen, verdictOf } from "./verdict.ts";
 import { allowingForLogins } from "./logins.ts";
-import { byObservers, judgedObservers } from "./observers.ts";
+import { byObservers, judgedObservers, withoutDrained } from "./observers.ts";
 import { narrowed, type RunPart } from "./parts.ts";
 import { judgeScaling } from "./scaling.ts";
 import { scoreOf } from "./score.ts";
@@ -56,7 +56,7 @@ export const judge = (entries: Iterable<Entry>, options: JudgeOptions = {}): Run
   judgeHistory(readHistory(entries), options);
 
 export function judgeHistory(read: History, { recorded, observations = false }: JudgeOptions): RunFacts {
-  const history = withNotices(read);
+  const history = withNotices(withoutDrained(read));
   const consistency = history.recorded.map(({ probe }) => ({
     probe,
     ...(recorded?.get(probe) ?? noHistory())(history.firstFaultAt),
@@ -76,7 +76,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   const capacity = judgeCapacity(history.capacity);
   const scaling = judgeScaling(history);
   const failovers = judgeFailovers(history);
-  const observers = judgedObservers(history);
+  const observers = judgedObservers({ ...history, probes: read.probes });
   const responses = judgedResponses(history, (response) => judgedFault(response, history));
   return {
     schemaVersion: 1,

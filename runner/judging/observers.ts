@@ -1,6 +1,7 @@
 import type { Bar } from "../core/index.ts";
+import { routeOf } from "../kinds/index.ts";
 import type { JudgedObserver, SharedOutage } from "./facts/run.ts";
-import type { Outage, SloFacts } from "./judged-run.ts";
+import type { Note, Outage, SloFacts } from "./judged-run.ts";
 import { joined, type Stall } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
@@ -79,6 +80,43 @@ export function withoutGone(probe: ProbeHistory, slos: readonly SloFacts[], wind
     own.some(({ verdict }) => verdict === "inconclusive") ||
     (own.length > 0 && own.every(({ among }) => among && among.of - size >= among.needed));
   return size > 0 && isSpare ? { ...probe, streams: probe.streams.filter((one) => !gone.includes(one)) } : probe;
+}
+
+/** A drain evicts a node's pods together, but not at the same instant. */
+const leavingMs = 1_000;
+/** After a longer silence, its clients may have been cut off before the drain. */
+const noticedWithinMs = 10_000;
+
+/**
+ * A drain that no plan foresaw, as by a command, takes a node's clients away with their observer. If they had no
+ * failure until then, the other observers decide, and that node is listed as not tested. One that is only silent stays:
+ * its node may be cut off, with its clients still on it.
+ */
+export function withoutDrained(history: History): History {
+  const left = new Map(
+    history.notes.flatMap(({ fact, atMs }) => (fact.code === "observer-left" ? [[fact.name, atMs]] : [])),
+  );
+  if (left.size === 0) return history;
+  const window = windowOf(history);
+  const notes: Note[] = [];
+  const probes = history.probes.map((probe) => {
+    const drained = probe.streams.filter((stream) => {
+      if (!stream.by || !left.has(stream.by.observer) || !endsUnknown(stream, probe, window)) return false;
+      let [firstBadMs, lastKnownMs] = [Infinity, -Infinity];
+      stream.observations.each((start, _end, value) => {
+        if (value === "bad" && start >= window.fromMs) firstBadMs = Math.min(firstBadMs, start);
+        if (value !== "unknown") lastKnownMs = start;
+      });
+      return firstBadMs > lastKnownMs - leavingMs && left.get(stream.by.observer)! - lastKnownMs < noticedWithinMs;
+    });
+    if (drained.length === 0 || drained.length === probe.streams.length) return probe;
+    const { service } = routeOf(history.started.scenario.probes[probe.name]!)!;
+    const names = drained.map(({ by }) => by!.observer);
+    notes.push({ atMs: history.endMs, fact: { code: "ways-untested", service, names } });
+    return { ...probe, streams: probe.streams.filter((stream) => !drained.includes(stream)) };
+  });
+  const distinct = new Map(notes.map((note) => [JSON.stringify(note), note]));
+  return { ...history, probes, notes: [...history.notes, ...distinct.values()] };
 }
 
 /** A window of requests is unknown if most were skipped, but each one that succeeded ends a gap. */

@@ -1,6 +1,6 @@
 /** What a run hit and nothing asked, so that its verdict says nothing about it. */
 import { hasOwnHealthCheck, type Requirement } from "../journal/index.ts";
-import { routeOf } from "../kinds/index.ts";
+import { clientsOf, routeOf } from "../kinds/index.ts";
 import type { CallersFacts } from "./facts/callers.ts";
 import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
@@ -68,7 +68,12 @@ export function uncheckedOf(
 function untestedWays({ started }: History): Unchecked[] {
   const routes = Object.values(started.scenario.probes).flatMap((spec) => routeOf(spec) ?? []);
   return [...Map.groupBy(routes, ({ service }) => service)].flatMap(([service, all]) => {
-    const asked = new Set(all.flatMap(({ ways }) => ways?.asked ?? []).map(({ name }) => name));
+    const asked = new Set(
+      all.flatMap(({ ways }) => [
+        ...(ways?.asked ?? []).map(({ name }) => name),
+        ...(ways?.fromNodes ?? []).map(clientsOf),
+      ]),
+    );
     const untested = all.flatMap(({ ways }) => ways?.untested ?? []).filter(({ name }) => !asked.has(name));
     const distinct = [...Map.groupBy(untested, ({ name }) => name).values()].map(([first]) => first!);
     return [...Map.groupBy(distinct, ({ why }) => why)].map(([why, some]): Unchecked => ({

@@ -158,7 +158,7 @@ export {
   type Backends,
   type FoundService,
 } from "./services.ts";
-export type { PlannedWays, WayIn } from "./ways-in.ts";
+export { clientsOf, type PlannedWays, type WayIn } from "./ways-in.ts";
 export { httpService } from "./service-requests.ts";
 export { recordWrites, type ReadBack, type SettledWrite, type WriteRecord, type WriteSink } from "./write-record.ts";
 export { requireRequests } from "./request-rate.ts";

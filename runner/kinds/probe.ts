@@ -211,6 +211,8 @@ export interface PreflightContext extends Pick<
 
 export interface ResolveContext extends Pick<ProbeContext, "world" | "clock"> {
   readonly hit: readonly Target[];
+  /** What is lost with the targets. */
+  readonly bystanders?: readonly Target[];
   readonly inventory: Inventory;
   /** The ids of the subnets that are cut off, with everything in them. */
   readonly cutSubnets?: readonly string[];

@@ -15,9 +15,11 @@ import {
   type Inventory,
   type ObserverGroup,
   type Plan,
+  type Target,
 } from "../core/index.ts";
 import { hasCredentials, observersNamespace, type Environment } from "../environment/index.ts";
 import {
+  clientsOf,
   describeSelect,
   machinesIn,
   matchInstances,
@@ -52,7 +54,13 @@ export function placeObservers(
       const group = groups.get(key) ?? make();
       groups.set(key, { ...group, probes: [...new Set([...group.probes, probe])] });
     };
-    for (const place of placesOf(spec)) {
+    for (const node of ways?.fromNodes ?? [])
+      join(`node ${node} ${route}`, () => {
+        const { length } = [...groups.keys()].filter((key) => key.startsWith(`node ${node} `));
+        const names = [length === 0 ? clientsOf(node) : `${clientsOf(node)} (${length + 1})`];
+        return { in: "pods", node, names, probes: [], ...beside };
+      });
+    for (const place of ways?.fromNodes ? [] : placesOf(spec)) {
       if (place === "here") join(place, () => ({ in: "here", names: [place], probes: [] }));
       else if (place === "each-zone" || "zone" in place)
         for (const zone of zonesOf(place, probe, inventory))
@@ -84,11 +92,16 @@ export function placeObservers(
   return [...groups.values()];
 }
 
+/** The nodes that go down or are emptied with these targets. */
+export function nodesOf(targets: readonly Target[], bystanders: readonly Target[] = []): string[] {
+  return [...targets.filter(({ kind }) => kind !== "pod"), ...bystanders].flatMap(({ kind, name, node }) =>
+    kind === "node" ? name : (node ?? []),
+  );
+}
+
 /** An observer on one of these would measure its own loss. Empty if no node would be left for it. */
 function nodesHit(faults: Plan["faults"], { kubernetes }: Inventory): string[] {
-  const hit = faults
-    .flatMap(({ targets, bystanders = [] }) => [...targets.filter(({ kind }) => kind !== "pod"), ...bystanders])
-    .flatMap(({ kind, name, node }) => (kind === "node" ? name : (node ?? [])));
+  const hit = faults.flatMap(({ targets, bystanders }) => nodesOf(targets, bystanders));
   const hasOther = kubernetes?.nodes.some((node) => node.ready && !node.unschedulable && !hit.includes(node.name));
   return hasOther ? [...new Set(hit)].sort() : [];
 }
@@ -195,6 +208,7 @@ export function observersInWords({ probes }: Scenario, plan: Plan, environment: 
     const hit = isHit ? ", which may be hit itself" : "";
     if (group.in === "machine") return `${names[0]}: a process on ${group.machine.name}${hit}`;
     const namespace = namespaceOf(group);
+    if (group.node !== undefined) return `${names[0]}: a pod on that node, in namespace ${namespace}`;
     const spread = names.length > 1 ? ", spread over zones and nodes" : "";
     const away = group.avoidNodes ? `, not on ${listed(group.avoidNodes)}` : "";
     return group.zone === undefined

@@ -159,6 +159,7 @@ function contextOf({ world, clock, inventory }: ResolveInput, { faults }: Plan):
     clock,
     inventory,
     hit: faults.flatMap(({ targets }) => targets),
+    bystanders: faults.flatMap(({ bystanders = [] }) => bystanders),
     cutSubnets: faults.flatMap(({ subnets = [] }) => subnets),
     backends(namespace) {
       if (!read.has(namespace))
@@ -190,7 +191,7 @@ function withInterval(name: string, spec: ProbeSpec, { scenario, kinds, inventor
   const every = Math.ceil((1_000 * senders) / rate);
   if (every <= kind.defaults.everyMs) return spec;
   const route = routeOf(spec);
-  if (!route?.ways?.extraSources) return { ...spec, every };
+  if (!route?.ways?.extraSources && !route?.ways?.fromNodes) return { ...spec, every };
   const everyAlone = Math.max(kind.defaults.everyMs, Math.ceil(1_000 / rate));
   return { ...spec, every, serviceRoute: { ...route, ways: { ...route.ways, everyAlone } } };
 }

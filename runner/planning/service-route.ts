@@ -18,7 +18,7 @@ import {
 import { askOnce, knock, meshFacts, noClusterDns, type ObserverPool, type World } from "../platform/index.ts";
 import { requireMeshAccess } from "./mesh-access.ts";
 import { matchesHost } from "./traffic.ts";
-import { planWays } from "./ways-in.ts";
+import { planNodes, planWays } from "./ways-in.ts";
 
 const reachWithinMs = 1_500;
 
@@ -46,13 +46,16 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
     throw notAllowed(ref, world.environment);
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
 
+  const nodes = await planNodes(written, service, context);
+  const needsPods = nodes.some(({ why }) => why === undefined);
   const routeKey = [
     host,
     port,
     targetPort,
+    needsPods,
     ...["kind", "observers", "mesh", "optional", "tls"].map((key) => written[key]),
   ];
-  const chosen = await once(context, routeKey, () => chooseRoute(written, service, context));
+  const chosen = await once(context, routeKey, () => chooseRoute(written, service, needsPods, context));
   const { says, observers, host: reached = host, ...route } = chosen;
   const { spec, asks, onlyAsks, caveat, pods } = kind.service!.aim(
     settings,
@@ -69,13 +72,14 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   const placed = { ...spec, ...(observers && { observers }) };
   const planned = { ...route, ...(pods && { pods }) };
   const ways = await planWays(
-    { written, spec: placed, service: { ...service, host: reached }, route: planned },
+    { written, spec: placed, service: { ...service, host: reached }, route: planned, nodes },
     context,
   );
-  const { asked = [], extraSources, untested = [] } = ways ?? {};
+  const { asked = [], extraSources, fromNodes, untested = [] } = ways ?? {};
   const further = [
     ...(asked.length > 0 ? [`; in turn also at ${listed(asked.map((way) => way.name))}`] : []),
     ...(extraSources ? [`; from ${extraSources} more source addresses, because of its sessionAffinity`] : []),
+    ...(fromNodes ? [`; with an observer for the clients of ${listed(fromNodes)}`] : []),
   ].join("");
   return {
     spec: { ...placed, serviceRoute: { service: `${namespace}/${name}`, ...planned, ...(ways && { ways }) } },
@@ -132,7 +136,13 @@ interface Route extends Omit<ServiceRoute, "service"> {
   readonly observers?: { readonly pods: 1 };
 }
 
-async function chooseRoute(spec: ProbeSpec, service: FoundService, { world, clock }: ResolveContext): Promise<Route> {
+/** @param needsPods its observers stand for the clients of certain nodes, which this machine can't */
+async function chooseRoute(
+  spec: ProbeSpec,
+  service: FoundService,
+  needsPods: boolean,
+  { world, clock }: ResolveContext,
+): Promise<Route> {
   const { environment } = world;
   const places = placesOf(spec);
   const isInPods = (place: unknown): boolean => observersNeed([{ observers: place }]).pods;
@@ -142,7 +152,7 @@ async function chooseRoute(spec: ProbeSpec, service: FoundService, { world, cloc
     throw new ExpectedError("only observers in pods can join a mesh; remove the others, or mesh: true");
   const wanted = needsMesh || (spec["mesh"] === undefined && environment.observers) ? service.mesh : undefined;
   const pool = environment.observers && (await world.observers()).pool?.shared;
-  const isFromHere = places.includes("here") || (places.length === 0 && !wanted && !pool?.lookupsTimeOut);
+  const isFromHere = places.includes("here") || (places.length === 0 && !wanted && !needsPods && !pool?.lookupsTimeOut);
   const host = isFromHere
     ? await askOnce(world, ["in reach", service.host, service.port], () => nameInReach(service, world, clock, pool))
     : undefined;
@@ -162,7 +172,11 @@ async function chooseRoute(spec: ProbeSpec, service: FoundService, { world, cloc
   if (needsMesh && !isMeshed)
     throw new Refused([`${notInjected}, so no observer can join the mesh; check its injector and observers.namespace`]);
   const from = `from ${places.length > 0 ? "its observers" : "an observer"} in namespace ${namespace}`;
-  const why = wanted ? `, as ${notInjected}` : places.length > 0 ? "" : ", as this machine can't reach the Service";
+  const why = wanted
+    ? `, as ${notInjected}`
+    : places.length > 0 || needsPods
+      ? ""
+      : ", as this machine can't reach the Service";
   const clusterIp = obstacle === noClusterDns ? fallbackAddress(spec, service, environment) : undefined;
   return {
     says: isMeshed

@@ -5,35 +5,38 @@ import { afterTest } from "../scratch.ts";
 import { isGood, type Seen } from "./cluster/client.ts";
 import { createNamespace, from, newUser, run, until, useCluster, workload } from "./cluster/index.ts";
 import type { Namespace, WorkloadOptions } from "./cluster/index.ts";
-import { dnsAddress, nodes } from "./cluster/layout.ts";
+import { clusterAdmin, dnsAddress, nodes, podRange } from "./cluster/layout.ts";
+import { namespaceNamed } from "./cluster/namespace.ts";
+import { fromNode } from "./cluster/processes.ts";
 import { installMesh } from "./mesh/index.ts";
 
 const perSecond = 10;
 
-async function teamOf(shop: Namespace, place: "laptop" | "inside") {
-  const kubeconfig = await shop.admin();
+async function teamOf(shop: Namespace, place: "laptop" | "inside", { observers = {}, isAdmin = false } = {}) {
+  const kubeconfig = isAdmin ? clusterAdmin : await shop.admin();
   const user = newUser({ kubeconfig, place });
   user.write("env.yaml", {
     name: "staging",
     kubernetes: { kubeconfig, context: "kubelets", namespaces: [shop.name] },
     traffic: { hosts: [`*.${shop.name}.svc`], maxRate: "100/s", maxRequests: 1_000_000 },
-    observers: {},
+    observers,
     dns: { server: dnsAddress },
   });
   return {
     report: () => user.report(),
     during: (code: number, ...command: string[]) =>
       user.expectExit(code, "during", "--env", "env.yaml", "--objective", "longestOutage: 3s", "--", ...command),
-    async run(code: number, probe: object, fault?: object): Promise<string> {
+    async run(code: number, probe: object, ...faults: object[]): Promise<string> {
       const drill = user.write("drill.yaml", {
         name: "ways",
         title: "Lose one pod",
         why: "To see who notices.",
         probes: { requests: { kind: "http", service: `${shop.name}/web`, timeout: "1s", ...probe } },
         baseline: { for: "2s", within: "1m" },
-        ...(fault ? { faults: [{ id: "hit", at: "0s", ...fault }] } : { faults: [], observe: "2s" }),
+        faults: faults.map((fault) => ({ id: "hit", at: "0s", ...fault })),
+        ...(faults.length === 0 && { observe: "2s" }),
         slos: [{ name: "nobody waits long", probe: "requests", longestOutage: "3s" }],
-        limits: { zones: 0, instances: 0, pods: 1, podsOfWorkload: "50%" },
+        limits: { zones: Number(isAdmin), instances: 0, nodes: Number(isAdmin), pods: 2, podsOfWorkload: "100%" },
         recovery: { timeout: "90s", stableFor: "3s" },
       });
       const { stdout, stderr } = await user.expectExit(code, "run", "--yes", "--env", "env.yaml", drill);
@@ -67,6 +70,28 @@ const slowToReady: WorkloadOptions = {
   },
 };
 
+async function daemon(shop: Namespace, options: WorkloadOptions, settings = {}): Promise<void> {
+  const [{ metadata, spec }, service] = workload("web", options);
+  await shop.apply(
+    {
+      apiVersion: "apps/v1",
+      kind: "DaemonSet",
+      metadata,
+      spec: { selector: spec!.selector, template: spec!.template },
+    },
+    { ...service, spec: { ...service.spec, ...settings } },
+  );
+  await shop.kubectl("rollout", "status", "daemonset/web");
+}
+
+async function killOn(shop: Namespace, node: string) {
+  const pod = (await shop.pods("app=web")).find(({ spec }) => spec!.nodeName === node)!;
+  return { kind: "pod-kill", select: { namespace: shop.name, names: [pod.metadata!.name] } };
+}
+
+const clientsOnNodes = (shop: Namespace) =>
+  Promise.all(nodes.map(({ name }) => shop.client("web", { node: name, perSecond, timeoutMs: 1_000 })));
+
 describe("the ways in which users reach a Service", function () {
   this.timeout("5m");
   useCluster();
@@ -74,19 +99,9 @@ describe("the ways in which users reach a Service", function () {
 
   it("finds that the clients of one node lose every request with externalTrafficPolicy: Local", async () => {
     const shop = await namespace();
-    const [{ metadata, spec }, service] = workload("web", slowToReady);
     const nodePort = randomInt(30_100, 32_700);
     const ports = [{ name: "http", port: 80, targetPort: 8080, nodePort }];
-    await shop.apply(
-      {
-        apiVersion: "apps/v1",
-        kind: "DaemonSet",
-        metadata,
-        spec: { selector: spec!.selector, template: spec!.template },
-      },
-      { ...service, spec: { ...service.spec, type: "NodePort", externalTrafficPolicy: "Local", ports } },
-    );
-    await shop.kubectl("rollout", "status", "daemonset/web");
+    await daemon(shop, slowToReady, { type: "NodePort", externalTrafficPolicy: "Local", ports });
     const clients = await Promise.all(
       nodes.map(({ address }) => shop.client("web", { address, port: nodePort, perSecond, timeoutMs: 1_000 })),
     );
@@ -106,24 +121,147 @@ describe("the ways in which users reach a Service", function () {
       verdict.unchecked?.filter(({ code }) => code === "ways"),
       [],
     );
+  });
 
-    const far = await teamOf(shop, "laptop");
-    assert.match(
-      await far.run(0, {}),
-      /Not checked: Service ways-\w+\/web via node-a:\d+, .* \(a node's port is only asked from/,
+  it("finds from an observer that a Local node port is down, if the network masquerades pods", async () => {
+    const shop = await namespace();
+    const nodePort = randomInt(30_100, 32_700);
+    const [first, second, last] = nodes;
+    const matchFields = [{ key: "metadata.name", operator: "NotIn", values: [last!.name] }];
+    const affinity = {
+      nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] } },
+    };
+    const ports = [{ name: "http", port: 80, targetPort: 8080, nodePort }];
+    await daemon(
+      shop,
+      { ...slowToReady, pod: { affinity } },
+      { type: "NodePort", externalTrafficPolicy: "Local", ports },
+    );
+    // As flannel and Calico do with what leaves the pods' range. Otherwise kube-proxy exempts the observer.
+    const rule = `type nat hook postrouting priority 90; ip saddr ${podRange} tcp dport ${nodePort} masquerade;`;
+    await run(fromNode(last!.name, "nft", `table ip ways { chain out { ${rule} }; }`));
+    afterTest(() => run(fromNode(last!.name, "nft", "delete table ip ways")));
+    const clients = await Promise.all(
+      [first!, second!].map(({ address }) =>
+        shop.client("web", { address, port: nodePort, perSecond, timeoutMs: 1_000 }),
+      ),
+    );
+
+    const team = await teamOf(shop, "laptop", {
+      observers: { nodeSelector: { "topology.kubernetes.io/zone": last!.zone } },
+    });
+    const said = await team.run(1, {}, await killOn(shop, second!.name));
+    const seen = await Promise.all(clients.map((client) => client.stop()));
+    const { partial } = assertAgrees(team.report().probes[0]!.streams[0]!.outages, seen);
+    assert.deepEqual(partial?.clients, [`${second!.name}:${nodePort}`]);
+    assert.match(said, /Not checked: .* via its node ports from outside the cluster/);
+  });
+
+  it("finds that the clients of one node lose every request with internalTrafficPolicy: Local", async () => {
+    const shop = await namespace();
+    await daemon(shop, slowToReady, { internalTrafficPolicy: "Local" });
+    const clients = await clientsOnNodes(shop);
+
+    const team = await teamOf(shop, "laptop");
+    const said = await team.run(1, {}, await killOn(shop, "node-b"));
+    const seen = await Promise.all(clients.map((client) => client.stop()));
+    const { observers, verdict } = team.report();
+    assert.deepEqual(
+      seen.map(({ failed }) => failed > 20),
+      [false, true, false],
     );
     assert.deepEqual(
-      far.report().verdict.unchecked![0]!.names.toSorted(),
-      nodes.map(({ name }) => `${name}:${nodePort}`),
+      observers!.all
+        .toSorted((a, b) => a.name.localeCompare(b.name))
+        .map(({ name, node, saw }) => [name, node, saw[0]!.outages.length > 0]),
+      [
+        ["clients of node-a", "node-a", false],
+        ["clients of node-b", "node-b", true],
+        ["clients of node-c", "node-c", false],
+      ],
+    );
+    assertAgrees(observers!.outages, [seen[1]!]);
+    assert.match(said, /Clients of node-b couldn't reach Service/);
+    assert.deepEqual(
+      verdict.unchecked?.filter(({ code }) => code === "ways"),
+      [],
+    );
+  });
+
+  it("holds when the drill drains a node, and asks for the clients of the others", async () => {
+    const shop = await namespace();
+    const spread = {
+      topologyKey: "kubernetes.io/hostname",
+      maxSkew: 1,
+      whenUnsatisfiable: "DoNotSchedule",
+      nodeTaintsPolicy: "Honor",
+      labelSelector: { matchLabels: { app: "web" } },
+    };
+    const [deployment, service] = workload("web", { replicas: 3, pod: { topologySpreadConstraints: [spread] } });
+    await shop.apply(deployment, { ...service, spec: { ...service.spec, internalTrafficPolicy: "Local" } });
+    await shop.rolledOut("web");
+    const clients = await clientsOnNodes(shop);
+    const system = await namespaceNamed("kube-system").pods();
+    const names = nodes.map(({ name }) => name);
+    const drained = names.find((name) => system.every(({ spec }) => spec!.nodeName !== name))!;
+    afterTest(() => shop.kubectl("uncordon", drained));
+
+    const team = await teamOf(shop, "laptop", { isAdmin: true });
+    const said = await team.run(0, {}, { kind: "node-drain", select: { node: drained }, for: "10s" });
+    const seen = await Promise.all(clients.map((client) => client.stop()));
+    // Only a client that a drain can't remove is left without a pod.
+    assert.deepEqual(
+      seen.map(({ failed }) => failed > 0),
+      names.map((name) => name === drained),
+    );
+    assert.deepEqual(
+      team.report().observers!.all.map(({ node }) => node),
+      names.filter((name) => name !== drained),
+    );
+    assert.match(said, new RegExp(`Not checked: .* via clients of ${drained} .the drill hits that node itself`));
+  });
+
+  it("holds when a command drains a node, and its clients leave with their observer", async () => {
+    const shop = await namespace();
+    await daemon(shop, {}, { internalTrafficPolicy: "Local" });
+    const clients = await clientsOnNodes(shop);
+    afterTest(() => shop.kubectl("uncordon", "node-b"));
+
+    const team = await teamOf(shop, "inside");
+    const drain = "drain node-b --ignore-daemonsets --pod-selector=app.kubernetes.io/component=observer";
+    await team.during(0, "sh", "-c", `kubectl --kubeconfig=${clusterAdmin} ${drain}`);
+    const seen = await Promise.all(clients.map((client) => client.stop()));
+    assert.deepEqual(
+      seen.map(({ failed }) => failed),
+      [0, 0, 0],
+    );
+    assert.deepEqual(
+      team.report().verdict.unchecked?.flatMap(({ code, names }) => (code === "ways" ? names : [])),
+      ["clients of node-b"],
+    );
+  });
+
+  it("finds from an observer that one node's hostPort is down", async () => {
+    const shop = await namespace();
+    await daemon(shop, { args: ["--start-ms=7000"], pod: { hostNetwork: true } });
+    const clients = await Promise.all(
+      nodes.map(({ address }) => shop.client("web", { address, port: 8080, perSecond, timeoutMs: 1_000 })),
+    );
+
+    const team = await teamOf(shop, "laptop");
+    await team.run(1, {}, await killOn(shop, "node-b"));
+    const seen = await Promise.all(clients.map((client) => client.stop()));
+    const { probes, verdict } = team.report();
+    assert.deepEqual(assertAgrees(probes[0]!.streams[0]!.outages, seen).partial?.clients, ["node-b:8080"]);
+    assert.deepEqual(
+      verdict.unchecked?.filter(({ code }) => code === "ways"),
+      [],
     );
   });
 
   it("finds during a command that one node's hostPort is down", async () => {
     const shop = await namespace();
-    const [{ metadata, spec }, service] = workload("web", { args: ["--start-ms=7000"], pod: { hostNetwork: true } });
-    const daemonSet = { selector: spec!.selector, template: spec!.template };
-    await shop.apply({ apiVersion: "apps/v1", kind: "DaemonSet", metadata, spec: daemonSet }, service);
-    await shop.kubectl("rollout", "status", "daemonset/web");
+    await daemon(shop, { args: ["--start-ms=7000"], pod: { hostNetwork: true } });
     const clients = await Promise.all(
       nodes.map(({ address }) => shop.client("web", { address, port: 8080, perSecond, timeoutMs: 1_000 })),
     );
@@ -153,15 +291,23 @@ describe("the ways in which users reach a Service", function () {
     );
 
     const team = await teamOf(shop, "laptop");
-    const freeze = { kind: "container-signal", signal: "STOP", for: "12s" };
-    const said = await team.run(
-      1,
-      { rate: "20/s", path: "/" },
-      { ...freeze, select: { namespace: shop.name, owner: "deployment/web", pick: 1 } },
-    );
+    // kube-proxy draws a pod for each source, so only freezing both in turn is sure to meet one.
+    const freezes = (await shop.pods("app=web")).map(({ metadata }, index) => ({
+      id: `freeze-${index}`,
+      at: `${14 * index}s`,
+      kind: "container-signal",
+      signal: "STOP",
+      for: "8s",
+      select: { namespace: shop.name, names: [metadata!.name] },
+    }));
+    const said = await team.run(1, { rate: "20/s", path: "/" }, ...freezes);
     const seen = await Promise.all(clients.map((client) => client.stop()));
     const { streams } = team.report().probes[0]!;
-    assert.equal(streams.length, 8);
+    // Each of the eight sources stays with one pod, and so has one of the two outages.
+    assert.deepEqual(
+      streams.map(({ outages }) => outages.filter(({ length }) => length.min > 3_000).length),
+      Array.from({ length: 8 }, () => 1),
+    );
     assertAgrees(
       streams.flatMap(({ outages }) => outages),
       seen,

@@ -170,10 +170,12 @@ function heldSloHasNoLongerOutage(run: JudgedRun): string[] {
   );
 }
 
+/** The clients of a node that the verdict lists as not tested are no part of it. */
 function heldSloHasNoLongerGap(run: JudgedRun): string[] {
+  const untested = run.verdict.unchecked?.flatMap(({ code, names }) => (code === "ways" ? names : [])) ?? [];
   return heldLimits(run).flatMap(({ probe, limitMs }) =>
     seenByObservers(run)
-      .filter((one) => one.probe === probe && one.longestUnknownMs! > limitMs)
+      .filter((one) => one.probe === probe && one.longestUnknownMs! > limitMs && !untested.includes(one.name))
       .map((one) => `${probe} held a limit of ${limitMs} ms, and ${one.name} is unknown for ${one.longestUnknownMs!}`),
   );
 }

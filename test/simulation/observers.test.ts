@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { all } from "../e2e/sample.ts";
+import { judge } from "../judged.ts";
+import { checked } from "../reports/invariants.ts";
 import { mergingMutants } from "./merging-mutants.ts";
 import { liveFleet, perSecond, untruthsOf, type Fate } from "./observers.ts";
 
@@ -77,6 +79,27 @@ describe("observers in simulated time", function () {
     assert.match(run.verdict.headline, /^Held: .* Nothing is known from m1/);
     const lost = await live([{ diesMs: 1_900 }], { always: true, during: "fault", observers: "any" }, 1_000);
     assert.deepEqual([lost.run.slos[0]!.verdict, lost.run.verdict.value], ["held", "inconclusive"]);
+  });
+
+  it("may leave with a drained node, unless they had failures, come back, or were the only ones", async () => {
+    const drained = async (...fates: Fate[]) => {
+      const { entries } = await live(fates, { longestOutage: 3_000 });
+      const onNodes = JSON.stringify(entries)
+        .replaceAll('"code":"observer-silent"', '"code":"observer-left"')
+        .replace('"pay":{', '$&"serviceRoute":{"service":"shop/pay"},');
+      const run = judge(JSON.parse(onNodes) as typeof entries);
+      checked(run);
+      return [
+        run.verdict.value,
+        ...run.verdict.unchecked!.flatMap(({ code, names }) => (code === "ways" ? names : [])),
+      ];
+    };
+    assert.deepEqual(await drained({}, { diesMs: 2_000 }), ["held", "m1"]);
+    assert.deepEqual(await drained({ isCutOff: true }, { diesMs: 2_000 }), ["broken", "m1"]);
+    assert.deepEqual(await drained({}, { isCutOff: true, diesMs: 6_000 }), ["broken"]);
+    assert.deepEqual(await drained({}, { isCutOff: true, diesMs: 2_500 }), ["inconclusive"]);
+    assert.deepEqual(await drained({}, { diesMs: 500, replacedMs: 6_000 }), ["inconclusive"]);
+    assert.deepEqual(await drained({ diesMs: 2_000 }), ["inconclusive"]);
   });
 
   it("look only once a second after 10 s without contact", async () => {

@@ -69,6 +69,7 @@ async function runFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
 
   const client = (clock: SimulatedClock): ObserversClient => ({
     mayHaveQuota: async () => false,
+    mayHavePolicy: async () => false,
     preflight: async () => ({ isMeshed: false, obstacle: undefined }),
     async start({ names: [name] }, { files }) {
       const index = Number(name!.slice(1));
@@ -151,7 +152,7 @@ async function runFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
       world: (clock) => ({ version: "0", observers: async () => client(clock) }),
     },
   );
-  return { run: judge(entries), sent: sent.map((times) => times.map((ms) => ms - zeroMs)), exits, isRemoved };
+  return { entries, run: judge(entries), sent: sent.map((times) => times.map((ms) => ms - zeroMs)), exits, isRemoved };
 }
 
 function drawFleet(seed: number): Fleet {

@@ -62,6 +62,8 @@ export interface FollowInput {
   begun(): void;
   /** @param why undefined when it answers again */
   silent(why: string | undefined): void;
+  /** It is silent because it has ended, and no replacement runs yet. */
+  gone?(): void;
 }
 
 export interface Followed {
@@ -84,7 +86,7 @@ export function follow(input: FollowInput): Followed {
   const ending = new AbortController();
   const unknown = (boot: string) => ({ boot, calls: 0, after: 0, hasBegun: false, offset: new ClockOffset() });
   let known = unknown("");
-  let [heardMs, hasEverBegun, isSilent] = [clock.now(), false, false];
+  let [heardMs, hasEverBegun, isSilent, isGone] = [clock.now(), false, false, false];
 
   /** @returns whether it has handed over all that it has */
   const call = async (end: boolean): Promise<boolean> => {
@@ -139,7 +141,7 @@ export function follow(input: FollowInput): Followed {
       try {
         const isDone = await call(end);
         if (isSilent) input.silent(undefined);
-        [heardMs, isSilent] = [clock.now(), false];
+        [heardMs, isSilent, isGone] = [clock.now(), false, false];
         if (isDone && end) return;
         pauseMs = isDone ? input.everyMs : 0;
       } catch (error) {
@@ -149,6 +151,7 @@ export function follow(input: FollowInput): Followed {
             known.boot === "" && line.remedy ? new Error(`${messageOf(error)}; ${line.remedy}`) : error,
           );
         if (hasEverBegun && !isSilent && silentMs > silentAfterMs) input.silent(((isSilent = true), messageOf(error)));
+        if (isSilent && !isGone && (isGone = line.isGone?.() ?? false)) input.gone?.();
         if (clock.now() - Math.max(endingMs, heardMs) > endsWithinMs) return;
         if (isSilent) pauseMs = input.everyMs;
       }

@@ -103,7 +103,12 @@ export async function startObservers(input: ObserversInput): Promise<StreamState
   input.teardown.defer("the observers", remove, cleanupTimeoutMs);
 
   const turns = new Map(opened.map(({ name }) => [name, observersOf(name, plan)]));
-  const followOne = (observer: string, line: ObserverLine, probes: readonly OpenedProbe[]): Followed => {
+  const followOne = (
+    observer: string,
+    line: ObserverLine,
+    probes: readonly OpenedProbe[],
+    group: ObserverGroup,
+  ): Followed => {
     const streams = new Map<string, Expected>();
     for (const one of probes)
       for (const { name: target } of [...one.probe.streams, ...(one.probe.requests ?? [])]) {
@@ -145,6 +150,12 @@ export async function startObservers(input: ObserversInput): Promise<StreamState
         note({ code: "observer-silent", name: observer, why });
         for (const { state } of streams.values()) state.observe(clock.now(), clock.now(), "unknown", why);
       },
+      gone() {
+        if (!("node" in group)) return;
+        noteFact(input, { code: "observer-left", name: observer });
+        // It can't run elsewhere, so the recovery doesn't wait for it.
+        for (const { state } of streams.values()) state.isLost = state.hasLeft = true;
+      },
     });
   };
 
@@ -164,10 +175,10 @@ export async function startObservers(input: ObserversInput): Promise<StreamState
       ]);
     });
     if (failure !== undefined) throw new Error(messageOf(failure), { cause: failure });
-    for (const [{ names }, probes, lines] of started.sort(
+    for (const [group, probes, lines] of started.sort(
       ([a], [b]) => groups.indexOf(a as never) - groups.indexOf(b as never),
     ))
-      for (const [index, line] of lines.entries()) followed.push(followOne(names[index]!, line, probes));
+      for (const [index, line] of lines.entries()) followed.push(followOne(group.names[index]!, line, probes, group));
     const stopped = new Promise((_, reject) => signal.addEventListener("abort", reject, { once: true }));
     await Promise.race([Promise.all(followed.map(({ begun }) => begun)), stopped]);
     return states;

@@ -52,7 +52,7 @@ export const uncheckedSchema = z.object({
   key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).optional().describe("The key that would ask them"),
   right: text.optional().describe("The right in Kubernetes that is missing"),
   service: text.optional().describe("The Service that the ways lead to, such as shop/web, or else etcd"),
-  why: text.optional().describe("Why those ways were not tested"),
+  why: text.optional().describe("Why those ways were not tested; absent if their observer was removed from its node"),
 });
 
 export type FailoverFacts = z.output<typeof failoverSchema>;

@@ -125,10 +125,13 @@ export async function podSettings(
 }
 
 /** True also without the right to find out. */
-export async function mayHaveQuota(client: KubernetesClient, namespace: string): Promise<boolean> {
-  if (!(await mayList(client, resourceQuotas, namespace))) return true;
-  return (await client.all(resourceQuotas, { namespace }, () => true)).length > 0;
+export async function mayHave(client: KubernetesClient, kind: Resource, namespace: string): Promise<boolean> {
+  if (!(await mayList(client, kind, namespace))) return true;
+  return (await client.all(kind, { namespace }, () => true)).length > 0;
 }
+
+export const mayHaveQuota = (client: KubernetesClient, namespace: string): Promise<boolean> =>
+  mayHave(client, resourceQuotas, namespace);
 
 /**
  * @param pooled the campaign's observer pods in that namespace

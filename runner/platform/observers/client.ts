@@ -8,7 +8,7 @@ import { ExpectedError, messageOf, type Clock, type ObserverGroup } from "../../
 import type { ObserversSettings } from "../../environment/index.ts";
 import { resources, type KubernetesClient } from "../kubernetes/index.ts";
 import type { MachineRef, MachinesClient } from "../machines/index.ts";
-import { checkAdmission, mayHaveQuota, mayList, type Admission, type Placement } from "./admission.ts";
+import { checkAdmission, mayHave, mayHaveQuota, mayList, type Admission, type Placement } from "./admission.ts";
 import type { Destination } from "./policies.ts";
 import { removeFromMachine, startOnMachine } from "./machines.ts";
 import { createJob, leftPods, linesTo, removePods } from "./pods.ts";
@@ -24,6 +24,8 @@ export interface ObserversClient {
   preflight(placement: Placement, to: Destination, client?: KubernetesClient): Promise<Admission>;
   /** Whether a quota may limit the number of observers there. */
   mayHaveQuota(namespace: string): Promise<boolean>;
+  /** Whether a NetworkPolicy may apply to pods there. */
+  mayHavePolicy(namespace: string): Promise<boolean>;
   /**
    * Delivers the program and the files, and waits until each observer of the group runs.
    *
@@ -76,6 +78,7 @@ export function connectObservers(settings: ObserversSettings, links: Links): Obs
         await pool?.pods(placement.namespace),
       ),
     mayHaveQuota: async (namespace) => mayHaveQuota(await links.kubernetes(), namespace),
+    mayHavePolicy: async (namespace) => mayHave(await links.kubernetes(), resources.networkpolicies, namespace),
     async start(group, given) {
       if (pool && group.in === "pods") return pool.start(group, given);
       const delivery = { ...given, files: { ...given.files, [programFile]: await program() } };

@@ -18,7 +18,7 @@ export const folders = ["program", "orders"] as const;
 
 /** An indexed Job, so that a replacement takes the place of the pod that is gone. Its pods meet `restricted`. */
 export function observersJob(
-  { names, zone, mesh, avoidNodes }: Group,
+  { names, zone, mesh, node, avoidNodes }: Group,
   { run, environment, lastsMs, pool }: Pick<Delivery, "pool" | "run" | "environment" | "lastsMs">,
   settings: ObserversSettings,
   wallMs: number,
@@ -45,7 +45,8 @@ export function observersJob(
   const spec = {
     // A sidecar would keep the pod of a crashed observer running, so the Job wouldn't replace it.
     restartPolicy: mesh?.proxy ? "OnFailure" : "Never",
-    ...(avoidNodes && { affinity: awayFrom(avoidNodes) }),
+    ...(avoidNodes && { affinity: nodeAffinity("NotIn", avoidNodes) }),
+    ...(node !== undefined && { affinity: nodeAffinity("In", [node]) }),
     terminationGracePeriodSeconds: 1,
     serviceAccountName: settings.serviceAccount,
     automountServiceAccountToken: false,
@@ -85,7 +86,7 @@ export function observersJob(
   };
 }
 
-function awayFrom(nodes: readonly string[]) {
-  const matchFields = nodes.map((node) => ({ key: "metadata.name", operator: "NotIn", values: [node] }));
+function nodeAffinity(operator: "In" | "NotIn", nodes: readonly string[]) {
+  const matchFields = nodes.map((node) => ({ key: "metadata.name", operator, values: [node] }));
   return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields }] } } };
 }

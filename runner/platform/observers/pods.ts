@@ -135,6 +135,7 @@ export async function linesTo(
         const { name: node = pod.spec!.nodeName!, zone, instanceId } = nodeOf(pod, nodes) ?? {};
         return { node, ...(zone && { zone }), ...(instanceId && { machine: instanceId }) };
       },
+      isGone: () => !running.has(index),
       remedy: unreachableRemedy(namespace),
       deadlineMs: 3_000,
       mostBytes: 1_000_000,

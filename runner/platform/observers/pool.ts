@@ -46,8 +46,8 @@ export function connectPool(pool: ObserverPool, settings: ObserversSettings, lin
   const labelSelector = `${runLabel}=${keyOf(pool.id)}`;
   // Two environments of a gate may share a namespace, but not a key.
   const prefix = keyOf(pool.key);
-  const shapeOf = ({ names, zone, mesh, avoidNodes }: Group): string =>
-    `${prefix}-${hashOf([settings, names.length, zone, mesh, names.length > 1 && avoidNodes])}`;
+  const shapeOf = ({ names, zone, mesh, node, avoidNodes }: Group): string =>
+    `${prefix}-${hashOf([settings, names.length, zone, node, mesh, names.length > 1 && avoidNodes])}`;
 
   const pods = async (namespace: string): Promise<readonly V1Pod[]> => {
     if (!pool.namespaces().includes(namespace)) return [];

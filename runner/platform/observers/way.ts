@@ -43,6 +43,8 @@ export interface ObserverLine {
   call(request: object, signal: AbortSignal): Promise<unknown>;
   /** Where the one that was last called runs. */
   place(): { readonly zone?: string; readonly node?: string; readonly machine?: string };
+  /** Whether it is known to have ended, with no replacement running yet. */
+  isGone?(): boolean;
   /** What to do if it never answers. */
   readonly remedy?: string;
   /** How long a call may take, and how many bytes its answer may have. */

@@ -8,13 +8,15 @@ import type { V1Service } from "@kubernetes/client-node";
 import { afterTest } from "../../scratch.ts";
 import { api, until } from "./api.ts";
 import type { Answer, HttpOptions } from "./client-program.ts";
-import { from } from "./processes.ts";
+import { from, fromNode } from "./processes.ts";
 
 export interface ClientOptions extends HttpOptions {
   /** Default: the Service's first. */
   readonly port?: number;
   /** In place of the cluster IP. */
   readonly address?: string;
+  /** It asks from this node's network. */
+  readonly node?: string;
   readonly path?: string;
   readonly perSecond?: number;
   readonly timeoutMs?: number;
@@ -49,13 +51,14 @@ export function summarise(all: readonly Answer[], sinceMs: number): Seen {
 export async function startClient(
   namespace: string,
   service: string,
-  { address, port, path = "/", perSecond = 20, timeoutMs = 2000, ...http }: ClientOptions = {},
+  { address, node, port, path = "/", perSecond = 20, timeoutMs = 2000, ...http }: ClientOptions = {},
 ): Promise<Client> {
   const { spec } = await api<V1Service>(`/api/v1/namespaces/${namespace}/services/${service}`);
   const url = `http://${address ?? spec!.clusterIP}:${port ?? spec!.ports![0]!.port}${path}`;
   const script = join(import.meta.dirname, "client-program.ts");
   const settings = [url, String(perSecond), String(timeoutMs), JSON.stringify(http)];
-  const [program, ...args] = from("inside", process.execPath, script, ...settings);
+  const command = [process.execPath, script, ...settings];
+  const [program, ...args] = node === undefined ? from("inside", ...command) : fromNode(node, ...command);
   const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
   const closed = once(child, "close");
   afterTest(() => child.kill());

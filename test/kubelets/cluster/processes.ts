@@ -57,6 +57,11 @@ export function from(place: Place, ...command: string[]): Command {
   return ["nsenter", `--net=/proc/${requirePid("cluster")}/${network}`, "--", ...command];
 }
 
+/** Wraps a command so that it runs in a node's network. */
+export function fromNode(node: string, ...command: string[]): Command {
+  return ["nsenter", `--target=${requirePid(node)}`, "--net", "--", ...command];
+}
+
 /** Wraps a command so that it runs in all namespaces of a node. */
 export function onNode(node: string, ...command: string[]): Command {
   return ["nsenter", `--target=${requirePid(node)}`, "--all", "--", ...command];

@@ -19,14 +19,23 @@ interface Cluster {
   /** The Service's port, if this machine reaches it. */
   readonly openPort?: number;
   readonly hasQuota?: boolean;
+  readonly hasPolicy?: boolean;
+  readonly allowsObservers?: boolean;
+  /** The specs of the nodes, if they may be read. */
+  readonly nodes?: Readonly<Record<string, object>>;
+  readonly tolerations?: object[];
   readonly hit?: object[];
 }
-
-const inventory = { instances: [], groups: [], volumes: [], etcd: undefined };
 
 /** Pod `web-<n>` runs on `node-<n>`, whose address is 127.0.0.<n + 2>. */
 async function planned(probe: object, cluster: Cluster) {
   const { workload = "deployment/web", hostPort, openPort, hasQuota = false, hit = [] } = cluster;
+  const { hasPolicy = false, allowsObservers = true, nodes = {}, tolerations } = cluster;
+  const kubernetes = { nodes: Object.keys(nodes).map((name) => ({ name })) } as never;
+  const inventory = { instances: [], groups: [], volumes: [], etcd: undefined, kubernetes };
+  const all = async (_: unknown, { fieldSelector }: { fieldSelector: string }) => [
+    { spec: nodes[fieldSelector.split("=")[1]!] },
+  ];
   const names = Array.from({ length: cluster.pods ?? 2 }, (_, n) => `web-${n}`);
   const endpoints = names.map((podUid, n) => ({
     podUid,
@@ -42,20 +51,24 @@ async function planned(probe: object, cluster: Cluster) {
     resource.name === "pods"
       ? {
           metadata: { name },
-          spec: { containers: [{ name: "app", ports: [{ containerPort: 8080, hostPort }] }] },
+          spec: { tolerations, containers: [{ name: "app", ports: [{ containerPort: 8080, hostPort }] }] },
           status: { hostIP: `127.0.0.${names.indexOf(name) + 2}` },
         }
       : { spec: { clusterIP: "127.0.0.2", ports, ...cluster.spec } };
   const world = bareWorld(
     {
       traffic: { hosts: ["*.shop.svc"], maxRate: "100/s", maxRequests: 100_000 },
-      observers: {},
+      ...(allowsObservers && { observers: {} }),
       kubernetes: { kubeconfig: "k", context: "c", namespaces: ["shop"] },
     },
     {
-      kubernetes: async () => ({ find }),
+      kubernetes: async () => ({ find, all }),
       dns: async () => ({ addresses: async () => (openPort ? ["127.0.0.2"] : []) }),
-      observers: async () => ({ preflight: async () => ({ isMeshed: false }), mayHaveQuota: async () => hasQuota }),
+      observers: async () => ({
+        preflight: async () => ({ isMeshed: false }),
+        mayHaveQuota: async () => hasQuota,
+        mayHavePolicy: async () => hasPolicy,
+      }),
     },
   );
   const text = JSON.stringify({
@@ -90,6 +103,7 @@ async function planned(probe: object, cluster: Cluster) {
     asked: asked.map(({ name, address, port }) => `${name} at ${address}:${port}`),
     untested: untested.map(({ name, why }) => `${name}: ${why}`),
     observers: observers.flatMap((group) => group.names),
+    pinned: observers.flatMap((group) => ("node" in group ? group.node : [])),
     hashes: [
       drillFingerprint(scenario, environment),
       fingerprint({ scenario, environment, identity: {} as never, plan, seed: 1 }),
@@ -107,6 +121,7 @@ async function listening(): Promise<number> {
 
 const headless = { spec: { clusterIP: "None" }, workload: "statefulset/web" };
 const local = { type: "NodePort", externalTrafficPolicy: "Local" };
+const perNode = { spec: { internalTrafficPolicy: "Local" }, pods: 3 };
 const sticky = { spec: { sessionAffinity: "ClientIP" } };
 
 describe("the ways into a Service", () => {
@@ -145,6 +160,52 @@ describe("the ways into a Service", () => {
     assert.equal(drained.untested[0], `node-0:${port}: the drill hits that node itself`);
   });
 
+  it("include each node's port from an observer, which is no proof for a node port", async () => {
+    const daemon = await planned({}, { workload: "daemonset/web", hostPort: 4140 });
+    assert.deepEqual(daemon.asked, ["node-0:4140 at 127.0.0.2:4140", "node-1:4140 at 127.0.0.3:4140"]);
+    assert.deepEqual([daemon.untested, daemon.observers], [[], ["pod-1"]]);
+    const { asked, untested } = await planned({}, { spec: local });
+    assert.equal(asked.length, 2);
+    assert.match(untested.join(), /^its node ports from outside the cluster: a pod's connections may be exempt/);
+  });
+
+  it("include the clients of each node with internalTrafficPolicy: Local, even if this machine reaches it", async () => {
+    for (const cluster of [perNode, { ...perNode, openPort: await listening() }]) {
+      const { observers, pinned, untested } = await planned({}, cluster);
+      assert.deepEqual(observers, ["clients of node-0", "clients of node-1", "clients of node-2"]);
+      assert.deepEqual([pinned, untested], [["node-0", "node-1", "node-2"], []]);
+    }
+  });
+
+  it("leave out the clients of a node that is hit, or where no observer can run", async () => {
+    const nodes = { "node-0": {}, "node-1": { taints: [{ effect: "NoSchedule" }] }, "node-2": {} };
+    const { pinned, untested } = await planned({}, { ...perNode, nodes, hit: [{ kind: "node", name: "node-0" }] });
+    assert.deepEqual(pinned, ["node-2"]);
+    assert.deepEqual(untested, [
+      "clients of node-0: the drill hits that node itself",
+      "clients of node-1: that node is cordoned or tainted",
+    ]);
+    const unread = await planned({}, { ...perNode, tolerations: [{ operator: "Exists" }] });
+    assert.deepEqual(unread.observers, ["pod-1"]);
+    assert.match(unread.untested[0]!, /allow firedrill to read nodes/);
+    const without = await planned({}, { ...perNode, allowsObservers: false, openPort: await listening() });
+    assert.deepEqual(without.observers, []);
+    assert.match(without.untested[0]!, /^clients of node-0: .* add observers: \{\} to the environment/);
+  });
+
+  it("include as many nodes as the rate and the quotas allow, that of the pod that is hit first", async () => {
+    const many = { ...perNode, pods: 12, hit: [{ kind: "pod", namespace: "shop", name: "web-11" }] };
+    for (const [probe, cluster, count] of [
+      [{}, many, 5],
+      [{ rate: "50/s" }, many, 8],
+      [{ kind: "tcp", every: "100ms" }, many, 5],
+      [{}, { ...many, hasQuota: true }, 1],
+    ] as const) {
+      const { pinned, untested } = await planned(probe, cluster);
+      assert.deepEqual([pinned[0], pinned.length, untested.length], ["node-11", count, 12 - count]);
+    }
+  });
+
   it("include several sources with sessionAffinity, as far as the rate and the quotas allow", async () => {
     const sources = async (probe: object, cluster = {}) =>
       (await planned(probe, { ...sticky, ...cluster })).observers.length;
@@ -157,9 +218,10 @@ describe("the ways into a Service", () => {
   });
 
   for (const [probe, cluster, first] of [
-    [{}, { spec: local }, /^node-0:30080: a node's port is only asked from a machine outside/],
+    [{}, { spec: local, hasPolicy: true }, /^node-0:30080: a NetworkPolicy in namespace shop may/],
     [{}, { spec: { ...local, type: "LoadBalancer" } }, /^the load balancer/],
-    [{}, { spec: { internalTrafficPolicy: "Local" } }, /^other nodes: internalTrafficPolicy/],
+    [{ waysIn: false }, perNode, /^clients of node-0: the probe has waysIn: false/],
+    [{ observers: { pods: 2 }, every: "1s" }, perNode, /^clients of node-0: the probe's own observers/],
     [{}, { spec: { trafficDistribution: "PreferClose" } }, /^other zones: .* observers: each-zone/],
     [{}, sticky, /^other source addresses: .* 5 sources miss a given pod in about 3% of runs/],
     [{ waysIn: false }, headless, /^web-0\.web: the probe has waysIn: false/],
@@ -175,6 +237,7 @@ describe("the ways into a Service", () => {
   it("leave the approvals of a drill and of its plan valid", async () => {
     const { hashes } = await planned({}, {});
     for (const cluster of [sticky, { spec: local }]) assert.deepEqual((await planned({}, cluster)).hashes, hashes);
+    assert.equal((await planned({}, perNode)).hashes[0], hashes[0]);
     assert.deepEqual((await planned({}, headless)).hashes, (await planned({}, { spec: headless.spec })).hashes);
   });
 });
