@@ -137,6 +137,7 @@ export interface Endpoint {
   readonly node: string | undefined;
   /** The pod's own name in DNS, below that of its Service. */
   readonly hostname?: string;
+  /** It is ready and serving, and not terminating. */
   readonly ready: boolean;
 }
 

@@ -24,7 +24,15 @@ export {
 } from "./nodes.ts";
 export { constraintsOf, podNeedsOf, termsOf } from "./pod-needs.ts";
 export { amountOf } from "./quantities.ts";
-export { isActivePod, isHealthyPod, isReady, isTerminalPhase, readyConditionOf, replicaCountsOf } from "./readiness.ts";
+export {
+  isActivePod,
+  isHealthyPod,
+  isReady,
+  isServingEndpoint,
+  isTerminalPhase,
+  readyConditionOf,
+  replicaCountsOf,
+} from "./readiness.ts";
 export { rollDaemonSet, rollDeployment, rollStatefulSet, survivors, type PodMaker, type Rollout } from "./rollout.ts";
 export { schedulePending, Scheduler } from "./scheduler.ts";
 export * as schemas from "./schemas.ts";

@@ -1,4 +1,11 @@
-import type { V1DaemonSet, V1Deployment, V1ObjectMeta, V1ReplicaSet, V1StatefulSet } from "@kubernetes/client-node";
+import type {
+  V1DaemonSet,
+  V1Deployment,
+  V1Endpoint,
+  V1ObjectMeta,
+  V1ReplicaSet,
+  V1StatefulSet,
+} from "@kubernetes/client-node";
 
 interface Condition {
   readonly type: string;
@@ -22,6 +29,14 @@ export function isReady(object: PodOrNode): boolean {
 /** Whether a pod counts for its ReplicaSet, its disruption budget and its Services. */
 export function isHealthyPod(pod: PodOrNode & { readonly metadata?: V1ObjectMeta }): boolean {
   return pod.metadata?.deletionTimestamp === undefined && isReady(pod);
+}
+
+/**
+ * Whether an address of a Service counts as available. With `publishNotReadyAddresses` it is always `ready`, and only
+ * the other two conditions tell. One that is missing or null is unknown, which Kubernetes takes for good.
+ */
+export function isServingEndpoint({ conditions }: Pick<V1Endpoint, "conditions">): boolean {
+  return conditions?.ready !== false && conditions?.serving !== false && conditions?.terminating !== true;
 }
 
 /** A pod in such a phase never runs again, and holds nothing on its node. */

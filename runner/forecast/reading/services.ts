@@ -1,3 +1,4 @@
+import { isServingEndpoint } from "../../kubernetes-model/index.ts";
 import type { V1EndpointSlice, V1Service } from "../../platform/index.ts";
 import type { SeenPod, Snapshot } from "../snapshot.ts";
 import { digestsOf, digestsOfItems, ownAnnotations } from "./digests.ts";
@@ -39,11 +40,8 @@ export function servicesOf(
     const workloads = new Set(
       ends.flatMap(({ targetRef }) => workloadOfPod.get(`${namespace}/${targetRef?.name}`) ?? []),
     );
-    // Undefined means ready.
     const ready = new Set(
-      ends
-        .filter(({ conditions }) => conditions?.ready !== false)
-        .flatMap(({ addresses, targetRef }) => targetRef?.name ?? addresses),
+      ends.filter(isServingEndpoint).flatMap(({ addresses, targetRef }) => targetRef?.name ?? addresses),
     );
     const own = new Set(ends.flatMap(({ targetRef }) => targetRef?.name ?? []));
     const leavesOut =

@@ -24,7 +24,7 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
-import { replicaCountsOf } from "../../kubernetes-model/index.ts";
+import { isServingEndpoint, replicaCountsOf } from "../../kubernetes-model/index.ts";
 import { autoscalerStateOf } from "./autoscalers.ts";
 import { containersOf, nodeOf, noticedMs, podOf } from "./objects.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
@@ -219,8 +219,7 @@ function watchedSlice({ metadata, endpoints }: V1EndpointSlice): WatchedSlice {
       podUid: targetRef?.uid,
       node: nodeName,
       ...(hostname && { hostname }),
-      // Missing or null means unknown, which counts as ready.
-      ready: conditions?.ready !== false,
+      ready: isServingEndpoint({ conditions }),
     })),
   };
 }

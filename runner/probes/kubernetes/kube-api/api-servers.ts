@@ -3,6 +3,7 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { withDeadline } from "../../../core/index.ts";
 import type { ProbeContext } from "../../../kinds/index.ts";
+import { isServingEndpoint } from "../../../kubernetes-model/index.ts";
 import {
   hostOf,
   inFewWords,
@@ -144,7 +145,7 @@ export class ApiServers {
     );
     const port = slice?.ports?.[0]?.port;
     if (!slice || port === undefined) return [];
-    const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
+    const ready = (slice.endpoints ?? []).filter(isServingEndpoint);
     return ready.flatMap(({ addresses }) => addresses.slice(0, 1).map((ip) => serverAt(ip, port)));
   }
 

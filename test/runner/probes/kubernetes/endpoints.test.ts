@@ -6,6 +6,12 @@ import { walks } from "../aws/sample-fleet.ts";
 describe("endpoints", () => {
   const slice = (...pods: Parameters<typeof rawSlice>[1]) => put("endpointslices", rawSlice("web", pods));
 
+  const published = (conditions: object) => {
+    const raw = rawSlice("web", [{ uid: "a" }, { uid: "b" }]);
+    Object.assign(raw.endpoints![1]!.conditions, conditions);
+    return put("endpointslices", raw);
+  };
+
   walks(() => openOnCluster(endpoints, { select: { namespace: "shop", names: ["web"] }, atLeast: 2 }), {
     "is good while the Service has enough ready addresses": [
       slice({ uid: "a" }, { uid: "b" }),
@@ -14,6 +20,14 @@ describe("endpoints", () => {
       "web: 1 of 2 ready",
       slice(),
       "web: 0 of 2 ready",
+    ],
+    "doesn't count an address that is only ready because the Service publishes all": [
+      published({ serving: false }),
+      "web: 1 of 2 ready",
+      published({ serving: true, terminating: false }),
+      "good",
+      published({ serving: true, terminating: true }),
+      "web: 1 of 2 ready",
     ],
     "counts neither a killed pod's address nor those on a lost node": [
       hit("web-1"),
