@@ -10,6 +10,7 @@ import type { ProbeTrial } from "../../runner/execution/index.ts";
 import { requireSigning } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
+  linksInWords,
   askedServices,
   describeSum,
   limitsInForce,
@@ -311,6 +312,7 @@ export function planText(
       ],
       ...sparedByZone(plan, 12).map((line, index) => [index === 0 ? "not hit" : "", line]),
       ...(plan.skipped ?? []).map(({ id, why }, index) => [index === 0 ? "left out" : "", `fault ${id}: ${why}`]),
+      ...linksInWords(plan).map((line, index) => [index === 0 ? "reach" : "", line]),
       ...(quorum ? [["quorum", `${describeSum(quorum)}: ${quorum.holds ? "kept" : "LOST"}`]] : []),
       ...plan.faults.flatMap((fault) => toleranceInWords(fault) ?? []).map((line) => ["duration", line]),
       ...earlyUndoLines(resolved).map((line) => ["early undo", line]),

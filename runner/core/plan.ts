@@ -134,10 +134,27 @@ export interface Plan {
   readonly quorum: QuorumSum | null;
   /** The zone chosen for each `any`, by parameter. */
   readonly zones: Readonly<Record<string, string>>;
+  /** For each fault, which of the SLOs' probes it can affect. It is not part of the approval. */
+  readonly links?: readonly Link[];
   /** The probes that need the very targets that are hit; absent if there are none. */
   readonly targetProbes?: readonly string[];
   /** Absent if no probe has observers. */
   readonly observers?: readonly ObserverGroup[];
+}
+
+/** Whether a target can affect a probe. `unknown` never refuses a drill. */
+export type Reach = "yes" | "no" | "unknown";
+
+export interface Link {
+  readonly fault: string;
+  readonly probe: string;
+  readonly reach: Reach;
+  /** With `yes`: the first few of the workloads, machines or processes that the fault hits and the probe watches. */
+  readonly through?: readonly string[];
+  /** With `unknown`: what serves the probe can't be seen, as behind a URL. Otherwise it watches something else. */
+  readonly isOpaque?: true;
+  /** With `no`: the first few nodes or machines that would affect it. */
+  readonly instead?: readonly string[];
 }
 
 export interface SkippedFault {
@@ -198,6 +215,8 @@ export interface PlannedFault extends FaultPlan {
   readonly kind: string;
   /** When it starts, in words: `0s`, `1s`, `after zone`. */
   readonly when: string;
+  /** The ids of the candidates that can affect an SLO, if its targets were picked from these alone. */
+  readonly among?: readonly string[];
   /** Its targets are hit one at a time, each once the previous one is healthy again. */
   readonly rolling?: true;
   /** As its kind declares it. */

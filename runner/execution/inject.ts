@@ -375,8 +375,8 @@ export class Injector {
     const responds = isResponse(spec, scenario);
     const left = spec.overlaps || responds ? inventory : without(inventory, earlier.hit);
     const context = { world, clock, inventory: left, earlier, lastsMs, signal, isResponse: responds };
-    const fault = await planFault({ spec, zones: plan.zones, kinds, seed, probes: scenario.probes, ...context });
-    const hold = plan.faults.find(({ id }) => id === spec.id)?.hold;
+    const { hold, among } = plan.faults.find(({ id }) => id === spec.id) ?? {};
+    const fault = await planFault({ spec, zones: plan.zones, kinds, seed, probes: scenario.probes, among, ...context });
     return { ...fault, ...(hold && { hold }) };
   }
 

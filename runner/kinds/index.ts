@@ -1,4 +1,5 @@
 /** What faults and probes are, and how they select their targets. `loadKinds` finds all of them. */
+export { cannotTell, opaque, throughPods, throughServices, type Affects, type AffectsContext } from "./affects.ts";
 export {
   actionsFor,
   conditionalFor,

@@ -27,6 +27,7 @@ import type {
   Sender,
   World,
 } from "../platform/index.ts";
+import type { Affects, AffectsContext } from "./affects.ts";
 import type { EtcdCapability, EtcdProbeRight } from "./families/etcd.ts";
 import type { EventsCapability } from "./families/events.ts";
 import type { Involving } from "./involved.ts";
@@ -238,7 +239,7 @@ export interface PredictionInput {
   readonly quorum: QuorumSum | null;
 }
 
-export type PlannedHits = Pick<PredictionInput, "inventory" | "hit"> & Pick<ProbeContext, "world">;
+export type PlannedHits = Pick<PredictionInput, "inventory" | "hit">;
 
 /** Whether what a probe watches will be down, judging by the platform's current state. */
 export interface Prediction {
@@ -373,10 +374,17 @@ interface Plannable<P> extends Involving<ProbeSpec & P> {
    */
   predict?(spec: ProbeSpec & P, input: PredictionInput): Prediction | undefined;
   /**
-   * Whether it needs the very targets that are hit, as a count of all members does. No failover can make it good, so its
-   * SLOs are about their return. Without this, an outage that lasts until the undo is inconclusive.
+   * Which targets can affect what it sees. Faults prefer those, and a drill that is sure to miss them is refused. Without
+   * this, the answer is `unknown` for all.
    */
-  watchesTargets?(spec: ProbeSpec & P, hits: PlannedHits): boolean | Promise<boolean>;
+  affectedBy?(spec: ProbeSpec & P, context: AffectsContext): Affects | Promise<Affects>;
+  /**
+   * Whether it needs the very targets that affect it, as a count of all members does. No failover can make it good, so
+   * its SLOs are about their return. Without this, an outage that lasts until the undo is inconclusive.
+   */
+  needsTargets?(spec: ProbeSpec & P, hits: PlannedHits): boolean;
+  /** It checks whatever the faults hit, so it doesn't say what a drill is about. */
+  readonly followsTargets?: true;
   /** Unless it selects a zone, a replacement in another zone makes it good: a group that can refill has to. */
   readonly countsOtherZones?: true;
 }

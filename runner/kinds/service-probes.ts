@@ -4,6 +4,8 @@ import type { ProbeSpec } from "../../scenarios/schema.ts";
 import { parseService, serviceHelp, serviceHost, serviceSchema, type ServiceRef } from "../../scenarios/service.ts";
 import type { PodMesh } from "../core/index.ts";
 import { policyTypes, type PodAddress } from "../platform/index.ts";
+import { cannotTell, throughPods, throughServices } from "./affects.ts";
+import { matchPods } from "./pod-selection.ts";
 import type { OpenProbe, Probe } from "./probe.ts";
 import { inNamespaces } from "./rbac.ts";
 import type { ServiceSupport } from "./service-requests.ts";
@@ -81,6 +83,15 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
   const { [key]: address, service: own } = kind.schema.shape as Record<string, z.ZodType>;
   const about = `In place of \`${key}\`: a Kubernetes Service, such as \`shop/web\`, \`shop/web:8080\` or \`{ namespace: shop, workload: deployment/web }\``;
   const named = (spec: object) => serviceNamedBy(spec, { service: support });
+  /** The Service that it asks, however its address is given. */
+  const asked = (spec: ProbeSpec): ServiceRef | undefined => {
+    const [, name, namespace] =
+      /^(?:\w+:\/\/)?([a-z\d-]+)\.([a-z\d-]+)\.svc(?:\.cluster\.local)?(?:[:/]|$)/.exec(String(spec[key])) ?? [];
+    const route = routeOf(spec);
+    return route
+      ? parseService(route.service)
+      : (named(spec) ?? (namespace === undefined ? undefined : { namespace, name }));
+  };
   /** For what is asked of a probe before it is planned. */
   const provisional = <T extends object>(spec: T, ref = named(spec)): T => {
     if (!ref) return spec;
@@ -158,11 +169,18 @@ export function withService<P extends object>(kind: Probe<P>, support: ServiceSu
       return { ...traffic, hosts: traffic.hosts.map(byName) };
     },
     involves(spec) {
-      const ref = named(spec);
-      if (ref) return [{ namespace: ref.namespace, owner: ref.workload, service: ref.name ?? "*" }];
-      const [, service, namespace] =
-        /^(?:\w+:\/\/)?([a-z\d-]+)\.([a-z\d-]+)\.svc(?:\.cluster\.local)?(?:[:/]|$)/.exec(String(spec[key])) ?? [];
-      return [service === undefined ? {} : { namespace, service }];
+      const ref = asked(spec);
+      return [
+        ref ? { namespace: ref.namespace, ...(ref.workload && { owner: ref.workload }), service: ref.name ?? "*" } : {},
+      ];
+    },
+    affectedBy(spec, context) {
+      const { inventory } = context;
+      const { namespace, name, workload: owner } = asked(spec) ?? {};
+      if (namespace === undefined || !inventory.kubernetes) return kind.affectedBy?.(spec, context) ?? cannotTell;
+      return name === undefined
+        ? throughPods(matchPods(inventory.kubernetes, { namespace, owner }), inventory)
+        : throughServices(namespace, [name], context);
     },
     requests: (spec) => kind.requests?.(provisional(spec)),
     sideEffect: (spec, environment) => kind.sideEffect?.(provisional(spec), environment),

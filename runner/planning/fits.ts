@@ -8,7 +8,7 @@ import { demandsOf, etcdDemandsOf } from "./traffic.ts";
 import { refusalsFor } from "./guard.ts";
 import { absentParts, rightsOf } from "./permissions.ts";
 import { preflightProbes } from "./preflight.ts";
-import { planFaults, resolveProbes } from "./resolve-probes.ts";
+import { planDrill } from "./resolve-probes.ts";
 import { optInCommandsFor } from "./target-policy.ts";
 import { withZoneNames } from "./zone-names.ts";
 
@@ -123,7 +123,7 @@ async function planned(
     inventory,
     seed,
   };
-  const { scenario, plan, refusals: ofProbes } = await resolveProbes({ ...input, clock }, await planFaults(input));
+  const { scenario, plan, refusals: ofProbes } = await planDrill({ ...input, clock, isHurried: true });
   if (ofProbes.length > 0) return { reason: ofProbes[0] };
   await preflightProbes({ scenario, world, kinds, clock }, plan, inventory);
   // Who may run it, and when, has nothing to do with whether it fits the platform.

@@ -24,6 +24,7 @@ export { denialOfPod, namespacesHit, optInCommandsFor, targetPolicyRefusals } fr
 export { credentialsUsed, needsApproval, sendsTo } from "./logins.ts";
 export { hostsToConnectTo, matchesHost, partsOf, trafficRefusals, type LoadPart } from "./traffic.ts";
 export { clusterLister } from "./preflight.ts";
+export { linksInWords } from "./links.ts";
 export { planFaults } from "./resolve-probes.ts";
 export { resolveService } from "./service-route.ts";
 export { compareRevisions, readRevisions, revisionsFor, workloadRevision, type RevisionChange } from "./revision.ts";

@@ -19,9 +19,10 @@ import {
   type Target,
 } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
-import { describeSelect, leaderOf, type Kinds, type PlanContext } from "../kinds/index.ts";
+import { describeSelect, leaderOf, type AffectsContext, type Kinds, type PlanContext } from "../kinds/index.ts";
 import { actFor, membersByPod, usesPorts, type World } from "../platform/index.ts";
 import { withProtection } from "./group-protection.ts";
+import { betterCandidates, linksOf, relationOf, subjectsOf, type Relation } from "./links.ts";
 import { explainHidden, planUnlessManaged } from "./managed-instances.ts";
 import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
@@ -44,6 +45,8 @@ export interface PlanInput {
   readonly seed: number;
   /** Used to retry for a while when data may be stale; omitted if there is no time for that. */
   readonly clock?: Clock;
+  /** Reads which pods are behind a namespace's Services; omitted if the platform can't be asked. */
+  readonly backends?: AffectsContext["backends"];
 }
 
 /** Nothing is broken yet, so waiting is harmless, and the previous run may have only just ended. */
@@ -73,7 +76,8 @@ export function makePlan(input: PlanInput): Promise<Plan> {
   );
 }
 
-async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanInput): Promise<Plan> {
+async function planAll(input: PlanInput): Promise<Plan> {
+  const { scenario, world, kinds, inventory, seed, clock } = input;
   requireUsableRoles(scenario, kinds, world.environment);
   requireWithinNamespaces(scenario, kinds, { environment: world.environment, inventory });
   const again = clock ? { clock, waitToRetry: lookingAgain(clock) } : {};
@@ -81,6 +85,7 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
   const faults: PlannedFault[] = [];
   const skipped: SkippedFault[] = [];
   let left = inventory;
+  let relation: Promise<Relation> | undefined;
   for (const spec of scenario.faults) {
     const planOn = (some: Inventory): Promise<PlannedFault> =>
       planFault({
@@ -90,6 +95,7 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
         kinds,
         inventory: withProtection(some, spec, { scenario, faults, kinds }),
         probes: scenario.probes,
+        relation: () => (relation ??= relationOf(probesIn(subjectsOf(scenario, kinds), zones), kinds, input)),
         earlier: { inventory, planned: targetsBefore(spec, scenario, faults) },
         seed,
         lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
@@ -151,7 +157,7 @@ async function planAll({ scenario, world, kinds, inventory, seed, clock }: PlanI
     blastRadius,
     quorum,
   };
-  return withProbes(plan, { scenario: withoutSkipped(scenario, plan), world, kinds, inventory, seed });
+  return withProbes(plan, { ...input, scenario: withoutSkipped(scenario, plan) });
 }
 
 /** What `select.optedIn` leaves out, and why. */
@@ -174,36 +180,48 @@ export function withoutSkipped(scenario: Scenario, { skipped }: Pick<Plan, "skip
 
 /** The plan with all that follows from this drill's probes. They may be more than it was made for. */
 export async function withProbes(plan: Plan, input: PlanInput): Promise<Plan> {
-  const { scenario, world, inventory, seed } = input;
+  const { scenario, world, kinds, inventory, seed } = input;
   const { faults } = plan;
   const zones = await chooseZones(input, plan.zones);
   const observers = placeObservers(scenario, inventory, seed, faults);
-  const targetProbes = await probesOfTargets(input, { faults, zones });
+  const probes = probesIn(scenario.probes, zones);
+  const relation = await relationOf(probes, kinds, input);
+  const subjects = subjectsOf(scenario, kinds);
+  const links = linksOf(faults, new Map([...relation].filter(([name]) => name in subjects)), input);
+  const targetProbes = probesOfTargets(probes, faults, relation, input);
   return {
     ...plan,
     faults: withHolds({ faults, targetProbes }, scenario, world.environment),
     zones,
+    ...(links.length > 0 && { links }),
     ...(targetProbes.length > 0 && { targetProbes }),
     ...(observers.length > 0 && { observers }),
   };
 }
 
 /** See {@link Plan.targetProbes}. Without an undo, it makes no difference. */
-async function probesOfTargets(
-  { scenario, kinds, ...platform }: Omit<PlanInput, "seed">,
-  { faults, zones }: Pick<Plan, "faults" | "zones">,
-): Promise<string[]> {
+function probesOfTargets(
+  probes: Scenario["probes"],
+  faults: Plan["faults"],
+  relation: Relation,
+  { kinds, inventory }: PlanInput,
+): string[] {
   if (faults.every(({ undo }) => undo === null)) return [];
   const hit = faults.flatMap(({ targets, movesTargets }) => (movesTargets ? [] : targets));
   const refills = new Set(faults.flatMap((fault) => fault.refills ?? []));
   const awaitsUndo = hit.filter(({ group = "", survives }) => survives === true || !refills.has(group));
-  const names: string[] = [];
-  for (const [name, spec] of Object.entries(scenario.probes)) {
+  return Object.entries(probes).flatMap(([name, spec]) => {
     const kind = kinds.probes[spec.kind];
-    const hits = { ...platform, hit: kind?.countsOtherZones && spec.select?.zone === undefined ? awaitsUndo : hit };
-    if (await kind?.watchesTargets?.({ ...spec, ...withZones(spec, zones) }, hits)) names.push(name);
-  }
-  return names;
+    const all = kind?.countsOtherZones && spec.select?.zone === undefined ? awaitsUndo : hit;
+    const own = all.filter((target) => relation.get(name)!(target) === "yes");
+    return own.length > 0 && kind?.needsTargets?.(spec, { inventory, hit: own }) ? [name] : [];
+  });
+}
+
+function probesIn(probes: Scenario["probes"], zones: Plan["zones"]): Scenario["probes"] {
+  return Object.fromEntries(
+    Object.entries(probes).map(([name, spec]) => [name, { ...spec, ...withZones(spec, zones) }]),
+  );
 }
 
 function hitAlready(
@@ -236,6 +254,10 @@ interface FaultPlanInput
   readonly spec: FaultSpec;
   readonly earlier?: Earlier | undefined;
   readonly zones: Plan["zones"];
+  /** In a plan: what affects the SLOs. */
+  readonly relation?: () => Promise<Relation>;
+  /** Before the injection: what the plan has made of that. */
+  readonly among?: PlannedFault["among"];
 }
 
 /** Plans one fault on the platform as it is now; also called right before its injection. */
@@ -253,47 +275,53 @@ export async function planFault({
   signal,
   probes,
   clock,
+  relation,
+  among: planned,
 }: FaultPlanInput): Promise<PlannedFault> {
   const kind = kinds.faults[spec.kind];
   if (!kind) throw new ExpectedError(`fault ${spec.id}: there is no kind ${spec.kind}`);
   const roles = await resolveRoles(spec, kind, { world, clock, signal, inventory: left }, earlier);
   const { inventory } = roles;
   const drawBy = spec.overlaps ? describeSelect(spec.select) : `fault ${spec.id}`;
-  const planOn = (some: Inventory): Promise<FaultPlan> =>
+  const zoned = { ...roles.spec, ...withZones(roles.spec, zones) };
+  const planOn = (some: Inventory, names?: readonly string[]): Promise<FaultPlan> =>
     actFor({ fault: spec.id, during: "plan" }, () =>
-      planUnlessManaged(
-        kind,
-        { ...roles.spec, ...withZones(roles.spec, zones) },
-        {
-          inventory: selectableBy(spec, kind, some, world.environment),
-          rng: seeded(seedFor(seed, drawBy)),
-          isAllowed: (target) => mayHit(target, world.environment, some),
-          world,
-          lastsMs,
-          isResponse,
-          probes,
-          signal,
-          clock,
-          ...(waitToRetry ? { waitToRetry } : {}),
-        },
-      ),
+      planUnlessManaged(kind, names ? { ...zoned, select: { ...zoned.select, names: [...names] } } : zoned, {
+        inventory: selectableBy(spec, kind, some, world.environment),
+        rng: seeded(seedFor(seed, drawBy)),
+        isAllowed: (target) => mayHit(target, world.environment, some),
+        world,
+        lastsMs,
+        isResponse,
+        probes,
+        signal,
+        clock,
+        ...(waitToRetry ? { waitToRetry } : {}),
+      }),
     );
-  const drawn = await mentioningScope(kind, spec, inventory, () => planOn(inventory));
-  const kept = notToChoose(spec, drawn, world.environment, inventory);
-  const plan =
-    kept.length === 0
-      ? drawn
-      : await planOn(without(inventory, kept)).catch((error: unknown) => {
-          // Nothing else is left, so let the guard explain the refusal.
-          if (error instanceof ExpectedError) return drawn;
-          throw error;
-        });
+  const unlessNothingIsLeft = (error: unknown): undefined => {
+    if (!(error instanceof ExpectedError)) throw error;
+  };
+  const draw = async (names?: readonly string[]): Promise<FaultPlan> => {
+    const drawn = await mentioningScope(kind, spec, inventory, () => planOn(inventory, names));
+    const kept = notToChoose(spec, drawn, world.environment, inventory);
+    if (kept.length === 0) return drawn;
+    const redrawn = planOn(without(inventory, kept), names);
+    // If nothing else is left, let the guard explain the refusal.
+    return names ? redrawn : ((await redrawn.catch(unlessNothingIsLeft)) ?? drawn);
+  };
+  const first = relation && (await draw());
+  const among =
+    first && kind.selects.includes("names") ? await betterCandidates(zoned, first, inventory, relation) : planned;
+  const better = among && (await draw(among).catch(unlessNothingIsLeft));
+  const plan = better ?? first ?? (await draw());
   const { sparesZone, hitsZone } = kind;
   const own = {
     ...roles.annotate(plan),
     id: spec.id,
     kind: spec.kind,
     when: whenOf(spec),
+    ...(better && { among }),
     ...(sparesZone && { sparesZone }),
     ...(hitsZone && { hitsZone }),
   };

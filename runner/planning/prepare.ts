@@ -46,7 +46,7 @@ import { absentFrom, rightsOf } from "./permissions.ts";
 import { optedInWarnings, quorumSum } from "./plan.ts";
 import { needsWholeRegion } from "./scope.ts";
 import { preflightProbes } from "./preflight.ts";
-import { planFaults, resolveProbes } from "./resolve-probes.ts";
+import { planDrill } from "./resolve-probes.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
 import { lockHostWarnings } from "./lock-warnings.ts";
@@ -146,13 +146,12 @@ export async function prepare(input: {
     input.described ?? (await askOnce(world, ["inventory", needs], () => discoverPatiently(world, clock, needs)));
   const named = { ...input, scenario: await patiently(world, clock, () => withZoneNames({ ...input, inventory })) };
   const planning = { ...named, inventory, checksRights: !!input.shortcomings, isDescribed: !!input.described };
-  const resolving = async () => resolveProbes(planning, await planFaults(planning));
   const {
     scenario,
     plan: planned,
     routes,
     ...resolved
-  } = await patiently(world, clock, resolving, {
+  } = await patiently(world, clock, () => planDrill(planning), {
     deadlineMs: planDeadlineMs,
   });
   const plan = input.described ? planned : await withSpared(planned, planning);

@@ -22,10 +22,11 @@ import {
   type Resolution,
   type ResolveContext,
 } from "../kinds/index.ts";
-import { askOnce, isForbidden } from "../platform/index.ts";
+import { askOnce, isForbidden, type World } from "../platform/index.ts";
 import { longestDrillMs } from "./calendar.ts";
 import { examine, shortcomings } from "./doctor.ts";
 import { changesByProbes, onlyLooks } from "./guard.ts";
+import { missRefusals } from "./links.ts";
 import { allowRefusals, needsApproval } from "./logins.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
 import { placeObservers } from "./observers.ts";
@@ -53,7 +54,7 @@ export interface ResolvedDrill {
   readonly routes: string[];
   readonly warnings: string[];
   readonly caveats: string[];
-  /** Why probes that the drill needs can't run. */
+  /** Why probes that the drill needs can't run, or would test nothing. */
   readonly refusals: string[];
 }
 
@@ -137,7 +138,8 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   const isAsPlanned =
     entries.every(([name, spec]) => !spec.optional && probes[name]?.select === spec.select) &&
     found.routes.length === 0;
-  return { ...found, scenario, plan: isAsPlanned ? planned : await withProbes(planned, { ...input, scenario }) };
+  const plan = isAsPlanned ? planned : await withProbes(planned, { ...input, scenario });
+  return { ...found, scenario, plan, refusals: [...found.refusals, ...missRefusals(scenario, plan)] };
 }
 
 function hasNothingToWatch({ kind }: ProbeSpec, error: ExpectedError, { kinds, world }: ResolveInput): boolean {
@@ -151,9 +153,21 @@ function isLasting(error: unknown): error is ExpectedError {
   return error.exitCode === exitCodes.badInput || error.exitCode === exitCodes.refused || isForbidden(error);
 }
 
-function contextOf({ world, clock, inventory }: ResolveInput, { faults }: Plan): ResolveContext {
+/** Reads each namespace once, for the faults and all probes of one attempt to plan. */
+function readingBackends(world: World, clock: Clock): ResolveContext["backends"] {
   const cluster = clusterLister(world, clock);
   const read = new Map<string, Promise<Backends>>();
+  return (namespace) => {
+    if (!read.has(namespace))
+      read.set(
+        namespace,
+        askOnce(world, ["backends", namespace], () => readBackends(cluster!, namespace)),
+      );
+    return read.get(namespace)!;
+  };
+}
+
+function contextOf({ world, clock, inventory, backends }: ResolveInput, { faults }: Plan): ResolveContext {
   return {
     world,
     clock,
@@ -161,15 +175,15 @@ function contextOf({ world, clock, inventory }: ResolveInput, { faults }: Plan):
     hit: faults.flatMap(({ targets }) => targets),
     bystanders: faults.flatMap(({ bystanders = [] }) => bystanders),
     cutSubnets: faults.flatMap(({ subnets = [] }) => subnets),
-    backends(namespace) {
-      if (!read.has(namespace))
-        read.set(
-          namespace,
-          askOnce(world, ["backends", namespace], () => readBackends(cluster!, namespace)),
-        );
-      return read.get(namespace)!;
-    },
+    backends: backends ?? readingBackends(world, clock),
   };
+}
+
+/** {@link planFaults}, then {@link resolveProbes}. With `isHurried`, faults don't wait for data that may be stale. */
+export async function planDrill(given: ResolveInput & { readonly isHurried?: true }): Promise<ResolvedDrill> {
+  const input = given.isDescribed ? given : { ...given, backends: readingBackends(given.world, given.clock) };
+  const { clock: _clock, ...withoutWaiting } = input;
+  return resolveProbes(input, await planFaults(given.isHurried ? withoutWaiting : input));
 }
 
 async function resolveOne(spec: ProbeSpec, context: ResolveContext, input: ResolveInput): Promise<Resolution> {

@@ -15,6 +15,7 @@ import { membersThere, type PlatformView } from "../../../platform/index.ts";
 import { hitGroupsSchema, resolveHitGroups, type HitGroups } from "../fleet/hit-groups.ts";
 import { GroupSizes, requireGroups, requirePlatform, withoutKilled } from "../fleet/instances.ts";
 import { namesOf } from "../../counts.ts";
+import { selectedGroups } from "../../affected-by.ts";
 
 export default defineProbe<HitGroups>({
   summary: "checks that Auto Scaling Groups are spread over their zones",
@@ -27,8 +28,8 @@ export default defineProbe<HitGroups>({
     layer: "machines",
     recoverySteps: ["new instance running"],
   },
-  watchesTargets: ({ select = {} }, { hit, inventory }) =>
-    matchGroups(inventory.groups, select).some(({ name }) => hit.some(({ group }) => group === name)),
+  affectedBy: selectedGroups,
+  needsTargets: () => true,
   polls: ({ select = {} }) => ({ groups: [select] }),
   selects: ["role", "tags", "names"],
   permissions: { iam: ["autoscaling:DescribeAutoScalingGroups", "ec2:DescribeInstances"] },

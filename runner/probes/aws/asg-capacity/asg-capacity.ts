@@ -8,6 +8,7 @@ import { GroupSizes, requireGroups, requirePlatform, withoutKilled } from "../fl
 import { MemberHealth } from "../fleet/member-health.ts";
 import { servesInLostZone } from "../../lost-zones.ts";
 import { eachPrediction } from "../../predictions.ts";
+import { selectedGroups } from "../../affected-by.ts";
 
 export default defineProbe<HitGroups>({
   summary: "checks that Auto Scaling Groups are at full capacity",
@@ -24,10 +25,8 @@ export default defineProbe<HitGroups>({
     recoverySteps: ["new instance running"],
   },
   countsOtherZones: true,
-  watchesTargets: ({ select = {}, only }, { hit, inventory }) =>
-    matchGroups(inventory.groups, select).some(({ name }) =>
-      hit.some(({ group, isCutOff }) => group === name && !(isCutOff && only === "hit-multi-zone")),
-    ),
+  affectedBy: selectedGroups,
+  needsTargets: ({ only }, { hit }) => only !== "hit-multi-zone" || hit.some(({ isCutOff }) => !isCutOff),
   polls: ({ select = {} }) => ({ groups: [select] }),
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["autoscaling:DescribeAutoScalingGroups", "ec2:DescribeInstances"] },

@@ -15,7 +15,7 @@ import { ShrunkPools } from "./shrunk-pools.ts";
 import { namesOf } from "../../counts.ts";
 import { GroupSizes, requirePlatform, withoutKilled } from "../fleet/instances.ts";
 import { eachPrediction } from "../../predictions.ts";
-import { hitsInstance } from "../../hit-targets.ts";
+import { selectedInstances } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that as many EC2 instances are up as at the start",
@@ -29,7 +29,8 @@ export default defineProbe({
     recoverySteps: ["new instance running", "machine running again"],
   },
   countsOtherZones: true,
-  watchesTargets: hitsInstance,
+  affectedBy: selectedInstances,
+  needsTargets: () => true,
   polls: ({ select = {} }) => ({ instances: [select] }),
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["ec2:DescribeInstances"] },

@@ -21,7 +21,8 @@ import {
   type TargetGroup,
   type World,
 } from "../../../platform/index.ts";
-import { hitsRegisteredTarget } from "./hit-targets.ts";
+import { countsAll } from "../../affected-by.ts";
+import { registeredIn } from "./registered.ts";
 import { isDeregistered, successorOf } from "./releases.ts";
 import { coalesced, maxInFlight, readInBatches, selectTargetGroups } from "./target-groups.ts";
 import { targetKey, TargetStandings, type TargetStanding } from "./target-standings.ts";
@@ -50,7 +51,8 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
     },
   },
   countsOtherZones: true,
-  watchesTargets: ({ select = {}, atLeast }, hits) => atLeast === undefined && hitsRegisteredTarget(select, hits),
+  affectedBy: ({ select = {} }, context) => registeredIn(select, context),
+  needsTargets: countsAll,
   selects: ["names"],
   permissions: { iam: ["elasticloadbalancing:DescribeTargetGroups", "elasticloadbalancing:DescribeTargetHealth"] },
   checksTargetsDirectly: true,

@@ -12,7 +12,7 @@ import {
 import { defineProbe, describeSelect, matchInstances } from "../../../kinds/index.ts";
 import { namesOf } from "../../counts.ts";
 import { requirePlatform, withoutKilled } from "../fleet/instances.ts";
-import { hitsInstance } from "../../hit-targets.ts";
+import { selectedInstances } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that data volumes are attached to running instances",
@@ -20,7 +20,8 @@ export default defineProbe({
   example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
   traits: { wording: { failed: "volumes were detached", still: "volumes were still detached" }, layer: "volumes" },
-  watchesTargets: hitsInstance,
+  affectedBy: selectedInstances,
+  needsTargets: () => true,
   polls: ({ select = {} }) => ({ instances: [select] }),
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeVolumes"] },

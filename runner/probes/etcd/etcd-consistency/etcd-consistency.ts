@@ -13,6 +13,7 @@ import type { JournalSink } from "../../../journal/index.ts";
 import { defineProbe, type ProbeContext } from "../../../kinds/index.ts";
 import { Workload } from "./workload.ts";
 import { dialTimeoutMs, folderUndo, ownFolder } from "../keyspace/keys.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe<{ clients: number; keys: number; rate: number }>({
   summary: "records what etcd answers, to check its consistency",
@@ -31,6 +32,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
       .default(50)
       .describe("The total rate of operations of all clients, up to the `etcd.maxRate` of the environment"),
   }),
+  affectedBy: etcdMembers,
   needs: ["etcd"],
   etcd: { rights: ["keys", "optional-hash"] },
   traits: { layer: "etcd" },

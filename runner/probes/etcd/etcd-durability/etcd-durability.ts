@@ -4,6 +4,7 @@ import { defineProbe } from "../../../kinds/index.ts";
 import type { EtcdMemberClient } from "../../../platform/index.ts";
 import { askAny } from "../members/ask-any.ts";
 import { dialTimeoutMs, folderUndo, ownKeys } from "../keyspace/keys.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 const hedgeMs = 200;
 /** The whole ledger is read on every check. Beyond this size, its oldest entries make room for new ones. */
@@ -16,6 +17,7 @@ export default defineProbe({
     "Keeps a numbered ledger in etcd, to which each check adds an entry. Beyond 5,000, it deletes the oldest, up to 100 at a time, unless any entry is missing. Unknown while nothing can be read.",
   example: { every: "1s" },
   schema: z.strictObject({}),
+  affectedBy: etcdMembers,
   needs: ["etcd"],
   defaults: { everyMs: 500, timeoutMs: 2000 },
   etcd: { rights: ["keys"] },

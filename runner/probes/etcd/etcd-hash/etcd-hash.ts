@@ -4,7 +4,7 @@ import { defineProbe } from "../../../kinds/index.ts";
 import type { EtcdHash } from "../../../platform/index.ts";
 import { EtcdVoters } from "../members/voters.ts";
 import { namesOf } from "../../counts.ts";
-import { hitsEtcdMember } from "../../hit-targets.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that all etcd voters have the same data",
@@ -16,7 +16,8 @@ export default defineProbe({
     wording: { failed: "etcd's members held different data", still: "etcd's members still held different data" },
     layer: "etcd",
   },
-  watchesTargets: hitsEtcdMember,
+  affectedBy: etcdMembers,
+  needsTargets: () => true,
   needs: ["etcd"],
   defaults: { everyMs: 1000, timeoutMs: 2000 },
 

@@ -6,7 +6,7 @@ import { membersByPod, type EtcdSelf } from "../../../platform/index.ts";
 import { agreedOn, EtcdVoters, type VoterAnswer } from "../members/voters.ts";
 import { namesOf } from "../../counts.ts";
 import { eachPrediction } from "../../predictions.ts";
-import { hitsEtcdMember } from "../../hit-targets.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe<{ behind: number }>({
   summary: "checks that every etcd voter answers and has caught up",
@@ -25,7 +25,8 @@ export default defineProbe<{ behind: number }>({
     recoverySteps: ["member caught up"],
     countsMembers: true,
   },
-  watchesTargets: hitsEtcdMember,
+  affectedBy: etcdMembers,
+  needsTargets: () => true,
   needs: ["etcd"],
   defaults: { everyMs: 200, timeoutMs: 500 },
 

@@ -5,6 +5,7 @@ import { defineProbe } from "../../../kinds/index.ts";
 import { noRoute } from "../../../platform/index.ts";
 import { agreedOn, EtcdVoters, LeaderHistory, mostVotes, type Vote, type Voter } from "../members/voters.ts";
 import { majorityPrediction } from "../../predictions.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 /**
  * How long to wait, once all others have answered, for members that missed the previous check. One that has just come
@@ -23,6 +24,7 @@ export default defineProbe<{ election: number }>({
   schema: z.strictObject({
     election: duration.default(0).describe("How long a majority may be without a leader and still count as good"),
   }),
+  affectedBy: etcdMembers,
   needs: ["etcd"],
   defaults: { everyMs: 100, timeoutMs: 1000 },
   traits: {

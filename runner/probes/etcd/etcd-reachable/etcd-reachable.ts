@@ -3,7 +3,7 @@ import { ExpectedError, type Answer } from "../../../core/index.ts";
 import { defineProbe } from "../../../kinds/index.ts";
 import type { EtcdMemberClient } from "../../../platform/index.ts";
 import { namesOf } from "../../counts.ts";
-import { hitsEtcdMember } from "../../hit-targets.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 /** Tries new connections, since open ones may survive whatever blocks those. */
 export default defineProbe({
@@ -12,7 +12,8 @@ export default defineProbe({
   example: { every: "1s" },
   schema: z.strictObject({}),
   traits: { wording: { failed: "members were unreachable", still: "members were still unreachable" }, layer: "etcd" },
-  watchesTargets: hitsEtcdMember,
+  affectedBy: etcdMembers,
+  needsTargets: () => true,
   needs: ["etcd"],
   defaults: { everyMs: 500, timeoutMs: 1000 },
 

@@ -9,7 +9,7 @@ import { MemberWatch, withConnectedClients } from "./connected-clients.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "../keyspace/keys.ts";
 import { recordedWrites } from "./recorded-writes.ts";
 import { majorityPrediction, refusalPrediction } from "../../predictions.ts";
-import { hitsEtcdMember } from "../../hit-targets.ts";
+import { etcdMembers } from "../../affected-by.ts";
 
 const defaults = { everyMs: 100, timeoutMs: 1000 };
 
@@ -53,7 +53,8 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
     needsMajority: true,
     measuresEtcdWrites: true,
   },
-  watchesTargets: (spec, hits) => spec.via === "each" && hitsEtcdMember(spec, hits),
+  affectedBy: etcdMembers,
+  needsTargets: ({ via }) => via === "each",
   needs: ["etcd"],
   defaults,
   // Unlike an HTTP probe's rate, the interval isn't shared: it decides how exact each observer is.

@@ -2,17 +2,20 @@ import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
 import { ExpectedError, type Answer, type Endpoint, type WatchedSlice, type WatchScope } from "../../../core/index.ts";
 import {
+  cannotTell,
   defineProbe,
   describeSelect,
   heartbeatRule,
   inNamespaces,
   podNodesRule,
   requireServicesOf,
+  throughServices,
   unrelatedServices,
 } from "../../../kinds/index.ts";
 import { namesOf } from "../../counts.ts";
 import { answerOf, countOf, Standings, type Standing } from "../watching/standing.ts";
 import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
+import { selectedPods } from "../../affected-by.ts";
 
 export default defineProbe<{ atLeast: number }>({
   summary: "checks that Services have enough ready addresses",
@@ -33,6 +36,11 @@ export default defineProbe<{ atLeast: number }>({
   traits: { wording: { failed: "Services were short of endpoints", still: "Services were still short of endpoints" } },
   checksPodsDirectly: true,
   defaults: { everyMs: 500, timeoutMs: 3000 },
+
+  affectedBy({ select: { namespace, names, owner } = {} }, context) {
+    if (namespace === undefined) return cannotTell;
+    return names ? throughServices(namespace, names, context) : selectedPods({ select: { namespace, owner } }, context);
+  },
 
   async resolve(spec, { backends, hit }) {
     const { namespace, names = [], owner } = spec.select ?? {};

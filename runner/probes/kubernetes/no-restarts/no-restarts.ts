@@ -10,6 +10,7 @@ import {
 } from "../../../kinds/index.ts";
 import { resources, type KubernetesObject } from "../../../platform/index.ts";
 import { requireKubernetes, watchedStream } from "../watching/watches.ts";
+import { selectedPods } from "../../affected-by.ts";
 
 /** How long a restart keeps its pod's stream bad, so that checks see it. */
 const badForMs = 1_000;
@@ -26,6 +27,7 @@ export default defineProbe({
     iam: [],
     rbac: [inNamespaces("", ["pods"], ["list", "watch"]), inNamespaces("", ["events"], ["list"])],
   },
+  affectedBy: selectedPods,
   needs: ["kubernetes"],
   defaults: { everyMs: 500, timeoutMs: 3000 },
 

@@ -1,12 +1,19 @@
 import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
 import { machineOfNode, type WatchedNode } from "../../../core/index.ts";
-import { defineProbe, heartbeatRule, inCluster, labelSelectorOf, matchesNode } from "../../../kinds/index.ts";
+import {
+  nodeOfTarget,
+  defineProbe,
+  heartbeatRule,
+  inCluster,
+  labelSelectorOf,
+  matchesNode,
+} from "../../../kinds/index.ts";
 import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts";
 import { answerOf, countOf, Standings } from "../watching/standing.ts";
 import { eachPrediction } from "../../predictions.ts";
 import { matchingNodes, requireKubernetes, watchedStream } from "../watching/watches.ts";
-import { hitsNode } from "../../hit-targets.ts";
+import { countsAll } from "../../affected-by.ts";
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that as many nodes are ready as at the start",
@@ -23,7 +30,11 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     recoverySteps: ["node ready"],
   },
   countsOtherZones: true,
-  watchesTargets: hitsNode,
+  affectedBy({ select = {} }, { inventory }) {
+    const nodes = inventory.kubernetes?.nodes.filter((node) => matchesNode(node, select));
+    return (target) => (nodeOfTarget(target, nodes) ? "yes" : "unknown");
+  },
+  needsTargets: countsAll,
   selects: ["names", "labels", "zone", "notZone"],
   permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])], optionalRbac: [heartbeatRule] },
   needs: ["kubernetes"],

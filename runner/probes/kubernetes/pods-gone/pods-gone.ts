@@ -2,7 +2,7 @@ import { z } from "zod";
 import { defineProbe, inNamespaces, isOwnPod, podNodesRule } from "../../../kinds/index.ts";
 import { Standings } from "../watching/standing.ts";
 import { requireKubernetes, requireNamespace, watchedStream } from "../watching/watches.ts";
-import { hitsPod } from "../../hit-targets.ts";
+import { selectedPods } from "../../affected-by.ts";
 
 /** A pod stuck in Terminating keeps its volumes, its name and its place on the node. */
 export default defineProbe({
@@ -13,7 +13,9 @@ export default defineProbe({
     wording: { failed: "pods were stuck terminating", still: "pods were still stuck terminating" },
     waitsForDeletion: true,
   },
-  watchesTargets: hitsPod,
+  affectedBy: selectedPods,
+  needsTargets: () => true,
+  followsTargets: true,
   selects: ["namespace"],
   permissions: {
     iam: [],

@@ -29,7 +29,7 @@ import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
 import { requireKubernetes, wantedSince, watchedStream } from "../watching/watches.ts";
 import { withSpared } from "../../lost-zones.ts";
-import { hitsPod } from "../../hit-targets.ts";
+import { countsAll, selectedPods } from "../../affected-by.ts";
 import { collectionsOf, ownerMatcher } from "../watching/custom-workloads.ts";
 
 const none: Count = { good: 0, unknown: 0 };
@@ -46,7 +46,8 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       ),
   }),
   traits: { wording: { failed: "pods were not ready", still: "pods were still not ready" }, recoverySteps: ["ready"] },
-  watchesTargets: hitsPod,
+  affectedBy: selectedPods,
+  needsTargets: countsAll,
   selects: ["namespace", "labels", "owner", "node", "zone", "notZone"],
   permissions: {
     iam: [],

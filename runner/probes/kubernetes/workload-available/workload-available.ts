@@ -13,7 +13,7 @@ import { atLeastSchema, countText, namesOf, wantedOf, type AtLeast } from "../..
 import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
 import { podsIfAllowed, requireKubernetes, wantedSince, watchedStream } from "../watching/watches.ts";
-import { hitsPod } from "../../hit-targets.ts";
+import { countsAll, selectedPods } from "../../affected-by.ts";
 import {
   collectionsOf,
   inferWorkloads,
@@ -41,7 +41,8 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     wording: { failed: "replicas were unavailable", still: "replicas were still unavailable" },
     recoverySteps: ["ready"],
   },
-  watchesTargets: hitsPod,
+  affectedBy: selectedPods,
+  needsTargets: countsAll,
   selects: ["namespace", "labels", "names", "owner"],
   permissions: {
     iam: [],

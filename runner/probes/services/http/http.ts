@@ -13,6 +13,7 @@ import {
 import { percentage, rate } from "../../../../scenarios/values.ts";
 import { ExpectedError, type Answer } from "../../../core/index.ts";
 import {
+  cannotTell,
   defineProbe,
   httpService,
   inCluster,
@@ -33,7 +34,7 @@ import {
 } from "../../../platform/index.ts";
 import { matchingNodes } from "../../kubernetes/watching/watches.ts";
 import { nodeSenders } from "./node-proxies.ts";
-import { hitsEveryNodeProxy } from "../../hit-targets.ts";
+import { hitsEveryNodeProxy, throughNodeProxies } from "./node-reach.ts";
 
 const schema = z.strictObject({
   ...requestShape,
@@ -80,7 +81,9 @@ const probe = defineProbe<Spec>({
     },
     countsRequests: true,
   },
-  watchesTargets: (spec, hits) => spec.via === "node-local" && hitsEveryNodeProxy(spec, hits),
+  affectedBy: ({ via, select = {} }, { inventory }) =>
+    via === "node-local" ? throughNodeProxies(select, inventory) : cannotTell,
+  needsTargets: ({ via, select = {} }, hits) => via === "node-local" && hitsEveryNodeProxy(select, hits),
   selects: ["names", "labels", "zone", "notZone"],
   requirements: ({ via, observers }) =>
     via === "node-local" && !observers

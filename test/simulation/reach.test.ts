@@ -1,0 +1,104 @@
+import assert from "node:assert/strict";
+import type { Plan } from "../../runner/core/index.ts";
+import { parseJournal } from "../../runner/journal/read-journal.ts";
+import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { linksInWords } from "../../runner/planning/index.ts";
+import { judge } from "../judged.ts";
+import { catalogue } from "./catalogue.ts";
+import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
+import { fair, live } from "./live.ts";
+
+const kinds = await loadKinds();
+const platform = { ...quickPlatform, cluster: { ...quickCluster, hasMesh: true } };
+const nodes = [1, 2, 3, 4, 5, 6].map((nth) => `node-${nth}`);
+/** Two pods on six nodes, in a namespace that has pods on all of them. */
+const cards = { namespace: "bank", workload: "deployment/cards", service: "cards", addresses: 1 };
+
+function builtIn(name: string, values: Readonly<Record<string, unknown>>): DrawnDrill {
+  const drill = catalogue.get(name)!;
+  const parameters = Object.entries(drill.parameters!).map(([key, one]) => [
+    key,
+    key in values ? { ...one, default: values[key] } : one,
+  ]);
+  return { ...drill, parameters: Object.fromEntries(parameters) };
+}
+
+async function tried(drill: DrawnDrill, seed = 1) {
+  const lived = await live({ seed, drill, platform, hasWatchdog: false, accidents: [], weather: fair }, kinds);
+  const { ending, changes } = lived;
+  if (ending.how !== "ended") return { refusal: "why" in ending ? ending.why : ending.how, changes };
+  const entries = parseJournal(lived.journal, "journal");
+  const plan: Plan = entries.find((entry) => entry.type === "plan")!.plan;
+  return { plan, run: judge(entries), changes };
+}
+
+function custom(fault: object, slo: object): DrawnDrill {
+  return {
+    name: "own",
+    title: "Our own drill",
+    why: "To see what it reaches.",
+    probes: { cards: { kind: "pods-ready", select: { namespace: "bank", owner: "deployment/cards" } } },
+    faults: [{ id: "fault", kind: "node-drain", ...fault }],
+    slos: [{ name: "cards is ready", probe: "cards", ...slo }],
+    baseline: { for: "2s" },
+    limits: { nodes: 1, instances: 1, zones: 1, podsOfWorkload: "100%" },
+    recovery: { timeout: "2m", stableFor: "2s" },
+  };
+}
+
+describe("what a fault reaches, in simulated time", () => {
+  let withCards: string[];
+  let without: string;
+
+  before(async () => {
+    const { plan } = await tried(
+      custom({ kind: "pod-kill", select: { namespace: "bank", owner: "deployment/cards" } }, { recoversWithin: "1m" }),
+    );
+    withCards = plan!.faults[0]!.targets.map(({ node }) => node!).sort();
+    without = nodes.find((node) => !withCards.includes(node))!;
+  });
+
+  for (const name of ["node-drain", "node-loss"])
+    it(`${name} hits a node of the workload with every seed, and only draws again after a miss`, async () => {
+      const drawnAgain = new Set<boolean>();
+      for (let seed = 1; seed <= 6; seed += 1) {
+        const { plan, run, refusal } = await tried(builtIn(name, cards), seed);
+        assert.equal(refusal, undefined);
+        assert.ok(withCards.includes(plan.faults[0]!.targets[0]!.node!), `seed ${seed}`);
+        assert.ok(run.faults[0]!.targets.some(({ workload }) => workload === "deployment/cards"));
+        assert.match(linksInWords(plan)[0]!, /affects pods, workload.* \(through .*deployment\/cards\)/);
+        drawnAgain.add(plan.faults[0]!.among !== undefined);
+      }
+      assert.equal(drawnAgain.size, 2);
+    });
+
+  it("refuses to drain a node without the workload, and names those that have it", async () => {
+    const { refusal, changes } = await tried(builtIn("node-drain", { ...cards, node: without }));
+    assert.match(
+      refusal!,
+      new RegExp(`^nothing that the SLOs watch is on ${without}, .*; select ${withCards.join(" or ")} instead`),
+    );
+    assert.equal(changes, 0);
+  });
+
+  it("drains that node for a drill that requires the workload to be unaffected", async () => {
+    const { plan, run } = await tried(custom({ select: { node: without } }, { always: true }));
+    assert.equal(run!.verdict.value, "held");
+    assert.deepEqual(linksInWords(plan!), ["fault fault does not affect cards"]);
+  });
+
+  it("kills a pod that the workload may depend on, whatever the SLO", async () => {
+    const fault = { kind: "pod-kill", select: { namespace: "bank", owner: "deployment/accounts", pick: 1 } };
+    const { plan, run } = await tried(custom(fault, { recoversWithin: "1m" }));
+    assert.equal(run!.verdict.value, "held");
+    assert.deepEqual(linksInWords(plan!), ["fault fault may affect cards"]);
+  });
+
+  it("picks a watched pod from a whole namespace", async () => {
+    for (let seed = 1; seed <= 3; seed += 1) {
+      const drill = custom({ kind: "pod-kill", select: { namespace: "bank", pick: 1 } }, { recoversWithin: "1m" });
+      const { run } = await tried(drill, seed);
+      assert.equal(run!.faults[0]!.targets[0]!.workload, "deployment/cards");
+    }
+  });
+});
