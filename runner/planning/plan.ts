@@ -9,18 +9,16 @@ import {
   seedFor,
   type BlastRadius,
   type Clock,
-  type EtcdMember,
   type FaultPlan,
   type Inventory,
   type Plan,
   type PlannedFault,
-  type QuorumSum,
   type SkippedFault,
   type Target,
 } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
-import { describeSelect, leaderOf, type AffectsContext, type Kinds, type PlanContext } from "../kinds/index.ts";
-import { actFor, membersByPod, usesPorts, type World } from "../platform/index.ts";
+import { describeSelect, type AffectsContext, type Kinds, type PlanContext } from "../kinds/index.ts";
+import { actFor, type World } from "../platform/index.ts";
 import { withProtection } from "./group-protection.ts";
 import { betterCandidates, linksOf, relationOf, subjectsOf, type Relation } from "./links.ts";
 import { explainHidden, planUnlessManaged } from "./managed-instances.ts";
@@ -35,6 +33,7 @@ import { withHolds } from "./fault-duration.ts";
 import { withIssuerTolerances } from "./mesh-issuers.ts";
 import { withLongestTimes } from "./tolerance.ts";
 import { chooseZones } from "./choose-zones.ts";
+import { quorumSum } from "./quorum.ts";
 import { requireUsableRoles, resolveRoles, targetsBefore, type Earlier } from "./role-selection.ts";
 
 export interface PlanInput {
@@ -422,61 +421,4 @@ function isMachine({ kind }: Target): boolean {
 
 function isNode({ kind, node }: Target): boolean {
   return kind === "node" || (kind === "instance" && node !== undefined);
-}
-
-/**
- * The quorum gate: of `voters`, those not healthy now and those to be taken are gone; a majority of all must stay.
- *
- * @returns null when the environment has no etcd
- */
-export function quorumSum(targets: readonly Target[], inventory: Inventory): QuorumSum | null {
-  if (!inventory.etcd) return null;
-  const { members } = inventory.etcd;
-  const voters = members.filter((member) => !member.learner);
-  const healthy = voters.filter((member) => isHealthy(member, inventory));
-  const inPods = membersByPod(inventory);
-  const hit = healthy.filter((member) =>
-    targets.some(
-      ({ etcdMember, id, ports }) =>
-        (etcdMember ?? inPods.get(id)) === member.id || (id === member.instanceId && usesPorts(member, members, ports)),
-    ),
-  ).length;
-  // A new voter raises the quorum at once, and may never start.
-  const added = Number(targets.some(({ addsVoter }) => addsVoter));
-  const size = voters.length + added;
-  const taken = added + Math.min(healthy.length, hit + takenWithWorkloads(targets, inventory, inPods));
-  const down = voters.length - healthy.length;
-  const needed = Math.floor(size / 2) + 1;
-  return { voters: size, down, taken, needed, holds: size - down - taken >= needed };
-}
-
-/** How many members run in pods that workloads lose at once; their controllers decide which. */
-function takenWithWorkloads(
-  targets: readonly Target[],
-  { kubernetes }: Inventory,
-  inPods: ReadonlyMap<string, string>,
-): number {
-  const members = kubernetes?.pods.filter(({ uid }) => inPods.has(uid)) ?? [];
-  const workloads = targets.filter(({ kind }) => kind === "workload");
-  return workloads.reduce(
-    (sum, { namespace, workload, takes = Infinity }) =>
-      sum + Math.min(takes, members.filter((pod) => pod.namespace === namespace && pod.workload === workload).length),
-    0,
-  );
-}
-
-/**
- * A member counts when it answers and follows the leader that most follow. While no member knows a leader (an
- * election), answering is enough.
- */
-export function isHealthy(member: EtcdMember, inventory: Inventory): boolean {
-  if (member.learner || !member.status) return false;
-  return member.status.leader === leaderOf(inventory);
-}
-
-/** The sum as people write it. */
-export function describeSum(sum: QuorumSum): string {
-  const stay = sum.voters - sum.down - sum.taken;
-  const { voters, down, taken, needed } = sum;
-  return `${voters} voters - ${down} not healthy - ${taken} to be taken = ${stay}, and quorum needs ${needed}`;
 }

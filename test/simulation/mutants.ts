@@ -5,7 +5,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "half of the members count as a majority",
     seed: 74,
-    file: "runner/planning/plan.ts",
+    file: "runner/planning/quorum.ts",
     code: "Math.floor(size / 2) + 1",
     instead: "Math.floor(size / 2)",
   },
@@ -177,7 +177,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "members without a vote count for the quorum",
     seed: 74,
-    file: "runner/planning/plan.ts",
+    file: "runner/planning/quorum.ts",
     code: "filter((member) => !member.learner);\n  const healthy = voters.filter((member) => isHealthy(member, inventory));",
     instead: "filter(() => true);\n  const healthy = voters.filter((member) => member.status !== undefined);",
   },

@@ -1,0 +1,61 @@
+/** Whether etcd keeps its majority when these targets are hit. */
+import type { EtcdMember, Inventory, QuorumSum, Target } from "../core/index.ts";
+import { leaderOf } from "../kinds/index.ts";
+import { membersByPod, usesPorts } from "../platform/index.ts";
+
+/**
+ * The quorum gate: of `voters`, those not healthy now and those to be taken are gone; a majority of all must stay.
+ *
+ * @returns null when the environment has no etcd
+ */
+export function quorumSum(targets: readonly Target[], inventory: Inventory): QuorumSum | null {
+  if (!inventory.etcd) return null;
+  const { members } = inventory.etcd;
+  const voters = members.filter((member) => !member.learner);
+  const healthy = voters.filter((member) => isHealthy(member, inventory));
+  const inPods = membersByPod(inventory);
+  const hit = healthy.filter((member) =>
+    targets.some(
+      ({ etcdMember, id, ports }) =>
+        (etcdMember ?? inPods.get(id)) === member.id || (id === member.instanceId && usesPorts(member, members, ports)),
+    ),
+  ).length;
+  // A new voter raises the quorum at once, and may never start.
+  const added = Number(targets.some(({ addsVoter }) => addsVoter));
+  const size = voters.length + added;
+  const taken = added + Math.min(healthy.length, hit + takenWithWorkloads(targets, inventory, inPods));
+  const down = voters.length - healthy.length;
+  const needed = Math.floor(size / 2) + 1;
+  return { voters: size, down, taken, needed, holds: size - down - taken >= needed };
+}
+
+/** How many members run in pods that workloads lose at once; their controllers decide which. */
+function takenWithWorkloads(
+  targets: readonly Target[],
+  { kubernetes }: Inventory,
+  inPods: ReadonlyMap<string, string>,
+): number {
+  const members = kubernetes?.pods.filter(({ uid }) => inPods.has(uid)) ?? [];
+  const workloads = targets.filter(({ kind }) => kind === "workload");
+  return workloads.reduce(
+    (sum, { namespace, workload, takes = Infinity }) =>
+      sum + Math.min(takes, members.filter((pod) => pod.namespace === namespace && pod.workload === workload).length),
+    0,
+  );
+}
+
+/**
+ * A member counts when it answers and follows the leader that most follow. While no member knows a leader (an
+ * election), answering is enough.
+ */
+export function isHealthy(member: EtcdMember, inventory: Inventory): boolean {
+  if (member.learner || !member.status) return false;
+  return member.status.leader === leaderOf(inventory);
+}
+
+/** The sum as people write it. */
+export function describeSum(sum: QuorumSum): string {
+  const stay = sum.voters - sum.down - sum.taken;
+  const { voters, down, taken, needed } = sum;
+  return `${voters} voters - ${down} not healthy - ${taken} to be taken = ${stay}, and quorum needs ${needed}`;
+}
