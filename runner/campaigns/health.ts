@@ -1,6 +1,7 @@
-import { matchesPattern, shortName, type Inventory, type Workload } from "../core/index.ts";
+import { matchesPattern, shortName, type Inventory } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { askAll, candidateName, candidatesIn } from "../kinds/index.ts";
+import { routineChangeOf } from "../kubernetes-model/index.ts";
 import { isHealthy } from "../planning/index.ts";
 import { alarmsOf, membersThere, unitsOf, type World } from "../platform/index.ts";
 
@@ -16,6 +17,8 @@ export interface Lack {
   readonly mayBeMeant: boolean;
   /** How many pods a workload is short of. */
   readonly missingPods?: number;
+  /** The processes of a group that are suspended. */
+  readonly suspended?: readonly string[];
 }
 
 export type Unhealthy =
@@ -26,7 +29,7 @@ export type Unhealthy =
 
 /**
  * Why a platform isn't healthy. Every etcd member must be healthy and follow the leader, with no alarm raised; every
- * Auto Scaling Group must be at full size and able to launch; every node ready; and every workload must have its
+ * Auto Scaling Group must be at full size and able to launch; every node ready, unless an autoscaler is removing it; and every workload must have its
  * replicas.
  */
 export function lacksOf(inventory: Inventory): Lack[] {
@@ -35,31 +38,34 @@ export function lacksOf(inventory: Inventory): Lack[] {
 
 /** Those that are new or worse, or can't be intentional. */
 export function newLacks(lacks: readonly Lack[], before: readonly Lack[]): Lack[] {
-  const was = new Set(before.map(({ what, why }) => `${what}: ${why}`));
-  const wereMissing = new Map(before.map(({ what, missingPods }) => [what, missingPods]));
-  const isBetter = ({ what, missingPods = Infinity }: Lack): boolean => missingPods < (wereMissing.get(what) ?? 0);
-  return lacks.filter((lack) => !lack.mayBeMeant || !(was.has(`${lack.what}: ${lack.why}`) || isBetter(lack)));
+  const earlier = new Map(before.filter(({ mayBeMeant }) => mayBeMeant).map((lack) => [lack.what, lack]));
+  return lacks.filter(({ what, mayBeMeant, missingPods = 0, suspended = [] }) => {
+    const was = earlier.get(what);
+    if (!mayBeMeant || !was) return true;
+    return missingPods > (was.missingPods ?? 0) || suspended.some((one) => !was.suspended?.includes(one));
+  });
 }
 
 /**
- * Leaves out workloads that were created or rolled out since `first` in namespaces that drills can't change: in a shared
- * cluster, they are another team's release. Any other workload there may suffer from a drill, and still counts.
+ * Leaves out workloads that only lack pods because they were scaled up since `first`, and those that were created or
+ * rolled out in namespaces that drills can't change: in a shared cluster, they are another team's release. Any other
+ * workload there may suffer from a drill, and still counts.
  */
-export function withoutOthersReleases(
+export function withoutRoutineChanges(
   lacks: readonly Lack[],
   { first, now }: Record<"first" | "now", Inventory>,
   { kubernetes }: Environment,
 ): Lack[] {
   const own = [...(kubernetes?.namespaces ?? ["*"]), ...(kubernetes?.extraNamespaces ?? []), "kube-*"];
-  const releaseOf = ({ uid, annotations }: Workload): string =>
-    `${uid} ${annotations["deployment.kubernetes.io/revision"]}`;
-  const known = new Set(first.kubernetes?.workloads.map(releaseOf));
-  const released = new Set(
-    now.kubernetes?.workloads
-      .filter((one) => !known.has(releaseOf(one)) && !own.some((pattern) => matchesPattern(one.namespace, pattern)))
-      .map(({ ref, namespace }) => workloadSubject(ref, namespace)),
-  );
-  return lacks.filter(({ what }) => !released.has(what));
+  const known = new Map(first.kubernetes?.workloads.map((one) => [workloadSubject(one.ref, one.namespace), one]));
+  const routine = now.kubernetes?.workloads.flatMap((one) => {
+    const subject = workloadSubject(one.ref, one.namespace);
+    const change = routineChangeOf(known.get(subject), one);
+    const isOthers = !own.some((pattern) => matchesPattern(one.namespace, pattern));
+    return change === "scale-up" || (change === "rollout" && isOthers) ? [subject] : [];
+  });
+  const excused = new Set(routine);
+  return lacks.filter(({ what }) => !excused.has(what));
 }
 
 export const groupSubject = (name: string): string => `group ${shortName(name)}`;
@@ -96,7 +102,14 @@ function lacksOfGroups(inventory: Inventory): Lack[] {
         ? [{ ...about, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
         : []),
       ...(group.suspended.length > 0
-        ? [{ ...about, why: `has ${group.suspended.toSorted().join(", ")} suspended`, mayBeMeant: true }]
+        ? [
+            {
+              ...about,
+              why: `has ${group.suspended.toSorted().join(", ")} suspended`,
+              suspended: group.suspended,
+              mayBeMeant: true,
+            },
+          ]
         : []),
     ];
   });
@@ -104,7 +117,8 @@ function lacksOfGroups(inventory: Inventory): Lack[] {
 
 function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
   if (!kubernetes) return [];
-  const { nodes, workloads } = kubernetes;
+  const { workloads } = kubernetes;
+  const nodes = kubernetes.nodes.filter(({ isMarkedForRemoval }) => !isMarkedForRemoval);
   return [
     ...nodes
       .filter(({ ready }) => !ready)

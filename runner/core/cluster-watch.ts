@@ -90,6 +90,8 @@ export interface WatchedNode extends WatchedObject {
   /** False for `Unknown`, too. */
   readonly ready: boolean;
   readonly terminating: boolean;
+  /** An autoscaler has decided to remove it. */
+  readonly isMarkedForRemoval?: true;
 }
 
 /** A Deployment, ReplicaSet, StatefulSet or DaemonSet. */

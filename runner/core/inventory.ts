@@ -220,6 +220,8 @@ export interface Node {
   readonly ready: boolean;
   /** Cordoned. */
   readonly unschedulable: boolean;
+  /** An autoscaler has decided to remove it. */
+  readonly isMarkedForRemoval?: true;
   readonly labels: Labels;
   readonly annotations: Labels;
 }
@@ -319,6 +321,8 @@ export interface Workload extends Ownership {
   readonly ref: string;
   readonly desired: number;
   readonly ready: number;
+  /** Which version of its pods it is to run, and whether its controller is replacing them. */
+  readonly release?: { readonly revision: string; readonly isRollingOut: boolean };
   readonly labels: Labels;
   readonly annotations: Labels;
 }

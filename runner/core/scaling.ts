@@ -50,11 +50,6 @@ export type ScalingObstacle = z.output<typeof scalingObstacleSchema>;
 export type ScalingReading = z.output<typeof scalingReadingSchema>;
 export type Scaled = z.output<typeof scaledSchema>;
 
-/** The field managers of Kubernetes' autoscaler, and of KEDA, which scales up from zero by itself. */
-export function isAutoscalerManager(manager = ""): boolean {
-  return ["kube-controller-manager", "keda", "keda-operator"].includes(manager);
-}
-
 /** Whether it has all that it wants, or can't get more. Pods without a node may still get one. */
 export function isAtRest({ isAboveTarget, desired, ready, max, terminating, obstacles }: ScalingReading): boolean {
   if (terminating) return false;

@@ -47,6 +47,8 @@ interface Asked {
   /** When the first unanswered request after that was sent. */
   badMs: number;
   failures: number;
+  /** How many requests in a row the API server has failed to forward. */
+  unforwarded: number;
 }
 
 export class PodAsker implements PodAnswers {
@@ -179,7 +181,7 @@ export class PodAsker implements PodAnswers {
       return;
     }
     const nowMs = this.#input.clock.now();
-    const one = { pod, for: new Set([probe]), dueMs: nowMs, goodMs: nowMs, badMs: nowMs, failures: 0 };
+    const one = { pod, for: new Set([probe]), dueMs: nowMs, goodMs: nowMs, badMs: nowMs, failures: 0, unforwarded: 0 };
     this.#asked.set(pod.uid, one);
     this.#queue.set(pod.uid, one);
     // If the other pods of its workload answer, this one only counts once it has answered too.
@@ -229,9 +231,19 @@ export class PodAsker implements PodAnswers {
     if (this.#asked.get(pod.uid) !== one) return;
     one.dueMs = startMs + everyMs;
     this.#queue.set(pod.uid, one);
+    one.unforwarded = says === "unsure" ? one.unforwarded + 1 : 0;
     if (says === "answers") this.#answered(one, startMs, passed);
     else if (says === "silent") this.#failed(one, startMs);
+    else if (one.unforwarded >= failureThreshold) this.#lostSight(pod, startMs);
     this.#arm();
+  }
+
+  /** A pod's last answer doesn't stand for the time in which it can't be asked. */
+  #lostSight(pod: Askable, askedMs: number): void {
+    const before = this.#answers.get(pod.uid);
+    if (before?.answers === undefined || !this.#checker.mustAnswer(pod)) return;
+    this.#answers.set(pod.uid, { askedMs, answers: undefined, isProof: false, isNear: false });
+    this.#tell(pod.uid, askedMs);
   }
 
   #answered(one: Asked, askedMs: number, passed: readonly CheckResult[]): void {
@@ -309,7 +321,9 @@ export function noteSilence(answers: PodAnswers, journal: Pick<Journal, "append"
   return answers.onChange(({ uid, notYetMs, seenMs }) => {
     const record = (type: "silent" | "silent.ended") =>
       journal.append(type, { id: uid, notYet: journal.runTime(notYetMs), seen: journal.runTime(seenMs) });
-    if (answers.of(uid)?.answers !== false) {
+    const says = answers.of(uid)?.answers;
+    if (says === undefined) return;
+    if (says) {
       if (silent.delete(uid)) record("silent.ended");
     } else if (!silent.has(uid) && told < mostSilences) {
       told += 1;

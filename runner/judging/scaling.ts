@@ -1,6 +1,7 @@
 /** What each autoscaler did under a fault, where the time went, and what was in its way. */
-import { isAutoscalerManager, scalingObstacles, type ScalingObstacle, type ScalingReading } from "../core/index.ts";
+import { scalingObstacles, type ScalingObstacle, type ScalingReading } from "../core/index.ts";
 import type { EntryBodies } from "../journal/index.ts";
+import { isScaledByAutoscaler } from "../kubernetes-model/index.ts";
 import type { Doubt } from "./facts/run.ts";
 import type { ScalingFacts } from "./facts/scaling.ts";
 import { faultBar } from "./fault-times.ts";
@@ -113,11 +114,9 @@ function interventionIn(changes: readonly Change[], all: readonly Change[]): Sca
     const { min = 0, max, desired, replicas = 0, scaledBy: by } = reading;
     if (min > Math.max(previous.reading.min ?? min, previous.reading.desired)) return { raised: "minimum", to: min };
     if (max > first.max && desired > first.max) return { raised: "maximum", to: max };
-    if (replicas <= Math.max(first.replicas ?? 0, previous.reading.replicas ?? replicas) || isAutoscalerManager(by))
-      continue;
-    // The manager may be unknown, or have another name in this distribution.
-    const isClaimed = all.slice(all.indexOf(previous)).some((one) => one.reading.scalingTo === replicas);
-    if (!isClaimed || by?.startsWith("kubectl"))
+    if (replicas <= Math.max(first.replicas ?? 0, previous.reading.replicas ?? replicas)) continue;
+    const asksForIt = all.slice(all.indexOf(previous)).some((one) => one.reading.scalingTo === replicas);
+    if (!isScaledByAutoscaler(by, { asksForIt }))
       return { raised: "replicas", to: replicas, ...(by !== undefined && { by }) };
   }
   return undefined;

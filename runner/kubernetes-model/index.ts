@@ -34,6 +34,7 @@ export {
   replicaCountsOf,
 } from "./readiness.ts";
 export { rollDaemonSet, rollDeployment, rollStatefulSet, survivors, type PodMaker, type Rollout } from "./rollout.ts";
+export * from "./routine.ts";
 export { schedulePending, Scheduler } from "./scheduler.ts";
 export * as schemas from "./schemas.ts";
 export type { PodNeeds, SeenBudget, SeenNode, SeenPod } from "./schemas.ts";

@@ -1,6 +1,7 @@
 import { isDaemon, shortName, type Inventory, type Pod, type Target } from "../core/index.ts";
 import type { Absence, Evidence, Requirement, Resize, TargetCheck, TargetRecord } from "../journal/index.ts";
 import type { MissingTarget } from "../kinds/index.ts";
+import { requiredAfterResize } from "../kubernetes-model/index.ts";
 import { membersThere, unitsOf } from "../platform/index.ts";
 import { countContainers, indexPods, isReady, ownerKey, readyNodes, runningIn, servingMembers } from "./serving.ts";
 
@@ -155,13 +156,22 @@ function group(was: RequirementOf<"group">, snapshot: Snapshot): Checked {
   const members = now ? membersThere(now, inventory, killed) : [];
   // An autoscaler lowers the size when it gives up on a launch.
   const gaveUp = now && now.desired < was.desired && failingGroups.has(was.name);
-  const { wanted, resized } = sizeOf({ ...was, name }, gaveUp ? was.desired : now?.desired, snapshot.isMeasured);
+  const { required: wanted, resized } = requiredAfterResize(
+    was,
+    gaveUp ? was.desired : now?.desired,
+    snapshot.isMeasured,
+  );
   const [ids, has] = [members.map(({ instanceId }) => instanceId), unitsOf(members)];
   const absent: Absence[] =
     has < wanted
       ? [{ code: "group", name, counts: "machines", has, of: wanted, ...(gaveUp && { loweredTo: now.desired }) }]
       : notJoined(name, was.nodes, ids, inventory);
-  return { absent, evidence: "reported", resized, serving: servingMachines(was, ids, inventory) };
+  return {
+    absent,
+    evidence: "reported",
+    resized: resized && { name, ...resized },
+    serving: servingMachines(was, ids, inventory),
+  };
 }
 
 function pool(was: RequirementOf<"pool">, { inventory, killed, shrunkPools }: Snapshot): Checked {
@@ -189,31 +199,13 @@ function servingMachines(
   return new Set(nodes === 0 ? ids : ids.filter((id) => readyNodes([id], inventory) === 1));
 }
 
-/**
- * As many have to serve as before, or as are wanted now if that is fewer.
- *
- * @param desired undefined if the owner is gone
- * @param mayVanish whether an owner that is gone, or wants none, counts as scaled down
- */
-function sizeOf(
-  was: { readonly name: string; readonly serving: number; readonly desired?: number | undefined },
-  desired: number | undefined,
-  mayVanish: boolean,
-): { wanted: number; resized?: Resize } {
-  if (was.desired === undefined) return { wanted: was.serving };
-  const before = Math.min(was.serving, was.desired);
-  const to = desired ?? 0;
-  if (to >= before || (to === 0 && !mayVanish)) return { wanted: before };
-  return { wanted: to, resized: { name: was.name, from: was.desired, to } };
-}
-
 function workload(was: RequirementOf<"workload">, snapshot: Snapshot): Checked {
   const { inventory, killed, answers, completed, isMeasured } = snapshot;
   const { namespace, name } = was;
   const now = inventory.kubernetes?.workloads.find((one) => one.namespace === namespace && one.ref === name);
   // A DaemonSet's size follows the number of nodes, which have records of their own.
   const followsNodes = now !== undefined && isDaemon(now);
-  const { wanted, resized } = sizeOf(was, now?.desired, isMeasured || followsNodes);
+  const { required: wanted, resized } = requiredAfterResize(was, now?.desired, isMeasured || followsNodes);
   const ready = (indexPods(inventory.kubernetes).byOwner.get(ownerKey(was)) ?? []).filter(
     (pod) => !killed.has(pod.uid) && (isReady(pod) || completed.has(pod.uid)),
   );
@@ -226,7 +218,7 @@ function workload(was: RequirementOf<"workload">, snapshot: Snapshot): Checked {
   return {
     absent: short.length > 0 || isMeasured ? short : lackedContainers(was, serving, wanted),
     evidence: serving.some(({ uid }) => answers.has(uid)) ? "answered" : "reported",
-    resized: followsNodes ? undefined : resized,
+    resized: followsNodes ? undefined : resized && { name, ...resized },
     serving: new Set(serving.map(({ uid }) => uid)),
   };
 }

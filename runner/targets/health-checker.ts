@@ -69,7 +69,11 @@ export class HealthChecker {
     });
   }
 
-  /** By uid, whether each pod is proven to serve: only an answer counts. Those that can't be asked are left out. */
+  /**
+   * By uid, whether each pod is proven to serve: only an answer counts. Those that can't be asked are left out.
+   *
+   * @throws if the API server fails to forward a request, which says nothing about the pod
+   */
   async askPods(pods: readonly Pod[], signal: AbortSignal): Promise<ReadonlyMap<string, boolean>> {
     const answers = new Map<string, boolean>();
     const failures = await fewAtOnce(pods, maxAtOnce, async (pod) => {
@@ -78,8 +82,10 @@ export class HealthChecker {
         const way = this.#wayToAnyPod(pod, check);
         return way ? [this.#ask(pod, check, way)] : [];
       });
-      const passes = (await Promise.all(asked)).every((says) => says === "answers");
-      if (asked.length > 0) answers.set(pod.uid, passes);
+      const said = await Promise.all(asked);
+      if (said.includes("unsure") && !said.includes("silent"))
+        throw new Error("the API server did not pass a request on to a pod");
+      if (said.length > 0) answers.set(pod.uid, !said.includes("silent"));
     });
     if (failures.length > 0) throw failures[0];
     return answers;

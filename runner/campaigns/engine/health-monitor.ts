@@ -1,5 +1,5 @@
 import { messageOf, withDeadline, type Inventory } from "../../core/index.ts";
-import { newLacks, withoutOthersReleases, type Lack, type Unhealthy } from "../health.ts";
+import { newLacks, withoutRoutineChanges, type Lack, type Unhealthy } from "../health.ts";
 import type { CampaignHost, Policy } from "./contract.ts";
 
 const checkEveryMs = 2_000;
@@ -26,7 +26,7 @@ export function healthMonitor(environment: string | null, host: CampaignHost, po
         interrupt,
       );
       const lacks = now
-        ? withoutOthersReleases(all, { first: (first ??= now), now }, host.environments.get(environment)!)
+        ? withoutRoutineChanges(all, { first: (first ??= now), now }, host.environments.get(environment)!)
         : all;
       const before = (atStart ??= lacks.filter(({ what }) => !policy.unresolved?.includes(what)));
       return newLacks(lacks, before).flatMap((lack) =>

@@ -70,6 +70,6 @@ export function isAsNewAs(snapshot: Snapshot, items: ReadonlyMap<string, ObjectV
  * revisions. If they aren't numbers, any different one counts as newer, so that nothing is trusted too early.
  */
 export function isNewer(version: string, than: string): boolean {
-  const [a, b] = [Number(version), Number(than)];
-  return Number.isNaN(a) || Number.isNaN(b) ? version !== than : a > b;
+  // They may exceed 2^53.
+  return /^\d*$/.test(version + than) ? BigInt(version) > BigInt(than) : version !== than;
 }

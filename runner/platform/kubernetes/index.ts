@@ -40,6 +40,7 @@ export {
   unlessGone,
 } from "./failure.ts";
 export { autoscalerStateOf, stuckAutoscalerWords, whyCannotScale } from "./autoscalers.ts";
+export * from "./scalers.ts";
 export * from "./karpenter.ts";
 export * from "./mesh.ts";
 export * from "./mesh-certificates.ts";
@@ -51,7 +52,7 @@ export { containerOn, isAuxiliaryName, servicePortsOf, type ServicePort } from "
 export * from "./webhooks.ts";
 export * from "./routes.ts";
 export { readIngressRoutes, type IngressRoute } from "./ingress.ts";
-export { scalerOf, shrinkers } from "./watched.ts";
+export { shrinkers } from "./watched.ts";
 export { deleteJob, jobProgress } from "./jobs.ts";
 export { answersFunction } from "./far-end.ts";
 export { containersOf, healthChecksOf } from "./objects.ts";

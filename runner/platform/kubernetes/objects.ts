@@ -21,7 +21,7 @@ import {
   type Workload,
   type WorkloadKind,
 } from "../../core/index.ts";
-import { isReady, replicaCountsOf } from "../../kubernetes-model/index.ts";
+import { isMarkedForRemoval, isReady, releaseOf, replicaCountsOf } from "../../kubernetes-model/index.ts";
 import { defaultContainerOf, podMeshOf } from "./mesh.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
 
@@ -39,6 +39,7 @@ export function nodeOf({ metadata, spec, status }: V1Node): Node {
     zone: metadata?.labels?.["topology.kubernetes.io/zone"] ?? "",
     ready: isReady({ status }),
     unschedulable: spec?.unschedulable ?? false,
+    ...(isMarkedForRemoval({ metadata, spec }) && { isMarkedForRemoval: true }),
     labels: metadata?.labels ?? {},
     annotations: metadata?.annotations ?? {},
   };
@@ -116,6 +117,7 @@ function workloadOf(kind: WorkloadKind, raw: V1Deployment | V1StatefulSet | V1Re
     ...(kind !== "replicaset" && ownershipOf(metadata, `${kind}/${name}`)),
     desired,
     ready,
+    release: releaseOf(kind, raw),
     labels: metadata?.labels ?? {},
     annotations: annotationsOf(metadata),
   };

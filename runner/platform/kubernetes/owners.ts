@@ -94,9 +94,12 @@ export function replicaSetIdentity(raw: V1ReplicaSet): Ownership & Pick<Workload
 /** Adds up the ReplicaSets of one workload, such as a Rollout's stable version and its canary. */
 export function mergeReplicaSets(workloads: readonly Workload[]): Workload[] {
   return [...Map.groupBy(workloads, ({ namespace, ref }) => `${namespace} ${ref}`).values()].map((parts) =>
-    parts.reduce((all, one) =>
-      all.kind === one.kind ? { ...all, desired: all.desired + one.desired, ready: all.ready + one.ready } : all,
-    ),
+    parts.reduce((all, one) => {
+      if (all.kind !== one.kind) return all;
+      const revision = [all, one].map(({ release }) => release?.revision ?? "").join("");
+      const release = { revision, isRollingOut: false };
+      return { ...all, desired: all.desired + one.desired, ready: all.ready + one.ready, release };
+    }),
   );
 }
 

@@ -1,4 +1,5 @@
 import { DeadlineExceeded, withDeadline, type Clock, type HealthCheck, type WayToPods } from "../../core/index.ts";
+import { proxyFailureOf } from "../../kubernetes-model/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { mayWe, requestFor, resources } from "./api.ts";
 import { KubernetesFailure } from "./failure.ts";
@@ -12,7 +13,7 @@ export interface AskablePod {
   readonly healthChecks: readonly HealthCheck[];
 }
 
-/** `unsure`: the proxy that should have forwarded the request failed. */
+/** `unsure`: the API server, or its tunnel to the pods, failed to forward the request. */
 export type PodSays = "answers" | "silent" | "unsure";
 
 /**
@@ -49,7 +50,7 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
     }
   };
 
-  const byProxy = async ({ namespace, name }: AskablePod, check: HealthCheck): Promise<PodSays> => {
+  const byProxy = async ({ namespace, name, address }: AskablePod, check: HealthCheck): Promise<PodSays> => {
     const { port, http: asked, timeoutMs } = check;
     const pods = requestFor("get", { resource: resources.pods, namespace }).path;
     const path = `${pods}/${asked?.isTls ? "https:" : ""}${name}:${port}/proxy${asked?.path ?? "/"}`;
@@ -63,7 +64,7 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
       return "answers";
     } catch (error) {
       if (!(error instanceof KubernetesFailure)) throw error;
-      return proxySays(error, asked !== undefined);
+      return proxySays(error, address, asked !== undefined);
     } finally {
       enough.abort(new Error("its answer has begun"));
     }
@@ -102,10 +103,11 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
 }
 
 /** Interprets the API server's error for a pod that it couldn't reach, or that didn't answer with 2xx. */
-function proxySays({ status, reason, message, cause }: KubernetesFailure, isHttp: boolean): PodSays {
+function proxySays({ status, reason, message, cause }: KubernetesFailure, address: string, isHttp: boolean): PodSays {
   if (status === 0) return cause instanceof DeadlineExceeded ? "silent" : "unsure";
-  if (/error trying to reach service/.test(message))
-    return !isHttp && /malformed|EOF|reset/.test(message) ? "answers" : "silent";
+  const failure = proxyFailureOf(message, address);
+  if (failure === "tunnel") return "unsure";
+  if (failure) return !isHttp && failure === "not-http" ? "answers" : "silent";
   // The error is the API server's own: those always have a reason.
   if (reason !== "") return reason === "NotFound" ? "silent" : "unsure";
   return isHttp && status >= 400 ? "silent" : "answers";

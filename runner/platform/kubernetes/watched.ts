@@ -24,7 +24,7 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
-import { isServingEndpoint, replicaCountsOf } from "../../kubernetes-model/index.ts";
+import { isServingEndpoint, replicaCountsOf, replicasWriterOf } from "../../kubernetes-model/index.ts";
 import { autoscalerStateOf } from "./autoscalers.ts";
 import { containersOf, nodeOf, noticedMs, podOf } from "./objects.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
@@ -132,7 +132,7 @@ function whyWaiting({ status }: V1Pod): WatchedPod["waits"] {
 }
 
 function watchedNode(raw: V1Node): WatchedNode {
-  const { zone, instanceId, ready, address } = nodeOf(raw);
+  const { zone, instanceId, ready, address, isMarkedForRemoval } = nodeOf(raw);
   return {
     ...identityOf(raw.metadata),
     zone,
@@ -140,13 +140,14 @@ function watchedNode(raw: V1Node): WatchedNode {
     ...(address === undefined ? {} : { address }),
     ready,
     terminating: raw.metadata?.deletionTimestamp !== undefined,
+    ...(isMarkedForRemoval && { isMarkedForRemoval }),
   };
 }
 
 function watchedWorkload(kind: string, raw: V1Deployment | V1ReplicaSet | V1StatefulSet): WatchedWorkload {
   const { metadata, spec } = raw;
   const identity = identityOf(metadata);
-  const scaledBy = scalerOf(metadata);
+  const scaledBy = replicasWriterOf(metadata)?.manager;
   return {
     ...identity,
     ref: `${kind}/${identity.name}`,
@@ -179,14 +180,6 @@ function templateOf({ metadata, spec }: V1PodTemplateSpec = {}): PodTemplate {
     containers: containersOf(spec).map(({ name }) => name),
     injection: Object.fromEntries(switches.map(([key, value]) => [key, !/^(false|disabled|none)$/i.test(value)])),
   };
-}
-
-/** Who last set the number of replicas. Lists omit this; watches don't. */
-export function scalerOf(metadata: V1ObjectMeta | undefined): string | undefined {
-  const setters = (metadata?.managedFields ?? []).filter(
-    ({ fieldsV1 }) => "f:replicas" in ((fieldsV1 as { "f:spec"?: object } | undefined)?.["f:spec"] ?? {}),
-  );
-  return setters.sort((a, b) => (String(a.time) < String(b.time) ? 1 : -1))[0]?.manager;
 }
 
 function watchedLease({ metadata, spec }: V1Lease): WatchedLease {

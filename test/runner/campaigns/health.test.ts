@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { lackText } from "../../../reports/words/gate.ts";
-import { lacksOf, newLacks, withoutOthersReleases } from "../../../runner/campaigns/health.ts";
-import type { EtcdMember, Group, Inventory } from "../../../runner/core/inventory.ts";
+import { lacksOf, newLacks, withoutRoutineChanges } from "../../../runner/campaigns/health.ts";
+import type { EtcdMember, Group, Inventory, Workload } from "../../../runner/core/inventory.ts";
+import { daemonSetOf, deploymentOf, replicaSetOf, statefulSetOf } from "../../../runner/platform/kubernetes/objects.ts";
+import { mergeReplicaSets } from "../../../runner/platform/kubernetes/owners.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 
 const group = (n: number, changes: Partial<Group> = {}): Group => ({
@@ -118,6 +120,18 @@ describe("a platform's health check", () => {
     assert.deepEqual(newLacks(having(1), having(2)), having(1));
   });
 
+  it("doesn't miss a node that an autoscaler is removing", () => {
+    const leaving = { ...node, ready: false, unschedulable: true, isMarkedForRemoval: true };
+    assert.deepEqual(lacksOf(withCluster({ nodes: [leaving] })), []);
+  });
+
+  it("excuses a workload that lacks as many pods as before at another size", () => {
+    const having = (ready: number, desired: number) =>
+      lacksOf(withCluster({ workloads: [{ ...web, ready, desired }] }));
+    assert.deepEqual(newLacks(having(3, 4), having(2, 3)), []);
+    assert.deepEqual(newLacks(having(1, 2), having(2, 3)), []);
+  });
+
   it("excuses only what was there before the drill and may be intentional", () => {
     const before = lacksOf({
       ...whole,
@@ -141,24 +155,79 @@ describe("a platform's health check", () => {
 });
 
 describe("health between runs, in a shared cluster", () => {
-  /** @param releases `namespace/name/revision` of Deployments that have no ready pod */
-  function inventoryOf(...releases: string[]): Inventory {
-    const workloads = releases.map((release) => {
-      const [namespace = "", name = "", revision = ""] = release.split("/");
-      const annotations = { "deployment.kubernetes.io/revision": revision };
-      return { ...web, namespace, ref: name, uid: name, ready: 0, annotations };
-    });
-    return { ...samplePlatform(), kubernetes: { uid: "", nodes: [], pods: [], namespaces: [], workloads } };
+  interface State {
+    readonly namespace?: string;
+    readonly revision?: string;
+    readonly desired?: number;
+    readonly ready?: number;
+    /** One pod still runs an older version. */
+    readonly hasOldPod?: boolean;
+    readonly spec?: object;
+  }
+  const rawOf = (state: State) => {
+    const { namespace = "other", revision = "1", desired = 3, ready = desired, hasOldPod = false, spec } = state;
+    const updated = desired - Number(hasOldPod);
+    const annotations = {
+      "deployment.kubernetes.io/revision": revision,
+      "deprecated.daemonset.template.generation": revision,
+    };
+    return {
+      metadata: { namespace, name: "app", uid: "u", annotations },
+      spec: { replicas: desired, ...spec },
+      status: {
+        ...{ replicas: desired, readyReplicas: ready, updatedReplicas: updated },
+        ...{ updateRevision: revision, currentRevision: hasOldPod ? "0" : revision },
+        ...{ desiredNumberScheduled: desired, currentNumberScheduled: desired },
+        ...{ numberReady: ready, updatedNumberScheduled: updated },
+      },
+    } as never;
+  };
+  function isCounted(first: Workload[], now: Workload[], keys: object = { namespaces: ["shop"] }): boolean {
+    const environment = sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "staging", ...keys } });
+    const inventories = { first: withCluster({ workloads: first }), now: withCluster({ workloads: now }) };
+    return withoutRoutineChanges(lacksOf(inventories.now), inventories, environment).length > 0;
   }
 
-  it("doesn't blame a drill for another team's release, but counts what it may have broken", () => {
-    const first = inventoryOf("shop/web/1", "other/caller/1", "other/released/1", "kube-system/dns/1");
-    const now = inventoryOf("shop/web/2", "other/caller/1", "other/released/2", "other/new/1", "kube-system/dns/2");
-    const counted = (keys: object): string[] => {
-      const environment = sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "staging", ...keys } });
-      return withoutOthersReleases(lacksOf(now), { first, now }, environment).map(({ what }) => what);
-    };
-    assert.deepEqual(counted({ namespaces: ["shop"] }), ["web in shop", "caller in other", "dns in kube-system"]);
-    assert.equal(counted({}).length, 5);
+  const onDelete = { updateStrategy: { type: "OnDelete" } };
+  for (const [kind, read, held] of [
+    ["Deployment", deploymentOf, { paused: true }],
+    ["StatefulSet", statefulSetOf, onDelete],
+    ["DaemonSet", daemonSetOf, onDelete],
+  ] as const) {
+    const counts = (first: State, now: State, keys?: object): boolean =>
+      isCounted([read(rawOf(first))], [read(rawOf({ ...first, ...now }))], keys);
+
+    it(`doesn't blame a drill for another team's release of a ${kind}`, () => {
+      assert.equal(counts({}, { revision: "2", ready: 2 }), false);
+      assert.equal(counts({ hasOldPod: true }, { ready: 1 }), false, "it began before the first check");
+      assert.equal(isCounted([], [read(rawOf({ ready: 0 }))]), false, "it is new");
+    });
+
+    it(`counts a ${kind} that a drill may have broken`, () => {
+      assert.ok(counts({}, { ready: 2 }));
+      assert.ok(counts({ hasOldPod: true, spec: held }, { ready: 2 }), "its rollout stands still");
+      for (const namespace of ["shop", "kube-system"]) assert.ok(counts({ namespace }, { revision: "2", ready: 2 }));
+      assert.ok(counts({}, { revision: "2", ready: 2 }, {}), "drills may change every namespace");
+    });
+
+    it(`excuses a ${kind} that is scaled up, unless it has lost pods`, () => {
+      assert.equal(counts({ namespace: "shop" }, { desired: 6, ready: 3 }), false);
+      assert.ok(counts({ namespace: "shop" }, { desired: 6, ready: 2 }));
+    });
+  }
+
+  it("recognises the release of an Argo Rollout by its ReplicaSets", () => {
+    const ownerReferences = [
+      { apiVersion: "argoproj.io/v1alpha1", kind: "Rollout", name: "app", uid: "r", controller: true },
+    ];
+    const set = (hash: string, replicas: number, readyReplicas: number) =>
+      replicaSetOf({
+        metadata: { namespace: "other", name: `app-${hash}`, uid: hash, ownerReferences },
+        spec: { replicas, selector: {}, template: { metadata: { labels: { "rollouts-pod-template-hash": hash } } } },
+        status: { replicas, readyReplicas },
+      })!;
+    const first = mergeReplicaSets([set("a", 0, 0), set("b", 3, 3)]);
+    assert.equal(isCounted(first, mergeReplicaSets([set("b", 2, 2), set("c", 1, 0)])), false);
+    assert.ok(isCounted(first, mergeReplicaSets([set("b", 3, 2)])));
   });
 });

@@ -47,7 +47,8 @@ describe("a run's health checker", () => {
       let asked = 0;
       const checker = checkerFor(() => (asked++ === 0 ? "answers" : later));
       for (const baseline of Object.values(baselines)) await baseline(checker);
-      assert.equal(await isProven(checker, first), false);
+      if (later === "silent") assert.equal(await isProven(checker, first), false);
+      else await assert.rejects(isProven(checker, first), /did not pass a request on/);
     });
 
   for (const hasProxy of [true, false])

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, ExpectedError, isAutoscalerManager, type FaultPlan, type Workload } from "../../../core/index.ts";
+import { count, ExpectedError, type FaultPlan, type Workload } from "../../../core/index.ts";
 import {
   definePlatformFault,
   inCluster,
@@ -14,10 +14,11 @@ import {
 import { replicaCountsOf } from "../../../kubernetes-model/index.ts";
 import {
   isForbidden,
+  isSizedByAutoscaler,
   kubectl,
   resources,
-  scalerOf,
   webhookResources,
+  type KubernetesClient,
   type V1Deployment,
 } from "../../../platform/index.ts";
 import {
@@ -92,11 +93,17 @@ function scaledBack(same: object, replicas: number | undefined): object {
 }
 
 /** How many of the replicas that the fault took an autoscaler has asked for again; undefined if none. */
-function restoredByAutoscaler(live: V1Deployment | undefined, { to, deployments, mesh }: z.output<typeof record>) {
+async function restoredByAutoscaler(
+  live: V1Deployment | undefined,
+  { to, deployments, mesh, kind }: z.output<typeof record>,
+  client: KubernetesClient,
+  signal: AbortSignal,
+) {
   const { original = to } = deployments.find(({ uid }) => uid === live?.metadata?.uid) ?? {};
   const replicas = live?.spec?.replicas ?? to;
   // A drill of a mesh is about the time without its control plane.
-  if (mesh || Math.min(original, replicas) <= to || !isAutoscalerManager(scalerOf(live?.metadata))) return undefined;
+  if (mesh || !live || Math.min(original, replicas) <= to) return undefined;
+  if (!(await isSizedByAutoscaler(client, kind ?? "deployment", live, signal))) return undefined;
   return replicas >= original ? "all" : "some";
 }
 
@@ -109,7 +116,7 @@ export default definePlatformFault<{ to: number }>({
   triesUndo: true,
   undoWithinMs: (undo) => (undo?.["mesh"] ? outageUndoMs : 60_000),
   notes: [
-    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone.",
+    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
     "With `select.mesh` and `to: 0`, it takes down that part of the control plane of the selected pods' mesh, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
@@ -118,7 +125,7 @@ export default definePlatformFault<{ to: number }>({
   needs: ["kubernetes"],
   permissions: {
     rbac: [...inventoryRules, inNamespaces("apps", ["deployments"], ["get", "patch"])],
-    optionalRbac: webhookRules,
+    optionalRbac: [...webhookRules, inNamespaces("autoscaling", ["horizontalpodautoscalers"], ["get", "list"])],
   },
   kubernetes: {
     controlPlaneRbac: [
@@ -237,7 +244,7 @@ export default definePlatformFault<{ to: number }>({
       targets.map(async ({ id, name, namespace }) => {
         const live = await client.find<V1Deployment>({ resource: resources[`${kind}s`], namespace, name }, { signal });
         const { all: pods, ready, observed: isSeen } = replicaCountsOf(kind, live);
-        const restored = restoredByAutoscaler(live, record.parse(undo));
+        const restored = await restoredByAutoscaler(live, record.parse(undo), client, signal);
         if (restored)
           return {
             id,
@@ -274,6 +281,7 @@ export default definePlatformFault<{ to: number }>({
       const { original } = deployments.find(({ uid }) => uid === ref.uid)!;
       const now = object.spec?.replicas ?? 1;
       const ours = now === to;
+      const restored = await restoredByAutoscaler(object, record.parse(undoRecord), client, context.signal);
       const { uid, resourceVersion } = object.metadata!;
       const back = scaledBack({ uid, resourceVersion }, ours ? original : undefined);
       const { spec } = await client.merge<V1Deployment>(
@@ -285,7 +293,6 @@ export default definePlatformFault<{ to: number }>({
       if (ours && spec?.replicas !== original)
         throw new Error(`${kind}/${ref.name} has ${spec?.replicas} replicas, not ${original}`);
       context.progress?.done(ref.uid);
-      const restored = restoredByAutoscaler(object, record.parse(undoRecord));
       const others = wasScaled(`${kind}/${ref.name}`, now, restored !== undefined);
       if (!ours && now !== original && restored !== "all") context.notAsBefore?.(others);
       const isBack = ours || (mesh && now === original);

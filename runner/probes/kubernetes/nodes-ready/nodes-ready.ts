@@ -9,6 +9,7 @@ import {
   labelSelectorOf,
   matchesNode,
 } from "../../../kinds/index.ts";
+import { scaledInNodes } from "../../../kubernetes-model/index.ts";
 import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts";
 import { answerOf, countOf, Standings } from "../watching/standing.ts";
 import { eachPrediction } from "../../predictions.ts";
@@ -17,7 +18,8 @@ import { countsAll } from "../../affected-by.ts";
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that as many nodes are ready as at the start",
-  description: "Killed nodes never count, but their replacements do.",
+  description:
+    "Killed nodes never count, but their replacements do. A working node that Cluster Autoscaler or Karpenter removes is not missed, unless `atLeast` is a number.",
   example: { atLeast: "80%" },
   schema: z.strictObject({
     atLeast: atLeastSchema
@@ -68,18 +70,26 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     });
     const isMeant = (node: WatchedNode): boolean => matchesNode(node, select);
     const meant = matchingNodes([...nodes.items.values()], select, name);
-    const wanted = wantedOfThoseThere(spec.atLeast, meant.filter(({ ready }) => ready).length);
+    const atFirst = meant.filter(({ ready }) => ready).length;
     const { heartbeats } = context;
     const standings = new Standings(context, nodes.items);
 
+    let scaledIn: ReadonlySet<string> = new Set();
+    /** Those of them that have not been replaced. */
+    let excused: string[] = [];
+
     const judge = () => {
       standings.takeHits();
-      return answerOf(
-        countOf([...nodes.items.values()].filter(isMeant).map((node) => standings.node(node))),
-        wanted,
-        "ready",
-        standings.why,
-      );
+      const all = [...nodes.items.values()].filter(isMeant);
+      const before = scaledIn;
+      if (typeof spec.atLeast !== "number")
+        scaledIn = scaledInNodes(before, all, (node) => standings.node(node) === "ready");
+      const count = countOf(all.filter(({ uid }) => !scaledIn.has(uid)).map((node) => standings.node(node)));
+      excused = [...excused.filter((uid) => scaledIn.has(uid)), ...[...scaledIn].filter((uid) => !before.has(uid))];
+      excused = excused.slice(0, Math.max(0, atFirst - count.good));
+      const left = atFirst - excused.length;
+      const wanted = atFirst > 0 && left === 0 ? 0 : wantedOfThoseThere(spec.atLeast, left);
+      return answerOf(count, wanted, "ready", standings.why);
     };
     return {
       streams: [

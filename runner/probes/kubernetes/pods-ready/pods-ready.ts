@@ -5,6 +5,7 @@ import {
   isOwnedBy,
   matchesPatterns,
   messageOf,
+  type Answer,
   type ClusterWatch,
   type WatchedCollection,
   type WatchedNode,
@@ -23,14 +24,15 @@ import {
   workloadKey,
   type ProbeContext,
 } from "../../../kinds/index.ts";
-import { isActivePod } from "../../../kubernetes-model/index.ts";
+import { firstLevel, isActivePod, type ReplicaLevel } from "../../../kubernetes-model/index.ts";
 import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts";
 import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
-import { requireKubernetes, wantedSince, watchedStream } from "../watching/watches.ts";
+import { requireKubernetes, watchedStream } from "../watching/watches.ts";
+import { answerAtLevel, followLevels } from "../watching/replica-levels.ts";
 import { withSpared } from "../../lost-zones.ts";
 import { countsAll, selectedPods } from "../../affected-by.ts";
-import { collectionsOf, ownerMatcher } from "../watching/custom-workloads.ts";
+import { collectionsOf, keyOfWorkload, ownerMatcher } from "../watching/custom-workloads.ts";
 
 const none: Count = { good: 0, unknown: 0 };
 
@@ -42,7 +44,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     atLeast: atLeastSchema
       .optional()
       .describe(
-        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their Deployments, StatefulSets and DaemonSets. If someone else scales one, the new count applies, except in a drill with a `command` fault. For other workloads, or with `node`, `zone` or `notZone`, it defaults to as many as were ready at the start",
+        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their Deployments, StatefulSets and DaemonSets. If someone else scales one, that is neither an outage nor a recovery, except in a drill with a `command` fault. For other workloads, or with `node`, `zone` or `notZone`, it defaults to as many as were ready at the start",
       ),
   }),
   traits: { wording: { failed: "pods were not ready", still: "pods were still not ready" }, recoverySteps: ["ready"] },
@@ -108,7 +110,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       keyOf: (pod) => (counts(pod) && isOwned(pod) && matches(pod, select, zones) ? keyOf(pod) : undefined),
     });
 
-    const judge = () => {
+    const judge = (): Answer => {
       const of = tally.counts();
       // Surplus pods of one workload don't make up for missing pods of another.
       const desired = most?.();
@@ -117,9 +119,13 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         : [...of.values()].map(withSpared);
       const count = { good: sum(counted.map(({ good }) => good)), unknown: sum(counted.map(({ unknown }) => unknown)) };
       const there = desired ? sum([...desired.values()]) : before.length;
-      const wanted = first > 0 && there === 0 ? 0 : wantedOfThoseThere(spec.atLeast, there);
+      const levels = workloads?.levels() ?? [];
+      const isWaking = levels.some(({ level }) => level.desired > 0);
+      const wanted = (first > 0 || isWaking) && there === 0 ? 0 : wantedOfThoseThere(spec.atLeast, there);
       const answer = answerOf(count, wanted, "ready", tally.why);
-      return answer.value === "bad" ? { ...answer, why: [answer.why, ...tally.incomplete()].join("; ") } : answer;
+      if (answer.value === "bad") return { ...answer, why: [answer.why, ...tally.incomplete()].join("; ") };
+      const all = [answer, ...levels.map(({ workload, level }) => answerAtLevel(workload.ref, level, spec.atLeast))];
+      return all.find(({ value }) => value === "unknown") ?? all.find(({ inProgress }) => inProgress) ?? answer;
     };
     return {
       streams: [
@@ -181,7 +187,8 @@ function add(counts: Map<string, number>, pod: WatchedPod): void {
  * for kinds that we don't read, the number ready at the start. Bare pods only count if there is no workload that we
  * read.
  */
-function mostOf({ wanted }: Followed, ready: readonly WatchedPod[]): () => ReadonlyMap<string, number> {
+function mostOf({ levels }: Followed, ready: readonly WatchedPod[]): () => ReadonlyMap<string, number> {
+  const wanted = () => new Map(levels().map(({ workload, level }) => [keyOfWorkload(workload), level.required]));
   const workloads = wanted();
   const others = new Map<string, number>();
   for (const pod of ready)
@@ -212,8 +219,8 @@ async function desiredBy(cluster: Pick<ClusterWatch, "list">, select: Select): P
 
 interface Followed {
   readonly collections: readonly WatchedCollection<WatchedWorkload>[];
-  /** The desired replicas of each workload that existed at the start. */
-  wanted(): ReadonlyMap<string, number>;
+  /** Of each workload that existed at the start. */
+  levels(): readonly { readonly workload: WatchedWorkload; readonly level: ReplicaLevel }[];
 }
 
 /**
@@ -223,29 +230,24 @@ interface Followed {
 async function follow(context: ProbeContext, select: Select): Promise<Followed> {
   const cluster = requireKubernetes(context);
   const scopes = collectionsOf(select).map((collection) => ({ collection, namespace: select.namespace }));
-  const entries = (
-    all: readonly WatchedWorkload[],
-    desired = (one: WatchedWorkload): number => one.desired,
-  ): Map<string, number> =>
-    new Map(all.map((workload) => [`${workload.namespace} ${workload.ref}`, desired(workload)]));
   try {
     const collections = await Promise.all(scopes.map((scope) => cluster.open(scope)));
     const atFirst = collections
       .flatMap(({ items }) => [...items.values()])
       .filter((workload) => isMeant(workload, select));
-    const since = wantedSince(atFirst, context);
+    const levelOf = followLevels(atFirst, "ready", context);
     return {
       collections,
-      wanted: () =>
-        entries(
-          atFirst.map((first) => collections.flatMap(({ items }) => items.get(first.uid) ?? [])[0] ?? first),
-          since,
-        ),
+      levels: () =>
+        atFirst
+          .map((first) => collections.flatMap(({ items }) => items.get(first.uid) ?? [])[0] ?? first)
+          .map((workload) => ({ workload, level: levelOf(workload) })),
     };
   } catch (error) {
     context.note(`probe ${context.name} uses the replica counts from the start of the run: ${messageOf(error)}`);
     const lists = await Promise.all(scopes.map((scope) => cluster.list(scope)));
-    const wanted = entries(lists.flat().filter((workload) => isMeant(workload, select)));
-    return { collections: [], wanted: () => wanted };
+    const meant = lists.flat().filter((workload) => isMeant(workload, select));
+    const levels = meant.map((workload) => ({ workload, level: firstLevel(workload) }));
+    return { collections: [], levels: () => levels };
   }
 }

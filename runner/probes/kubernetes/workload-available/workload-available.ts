@@ -12,8 +12,9 @@ import { defineProbe, describeSelect, heartbeatRule, inNamespaces, podNodesRule 
 import { atLeastSchema, countText, namesOf, wantedOf, type AtLeast } from "../../counts.ts";
 import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
-import { podsIfAllowed, requireKubernetes, wantedSince, watchedStream } from "../watching/watches.ts";
 import { countsAll, selectedPods } from "../../affected-by.ts";
+import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
+import { answerAtLevel, followLevels } from "../watching/replica-levels.ts";
 import {
   collectionsOf,
   inferWorkloads,
@@ -28,7 +29,7 @@ import { unlessForbidden } from "../../../platform/index.ts";
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods available",
   description:
-    "Watches Deployments, StatefulSets, DaemonSets, Argo Rollouts and custom resources' pods with `restartPolicy: Always`. A resource that owns its pods directly must keep as many as it had at the start, of any version. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, the new count applies, except in a drill with a `command` fault. A rollout is only downtime while replicas are missing, but without `atLeast` the workload has not recovered until it is complete. A Deployment, StatefulSet or DaemonSet that is created during the run is waited for, and judged by its controller's counts once it has been available.",
+    "Watches Deployments, StatefulSets, DaemonSets, Argo Rollouts and custom resources' pods with `restartPolicy: Always`. A resource that owns its pods directly must keep as many as it had at the start, of any version. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, that is neither an outage nor a recovery, except in a drill with a `command` fault. A rollout is only downtime while replicas are missing, but without `atLeast` the workload has not recovered until it is complete. A Deployment, StatefulSet or DaemonSet that is created during the run is waited for, and judged by its controller's counts once it has been available.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema
@@ -96,7 +97,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         matches(workload, select),
       );
     const atFirst = requireSome(meant(), select, name);
-    const wants = wantedSince(atFirst, context);
+    const levelOf = followLevels(atFirst, "available", context);
     const refs = new Set(atFirst.map(keyOfWorkload));
     const tally =
       there &&
@@ -119,7 +120,9 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const found = now.map((workload): Answer => {
         const key = keyOfWorkload(workload);
         const count = counts && refs.has(key) ? (counts.get(key) ?? { good: 0, unknown: 0 }) : undefined;
-        const state = stateOf({ ...workload, desired: wants(workload) }, spec.atLeast, count, tally?.why);
+        const level = levelOf(workload);
+        const own = stateOf({ ...workload, desired: level.required }, spec.atLeast, count, tally?.why);
+        const state = own.value === "good" ? answerAtLevel(workload.ref, level, spec.atLeast) : own;
         if (state.value === "good" && workload.available > 0) hasStarted.add(key);
         return hasStarted.has(key) ? state : { ...state, value: "good" };
       });
@@ -130,7 +133,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const rollouts = now.flatMap((workload, index) => {
         const key = keyOfWorkload(workload);
         if (replacing?.has(key)) return `${workload.ref}: some pods are still on an older version`;
-        return rolloutOf(workload, spec.atLeast) ?? (hasStarted.has(key) ? [] : (found[index]!.why ?? []));
+        return rolloutOf(workload, spec.atLeast) ?? found[index]!.why ?? [];
       });
       return (
         found.find(({ value }) => value === "unknown") ?? {

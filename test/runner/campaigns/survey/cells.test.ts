@@ -102,6 +102,7 @@ async function play({
 const short = (name: string, ready: number): Lack => ({
   what: `deployment/${name} in shop`,
   why: `has ${ready} of 2 pods ready`,
+  missingPods: 2 - ready,
   mayBeMeant: true,
 });
 

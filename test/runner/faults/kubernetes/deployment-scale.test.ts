@@ -39,6 +39,28 @@ describe("deployment-scale", () => {
       assert.equal(one.kubernetes.get("deployments", "web").spec.replicas, replicas);
     });
 
+  for (const [manager, subresource, controller, isHealed] of [
+    ["k3s", "scale", "k3s", true],
+    ["vpa-recommender", "scale", "vpa-recommender", true],
+    ["vpa-recommender", "scale", undefined, true],
+    ["a-script", "scale", "k3s", false],
+    ["kubectl", "scale", undefined, false],
+    ["argocd-controller", undefined, undefined, false],
+  ] as const)
+    it(`${isHealed ? "credits" : "doesn't credit"} an autoscaler that writes as ${controller ?? "nobody"} with the replicas of ${manager}`, async () => {
+      const [one, plan] = await injected(deploymentScale, { select: web, to: 2 });
+      const { metadata, spec } = one.kubernetes.get("deployments", "web");
+      metadata.managedFields = [{ manager, subresource, fieldsV1: { "f:spec": { "f:replicas": {} } } }];
+      spec.replicas = 6;
+      one.kubernetes.put("horizontalpodautoscalers", {
+        metadata: { namespace: "shop", name: "h", managedFields: [{ manager: controller, subresource: "status" }] },
+        spec: { scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 9 },
+        status: { currentReplicas: 6, desiredReplicas: 6 },
+      });
+      const [seen] = await one.observe(plan);
+      assert.deepEqual([!!seen!.isHealed, seen!.inForce], [isHealed, isHealed]);
+    });
+
   it("ignores stale ownership tags that came back from a ReplicaSet", async () => {
     const one = underTest(deploymentScale);
     const first = await one.plan({ select: web });

@@ -87,7 +87,16 @@ describe("a pod's health check", () => {
     });
 
   for (const [what, error, ofHttp, ofOther] of [
-    ["refuses", unavailable("dial tcp 10.77.0.61:8081: connect: connection refused"), "silent", "silent"],
+    ["refuses", unavailable("dial tcp 127.0.0.1:1: connect: connection refused"), "silent", "silent"],
+    ["resets", unavailable("read tcp 10.0.0.2:4711->127.0.0.1:1: read: connection reset by peer"), "silent", "answers"],
+    ["hangs up", unavailable("EOF"), "silent", "answers"],
+    ...[
+      "No agent available",
+      "dial unix /etc/kubernetes/konnectivity-server.socket: connect: connection refused",
+      "dial tcp 10.0.0.2:8131: connect: connection refused",
+      "rpc error: code = Unavailable desc = error reading from server: EOF",
+      "proxy error from 127.0.0.1:6443 while dialing 127.0.0.1:1, code 502: 502 Bad Gateway",
+    ].map((why) => [`is not blamed for its tunnel: ${why}`, unavailable(why), "unsure", "unsure"] as const),
     [
       "speaks something else",
       unavailable('net/http: HTTP/1.x transport connection broken: malformed HTTP response "SSH-2.0-x"'),

@@ -11,7 +11,7 @@ import { environmentSchema } from "../../../../runner/environment/environment.ts
 import { PodAsker } from "../../../../runner/execution/ask-pods.ts";
 import { HealthChecker } from "../../../../runner/targets/index.ts";
 import { followHeartbeats } from "../../../../runner/execution/heartbeats.ts";
-import type { AskablePod } from "../../../../runner/platform/kubernetes/pod-probing.ts";
+import type { AskablePod, PodSays } from "../../../../runner/platform/kubernetes/pod-probing.ts";
 import type { Target } from "../../../../runner/core/shapes.ts";
 import type { World } from "../../../../runner/platform/world.ts";
 import type { Select } from "../../../../scenarios/select.ts";
@@ -114,6 +114,8 @@ export const rawLease = (node: string) => ({
 /** The sample cluster's pods, with a readiness probe on a port; all answer except these pods, or `pod/container`s. */
 export interface Listening {
   readonly silent: Set<string>;
+  /** The API server forwards no request to them. */
+  isTunnelDown?: boolean;
 }
 
 export const httpCheck = { httpGet: { path: "/health", port: 8080 }, periodSeconds: 10, failureThreshold: 3 };
@@ -143,10 +145,11 @@ export async function openOnCluster<P extends object>(
   const kubernetes = watchCluster({ api: async () => api, clock, note: (text) => context.notes.push(text) });
   const heartbeats = listening && (await clock.until(followHeartbeats(kubernetes, clock)));
   const client = {
-    ask: async ({ name, healthChecks }: AskablePod) =>
-      [name, ...healthChecks.map(({ container }) => `${name}/${container}`)].some((one) => listening?.silent.has(one))
-        ? ("silent" as const)
-        : ("answers" as const),
+    async ask({ name, healthChecks }: AskablePod): Promise<PodSays> {
+      if (listening?.isTunnelDown) return "unsure";
+      const names = [name, ...healthChecks.map(({ container }) => `${name}/${container}`)];
+      return names.some((one) => listening?.silent.has(one)) ? "silent" : "answers";
+    },
     hasProxy: async () => false,
   };
   const answers =
