@@ -28,6 +28,7 @@ import { notesBesides } from "./words/events.ts";
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { utcOf, zeroOf } from "./words/times.ts";
 import { plainWords } from "./words/verdicts.ts";
+import { lookOf } from "./words/looks.ts";
 
 export default defineFormat({
   summary:
@@ -38,7 +39,7 @@ export default defineFormat({
 
 function page(run: JudgedRun): Markup {
   return document(
-    `${run.verdict.value}: ${run.run.title}`,
+    `${lookOf(run.verdict).label}: ${run.run.title}`,
     html`${patterns}
 ${alarm(run)}
 <header class="top"><p class="kind">firedrill <span>recovery report</span></p>

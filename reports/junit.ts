@@ -5,6 +5,8 @@ import { trackedName } from "./words/slos.ts";
 import { visible, visibleJson } from "./words/untrusted.ts";
 import { exitMeaning, openFaults, reasonOf, recoverCommand } from "./words/verdicts.ts";
 import { writesInLines } from "./words/writes.ts";
+import { lookOf, qualificationInWords } from "./words/looks.ts";
+import { sentence } from "./words/sentences.ts";
 
 export default defineFormat({
   summary: "For CI systems: JUnit XML, a test case for each SLO; broken is a failure, inconclusive an error.",
@@ -94,9 +96,10 @@ export function runSuite(run: JudgedRun, name = run.run.drill): TestSuite {
     name,
     startedAt: about.startedAt,
     tookMs: about.endMs - about.startMs,
-    cases: [...commandCase(run), ...run.slos.map((slo) => sloCase(run, slo)), ...endCase(run)],
+    cases: [...commandCase(run), ...run.slos.map((slo) => sloCase(run, slo)), ...endCase(run), ...qualifiedCase(run)],
     properties: [
       ["verdict", verdict.value],
+      ...(verdict.qualifications ?? []).map(({ code }): [string, string] => ["qualification", code]),
       ["exit code", `${verdict.exitCode} (${exitMeaning(verdict.exitCode)})`],
       ["headline", verdict.summary],
       ...(verdict.notChecked ? [["not checked", verdict.notChecked] as [string, string]] : []),
@@ -173,6 +176,15 @@ function commandCase({ measured, run }: JudgedRun): TestCase[] {
       },
     },
   ];
+}
+
+/** A qualified pass has a skipped case, so that it isn't all green. A failed command has a case of its own. */
+function qualifiedCase({ verdict, run }: JudgedRun): TestCase[] {
+  const told = (verdict.qualifications ?? []).filter(({ code }) => code !== "command-failed");
+  if (told.length === 0) return [];
+  const message = told.map((one) => sentence(qualificationInWords(one))).join(" ");
+  const outcome = { kind: "skipped", type: lookOf(verdict).label, message, text: "" } as const;
+  return [{ name: "the pass is unqualified", className: run.drill, tookMs: 0, outcome }];
 }
 
 /** What no SLO covers: that the run ended early, or left something broken. */

@@ -43,7 +43,6 @@ import {
   recoverCommand,
   responsibility,
   runLine,
-  signs,
   tally,
 } from "./words/verdicts.ts";
 import { alsoHitInWords, targetsInWords } from "./words/faults.ts";
@@ -53,6 +52,7 @@ import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
 import { writesInLines, writesTitle } from "./words/writes.ts";
+import { lookOf, signs } from "./words/looks.ts";
 
 /** Keeps any report under the limit of a pull request comment (65 536 characters): each part gets a share in bytes. */
 const mostBytes = {
@@ -95,9 +95,10 @@ function fitted(all: readonly string[]): readonly string[] {
 }
 
 function sections(run: JudgedRun): string[] {
+  const { sign, label } = lookOf(run.verdict);
   return [
     warning(run),
-    `# ${signs[run.verdict.value]} ${run.verdict.value.toUpperCase()}: ${escaped(run.run.title)}`,
+    `# ${sign} ${label.toUpperCase()}: ${escaped(run.run.title)}`,
     headline(run),
     ...scalingLines(run).map((line) => escaped(line, 2 * mostCharacters.sentence)),
     ...remediesInWords(run).flatMap(({ text, commands }) => [

@@ -5,7 +5,7 @@ import { hideDrillSecrets, type Environment } from "../../runner/environment/ind
 import { runDrill } from "../../runner/execution/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
-import { patiently, requireVerifiedTls } from "../../runner/planning/index.ts";
+import { patiently, requireVerifiedTls, noRequestsWarning } from "../../runner/planning/index.ts";
 import { readGroups, visibleNamespaces } from "../../runner/platform/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import { chooseDrill } from "../drills/drill.ts";
@@ -44,8 +44,9 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
     command: `${shellWords(["firedrill", "during", ...watchWords(options)])} -- ${name}`,
     interrupt: signals.interrupt,
     // Only the command breaks anything, and the user typed it.
-    async confirm({ scenario, routes = [], writes = [], caveats = [] }) {
+    async confirm({ scenario, routes = [], writes = [], caveats = [], whyNoRequests }) {
       for (const line of [...routes, ...writes, ...caveats]) say(line);
+      if (whyNoRequests !== undefined) say(noRequestsWarning(whyNoRequests));
       const awaited = Object.keys(scenario.probes).filter((probe) => !runsOnce(scenario.probes[probe]));
       say(`waiting for ${awaited.join(", ")} to be steady before starting`);
     },
@@ -167,6 +168,7 @@ async function watchedRun(work: Work, options: WatchOptions, environment: Enviro
   recordJobRun(out, id);
   return {
     scenario,
+    hasNoObjective: !chosen && objectives.length === 0,
     drillFile,
     source,
     kinds,

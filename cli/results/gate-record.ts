@@ -74,6 +74,7 @@ function recordOf({ drill, judged, error, ...rest }: EndedRun) {
     ...rest,
     measure: drill.measure,
     verdict: judged?.verdict.value ?? null,
+    qualifications: judged?.verdict.qualifications,
     headline: judged?.verdict.headline ?? error,
   };
 }

@@ -18,6 +18,7 @@ import { queueUpload } from "../platform/upload-queue.ts";
 import { forCiLog, mask, tellCi, warn } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import { version } from "../version.js";
+import { lookOf } from "../../reports/words/looks.ts";
 
 /**
  * Writes a finished run's reports, prints the result, and caches the verdict.
@@ -76,7 +77,7 @@ function foldedForGitLab({ run, verdict }: JudgedRun, text: string): string {
   const [from, to] = [run.startedAt, run.endedAt].map((at) => Math.floor(Date.parse(at) / 1_000));
   const name = `firedrill_${run.id.replaceAll(/[^\w.-]/g, "_")}`;
   const clear = "\r\u001b[0K";
-  return `\u001b[0Ksection_start:${from}:${name}[collapsed=true]${clear}firedrill: ${verdict.value}, the report of ${run.drill}\n${text}\u001b[0Ksection_end:${to}:${name}${clear}\n`;
+  return `\u001b[0Ksection_start:${from}:${name}[collapsed=true]${clear}firedrill: ${lookOf(verdict).label}, the report of ${run.drill}\n${text}\u001b[0Ksection_end:${to}:${name}${clear}\n`;
 }
 
 export async function drillOrigin({ file, bytes, catalogueName }: DrillFile): Promise<DrillOrigin> {

@@ -6,6 +6,7 @@ import type { Clock } from "../../runner/core/index.ts";
 import type { Entry, Followed } from "../../runner/journal/index.ts";
 import { judge, type JudgedRun, type JudgeOptions } from "../../runner/judging/index.ts";
 import { follow, newProgress } from "../live/progress.ts";
+import { lookOf } from "../../reports/words/looks.ts";
 
 /** Warn after this long without an entry; probe results are written more often. Milliseconds. */
 const silentAfterMs = 10_000;
@@ -95,7 +96,7 @@ export function createWall(clock: Clock): Wall {
           .filter(Boolean)
           .join(" · "),
         coming,
-        phase: verdict?.verdict.value ?? phaseWord(seen),
+        phase: verdict ? lookOf(verdict.verdict).label : phaseWord(seen),
         headline: verdict?.verdict.summary ?? "",
         figure: verdict?.verdict.figure ?? null,
         limit: seen.ended ? null : limitNow(),

@@ -18,6 +18,7 @@ import {
   subjectText,
 } from "../words/evidence.ts";
 import { alarmWords } from "../words/verdicts.ts";
+import { lookOfRow } from "../words/looks.ts";
 
 /** The folder of a run or game day, relative to the page; null if its files were left out. */
 type RunFolder = (run: string) => string | null;
@@ -117,7 +118,7 @@ function coverageTable({ coverage }: Evidence): Markup {
     coverage.map(
       ({ drill, title, environment, subject, runs, last, answered }) => html`<tr role="row">
 ${rowHead(html`<code>${drill}</code><small>${name(title)}</small><small>${name(subjectText(subject))}</small>`)}${cell(name(environment))}${cell(runs, "num left")}
-${cell([badge(last.verdict), " ", day(last.at)])}${cell(answered ? day(answered.at) : nothing, "num left")}
+${cell([badge(lookOfRow(last)), " ", day(last.at)])}${cell(answered ? day(answered.at) : nothing, "num left")}
 </tr>`,
     ),
   );
@@ -128,7 +129,7 @@ function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
     [["result"], ["test"], ["what was broken"], ["run by"], ["approved by"]],
     runs.map(
       (run) => html`<tr role="row">
-${cell([badge(run.verdict), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
+${cell([badge(lookOfRow(run)), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
 ${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">${evidenceWords.changed}</small>`}`)}
 ${cell(run.faults.length === 0 ? "nothing" : [...run.faults.map(({ says }) => html`<p>${name(says)}</p>`), ...sparedByZone(run).map((what) => html`<p><b>not hit</b> ${name(what)}</p>`)])}
 ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}

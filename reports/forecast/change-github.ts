@@ -1,6 +1,5 @@
 import type { ChangeForecast } from "../../runner/forecast/index.ts";
 import { command, mostAnnotations } from "../gate/github.ts";
-import { verdictSigns } from "../words/survey.ts";
 import { details, escaped, fitting, mostCharacters } from "../words/untrusted.ts";
 import {
   basisText,
@@ -12,6 +11,7 @@ import {
   sectionsOf,
   type Section,
 } from "./change-words.ts";
+import { signs } from "../words/looks.ts";
 
 /** Six such lists fit in a comment on GitHub, which takes 65,536 characters. */
 const maxList = { sizeBytes: 10_000, items: 100 };
@@ -20,7 +20,7 @@ const maxList = { sizeBytes: 10_000, items: 100 };
 export function changeMarkdown(change: ChangeForecast): string {
   const verdict = changeVerdict(change);
   const blocks = [
-    `## ${verdictSigns[verdict]} ${text(changeHeadline(change))}`,
+    `## ${signs[verdict]} ${text(changeHeadline(change))}`,
     `${text(basisText(change))}.`,
     ...sectionsOf(change).flatMap(sectionBlocks),
     ...(change.edits.length > 0

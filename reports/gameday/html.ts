@@ -1,7 +1,7 @@
 import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
 import { document, section } from "../page/document.ts";
 import { cell, figures, html, name, plainTable, rowHead, tableHead, type Markup } from "../page/markup.ts";
-import { badge, sign } from "../page/verdict.ts";
+import { badge, verdictWord } from "../page/verdict.ts";
 import {
   nobodyAsked,
   answersText,
@@ -10,10 +10,10 @@ import {
   dayHeadline,
   dayPeople,
   dayTimes,
-  dayVerdict,
+  dayLook,
   drillSays,
   drillState,
-  drillVerdict,
+  drillLook,
   leftBroken,
   momentText,
   momentTime,
@@ -30,12 +30,12 @@ const blankRows = [1, 2, 3, 4];
 
 /** The report of a game day as one page that needs no network and no script. */
 export function dayHtml(day: JudgedDay): string {
-  const verdict = dayVerdict(day);
+  const look = dayLook(day);
   const end = dayEnd(day);
   const { title, why, environment, seed, by, command, id, unattended, firedrillVersion } = day.day;
   return `${
     document(
-      `${verdict}: ${title}`,
+      `${look.label}: ${title}`,
       html`${alarm(day)}
 <header class="top"><p class="kind">firedrill <span>game day</span></p>
 <h1>${name(title)}</h1>
@@ -43,8 +43,8 @@ ${why !== null && html`<p class="why">${name(why)}</p>`}
 <p class="when"><code>${environment}</code> · ${dayTimes(day)}</p>
 ${dayPeople(day).map((line) => html`<p class="when">${name(line)}</p>`)}</header>
 <main>
-<section class="hero ${verdict}" aria-labelledby="verdict">
-<div class="word">${sign(verdict)}<h2 id="verdict"><span class="unseen-text">The day: </span>${verdict}</h2></div>
+<section class="hero ${look.tone}" aria-labelledby="verdict">
+${verdictWord(look, "The day")}
 <div class="sentence"><p class="headline">${dayHeadline(day)}</p>
 ${end !== null && html`<p class="odd">${name(end)}</p>`}
 ${unattended && html`<p class="odd">${nobodyAsked("--yes")}</p>`}
@@ -90,7 +90,7 @@ ${cell(link(drill))}
 
 function drillBadge(drill: DayDrill): Markup {
   if (drill.state !== "run") return html`<b>${drillState(drill)}</b>`;
-  return badge(drillVerdict(drill));
+  return badge(drillLook(drill));
 }
 
 function link(drill: DayDrill): Markup | string {

@@ -9,10 +9,10 @@ import {
   dayHeadline,
   dayPeople,
   dayTimes,
-  dayVerdict,
+  dayLook,
   drillSays,
   drillState,
-  drillVerdict,
+  drillLook,
   keptFrom,
   leftBroken,
   momentText,
@@ -22,7 +22,8 @@ import {
 } from "../words/day.ts";
 import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/untrusted.ts";
 import { nothing } from "../words/times.ts";
-import { alarmWords, plainWords, signs } from "../words/verdicts.ts";
+import { alarmWords, plainWords } from "../words/verdicts.ts";
+import { signs } from "../words/looks.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
@@ -35,7 +36,7 @@ const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
 export function dayMarkdown(day: JudgedDay, written?: string): string {
   const parts = [
     warning(day),
-    `# ${signs[dayVerdict(day)]} Game day: ${escaped(day.day.title)}`,
+    `# ${dayLook(day).sign} Game day: ${escaped(day.day.title)}`,
     `**${escaped(dayHeadline(day), mostCharacters.sentence)}** Exit code ${day.exitCode} (${dayExit(day)}).`,
     ending(day),
     about(day),
@@ -95,7 +96,7 @@ function about(judged: JudgedDay): string {
 function drills(day: JudgedDay): string {
   const rows = day.drills.map((drill) => [
     String(drill.number),
-    drill.state === "run" ? `${signs[drillVerdict(drill)]} ${drillState(drill)}` : drillState(drill),
+    drill.state === "run" ? `${drillLook(drill).sign} ${drillState(drill)}` : drillState(drill),
     `${escaped(drill.planned.title)} ${code(drill.planned.drill)}${drill.planned.drawnBy === null ? "" : `, drawn by ${code(drill.planned.drawnBy)}`}`,
     escaped(drillSays(drill), mostCharacters.sentence),
     escaped(answersText(drill) ?? nothing, mostCharacters.sentence),

@@ -6,7 +6,7 @@ import {
   baselineWords,
   gateLine,
   comparedInWords,
-  signOf,
+  gateLook,
   signOfTime,
   slowerTimes,
   whyOf,
@@ -97,10 +97,10 @@ function property(text: string): string {
 
 /** The gate in Markdown, for a step's summary. */
 export function stepSummary(result: GateResult): string {
-  const { exitCode, headline, comparison, notWhole, runs, retried, notRun } = result;
+  const { headline, comparison, notWhole, runs, retried, notRun } = result;
   const rows = [
     ...[...runs, ...retried].map((run) => [
-      retried.includes(run) ? "↻ retried" : `${signOf(run.exitCode)} ${wordOf(run.exitCode)}`,
+      retried.includes(run) ? "↻ retried" : `${gateLook(run).sign} ${gateLook(run).label}`,
       run.drill.id,
       retryWords.name(String(run.round), run.retry),
       time(run.tookMs),
@@ -116,7 +116,7 @@ export function stepSummary(result: GateResult): string {
     comparedInWords(time),
   ]);
   const parts = [
-    `## ${signOf(exitCode)} ${whole(headline)}`,
+    `## ${gateLook(result).sign} ${whole(headline)}`,
     gateLine(result, code),
     ...result.notes.map(whole),
     table(["", "drill", "round", "took", "why", "report"], rows),

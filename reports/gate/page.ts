@@ -11,7 +11,7 @@ import {
   baselineWords,
   comparedInWords,
   gatePageWords,
-  signOf,
+  gateLook,
   slowerTimes,
   tallyOf,
   whyOf,
@@ -22,6 +22,7 @@ import { utcOf } from "../words/times.ts";
 import { plainWords } from "../words/verdicts.ts";
 import { nameOfRun } from "./text.ts";
 import { seriesOf, timesMarkup } from "./times.ts";
+import { lookOf, type Look } from "../words/looks.ts";
 
 /** A gate as one page. It belongs in the gate's folder, since it links to its runs' reports. */
 export function gatePage(result: GateResult): string {
@@ -44,7 +45,7 @@ export function gatePage(result: GateResult): string {
     title: result.suite,
     subtitle: `${where}${count(drills.length, "drill")} · ${utcOf(result.startedAt).replace(/:\d\d\.\d+/, "")} · ${roughTime(result.tookMs)}`,
     alarm: notWhole.length > 0 ? { title: plainWords.unhealthy, lines: notWhole } : undefined,
-    verdict: toneOf(exitCode),
+    verdict: pageLook(result),
     headline: result.headline,
     warnings: result.notes,
     exitCode,
@@ -66,9 +67,10 @@ export function gatePage(result: GateResult): string {
   });
 }
 
-function toneOf(exitCode: number): NonNullable<Frame["verdict"]> {
-  if (exitCode === 0) return "held";
-  return exitCode === 1 || exitCode === 6 ? "broken" : "inconclusive";
+/** A page counts whatever neither held nor broke as having no verdict. */
+function pageLook(ended: EndedRun | GateResult): Look {
+  if (ended.exitCode === 0) return gateLook(ended);
+  return lookOf({ value: ended.exitCode === 1 || ended.exitCode === 6 ? "broken" : "inconclusive" });
 }
 
 /** What concerns one drill. */
@@ -93,7 +95,7 @@ function partOf(result: GateResult, id: string): GateResult {
 function keyFigures(result: GateResult): Frame["figures"] {
   const { runs, notRun, retried, comparison } = result;
   const detail = `of ${count(runs.length + notRun.length, "run")}`;
-  const counted = (tone: Tone): number => runs.filter(({ exitCode }) => toneOf(exitCode) === tone).length;
+  const counted = (value: Look["value"]): number => runs.filter((run) => pageLook(run).value === value).length;
   return [
     { label: "held", value: counted("held"), detail },
     { label: "broken", value: counted("broken"), detail },
@@ -109,8 +111,8 @@ function runCell(ended: EndedRun): GridCell {
   const { exitCode, round, retry, judged } = ended;
   const run = encodeURIComponent(ended.run.toWellFormed());
   return {
-    tone: toneOf(exitCode),
-    label: `${signOf(exitCode)} ${round}`,
+    tone: pageLook(ended).tone,
+    label: `${gateLook(ended).sign} ${round}`,
     description: `${retryWords.name(nameOfRun(ended), retry)}: ${whyOf(ended) || wordOf(exitCode)}`,
     // A run that was refused or killed may have nothing but its output.
     href: judged?.run.outcome ? `../${run}/report.html` : `./${run}.log`,
@@ -127,8 +129,8 @@ function rowOf(own: GateResult, id: string, drill: GateDrill | undefined, findin
     ]),
     ...own.notRun.map(({ round, why }): GridCell => ({ tone: "not-run", label: `– ${round}`, description: why })),
   ];
-  const tones = [...own.runs.map(({ exitCode }) => toneOf(exitCode)), ...own.notRun.map(() => "not-run")];
-  const tone = (["broken", "inconclusive", "not-run", "held"] as const).find((one) => tones.includes(one));
+  const tones = [...own.runs.map((run) => pageLook(run).tone), ...own.notRun.map(() => "not-run")];
+  const tone = (["broken", "inconclusive", "not-run", "qualified", "held"] as const).find((one) => tones.includes(one));
   const href = findings[0] && `#${findings[0].anchor}`;
   const result: GridCell = tone
     ? { tone, label: tallyOf({ ...own, retried: [] }) }
@@ -167,7 +169,7 @@ function findingsOf(own: GateResult, id: string, keywords: readonly string[]): F
   };
   for (const [exitCode, some] of Map.groupBy(runs, (run) => run.exitCode))
     if (exitCode !== 0)
-      add(toneOf(exitCode), `${id}: ${some.length} of ${count(runs.length, "run")} ${wordOf(exitCode)}`, {
+      add(pageLook(some[0]!).tone, `${id}: ${some.length} of ${count(runs.length, "run")} ${wordOf(exitCode)}`, {
         cells: some.map(runCell),
         evidence: [...new Set(some.map(whyOf))],
       });

@@ -7,12 +7,12 @@ import { visible, visibleMessage } from "../words/untrusted.ts";
 import {
   baselineWords,
   comparedInWords,
-  signOf,
+  byEnding,
+  gateLook,
   signOfTime,
   slowerTimes,
   tallyOf,
   whyOf,
-  wordOf,
 } from "../words/gate.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords } from "../words/verdicts.ts";
@@ -28,9 +28,10 @@ export function retriedLine(spoiled: EndedRun): string {
 
 /** One line for a finished run. */
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
-  const { exitCode, tookMs } = ended;
+  const { tookMs } = ended;
+  const { sign, label, colour } = gateLook(ended);
   const why = whyOf(ended);
-  return `${set(`${signOf(exitCode)} ${wordOf(exitCode)}`, exitCode, style)}  ${visible(retryWords.name(nameOfRun(ended), ended.retry))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${sentenceLines(visibleMessage(why), undefined).join("\n")}`}`;
+  return `${style[colour](`${sign} ${label}`)}  ${visible(retryWords.name(nameOfRun(ended), ended.retry))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${sentenceLines(visibleMessage(why), undefined).join("\n")}`}`;
 }
 
 /** The gate as a table, with the verdict last, where people look. */
@@ -46,9 +47,7 @@ function table(result: GateResult, style: Style): string[] {
   const drills = [...new Set([...result.runs, ...result.notRun].map(({ drill }) => drill))];
   const rows = drills.map((drill) => {
     const runs = result.runs.filter((run) => run.drill === drill);
-    const counts = [...new Set(runs.map(({ exitCode }) => exitCode))].map(
-      (code) => `${signOf(code)} ${runs.filter(({ exitCode }) => exitCode === code).length} ${wordOf(code)}`,
-    );
+    const counts = byEnding(runs).map((one) => `${one.sign} ${one.runs} ${one.label}`);
     const notRun = result.notRun.filter((each) => each.drill === drill).length;
     const retried = result.retried.filter((each) => each.drill === drill).length;
     const worst = runs.find(({ exitCode }) => exitCode !== 0);
@@ -101,6 +100,7 @@ function lacking({ notWhole }: GateResult, style: Style): string[] {
 
 function verdict(result: GateResult, style: Style): string[] {
   const { exitCode, headline, notRun } = result;
+  const { sign, colour } = gateLook(result);
   const slower = slowerTimes(result).length;
   return [
     ...result.notes.flatMap((note) => sentenceLines(visibleMessage(note), style.columns)),
@@ -112,13 +112,8 @@ function verdict(result: GateResult, style: Style): string[] {
           style.columns,
         )
       : []),
-    ...sentenceLines(`${signOf(exitCode)} ${visibleMessage(headline)} (exit ${exitCode})`, style.columns).map((line) =>
-      set(line, exitCode, style),
+    ...sentenceLines(`${sign} ${visibleMessage(headline)} (exit ${exitCode})`, style.columns).map((line) =>
+      style[colour](line),
     ),
   ];
-}
-
-function set(text: string, exitCode: number, style: Style): string {
-  if (exitCode === 0) return style.held(text);
-  return signOf(exitCode) === "?" ? style.inconclusive(text) : style.broken(text);
 }

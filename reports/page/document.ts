@@ -85,6 +85,8 @@ b.bad { font-weight: 650; }
 .alarm code { background: #ffffff2e; padding: 1px 6px; border-radius: 4px; color: #fff; }
 .hero { display: grid; grid-template-columns: auto minmax(0, 1fr); gap: 12px 32px; align-items: center; border-radius: 12px; padding: 26px 32px; }
 .hero.held { background: var(--held); color: var(--held-ink); }
+.hero.qualified, .badge.qualified { background: var(--card); box-shadow: inset 0 0 0 2px var(--off-deep); }
+.hero h2 small { display: block; margin-top: 4px; font-size: 17px; font-weight: 600; letter-spacing: 0; text-transform: none; }
 .hero.broken { background: var(--broken); color: var(--broken-ink); }
 .hero.inconclusive { background: var(--inconclusive); color: var(--inconclusive-ink); }
 .hero .word { display: flex; align-items: center; gap: 14px; }

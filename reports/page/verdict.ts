@@ -22,6 +22,7 @@ import {
 import { section } from "./document.ts";
 import { percent } from "./lanes.ts";
 import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
+import { lookOf, type Look } from "../words/looks.ts";
 
 /** The warning that something may still be broken, which goes above everything else. */
 export function alarm(run: JudgedRun): Markup | null {
@@ -41,14 +42,15 @@ export function alarm(run: JudgedRun): Markup | null {
 }
 
 export function hero(run: JudgedRun): Markup {
-  const { value, exitCode, notChecked } = run.verdict;
+  const { exitCode, notChecked } = run.verdict;
   const remedies = remediesInWords(run).map(
     ({ text, commands }) =>
       html`<p class="unchecked">${text}</p>${commands.map((command) => html`<pre class="command unchecked">${command}</pre>`)}`,
   );
   const stages = scalingLines(run).map((line) => html`<p class="unchecked">${figures(line)}</p>`);
-  return html`<section class="hero ${value}" aria-labelledby="verdict">
-<div class="word">${sign(value)}<h2 id="verdict"><span class="unseen-text">Verdict: </span>${value}</h2></div>
+  const look = lookOf(run.verdict);
+  return html`<section class="hero ${look.tone}" aria-labelledby="verdict">
+${verdictWord(look)}
 <div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${stages}${remedies}${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
@@ -187,15 +189,23 @@ export function usedBar(slo: JudgedSlo): Markup {
   }<line class="limit" x1="${percent(allowed)}" x2="${percent(allowed)}" y1="0" y2="16"/></svg>`;
 }
 
-export function sign(value: VerdictValue): Markup {
-  const drawings: Readonly<Record<VerdictValue, Markup>> = {
+export function sign(tone: Look["tone"]): Markup {
+  const drawings: Readonly<Record<Look["tone"], Markup>> = {
     held: html`<polyline points="5,12.5 10,17.5 19,7"/>`,
+    qualified: html`<circle cx="12" cy="12" r="7"/>`,
     broken: html`<line x1="6" y1="6" x2="18" y2="18"/><line x1="6" y1="18" x2="18" y2="6"/>`,
     inconclusive: html`<text x="12" y="20" text-anchor="middle">?</text>`,
   };
-  return html`<svg class="sign" viewBox="0 0 24 24" aria-hidden="true">${drawings[value]}</svg>`;
+  return html`<svg class="sign" viewBox="0 0 24 24" aria-hidden="true">${drawings[tone]}</svg>`;
 }
 
-export function badge(value: VerdictValue): Markup {
-  return html`<span class="badge ${value}">${sign(value)}${value}</span>`;
+/** The large word at the top of a page. */
+export function verdictWord({ tone, value, caveat }: Look, of = "Verdict"): Markup {
+  return html`<div class="word">${sign(tone)}<h2 id="verdict"><span class="unseen-text">${of}: </span>${value}${caveat !== "" && html` <small>${caveat}</small>`}</h2></div>`;
+}
+
+/** @param verdict of an SLO, or the look of a run's */
+export function badge(verdict: VerdictValue | Look): Markup {
+  const { tone, label } = typeof verdict === "string" ? lookOf({ value: verdict }) : verdict;
+  return html`<span class="badge ${tone}">${sign(tone)}${label}</span>`;
 }

@@ -4,8 +4,9 @@ import { time } from "../../runner/core/durations.ts";
 import { sentenceLines, tableLines } from "../words/columns.ts";
 import { comparisonNote, differenceInWords, grownInWords } from "../words/differences.ts";
 import { escaped, fitting, table, visible } from "../words/untrusted.ts";
-import { scoreText, signs } from "../words/verdicts.ts";
+import { scoreText } from "../words/verdicts.ts";
 import { nothing } from "../words/times.ts";
+import { signs } from "../words/looks.ts";
 
 const mostBytes = { rows: 50_000, notes: 4_000 };
 

@@ -15,12 +15,13 @@ import {
   coverageWords,
   proofDescription,
   proofLabel,
+  proofLook,
 } from "../words/coverage.ts";
 import { subjectText } from "../words/evidence.ts";
 import { sentence } from "../words/sentences.ts";
 import { utcOf } from "../words/times.ts";
 import { visible } from "../words/untrusted.ts";
-import { signs } from "../words/verdicts.ts";
+import { signs } from "../words/looks.ts";
 
 interface Shown extends Coverage {
   readonly warnings: readonly string[];
@@ -127,5 +128,7 @@ function gridsOf({ services }: Coverage, pages: Pages = new Map()): Grid[] {
 /** Only what is known to still apply is green. */
 function toneOf(proof: Proof | null): Tone {
   if (proof?.verdict !== "held") return proof?.verdict ?? "not-run";
-  return ({ unchanged: "held", changed: "inconclusive", unknown: "planned" } as const)[proof.since.state];
+  return ({ unchanged: proofLook(proof).tone, changed: "inconclusive", unknown: "planned" } as const)[
+    proof.since.state
+  ];
 }

@@ -3,10 +3,11 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
-import { scoreLegend, scoreText, signs } from "../words/verdicts.ts";
+import { scoreLegend, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
+import { lookOfRow } from "../words/looks.ts";
 
 const runningWord = "… running";
 /** The columns that move below each run on a narrow terminal. */
@@ -93,13 +94,15 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
 }
 
 function outcomeCells(summary: RunSummary): string[] {
-  const { verdict, exitCode, tookMs, score } = summary;
-  return [`${signs[verdict]} ${verdict}`, String(exitCode), time(tookMs), backAfter(summary), scoreText(score.value)];
+  const { exitCode, tookMs, score } = summary;
+  const { sign, label } = lookOfRow(summary);
+  return [`${sign} ${label}`, String(exitCode), time(tookMs), backAfter(summary), scoreText(score.value)];
 }
 
-function coloured(line: string, { summary: { verdict, running } }: ListedRun, style: Style): string {
-  if (running) return line;
-  const word = `${signs[verdict]} ${verdict}`;
+function coloured(line: string, { summary }: ListedRun, style: Style): string {
+  if (summary.running) return line;
+  const { sign, value, colour } = lookOfRow(summary);
+  const word = `${sign} ${value}`;
   const at = line.indexOf(word);
-  return `${line.slice(0, at)}${style[verdict](word)}${line.slice(at + word.length)}`;
+  return `${line.slice(0, at)}${style[colour](word)}${line.slice(at + word.length)}`;
 }

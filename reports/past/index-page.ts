@@ -10,6 +10,7 @@ import { sentence } from "../words/sentences.ts";
 import { plainWords, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
+import { lookOfRow } from "../words/looks.ts";
 
 /**
  * The index of a folder of runs. Its links are relative, so it works from disk and wherever the folder is copied. Needs
@@ -103,7 +104,7 @@ function runRow(run: Listing["runs"][number], trend: string | undefined): Markup
   const { verdict, drill, title, environment, startedAt, tookMs, score, headline } = summary;
   const isRunning = summary.running === true;
   return html`<tr role="row" class="run is-${stateOf(run)}"${searchable([summary.run, title, environment, label, ...Object.values(summary.subject.parameters)], verdict === "broken")}>
-${cell(isRunning ? html`<b>running</b>` : badge(verdict))}
+${cell(isRunning ? html`<b>running</b>` : badge(lookOfRow(summary)))}
 ${rowHead(html`<code>${drill}</code><small><b>${name(label)}</b></small><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
 ${cell(utcOf(startedAt).slice(0, 16), "num left")}
 ${cell(figures(time(tookMs)), "num left")}

@@ -5,7 +5,7 @@ import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";
 import { utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
-import { signs } from "../words/verdicts.ts";
+import { signs } from "../words/looks.ts";
 
 const usualWidth = 40;
 const leastWidth = 10;

@@ -1,9 +1,9 @@
-import type { VerdictValue } from "../../runner/judging/index.ts";
 import { document } from "../page/document.ts";
 import { figures, html, name, type Content } from "../page/markup.ts";
 import { pageScript } from "../page/script.ts";
-import { sign } from "../page/verdict.ts";
 import { overviewStyle } from "./style.ts";
+import { verdictWord } from "../page/verdict.ts";
+import type { Look } from "../words/looks.ts";
 
 const script = await pageScript(["reports/page/browser/overview"]);
 
@@ -14,7 +14,7 @@ export interface Frame {
   readonly subtitle: Content;
   readonly alarm?: { readonly title: string; readonly lines: readonly string[] } | undefined;
   /** Without it, the page has no headline and no exit code either. */
-  readonly verdict?: VerdictValue;
+  readonly verdict?: Look;
   readonly headline?: string;
   /** Sentences that limit the headline. */
   readonly warnings: readonly string[];
@@ -44,8 +44,8 @@ export function framedPage(frame: Frame): string {
 ${
   verdict === undefined
     ? limits.length > 0 && html`<section class="part" role="alert">${limits}</section>`
-    : html`<section class="hero ${verdict}" aria-labelledby="verdict">
-<div class="word">${sign(verdict)}<h2 id="verdict"><span class="unseen-text">Verdict: </span>${verdict}</h2></div>
+    : html`<section class="hero ${verdict.tone}" aria-labelledby="verdict">
+${verdictWord(verdict)}
 <div><p class="headline">${figures(headline)}</p>${limits}<p class="exit">exit code <b>${exitCode}</b></p></div></section>`
 }
 ${frame.figures.length > 0 && html`<dl class="figures">${frame.figures.map(({ label, value, detail }) => html`<div><dt>${label}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`)}</dl>`}
@@ -59,5 +59,5 @@ ${sections.map(
 ${section.content}</section>\n`,
 )}</main>
 <footer>${footer}</footer>`;
-  return `${document(`${verdict ?? "firedrill"}: ${title}`, body, script, overviewStyle).text}\n`;
+  return `${document(`${verdict?.label ?? "firedrill"}: ${title}`, body, script, overviewStyle).text}\n`;
 }

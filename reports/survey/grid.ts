@@ -5,8 +5,8 @@ import { sentenceLines } from "../words/columns.ts";
 import { escaped, table, visible } from "../words/untrusted.ts";
 import { searchable } from "./controls.ts";
 
-/** `predicted` is a weakness that was found without a run. `lossy` held, but lost requests. `shallow` held, but proves little. */
-export type Tone = "held" | "lossy" | "shallow" | "broken" | "predicted" | "inconclusive" | "not-run" | "planned";
+/** `predicted` is a weakness that was found without a run. `lossy` held, but lost requests. `qualified` held, but proves little. */
+export type Tone = "held" | "lossy" | "qualified" | "broken" | "predicted" | "inconclusive" | "not-run" | "planned";
 
 export interface GridCell {
   readonly tone: Tone;
@@ -49,7 +49,7 @@ const minNotesWidth = 28;
 const maxRowsUnscrolled = 30;
 
 export function painted(text: string, tone: Tone, style: Style): string {
-  if (tone === "planned" || tone === "lossy" || tone === "shallow") return text;
+  if (tone === "planned" || tone === "lossy" || tone === "qualified") return text;
   return style[tone === "predicted" ? "broken" : tone === "not-run" ? "faint" : tone](text);
 }
 

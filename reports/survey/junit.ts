@@ -16,7 +16,7 @@ import {
   surveyWords,
 } from "../words/survey.ts";
 import { findingLines, type Finding } from "./findings.ts";
-import { cellsByService, findingsOf, verdictOf } from "./view.ts";
+import { cellsByService, findingsOf, surveyLook } from "./view.ts";
 
 /** A test suite for each service with a test for each cell, and one for the survey itself. */
 export function surveyJunit(result: SurveyResult): string {
@@ -59,7 +59,7 @@ function surveySuite(result: SurveyResult): TestSuite {
   const [headline, alarm] = [surveyHeadline(result), surveyAlarm(result)];
   const warnings = [...(alarm ? [alarm.title, ...alarm.lines] : []), ...surveyWarnings({ ...result, retried: [] })];
   const hasGaps = alarm !== undefined || unfinished || stopped !== undefined || unread.length > 0;
-  const isComplete = !hasGaps && (verdictOf(result) === "held" || cells.some(isWeakness));
+  const isComplete = !hasGaps && (surveyLook(result).value === "held" || cells.some(isWeakness));
   const outcome = {
     kind: "error",
     type: "incomplete",

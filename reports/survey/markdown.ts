@@ -9,13 +9,12 @@ import {
   surveyTitle,
   surveyWarnings,
   surveyWords,
-  verdictSigns,
 } from "../words/survey.ts";
 import { utcOf } from "../words/times.ts";
 import { escaped, fitting, mostCharacters, table } from "../words/untrusted.ts";
 import { findingMarkdown, type Finding } from "./findings.ts";
 import { gridMarkdown } from "./grid.ts";
-import { dependenciesOf, findingsOf, gridNotes, resultGrids, skipsOf, verdictOf } from "./view.ts";
+import { dependenciesOf, findingsOf, gridNotes, resultGrids, skipsOf, surveyLook } from "./view.ts";
 
 /** Together they fit in a comment on GitHub, which takes 65,536 characters. */
 const maxBytes = { grids: 21_000, findings: 22_000, skips: 5_000, dependencies: 7_000, notes: 2_000 };
@@ -27,7 +26,7 @@ export function surveyMarkdown(result: SurveyResult): string {
   const grids = resultGrids(result);
   const dependencies = dependenciesOf(result).map((one) => dependencyRow(one).map((text) => escaped(text)));
   const blocks = [
-    `## ${verdictSigns[verdictOf(result)]} ${escaped(surveyTitle(result))}`,
+    `## ${surveyLook(result).sign} ${escaped(surveyTitle(result))}`,
     ...(alarm ? [`> **${alarm.title}**`, ...notes(alarm.lines)] : []),
     `**${escaped(surveyHeadline(result), mostCharacters.sentence)}**`,
     ...notes(surveyWarnings(result)),

@@ -32,7 +32,7 @@ import {
   resultGrids,
   servicesByCause,
   skipsOf,
-  verdictOf,
+  surveyLook,
   type ServiceFinding,
 } from "./view.ts";
 
@@ -48,7 +48,7 @@ export function surveyPage(result: SurveyResult): string {
     title: surveyTitle(result),
     subtitle: `${count(cellsByService(result).length, "service")} · ${utcOf(result.startedAt).replace(/:\d\d\.\d+/, "")} · ${roughTime(result.tookMs)}`,
     alarm: surveyAlarm(result),
-    verdict: verdictOf(result),
+    verdict: surveyLook(result),
     headline: surveyHeadline(result),
     warnings: surveyWarnings(result),
     exitCode: result.exitCode,

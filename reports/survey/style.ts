@@ -27,7 +27,7 @@ const grid = `
 a.outcome:hover { border-color: var(--ink); text-decoration: underline; }
 .outcome.held { background: color-mix(in srgb, var(--good) 60%, var(--card)); }
 .outcome.lossy { border-color: var(--inconclusive); }
-.outcome.shallow { border-color: var(--good-deep); }
+.outcome.qualified { border-color: var(--off-deep); }
 .outcome.broken { background: var(--broken); color: var(--broken-ink); font-weight: 600; }
 .outcome.predicted { border-color: var(--bad); color: var(--bad-text); font-weight: 600; }
 .outcome.inconclusive { background: var(--inconclusive); color: var(--inconclusive-ink); }

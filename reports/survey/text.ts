@@ -17,7 +17,6 @@ import {
   surveyWarnings,
   surveyWords,
   planWarnings,
-  verdictSigns,
 } from "../words/survey.ts";
 import { cellWarnings } from "../words/survey-progress.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
@@ -32,7 +31,7 @@ import {
   resultGrids,
   servicesByCause,
   skipsOf,
-  verdictOf,
+  surveyLook,
   type ServiceFinding,
 } from "./view.ts";
 
@@ -79,7 +78,7 @@ function shortGrid(grid: Grid, style: Style): string[] {
     ({ isBroken, cells }) =>
       isBroken ||
       cells.length === 0 ||
-      cells.some((cell) => !cell || !["held", "lossy", "shallow"].includes(cell.tone)),
+      cells.some((cell) => !cell || !["held", "lossy", "qualified"].includes(cell.tone)),
   );
   const hidden = grid.rows.length - rows.length;
   if (grid.rows.length <= max.rows || hidden === 0) return gridLines(grid, style);
@@ -118,13 +117,13 @@ function recap(findings: readonly ServiceFinding[], { columns }: Style): string[
 
 function ending(result: SurveyResult, style: Style): string[] {
   const { cells, tookMs, exitCode } = result;
-  const verdict = verdictOf(result);
+  const { sign, colour } = surveyLook(result);
   const alarm = surveyAlarm(result);
   const tally = cellTally(cells);
   return [
     ...wrapped(tally ? [`${tally}, in ${roughTime(tookMs)}`] : [], style, "faint"),
     ...wrapped(surveyWarnings(result), style, "inconclusive"),
-    ...wrapped([`${verdictSigns[verdict]} ${surveyHeadline(result)} (exit ${exitCode})`], style, verdict),
+    ...wrapped([`${sign} ${surveyHeadline(result)} (exit ${exitCode})`], style, colour),
     ...wrapped(alarm ? [`${alarm.title}:`, ...alarm.lines] : [], style, "broken"),
   ];
 }

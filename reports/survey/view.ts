@@ -10,7 +10,6 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { byName, listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
-import type { VerdictValue } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { clauses } from "../words/sentences.ts";
 import { causeWords } from "../words/survey-causes.ts";
@@ -38,6 +37,7 @@ import { anchorOf } from "./controls.ts";
 import type { Finding, Step } from "./findings.ts";
 import type { GraphEdge, GraphNode } from "./graph-drawing.ts";
 import type { Grid, GridCell, GridRow, Tone } from "./grid.ts";
+import { lookOf, type Look } from "../words/looks.ts";
 
 const kinds = ["workload", "group", "etcd"];
 
@@ -51,10 +51,12 @@ const tones: Readonly<Record<CellState, Tone>> = {
   "not-run": "not-run",
 };
 
-export function verdictOf(result: SurveyResult): VerdictValue {
-  const { cells, exitCode, unfinished } = result;
-  if (exitCode === 1 || exitCode === 6 || cells.some(isWeakness)) return "broken";
-  return exitCode === 0 && !unfinished && cells.some(({ state }) => state === "held") ? "held" : "inconclusive";
+export function surveyLook({ cells, exitCode, unfinished }: SurveyResult): Look {
+  if (exitCode === 1 || exitCode === 6 || cells.some(isWeakness)) return lookOf({ value: "broken" });
+  return lookOf({
+    value: exitCode === 0 && !unfinished && cells.some(({ state }) => state === "held") ? "held" : "inconclusive",
+    qualifications: cells.flatMap(({ qualifications = [] }) => qualifications),
+  });
 }
 
 /** Always relative, whatever the folder is called. */
@@ -146,7 +148,7 @@ export function resultGrids(result: SurveyResult, explained: readonly CellFindin
 
 function toneOf(cell: SurveyCell, service: SurveyService): GridCell["tone"] {
   if (cell.state !== "held") return tones[cell.state];
-  if (shallowEvidence(service, cell)) return "shallow";
+  if (shallowEvidence(service, cell)) return "qualified";
   return failedRequests(cell) > 0 ? "lossy" : "held";
 }
 
@@ -158,7 +160,7 @@ function gridCell(cell: SurveyCell, service: SurveyService): GridCell {
 /** What goes below the grids where there is no legend. */
 export function gridNotes(result: SurveyResult, grids: readonly Grid[]): string[] {
   const shown = new Set(grids.flatMap(({ rows }) => rows.flatMap(({ cells }) => cells.map((cell) => cell?.tone))));
-  const signs = (["lossy", "shallow"] as const).filter((tone) => shown.has(tone));
+  const signs = (["lossy", "qualified"] as const).filter((tone) => shown.has(tone));
   return [...signs.map((tone) => surveyWords[tone]), ...zoneNotes(result), ...measureNotes(result)];
 }
 

@@ -25,7 +25,6 @@ import {
   reasonOf,
   recoverCommand,
   responsibility,
-  signs,
   tally,
 } from "../words/verdicts.ts";
 import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
@@ -36,6 +35,7 @@ import { clockOf, moment, nothing } from "../words/times.ts";
 import { visible, visibleMessage } from "../words/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
+import { lookOf, signs } from "../words/looks.ts";
 
 const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
 
@@ -307,10 +307,11 @@ export function slos(run: JudgedRun, style: Style, max: number): string[] {
 
 export function verdict(run: JudgedRun, style: Style): string[] {
   const { value, exitCode, notChecked } = run.verdict;
-  const word = `${signs[value]} ${value.toUpperCase()}`;
+  const { sign, colour } = lookOf(run.verdict);
+  const word = `${sign} ${value.toUpperCase()}`;
   const exit = `(exit ${exitCode})`;
   const [first, ...more] = sentenceLines(`${word} ${visibleMessage(run.verdict.summary)}`, style.columns);
-  const lines = [`${style[value](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
+  const lines = [`${style[colour](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
   const last = more.at(-1) ?? first!;
   const below = [
     ...scalingLines(run)

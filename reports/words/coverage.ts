@@ -2,7 +2,7 @@ import type { Coverage, CoverageCell, Proof } from "../../runner/campaigns/index
 import { count, listed } from "../../runner/core/counts.ts";
 import { failureTitle } from "./survey.ts";
 import { utcOf } from "./times.ts";
-import { signs } from "./verdicts.ts";
+import { lookOf, signs, type Look } from "./looks.ts";
 
 export const coverageWords = {
   title: (environment: string) => `What is proven in ${environment}`,
@@ -25,13 +25,16 @@ function age(ms: number): string {
   return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / (24 * 60))} d`;
 }
 
-const isWeak = ({ verdict, judgesTraffic }: Proof): boolean => verdict === "held" && !judgesTraffic;
+/** Coverage asks for more than a plain pass: that requests were served while the fault lasted. */
+export function proofLook({ verdict, judgesTraffic, qualifications }: Proof): Look {
+  return lookOf({ value: verdict, qualifications: qualifications ?? (judgesTraffic ? [] : [{ code: "no-requests" }]) });
+}
 
 /** `✓ 3 d`, `✓ 3 d changed`, `– never`. */
 export function proofLabel(proof: Proof | null): string {
   if (!proof) return "– never";
   const mark = { changed: " changed", unknown: " *", unchanged: "" }[proof.since.state];
-  return `${isWeak(proof) ? `(${signs.held})` : signs[proof.verdict]} ${age(proof.ageMs)}${mark}`;
+  return `${proofLook(proof).sign} ${age(proof.ageMs)}${mark}`;
 }
 
 export function proofDescription({ headline, run, startedAt, since }: Proof): string {
@@ -75,8 +78,8 @@ export function coverageNotes({ services, removed }: Coverage): string[] {
   const unread = [...new Set(proofs.flatMap(({ since }) => since.unread))];
   return [
     proofs.some(({ since }) => since.state === "unknown") && "* It is not known whether the service has changed since.",
-    proofs.some(isWeak) &&
-      `(${signs.held}) It recovered, but the run doesn't show that requests were served meanwhile.`,
+    proofs.some((proof) => proofLook(proof).tone === "qualified") &&
+      `${signs.qualified} It recovered, but the run doesn't show that requests were served meanwhile.`,
     cells.some(({ failure }) => failure === "other") && "other: any other fault, or several at once.",
     unread.length > 0 && `For some services, these could not be compared: ${unread.join(", ")}.`,
     removed.length > 0 && `Drilled, but no longer there: ${listed(removed, 5)}.`,

@@ -18,10 +18,10 @@ import {
   killedMeanwhile,
   leftBroken,
   recoverDrill,
+  drillLook,
 } from "./day.ts";
 import { stopInWords } from "./gate.ts";
 import { aside, because, was } from "./sentences.ts";
-import { signs } from "./verdicts.ts";
 
 export function decisionLine(go: boolean, answers: readonly Answer[]): string {
   return `${go ? "Go" : "No-go"}: ${answers.map(({ who, go: said, why }) => `${who} says ${said ? "go" : "no-go"}${aside(why)}`).join(", ")}`;
@@ -117,7 +117,7 @@ export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
     `Game day: ${day.day.title}`,
     ...day.drills.map(
       (drill) =>
-        `  ${drill.run && drill.state === "run" ? signs[drill.run.verdict.value] : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
+        `  ${drill.run && drill.state === "run" ? drillLook(drill).sign : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
     ),
     ...leftBroken(day).map(
       ({ planned, runId }) => `Something may still be broken by “${planned.title}”: ${recoverDrill(runId)}`,

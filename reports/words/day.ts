@@ -12,23 +12,26 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
-import type { VerdictValue } from "../../runner/judging/index.ts";
 import { aside, because, clauses, interruption } from "./sentences.ts";
 import { utcOf } from "./times.ts";
 import { exitMeaning } from "./verdicts.ts";
+import { lookOf, type Look } from "./looks.ts";
 
 /** The day's worst verdict in one word: held only if every drill was run, and held. */
-export function dayVerdict({ exitCode, drills }: JudgedDay): VerdictValue {
-  if (exitCode === 0) return "held";
-  return exitCode === 6 || drills.some(({ run }) => run?.verdict.value === "broken") ? "broken" : "inconclusive";
+export function dayLook({ exitCode, drills }: JudgedDay): Look {
+  const isBroken = exitCode === 6 || drills.some(({ run }) => run?.verdict.value === "broken");
+  return lookOf({
+    value: exitCode === 0 ? "held" : isBroken ? "broken" : "inconclusive",
+    qualifications: drills.flatMap(({ run }) => run?.verdict.qualifications ?? []),
+  });
 }
 
 export function dayHeadline(day: JudgedDay): string {
   const ran = day.drills.filter(({ state }) => state === "run");
-  const howMany = (value: VerdictValue): number => ran.filter((drill) => drillVerdict(drill) === value).length;
-  const parts = (["held", "broken", "inconclusive"] as const)
-    .filter((value) => howMany(value) > 0)
-    .map((value) => `${howMany(value)} ${value}`);
+  const looks = (["held", "broken", "inconclusive"] as const).flatMap((value) =>
+    ran.map(drillLook).filter((look) => look.value === value),
+  );
+  const parts = [...Map.groupBy(looks, ({ label }) => label)].map(([label, some]) => `${some.length} ${label}`);
   const cutShort = day.drills.filter(({ state }) => state === "died").length;
   const notRun = day.drills.length - ran.length - cutShort;
   const told = [
@@ -65,14 +68,14 @@ export function dayExit({ exitCode, drills }: JudgedDay): string {
 }
 
 /** Inconclusive for a drill without a verdict. */
-export function drillVerdict({ run }: DayDrill): VerdictValue {
-  return run?.verdict.value ?? "inconclusive";
+export function drillLook({ run }: DayDrill): Look {
+  return lookOf(run?.verdict ?? { value: "inconclusive" });
 }
 
 export function drillState(drill: DayDrill): string {
   switch (drill.state) {
     case "run":
-      return drillVerdict(drill);
+      return drillLook(drill).label;
     case "died":
       return "killed";
     case "skipped":

@@ -18,6 +18,7 @@ import { aside, because, clauses, firstClauses, targetsByZone, was } from "./sen
 import { failedLoginInWords } from "./logins.ts";
 import { holderInWords, missedFailoverInWords } from "./roles.ts";
 import { missedOverlapInWords, tooShortInWords } from "./timing.ts";
+import { qualificationInWords } from "./looks.ts";
 
 export function faultInWords<Fault extends FaultFacts>(
   fault: Fault,
@@ -124,6 +125,8 @@ export function caveatsOf(run: RunFacts): string[] {
 export function doubtInWords(doubt: Doubt, run: RunFacts): string {
   const fault = "fault" in doubt ? actsOf(run).find(({ id }) => id === doubt.fault)! : undefined;
   switch (doubt.code) {
+    case "no-requests":
+      return `measured requests are required, but ${qualificationInWords(doubt)}`;
     case "no-effect":
       return `${inProse(fault!, run)} ${fault!.effect!.value === "hit-nothing" ? "hit nothing" : "was not seen to take effect"}: ${effectOf(fault!, fault!.effect!)}`;
     case "untried":

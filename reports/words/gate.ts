@@ -15,8 +15,9 @@ import { time } from "../../runner/core/durations.ts";
 import { differenceInWords } from "./differences.ts";
 import { howToWaive, notComparedInWords } from "./gate-selection.ts";
 import { retryWords } from "./retries.ts";
-import { clauses } from "./sentences.ts";
+import { clauses, sentence } from "./sentences.ts";
 import { exitMeaning } from "./verdicts.ts";
+import { lookOf, qualificationInWords, qualifiedRuns, type Look } from "./looks.ts";
 
 /** Adds the words to a gate's facts. */
 export function gateInWords(
@@ -28,6 +29,9 @@ export function gateInWords(
     exitCode: conclusion.exitCode,
     headline: clauses(
       headlineOf(outcome, conclusion, comparison),
+      ...qualifiedRuns(
+        outcome.runs.map(({ drill, judged }) => ({ name: drill.id, qualifications: judged?.verdict.qualifications })),
+      ).map((clause) => conclusion.exitCode === 0 && clause),
       conclusion.exitCode <= 1 && omissionsOf(comparison),
       outcome.retried.length > 0 && retryWords.total(outcome.retried.length),
       conclusion.exitCode === 0 && uncheckedIn(outcome.runs),
@@ -178,19 +182,36 @@ export function lackText({ what, why, isError }: Lack): string {
   return `${what} ${isError ? "is not healthy: " : ""}${why}`;
 }
 
-export function signOf(exitCode: number): string {
-  if (exitCode === 0) return "✓";
-  return exitCode === 4 || exitCode === 3 ? "?" : "✗";
+/** Of a run or a whole gate. It goes by the exit code, since the gate may override a run's verdict. */
+export function gateLook(ended: EndedRun | GateResult): Look {
+  const { exitCode } = ended;
+  const runs = "runs" in ended ? ended.runs : [ended];
+  if (exitCode === 0)
+    return lookOf({
+      value: "held",
+      qualifications: runs.flatMap(({ judged }) => judged?.verdict.qualifications ?? []),
+    });
+  return {
+    ...lookOf({ value: exitCode === 4 || exitCode === 3 ? "inconclusive" : "broken" }),
+    label: wordOf(exitCode),
+  };
+}
+
+/** The runs by how they ended, in the order of the first of each. */
+export function byEnding(runs: readonly EndedRun[]): (Look & { readonly runs: number })[] {
+  const groups = Map.groupBy(runs.map(gateLook), ({ label }) => label);
+  return [...groups.values()].map((some) => ({ ...some[0]!, runs: some.length }));
 }
 
 export function wordOf(exitCode: number): string {
   return endWords[exitCode] ?? `exit code ${exitCode}`;
 }
 
-/** Why a run ended as it did; empty if it held. */
+/** Why a run ended as it did; empty for a plain pass. */
 export function whyOf(ended: EndedRun): string {
   const { exitCode, judged } = ended;
-  if (exitCode === 0) return "";
+  if (exitCode === 0)
+    return (judged?.verdict.qualifications ?? []).map((one) => sentence(qualificationInWords(one))).join(" ");
   if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
   return errorOf(ended) || exitMeaning(exitCode);
 }
@@ -211,10 +232,7 @@ export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[]
 
 /** Worst first: `1 broken, 3 held, 2 not run`. */
 export function tallyOf({ runs, retried, notRun }: GateResult): string {
-  const codes = [...new Set(runs.map(({ exitCode }) => exitCode))].sort(
-    (a, b) => Number(a === 0) - Number(b === 0) || b - a,
-  );
-  const parts = codes.map((code) => `${runs.filter(({ exitCode }) => exitCode === code).length} ${wordOf(code)}`);
+  const parts = byEnding(runs.toSorted((a, b) => b.exitCode - a.exitCode)).map((one) => `${one.runs} ${one.label}`);
   return (
     [
       ...parts,

@@ -23,6 +23,7 @@ import { untilUndoInWords } from "./until-undo.ts";
 import { longestEarlyOutage } from "./verdicts.ts";
 import { writesInHeadline } from "./writes.ts";
 import { failoversInWords, silentCandidates } from "./roles.ts";
+import { qualificationInWords } from "./looks.ts";
 
 const verdictWords = { held: "Held", broken: "Broken", inconclusive: "Inconclusive" } as const;
 const nothingDone = {
@@ -36,10 +37,11 @@ const nothingDone = {
  * passed by when.
  */
 export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline" | "summary"> {
-  const { value, basis, breach, doubts } = run.verdict;
-  const failed = run.measured?.exitCode ?? 0;
+  const { value, basis, breach, doubts, qualifications = [] } = run.verdict;
+  const failed = qualifications.length > 0 ? 0 : (run.measured?.exitCode ?? 0);
   const story = breach && basis.code === "held" ? [] : storyOf(run);
   const summary = [
+    ...qualifications.map((one) => sentence(qualificationInWords(one))),
     ...breachOf(run),
     ...story,
     ...partialOutagesInWords(run),
@@ -57,7 +59,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
       : doubts.filter(({ code }) => code === "login-failed").map((one) => sentence(doubtInWords(one, run)))),
     ...(basis.code === "slo" ? notRestored(run) : []),
     ...(value === "inconclusive" ? [] : sparedInWords(run, 2)),
-    ...(failed === 0 ? [] : [`The command failed with exit code ${failed}.`]),
+    ...(failed === 0 ? [] : [sentence(qualificationInWords({ code: "command-failed", exitCode: failed }))]),
   ].join(" ");
   // These start with their own keyword, which matters more than the verdict.
   const leadsItself = breach !== undefined || basis.code === "not-undone" || basis.code === "ended-early";

@@ -9,6 +9,7 @@ import { signed } from "./lengths.ts";
 import { because } from "./sentences.ts";
 import { visibleMessage } from "./untrusted.ts";
 import { howToStop } from "./stop.ts";
+import { lookOf } from "./looks.ts";
 
 /** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
 const worthALineMs = 500;
@@ -242,6 +243,7 @@ export const noticeWords: NoticeWords = {
     );
     return `Not undone in ${environment.name}: ${each.join("; ")}. Unless its watchdog gets there first, undo it with: ${advice("recover", run)}`;
   },
+  tone: ({ verdict }) => lookOf(verdict).tone,
   verdict: ({ run, verdict }) =>
     [verdict.headline, verdict.notChecked, run.reportUrl && `Report: ${run.reportUrl}`].filter(Boolean).join(" "),
 };

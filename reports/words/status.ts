@@ -5,10 +5,10 @@ import type { Broken, OpenSlot, RunReport, ScheduleWords, SlotWords, Status } fr
 import { roughTime } from "../../runner/core/durations.ts";
 import type { LeftRun, LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { signs } from "./verdicts.ts";
 import { stopInWords } from "./gate.ts";
 import { storeWords } from "./store.ts";
 import { holderName } from "./stop.ts";
+import { lookOfRow, signs } from "./looks.ts";
 
 const whyUnchecked = {
   platform: "its platform was not searched; name it with --env or --lab",
@@ -58,10 +58,11 @@ export const statusWords = {
     `fault ${fault} is only known from the journal: its check failed: ${why}`,
   unchecked: (fault: string, why: keyof typeof whyUnchecked) =>
     `fault ${fault} is only known from the journal: ${whyUnchecked[why]}`,
-  last({ drill, running, died, verdict, exitCode, at, run }: Status["last"][number]): string {
+  last({ drill, running, died, exitCode, at, run, ...row }: Status["last"][number]): string {
     if (running) return `… ${drill}: running since ${at}, run ${run}`;
     if (died) return `${signs.inconclusive} ${drill}: died before its end, ${at}, run ${run}`;
-    return `${signs[verdict]} ${drill}: ${verdict}, exit code ${exitCode}, ${at}, run ${run}`;
+    const { sign, label } = lookOfRow(row);
+    return `${sign} ${drill}: ${label}, exit code ${exitCode}, ${at}, run ${run}`;
   },
   breaking: ({ run, fault, says }: Status["breaking"][number]) =>
     `fault ${fault} of run ${run}, which is under way: ${says}`,

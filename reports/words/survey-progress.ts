@@ -6,6 +6,7 @@ import type { Style } from "../format.ts";
 import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
 import { zoneNotes } from "./survey-zones.ts";
 import { visible } from "./untrusted.ts";
+import { lookOf } from "./looks.ts";
 
 interface Position {
   readonly done: number;
@@ -47,9 +48,8 @@ export const progressWords = {
   ): string {
     const { zone, ...rest } = cell;
     const { id, state, tookMs, skipped } = rest;
-    const label = style[state === "held" || state === "broken" ? state : "inconclusive"](
-      cellLabel(rest, service).padEnd(14),
-    );
+    const { colour } = lookOf({ ...rest, value: state === "held" || state === "broken" ? state : "inconclusive" });
+    const label = style[colour](cellLabel(rest, service).padEnd(14));
     const notes = skipped ? [skipWords(skipped).reason] : [`took ${roughTime(tookMs ?? 0)}`, timeLeft(leftMs)];
     const number = `${String(done).padStart(String(all).length)}/${all}`;
     return `${number}  ${visible(id).padEnd(idWidth)}  ${label}  ${style.faint(visible([zone, ...notes].filter(Boolean).join(", ")))}`;

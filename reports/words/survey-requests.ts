@@ -10,9 +10,10 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { listedInProse } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
+import { lookOf } from "./looks.ts";
 
 /** A plan's cells have no answers yet. */
-type Cell = PlannedCell & Pick<SurveyCell, "requests" | "statuses" | "entryUrls" | "scaling">;
+type Cell = PlannedCell & Pick<SurveyCell, "requests" | "statuses" | "entryUrls" | "scaling" | "qualifications">;
 
 const endpointOf = (service: SurveyService) => (service.kind === "workload" ? service.endpoint : undefined);
 const codesOf = (all: readonly (Statuses | undefined)[]): string[] =>
@@ -34,6 +35,11 @@ export function failedRequests({ requests, entryUrls = [] }: Cell): number {
 export function shallowEvidence(service: SurveyService, cell: Cell): string | undefined {
   const { requests, statuses, entryUrls = [], scaling } = cell;
   if (scaling && scaling !== "scaled") return scaling === "stopped" ? "scaling stopped" : "no scaling";
+  const { caveat } = lookOf({
+    value: "held",
+    qualifications: cell.qualifications?.filter(({ code }) => code !== "no-requests"),
+  });
+  if (caveat !== "") return caveat;
   if (codesOf(entryUrls.map((one) => one.statuses)).some(isSuccess)) return undefined;
   if (!requests?.sent) return "recovered";
   if (service.measures === "connections") return "TCP only";

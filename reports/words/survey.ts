@@ -13,7 +13,7 @@ import type {
 import { listed, count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { untestedWaysInWords } from "./checks.ts";
-import { clauses, sentence, was } from "./sentences.ts";
+import { aside, clauses, sentence, was } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
 import { noCauseFound } from "./survey-causes.ts";
 import {
@@ -27,6 +27,7 @@ import { failedRequests, shallowEvidence } from "./survey-requests.ts";
 import { autoscalerWarnings } from "./survey-scaling.ts";
 import { middle } from "./times.ts";
 import { alarmWords } from "./verdicts.ts";
+import { qualifiedRuns, signs } from "./looks.ts";
 
 export type Dependency = NonNullable<SurveyResult["dependencies"]>[number];
 
@@ -83,8 +84,8 @@ function stateLabel(cell: SurveyCell, service: SurveyService): string {
     case "held": {
       const [shallow, failed] = [shallowEvidence(service, cell), failedRequests(cell)];
       const impact = cell.failure.startsWith("without-") && failed ? `recovered, ${failed} failed` : impactOf(cell);
-      if (shallow !== undefined) return `○ ${impact ?? shallow}`;
-      return impact === undefined ? "✓ 0 failed" : `△ ${impact}`;
+      if (shallow !== undefined) return `${signs.qualified} ${impact ?? shallow}`;
+      return impact === undefined ? `${signs.held} 0 failed` : `△ ${impact}`;
     }
     case "broken":
       return `✗ ${impactOf(cell) ?? (cell.killedPods ? `${cell.killedPods} killed` : "broken")}`;
@@ -280,7 +281,7 @@ function outcomeOf(result: SurveyResult): string {
       ? `${weak[0]} has a weakness.`
       : `${weak.length} of ${all.length} services ${weak.length === 1 ? "has" : "have"} a weakness: ${listedInProse(weak)}.`;
   if (held.length === cells.length)
-    return `${all.length === 1 ? all[0] : `All ${all.length} services`} held in the ${count(cells.length, "cell")} that ran${result.exitCode === 0 ? "" : ", but the survey did not pass"}.`;
+    return `${all.length === 1 ? all[0] : `All ${all.length} services`} held in the ${count(cells.length, "cell")} that ran${result.exitCode === 0 ? "" : ", but the survey did not pass"}${aside(clauses(...qualifiedRuns(cells.map(({ service, qualifications }) => ({ name: service, qualifications })))))}.`;
   return sentence(
     clauses(
       `${held.length} of ${count(cells.length, "cell")} held`,
@@ -384,20 +385,18 @@ export function dependencyFacts(dependency: Dependency): string[] {
   );
 }
 
-export const verdictSigns = { held: "✓", broken: "✗", inconclusive: "?" };
-
 export const surveyWords = {
   legend: [
     ["held", "✓", "held"],
     ["lossy", "△", "held, but lost requests"],
-    ["shallow", "○", "held, but without real requests or scaling"],
+    ["qualified", "○", "held, but without real requests or scaling"],
     ["broken", "✗", "broken"],
     ["predicted", "!", "weakness found without a run"],
     ["inconclusive", "?", "no verdict"],
     ["not-run", "–", "not run"],
   ] as const,
   lossy: "△ marks a cell that stayed within its limits, but lost requests.",
-  shallow: "○ marks a cell that held, but without real requests or scaling.",
+  qualified: "○ marks a cell that held, but without real requests or scaling.",
   asked: "asked → answered",
   figures: "A figure is how many requests failed, or for how long.",
   openCell: "A cell that ran opens its report.",

@@ -8,15 +8,11 @@ import type {
   Outage,
   RunFacts,
   ScoreFacts,
-  VerdictValue,
 } from "../../runner/judging/index.ts";
 import { because } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slos.ts";
 import { moment, outageLength, utcOf } from "./times.ts";
-
-/** Not everyone can tell the colours apart. */
-export const signs: Readonly<Record<VerdictValue, string>> = { held: "✓", broken: "✗", inconclusive: "?" };
 
 export function exitMeaning(code: number): string {
   switch (code) {

@@ -38,7 +38,7 @@ interface DrillCoverage {
   readonly environment: string;
   readonly subject: Subject;
   readonly runs: number;
-  readonly last: When & { readonly verdict: TestedRun["verdict"] };
+  readonly last: When & Pick<TestedRun, "verdict" | "qualifications">;
   /** Its last conclusive run, held or broken; null if there was none. */
   readonly answered: When | null;
 }
@@ -127,14 +127,14 @@ function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
 function coverageOf(runs: readonly TestedRun[]): DrillCoverage {
   const last = runs.at(-1)!;
   const answered = runs.findLast(({ verdict, record }) => verdict !== "inconclusive" && record.changes.length === 0);
-  const { drill, title, environment, subject, verdict } = last;
+  const { drill, title, environment, subject, verdict, qualifications } = last;
   return {
     drill,
     title,
     environment,
     subject,
     runs: runs.length,
-    last: { ...whenOf(last), verdict },
+    last: { ...whenOf(last), verdict, ...(qualifications && { qualifications }) },
     answered: answered ? whenOf(answered) : null,
   };
 }
@@ -158,6 +158,7 @@ export interface TestedRun {
   readonly startedAt: string;
   readonly endedAt: string;
   readonly verdict: VerdictValue;
+  readonly qualifications?: JudgedRun["verdict"]["qualifications"];
   readonly headline: string;
   /** Who ran and approved it, from which file and commit; null if the journal doesn't say. */
   readonly by: RunBy | null;
@@ -200,6 +201,7 @@ export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
     startedAt: run.startedAt,
     endedAt: run.endedAt,
     verdict: verdict.value,
+    ...(verdict.qualifications && { qualifications: verdict.qualifications }),
     headline: verdict.headline,
     by: run.by ?? null,
     drillFile: run.drillFile ?? null,

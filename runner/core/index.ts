@@ -235,7 +235,7 @@ export const signWithSsh: typeof ssh.signWithSsh = async (...args) =>
   (await import("./ssh-signature.ts")).signWithSsh(...args);
 export const checkSshSignature: typeof ssh.checkSshSignature = async (...args) =>
   (await import("./ssh-signature.ts")).checkSshSignature(...args);
-export { faultTraits, probeTraits } from "./recorded-traits.ts";
+export { faultTraits, measuresRequests, probeTraits } from "./recorded-traits.ts";
 export {
   kindTraitsSchema,
   probeWordingSchema,

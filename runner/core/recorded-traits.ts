@@ -15,6 +15,11 @@ export function faultTraits(kind: string, { kinds }: Recorded): FaultTraits {
   return lookUp(kinds?.faults, kind) ?? lookUp(legacy.faults, kind) ?? {};
 }
 
+/** Whether a probe sends requests, writes or events as users do, rather than reading a state. */
+export function measuresRequests({ wording, sendsRequests, isSecurityCheck }: ProbeTraits): boolean {
+  return sendsRequests ?? (wording?.fine !== undefined && !isSecurityCheck);
+}
+
 function lookUp<T>(table: Readonly<Record<string, T>> | undefined, kind: string): T | undefined {
   return table && Object.hasOwn(table, kind) ? table[kind] : undefined;
 }

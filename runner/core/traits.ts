@@ -38,6 +38,8 @@ const probeTraitsSchema = z.object({
   waitsForDeletion: flag,
   /** Its answers are requests like those of a load, and headlines count them. */
   countsRequests: flag,
+  /** It asks as a client does, though its wording has no `fine`, which says so for other kinds. */
+  sendsRequests: flag,
   /** It needs every etcd member, and headlines name those that are down. */
   countsMembers: flag,
   /** Its outages are the times when etcd accepted no writes. */

@@ -21,6 +21,7 @@ export interface RunStart extends Prepared, Recording {
   readonly campaign?: string | undefined;
   readonly revisions?: Readonly<Record<string, Revision>> | undefined;
   readonly previous?: string | undefined;
+  readonly hasNoObjective?: boolean | undefined;
 }
 
 /** Writes the first entries of a journal: what is run, by whom, and its plan. */
@@ -50,6 +51,9 @@ export function recordStart({
   caveats = [],
   unverified = [],
   allowProtected,
+  requiresRequests,
+  whyNoRequests,
+  hasNoObjective,
 }: RunStart): void {
   journal.append("run.started", {
     version: journalVersion,
@@ -64,6 +68,9 @@ export function recordStart({
     environment: maskSecrets(world.environment),
     ...(allowProtected === undefined ? {} : { allowProtected }),
     ...(unverified.length === 0 ? {} : { unverified: unverified.map(({ says }) => says) }),
+    ...(requiresRequests && { requiresRequests }),
+    ...(whyNoRequests !== undefined && { whyNoRequests }),
+    ...(hasNoObjective && { hasNoObjective }),
     ...(platform && { platform }),
     ...(by && { by }),
     ...(previous !== undefined && { previous }),

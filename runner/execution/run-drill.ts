@@ -104,6 +104,8 @@ export interface DrillInput {
   readonly observerPool?: ObserverPool | undefined;
   /** How long to wait for the lock; by default, not at all. */
   readonly lockTimeoutMs?: number | undefined;
+  /** Nobody chose the limits of its SLOs, so a pass is qualified. */
+  readonly hasNoObjective?: boolean | undefined;
   readonly beyond?: Beyond | undefined;
   /** The expected results of the drill's SLOs, based on this plan and on earlier runs. */
   expect?(prepared: Prepared): Promise<readonly Expectation[]>;

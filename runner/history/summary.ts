@@ -1,4 +1,4 @@
-import { exitCodes, probeTraits, type Bar, type WellAgain } from "../core/index.ts";
+import { exitCodes, measuresRequests, probeTraits, type Bar, type WellAgain } from "../core/index.ts";
 import {
   areaScores,
   ownLengths,
@@ -6,6 +6,7 @@ import {
   type JudgedRun,
   type JudgedSlo,
   type OwnLength,
+  type Qualification,
   type Recovery,
   type Score,
   type VerdictValue,
@@ -39,6 +40,7 @@ export interface RunSummary {
   readonly running?: true;
   readonly tookMs: number;
   readonly verdict: VerdictValue;
+  readonly qualifications?: readonly Qualification[] | undefined;
   readonly exitCode: number;
   readonly headline: string;
   readonly score: Score;
@@ -96,6 +98,7 @@ export function summaryOf(judged: JudgedRun): RunSummary {
     startedAt: run.startedAt,
     tookMs: run.endMs - run.startMs,
     verdict: verdict.value,
+    ...(verdict.qualifications && { qualifications: verdict.qualifications }),
     exitCode: verdict.exitCode,
     headline: verdict.headline,
     score,
@@ -113,8 +116,8 @@ export function summaryOf(judged: JudgedRun): RunSummary {
 function isAboutTraffic({ counts, probe, untilUndo, slo }: JudgedSlo, { probes }: JudgedRun): boolean {
   // An outage that only the undo ended shows no failover, nor does an SLO that lets every request fail.
   if (untilUndo || slo.availability === 0) return false;
-  const { kind = "", wording = probeTraits(kind).wording } = probes.find(({ name }) => name === probe) ?? {};
-  return counts === "requests" || (wording?.fine !== undefined && !probeTraits(kind).isSecurityCheck);
+  const { kind = "", wording } = probes.find(({ name }) => name === probe) ?? {};
+  return counts === "requests" || measuresRequests({ ...probeTraits(kind), ...(wording && { wording }) });
 }
 
 function summedSlo({ name, verdict, measured, used, times = [], slo }: JudgedSlo): SummedSlo {

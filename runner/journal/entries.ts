@@ -235,6 +235,12 @@ const entrySchemas = {
     environment: passedOn<Environment>({ name: text }),
     /** The environment's name as it was typed with --allow-protected. */
     allowProtected: text.optional(),
+    /** Without measured requests, it can't hold. */
+    requiresRequests: flag,
+    /** Why its probes for requests were left out, if all were. */
+    whyNoRequests: text.optional(),
+    /** Nobody chose the limits of its SLOs. */
+    hasNoObjective: flag,
     /** Distinguishes the platform from others with the same name; omitted if it couldn't be read. */
     platform: z.record(text, text).optional(),
     by: runBySchema.optional(),

@@ -39,6 +39,7 @@ import {
   breachSchema,
   costSchema,
   doubtSchema,
+  qualificationSchema,
   endless,
   instant,
   lifeSchema,
@@ -193,6 +194,7 @@ const verdict = part({
   facts: {
     basis: verdictBasisSchema,
     doubts: list(doubtSchema),
+    qualifications: list(qualificationSchema).optional().describe("Set if it held, but is no plain pass"),
     breach: breachSchema.optional(),
     keySlo: text.optional().describe("The SLO that failed, or came closest to its limit"),
     notAsked: z

@@ -8,6 +8,7 @@ import { faultBar, hitBar } from "./fault-times.ts";
 import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
 import { withoutGone } from "./observers.ts";
+import { qualificationsOf, requiredRequests } from "./qualifications.ts";
 import { remediesOf } from "./remedies.ts";
 import { idleResponses } from "./responses.ts";
 import { isMeasured, measuredIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
@@ -61,6 +62,7 @@ export function verdictOf(
       history.notes.flatMap(({ fact }): Doubt[] =>
         fact.code === "proxies-unchecked" ? [{ code: "return-unknown", why: fact.why }] : [],
       ),
+      worst === "held" && outcome === "finished" ? requiredRequests(history, callers) : [],
     ].find(({ length }) => length > 0) ?? [];
   const complete = outcome === "finished" && restoreAll && history.gaps === 0 && doubts.length === 0;
   const neverInjected = history.rules >= 4 && all.length > 0 && all.every(({ failedMs }) => failedMs !== null);
@@ -76,6 +78,7 @@ export function verdictOf(
   const breach = breachesIn(history);
   const lostProxy = history.notes.some(({ fact }) => fact.code === "no-proxy");
   const value = breach?.afterFault || lostProxy ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
+  const qualifications = value === "held" ? qualificationsOf(history, callers) : [];
   const keySlo = keySloOf(slos, value);
   const remedies = value === "broken" ? remediesOf(history, slos, callers) : [];
   return {
@@ -87,6 +90,7 @@ export function verdictOf(
       (callersDecide ? { code: "callers" } : undefined) ??
       (judged === "held" ? heldWithin(history, records) : whyNotHeld(history, judged, slos, doubts)),
     doubts,
+    ...(qualifications.length > 0 && { qualifications }),
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
     ...(remedies.length > 0 && { remedies }),

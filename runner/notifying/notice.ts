@@ -29,6 +29,9 @@ export interface Notice {
   readonly receipt?: string;
   readonly verdict?: {
     readonly value: JudgedRun["verdict"]["value"];
+    /** `qualified` for a pass that has `qualifications`, otherwise `value`. */
+    readonly tone: string;
+    readonly qualifications?: JudgedRun["verdict"]["qualifications"];
     readonly exitCode: number;
     /** `says` without the report's address. */
     readonly headline: string;
@@ -58,6 +61,7 @@ export interface NoticeWords {
   /** An empty list means that everything is finally undone. */
   broken(started: EntryBodies["run.started"], broken: NonNullable<Notice["broken"]>): string;
   verdict(run: JudgedRun): string;
+  tone(run: JudgedRun): string;
 }
 
 export function startNotice(started: Started, plan: Plan | undefined, words: NoticeWords): Notice {
@@ -94,6 +98,8 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
     says: words.verdict(judged),
     verdict: {
       value: verdict.value,
+      tone: words.tone(judged),
+      ...(verdict.qualifications && { qualifications: verdict.qualifications }),
       exitCode: verdict.exitCode,
       headline: [verdict.headline, verdict.notChecked].filter(Boolean).join(" "),
       command: run.command,

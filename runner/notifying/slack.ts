@@ -7,7 +7,7 @@ const mostCharacters = 2_500;
 const mostWithCommands = 2_000;
 const mostSlos = 12;
 
-const signs: Readonly<Record<string, string>> = { held: "✅", broken: "❌", inconclusive: "❔" };
+const signs: Readonly<Record<string, string>> = { held: "✅", qualified: "⚪", broken: "❌", inconclusive: "❔" };
 
 const ofOccasion = { start: "▶️", abort: "🛑", broken: "⚠️" } as const;
 
@@ -15,7 +15,7 @@ const ofOccasion = { start: "▶️", abort: "🛑", broken: "⚠️" } as const
 export function slackMessage(notice: Notice): Message {
   const { run, about, says, verdict, broken, receipt } = notice;
   const sign = verdict
-    ? signs[verdict.value]!
+    ? signs[verdict.tone]!
     : broken?.length === 0
       ? "✅"
       : ofOccasion[about as keyof typeof ofOccasion];

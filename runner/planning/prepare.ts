@@ -58,6 +58,7 @@ import { namespacedWarnings } from "./namespaced.ts";
 import { notReplacedWarnings } from "./not-replaced.ts";
 import { withSpared } from "./spared.ts";
 import { vantageWarnings } from "./predict.ts";
+import { untriedOf } from "./untried.ts";
 import { watchdogWarnings } from "./watchdog-warnings.ts";
 import { withZoneNames } from "./zone-names.ts";
 import { leaderWarnings } from "./role-selection.ts";
@@ -102,6 +103,10 @@ export interface Prepared {
   readonly warnings?: readonly string[];
   /** Those of the warnings that limit what a held verdict proves. */
   readonly caveats?: readonly string[];
+  /** Why its probes for requests are left out, if all are. */
+  readonly whyNoRequests?: string;
+  /** Without measured requests, the run is inconclusive. */
+  readonly requiresRequests?: true;
   /** The roles that have no single holder even now; omitted if there are none. */
   readonly ignoredRoles?: readonly string[];
   /** The longest lag of any probe; omitted if none lags. */
@@ -273,24 +278,13 @@ export async function prepare(input: {
     ...(lacks.deniedBy.length > 0 ? { deniedBy: lacks.deniedBy } : {}),
     ...(warnings.length > 0 ? { warnings } : {}),
     ...(caveats.length > 0 && { caveats }),
+    ...(resolved.whyNoRequests !== undefined && { whyNoRequests: resolved.whyNoRequests }),
     ...(lookups.ignoredRoles.length > 0 && { ignoredRoles: lookups.ignoredRoles }),
     ...(lagMs > 0 && { lagMs }),
     ...(unverified.length > 0 ? { unverified } : {}),
     ...(allowProtected === undefined ? {} : { allowProtected }),
     ...(approval === undefined || approval === "later" ? {} : { approval }),
   };
-}
-
-function untriedOf({ faults, responses = [] }: Plan, kinds: Kinds, { untried: actions = [] }: Lacks): string[] {
-  const undos = [...faults, ...responses]
-    .filter(({ kind, undo, surge }) => undo !== null && !surge && !kinds.faults[kind]?.triesUndo)
-    .map(({ id, kind }) => `${id} (${kind})`);
-  return [
-    ...(undos.length > 0 ? [`the undo of ${undos.join(", ")} can't be tried before the fault`] : []),
-    ...(actions.length > 0
-      ? [`no dry run shows whether AWS allows ${actions.join(", ")}; firedrill doctor can ask its policy simulator`]
-      : []),
-  ];
 }
 
 function requireWalls({ abort }: Scenario, environment: World["environment"]): void {

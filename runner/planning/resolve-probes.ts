@@ -5,6 +5,7 @@ import {
   exitCodes,
   ExpectedError,
   listed,
+  measuresRequests,
   NothingSelected,
   observersOf,
   reasonsOf,
@@ -54,6 +55,8 @@ export interface ResolvedDrill {
   readonly routes: string[];
   readonly warnings: string[];
   readonly caveats: string[];
+  /** Why its probes for requests are left out, if all are. */
+  readonly whyNoRequests?: string;
   /** Why probes that the drill needs can't run, or would test nothing. */
   readonly refusals: string[];
 }
@@ -120,26 +123,36 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
     found.caveats.push(
       `requests only ask for ${listed([...guessed], 3)}; to ask what your users do, give a path (${howToSet("path", "/cart")} in a catalogue drill)`,
     );
+  const scenario = keeping(written, probes);
+  const whyNoRequests = judgesRequests(scenario, kinds)
+    ? undefined
+    : leftOut.find(({ name }) => judgesRequests(keeping(written, { [name]: written.probes[name]! }), kinds))?.why;
   for (const [why, some] of Map.groupBy(leftOut, (one) => one.why)) {
+    // The verdict has a qualification for this.
+    if (why === whyNoRequests) continue;
     const names = listed(some.map(({ name }) => name));
     const [who, its] = some.length > 1 ? [`probes ${names} are`, "their"] : [`probe ${names} is`, "its"];
-    const isBlind = Object.values(probes).every(({ kind }) => !kinds.probes[kind]?.isClient);
-    const wasClient = some.some(({ name }) => kinds.probes[written.probes[name]!.kind]?.isClient);
-    found.caveats.push(
-      `${who} left out with ${its} SLOs${isBlind && wasClient ? ", so no requests are measured" : ""}: ${why}`,
-    );
+    found.caveats.push(`${who} left out with ${its} SLOs: ${why}`);
   }
-  const scenario = keeping(written, probes);
+  const blind = whyNoRequests === undefined ? [] : [noRequestsWarning(whyNoRequests)];
   if (scenario.slos.length === 0 && leftOut.length + absent.length > 0)
     throw new ExpectedError(
-      `no SLO is left to judge, as ${leftOut.length > 0 ? found.caveats.at(-1) : absent.join("; ")}`,
+      `no SLO is left to judge, as ${leftOut.length > 0 ? (blind[0] ?? found.caveats.at(-1)) : absent.join("; ")}`,
     );
-  found.warnings.push(...absent);
+  found.warnings.push(...blind, ...absent);
   const isAsPlanned =
     entries.every(([name, spec]) => !spec.optional && probes[name]?.select === spec.select) &&
     found.routes.length === 0;
   const plan = isAsPlanned ? planned : await withProbes(planned, { ...input, scenario });
-  return { ...found, scenario, plan, refusals: [...found.refusals, ...missRefusals(scenario, plan)] };
+  found.refusals.push(...missRefusals(scenario, plan));
+  return { ...found, scenario, plan, ...(whyNoRequests !== undefined && { whyNoRequests }) };
+}
+
+export const noRequestsWarning = (why: string): string => `no requests are measured, because ${why}`;
+
+/** Whether an SLO of the drill is about requests, writes or events. */
+export function judgesRequests({ probes, slos }: Scenario, kinds: PlanInput["kinds"]): boolean {
+  return slos.some(({ probe }) => measuresRequests(kinds.probes[probes[probe]?.kind ?? ""]?.traits ?? {}));
 }
 
 function hasNothingToWatch({ kind }: ProbeSpec, error: ExpectedError, { kinds, world }: ResolveInput): boolean {

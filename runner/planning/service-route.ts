@@ -34,16 +34,14 @@ export async function resolveService(written: ProbeSpec, kind: Probe, context: R
   const { service: _service, mesh: _mesh, waysIn: _waysIn, ...settings } = written;
   const { traffic } = world.environment;
   // Where no Service could be allowed, none is read.
-  if (!traffic?.hosts.some((pattern) => /^(?!\d).*(svc|\*)(:\d+)?$/.test(pattern)))
-    throw notAllowed(ref, world.environment);
+  if (!traffic?.hosts.some((pattern) => /^(?!\d).*(svc|\*)(:\d+)?$/.test(pattern))) throw notAllowed(ref);
   const backends = await context.backends(ref.namespace);
   const client = await world.kubernetes();
   const service = await once(context, [ref, written.kind], () =>
     findService(ref, backends, client, kind.service!.prefers),
   );
   const { namespace, name, host, port, alternatives, targetPort, declaredPorts } = service;
-  if (!traffic.hosts.some((pattern) => matchesHost(`${host}:${port}`, pattern)))
-    throw notAllowed(ref, world.environment);
+  if (!traffic.hosts.some((pattern) => matchesHost(`${host}:${port}`, pattern))) throw notAllowed(ref);
   if (written.optional && !service.isReady) throw new ExpectedError(`Service ${name} has no ready pod`);
 
   const nodes = await planNodes(written, service, context);
@@ -124,9 +122,9 @@ function once<T>({ backends }: ResolveContext, of: readonly unknown[], find: () 
   return known.get(key) as Promise<T>;
 }
 
-function notAllowed({ namespace }: ServiceRef, { name }: Environment): Refused {
+function notAllowed({ namespace }: ServiceRef): Refused {
   return new Refused([
-    `environment ${name} allows no requests to this Service; add "${serviceHost({ namespace })}" to its traffic.hosts`,
+    `the environment allows no traffic to this Service. Add "${serviceHost({ namespace })}" to its traffic.hosts`,
   ]);
 }
 

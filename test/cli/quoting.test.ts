@@ -102,6 +102,7 @@ describe("text from the platform", () => {
       says: `${hostile} Report: ${report}`,
       verdict: {
         value: "held",
+        tone: "held",
         exitCode: 0,
         headline: hostile,
         command: "",

@@ -37,7 +37,7 @@ describe("firedrill init, on a cluster with a Deployment and an etcd beside it",
     const plan = await expect(3, "plan", "pod-kill", "--set", "workload=api");
     assert.match(
       `${plan.stdout}${plan.stderr}`.replaceAll(/\s+/g, " "),
-      /no requests are measured: no Service in namespace default selects the pods of deployment\/api/,
+      /no requests are measured, because no Service in namespace default selects the pods of deployment\/api/,
     );
   });
 

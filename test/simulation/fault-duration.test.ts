@@ -58,7 +58,7 @@ describe("a fault without for", () => {
 
   it("keeps a drained node cordoned only until its pods run elsewhere", async () => {
     const run = await judged(catalogue.get("node-drain")!, { cluster: quickCluster });
-    assert.match(warningsOf(run), /^probe requests is left out .*$/);
+    assert.match(warningsOf(run), /^no requests are measured, because .*$/);
     assert.ok(run.faults[0]!.lastedMs! < 30_000);
   });
 });

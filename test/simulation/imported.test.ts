@@ -56,7 +56,7 @@ describe("an imported experiment", () => {
       ["full", []],
       ["stop", all],
     ]);
-    assert.match(run.verdict.headline, /^Held: 5 machines\b.* cut off.* stopped/);
+    assert.match(run.verdict.headline, /^Held: No requests [^.]*\. 5 machines\b.* cut off.* stopped/);
   });
 
   it("kills all pods of an application three times, as its engine did", async () => {

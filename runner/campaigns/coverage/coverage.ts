@@ -9,7 +9,7 @@ import type { LiveServices } from "./live.ts";
 
 export interface Proof extends Pick<
   RunSummary,
-  "run" | "drill" | "subject" | "startedAt" | "headline" | "judgesTraffic"
+  "run" | "drill" | "subject" | "startedAt" | "headline" | "judgesTraffic" | "qualifications"
 > {
   readonly verdict: VerdictValue;
   readonly ageMs: number;
@@ -170,6 +170,7 @@ function proofOf(trial: Trial, now: Revision | undefined, nowMs: number): Proof 
     verdict,
     headline,
     judgesTraffic,
+    ...(trial.qualifications && { qualifications: trial.qualifications }),
     since: compareRevisions(revision, now),
   };
 }

@@ -18,7 +18,7 @@ export interface DayRun {
   readonly endedAt: string;
   /** UTC, the drill's time zero; null if nothing was broken. */
   readonly firstFaultAt: string | null;
-  readonly verdict: Pick<JudgedRun["verdict"], "value" | "exitCode" | "headline" | "figure">;
+  readonly verdict: Pick<JudgedRun["verdict"], "value" | "qualifications" | "exitCode" | "headline" | "figure">;
   readonly slos: readonly Pick<JudgedSlo, "name" | "verdict" | "objective" | "measured" | "margin" | "reason">[];
   /** Whether it ran to completion. */
   readonly ended: boolean;
@@ -113,6 +113,7 @@ export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
     firstFaultAt: run.firstFaultAt,
     verdict: {
       value: verdict.value,
+      ...(verdict.qualifications && { qualifications: verdict.qualifications }),
       exitCode: verdict.exitCode,
       headline: verdict.headline,
       ...(verdict.figure && { figure: verdict.figure }),

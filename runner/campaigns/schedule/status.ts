@@ -66,6 +66,7 @@ export interface LastRun {
   /** It died before its end: verdict and exit code cover only what it saw until then. */
   readonly died?: true;
   readonly verdict: VerdictValue;
+  readonly qualifications?: RunSummary["qualifications"];
   readonly exitCode: number;
   readonly says: string;
 }
@@ -107,6 +108,7 @@ export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): Ne
 }
 
 /** The result of a drill's last run. Pure. */
-export function lastRun({ drill, run, startedAt: at, verdict, exitCode, headline: says }: RunSummary): LastRun {
-  return { drill, run, at, verdict, exitCode, says };
+export function lastRun(summary: RunSummary): LastRun {
+  const { drill, run, startedAt: at, verdict, qualifications, exitCode, headline: says } = summary;
+  return { drill, run, at, verdict, ...(qualifications && { qualifications }), exitCode, says };
 }

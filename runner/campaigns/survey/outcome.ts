@@ -36,6 +36,7 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
     ...cell,
     ...link,
     state: exitedEarly ? "inconclusive" : state,
+    ...(judged?.verdict.qualifications && { qualifications: judged.verdict.qualifications }),
     ...(exitedEarly && { exitedEarly }),
     ...(killedPods > 0 && { killedPods }),
     ...(untestedWays.length > 0 && { untestedWays }),

@@ -1,6 +1,6 @@
 /** A survey as plain facts: services are its rows, failures its columns. `SurveyResult` is also survey.json. */
 import type { Bar, DependencyFailure, ScalingObstacle } from "../../core/index.ts";
-import type { JudgedRun } from "../../judging/index.ts";
+import type { JudgedRun, Qualification } from "../../judging/index.ts";
 import type { Cause } from "./causes/cause.ts";
 import type { Dependency, DependencySearch } from "./dependencies/dependency.ts";
 
@@ -209,6 +209,7 @@ export interface SurveyCell extends PlannedCell {
   readonly run?: string;
   readonly headline?: string;
   readonly tookMs?: number;
+  readonly qualifications?: readonly Qualification[];
   /** Requests, connections or writes, as the service's `measures` says. Absent if none were measured. */
   readonly requests?: { readonly sent: number; readonly failed: number };
   /**

@@ -42,6 +42,7 @@ const summarySchema = passedOn<RunSummary>({
   startedAt: z.iso.datetime(),
   tookMs: number,
   verdict,
+  qualifications: list(z.looseObject({ code: text })).optional(),
   exitCode: number,
   headline: text,
   score: z.looseObject({ value: number.nullable() }),

@@ -222,8 +222,19 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
   fact("no-slo", "There is no SLO that could be judged"),
 ]);
 
+const noRequests = fact("no-requests", "No SLO is about requests, writes or events, and no real calls were counted", {
+  why: recorded.optional().describe("Why the drill's probe for requests was left out, if it has one"),
+});
+
+export const qualificationSchema = oneOf("qualification", "What a run that held doesn't prove", [
+  fact("command-failed", "The command of `firedrill during` failed", { exitCode: number }),
+  fact("no-objective", "`firedrill during` was given no objective"),
+  noRequests,
+]);
+
 export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill says", [
   failedLogin,
+  noRequests,
   fact("no-effect", "A fault hit nothing, or was not seen to take effect", { fault: text }),
   fact("untried", "All the pods that an SLO is about were spared", { slo: text, spared: sparedSchema }),
   fact("ended-by-others", "Somebody else ended a fault early", { fault: text }),
@@ -361,6 +372,7 @@ export const noteSchema = oneOf("note", "What the reader of a report should know
 export type Spared = z.output<typeof sparedSchema>;
 export type VerdictBasis = z.output<typeof verdictBasisSchema>;
 export type Doubt = z.output<typeof doubtSchema>;
+export type Qualification = z.output<typeof qualificationSchema>;
 export type Breach = z.output<typeof breachSchema>;
 export type Noticed = z.output<typeof noticeSchema>;
 export type Remark = z.output<typeof remarkSchema>;

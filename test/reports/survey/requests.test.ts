@@ -42,7 +42,7 @@ describe("a survey's row", () => {
             .includes(asked),
           format.name,
         );
-      assert.equal(/class="outcome shallow" title/.test(surveyPage(result)), label.startsWith("○"));
+      assert.equal(/class="outcome qualified" title/.test(surveyPage(result)), label.startsWith("○"));
     });
 
   it("says how to get more than a 404, also before any request was sent", () => {

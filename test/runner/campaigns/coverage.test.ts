@@ -49,7 +49,7 @@ describe("coverage", () => {
   const etcd = { service: { kind: "etcd", name: "etcd" } } as const;
   const alone: [string, Partial<RunSummary>, string][] = [
     ["a run without a revision", hitting({ revision: undefined }), "web/pod-killed ✓ 3 d *"],
-    ["a run without requests", { judgesTraffic: false }, "web/pod-killed (✓) 3 d"],
+    ["a run without requests", { judgesTraffic: false }, "web/pod-killed ○ 3 d"],
     ["a run that was not undone", { exitCode: 6 }, "web/pod-killed ? 3 d"],
     ["a graceful deletion", hitting({}, { graceSeconds: 30 }), "web/other ✓ 3 d"],
     ["a kind from a newer version", hitting({}, { kind: "pod-melt" }), "web/other ✓ 3 d"],

@@ -73,7 +73,7 @@ describe("faults that are to overlap", () => {
     it(`are in force together as written if the second ${what}`, async () => {
       const { secondsOf, headline } = await ran({ a, b });
       assert.equal(secondsOf("a", "b"), seconds);
-      assert.match(headline, /^Held: Faults “a” and “b” hit/);
+      assert.match(headline, /^Held: No requests [^.]*\. Faults “a” and “b” hit/);
     });
 
   it("delay a fault that is to come after them, and set only their own timers later", async () => {

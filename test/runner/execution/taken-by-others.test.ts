@@ -109,7 +109,10 @@ describe("a drill without faults", () => {
         toMs: 0,
       },
     );
-    assert.match(run.verdict.headline, /^Held: The platform was watched for .* Checks failed \(probe p\) for 4/);
+    assert.match(
+      run.verdict.headline,
+      /^Held: No requests [^.]*\. The platform was watched for .* Checks failed \(probe p\) for 4/,
+    );
   });
 
   it("reports a missed objective", async () => {

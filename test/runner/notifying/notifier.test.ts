@@ -78,6 +78,7 @@ describe("notifications", () => {
     assert.deepEqual(Object.keys(heard[1]!), ["version", "id", "about", "at", "run", "says", "verdict"]);
     assert.deepEqual(heard[1]!["verdict"], {
       value: "held",
+      tone: "held",
       exitCode: 0,
       headline: heard[1]!["says"],
       command: "firedrill run etcd-zone-plus-one --seed 42",

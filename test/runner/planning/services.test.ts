@@ -258,7 +258,7 @@ describe("a probe that names a Service", () => {
     [{ mesh: true }, { containers: meshed, injects: false }, /no observer can join the mesh/],
     [{ optional: true }, { obstacle: "a policy is in the way" }, /a policy is in the way/],
     [{}, { environment: { observers: undefined } }, /add observers: \{\}/],
-    [{}, { environment: { traffic: { ...traffic, hosts: ["*.bank.svc"] } } }, /add "\*.shop.svc" to its traffic.hosts/],
+    [{}, { environment: { traffic: { ...traffic, hosts: ["*.bank.svc"] } } }, /Add "\*.shop.svc" to its traffic.hosts/],
   ];
   for (const [probe, changes, says] of mistakes)
     it(`rejects ${JSON.stringify(probe)} with “${says.source}”`, () =>
@@ -331,7 +331,7 @@ describe("the probes of a plan", () => {
     assert.match(warnings!.join(), /probe pods is left out: .* no section kubernetes/);
     await assert.rejects(
       planned({ web: { kind: "http", service: "shop/web", optional: true } }),
-      /no SLO is left to judge, .* no requests are measured/,
+      /no SLO is left to judge, as no requests are measured/,
     );
   });
 

@@ -35,7 +35,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
   affectedBy: etcdMembers,
   needs: ["etcd"],
   etcd: { rights: ["keys", "optional-hash"] },
-  traits: { layer: "etcd" },
+  traits: { layer: "etcd", sendsRequests: true },
   etcdRate: ({ rate: perSecond }) => perSecond,
   recordsHistory: true,
   defaults: { everyMs: 1000, timeoutMs: 2000 },

@@ -24,6 +24,7 @@ export default defineProbe({
   traits: {
     wording: { failed: "acknowledged etcd writes were missing", still: "acknowledged etcd writes were still missing" },
     layer: "etcd",
+    sendsRequests: true,
     needsMajority: true,
     provesDurability: true,
   },

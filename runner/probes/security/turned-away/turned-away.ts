@@ -33,6 +33,7 @@ export default defineProbe<Spec>({
   schema,
   traits: {
     wording: { failed: "the firewall handled requests wrongly", still: "the firewall still handled requests wrongly" },
+    sendsRequests: true,
   },
   traffic: ({ url, rate: marked, ordinary }) => ({
     hosts: hostsOfRequest({ url, proxy: undefined, headers: {} }),

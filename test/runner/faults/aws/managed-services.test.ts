@@ -241,8 +241,12 @@ describe("faults on managed services", () => {
   });
 
   for (const [kind, headline, step] of [
-    ["rds-failover", /^Held: Databases ledger and orders were made to fail over/, "failover reported"],
-    ["ecs-task-stop", /^Held: 1 of 3 tasks of web was stopped/, "task stopped"],
+    [
+      "rds-failover",
+      /^Held: No requests [^.]*\. Databases ledger and orders were made to fail over/,
+      "failover reported",
+    ],
+    ["ecs-task-stop", /^Held: No requests [^.]*\. 1 of 3 tasks of web was stopped/, "task stopped"],
   ] as const)
     it(`name what ${kind} hit in the headline and the recovery table`, async () => {
       const { run } = await liveThrough({ fault: kinds.faults[kind]!, spec: { select: { zone: b } } });
