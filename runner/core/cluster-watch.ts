@@ -254,11 +254,11 @@ export interface Heartbeats extends Followed {
 export interface PodAnswer {
   /** When it was asked, on the clock. */
   readonly askedMs: number;
-  /** Undefined until it has been asked. */
+  /** Undefined until it has been asked, and while it can't be. */
   readonly answers: boolean | undefined;
   /**
-   * Real clients would have got an answer too. A bare connection doesn't prove that: the kernel accepts one even for a
-   * frozen process.
+   * Real clients would have fared the same. A bare connection doesn't prove that: the kernel accepts one even for a
+   * frozen process. Nor do a few timeouts, which a busy machine on the way causes as well.
    */
   readonly isProof: boolean;
   /** It may have been asked from its own node, which can get through when others can't. */

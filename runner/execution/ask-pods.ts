@@ -19,6 +19,8 @@ import { failureThreshold, type CheckedPod, type CheckResult, type HealthChecker
 const everyMs = 1_000;
 const spacingMs = 20;
 const mostTold = 50;
+/** Checks that only time out prove that a pod is down once they have done so for this long. */
+const maxLateMs = 5_000;
 
 export interface AskingInput {
   readonly healthChecker: HealthChecker;
@@ -47,7 +49,7 @@ interface Asked {
   /** When the first unanswered request after that was sent. */
   badMs: number;
   failures: number;
-  /** How many requests in a row the API server has failed to forward. */
+  /** How many requests in a row this machine or the API server has failed to pass on. */
   unforwarded: number;
 }
 
@@ -233,7 +235,7 @@ export class PodAsker implements PodAnswers {
     this.#queue.set(pod.uid, one);
     one.unforwarded = says === "unsure" ? one.unforwarded + 1 : 0;
     if (says === "answers") this.#answered(one, startMs, passed);
-    else if (says === "silent") this.#failed(one, startMs);
+    else if (says !== "unsure") this.#failed(one, startMs, says === "late");
     else if (one.unforwarded >= failureThreshold) this.#lostSight(pod, startMs);
     this.#arm();
   }
@@ -263,7 +265,7 @@ export class PodAsker implements PodAnswers {
     this.#tell(uid, before?.answers === false ? before.askedMs : askedMs);
   }
 
-  #failed(one: Asked, askedMs: number): void {
+  #failed(one: Asked, askedMs: number, isLate: boolean): void {
     const { uid } = one.pod;
     if (one.failures === 0) one.badMs = askedMs;
     one.failures += 1;
@@ -271,7 +273,9 @@ export class PodAsker implements PodAnswers {
     if (one.failures < failureThreshold) return void this.#urgent.add(uid);
     if (!this.#checker.mustAnswer(one.pod)) return;
     const before = this.#answers.get(uid);
-    this.#answers.set(uid, { askedMs, answers: false, isProof: true, isNear: false });
+    const wasProven = before?.answers === false && before.isProof;
+    const isProof = wasProven || !isLate || this.#input.clock.now() - one.badMs >= maxLateMs;
+    this.#answers.set(uid, { askedMs, answers: false, isProof, isNear: false });
     // Further silence says nothing about when it began.
     if (before?.answers === false) this.#tell(uid, before.askedMs);
     else this.#tell(uid, one.goodMs, one.badMs);

@@ -1,6 +1,6 @@
 import { fewAtOnce, type HealthCheck, type Pod, type WatchedPod, type WayToPods } from "../core/index.ts";
 import { workloadKey } from "../kinds/index.ts";
-import type { PodSays, World } from "../platform/index.ts";
+import { worstSaid, type PodSays, type World } from "../platform/index.ts";
 import { isReady, ownerKeyOf } from "./serving.ts";
 
 /** One lost packet, or a moment without CPU, doesn't count as silence. */
@@ -122,8 +122,7 @@ export class HealthChecker {
     const passed = results.filter(({ says }) => says === "answers");
     for (const result of results) this.#learn(pod, result);
     const decisive = [required, passed].find((some) => some.length > 0) ?? results;
-    const says = (["silent", "unsure", "answers"] as const).find((worst) => decisive.some((one) => one.says === worst));
-    return { says: says ?? "unsure", passed };
+    return { says: worstSaid(decisive.map(({ says }) => says)), passed };
   }
 
   #isRequired(pod: CheckedPod, check: HealthCheck): boolean {
@@ -163,7 +162,7 @@ export class HealthChecker {
     if (says === "answers") {
       this.#learnWay(pod, check, way);
       this.#failures.set(ofPod(pod, check), 0);
-    } else if (says === "silent" && !this.#isRequired(pod, check)) {
+    } else if (says !== "unsure" && !this.#isRequired(pod, check)) {
       const failures = (this.#failures.get(ofPod(pod, check)) ?? 0) + 1;
       this.#failures.set(ofPod(pod, check), failures);
       if (failures >= failureThreshold) this.#unreliable.add(ofWorkload(pod, check));

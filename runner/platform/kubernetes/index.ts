@@ -56,7 +56,7 @@ export { shrinkers } from "./watched.ts";
 export { deleteJob, jobProgress } from "./jobs.ts";
 export { answersFunction } from "./far-end.ts";
 export { containersOf, healthChecksOf } from "./objects.ts";
-export type { PodSays, PodsClient } from "./pod-probing.ts";
+export { worstSaid, type PodSays, type PodsClient } from "./pod-probing.ts";
 /** The API's own types, for code that changes single objects or needs more of them than drills do. */
 export type {
   V1Container,

@@ -3,6 +3,7 @@ import { proxyFailureOf } from "../../kubernetes-model/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { mayWe, requestFor, resources } from "./api.ts";
 import { KubernetesFailure } from "./failure.ts";
+import { failureOf } from "../http/errors.ts";
 import { knock } from "../network.ts";
 import http from "../node-http.ts";
 
@@ -13,8 +14,16 @@ export interface AskablePod {
   readonly healthChecks: readonly HealthCheck[];
 }
 
-/** `unsure`: the API server, or its tunnel to the pods, failed to forward the request. */
-export type PodSays = "answers" | "silent" | "unsure";
+/**
+ * `silent`: it refused the check, or failed it. `late`: nothing came back in time, which may be due to anything on the
+ * way. `unsure`: this machine, the API server, or its tunnel to the pods failed to pass the request on.
+ */
+export type PodSays = "answers" | "silent" | "late" | "unsure";
+
+/** The result of several checks of one pod. */
+export function worstSaid(results: readonly PodSays[]): PodSays {
+  return (["silent", "late", "unsure", "answers"] as const).find((worst) => results.includes(worst)) ?? "unsure";
+}
 
 /**
  * Checks whether pods answer, as their kubelets do: following no redirects, verifying no certificate, and with a new
@@ -44,9 +53,9 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
         await knock(address, check.port, signal);
         return "answers";
       });
-    } catch {
-      // Refused, reset or timed out: it makes no difference to a client.
-      return "silent";
+    } catch (error) {
+      if (error instanceof DeadlineExceeded) return "late";
+      return failureOf(error as Error).outcome === "unknown" ? "unsure" : "silent";
     }
   };
 
@@ -94,8 +103,7 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
       const results = await Promise.all(
         pod.healthChecks.map((check) => (way === "direct" ? directly : byProxyInTurn)(pod, check)),
       );
-      if (results.includes("silent")) return "silent";
-      return results.length === 0 || results.includes("unsure") ? "unsure" : "answers";
+      return worstSaid(results);
     },
     hasProxy: async (namespace) =>
       mayWe({ apiGroup: "", resource: "pods/proxy", verb: "get", namespace }, (await kubernetes()).connection),
@@ -104,7 +112,7 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
 
 /** Interprets the API server's error for a pod that it couldn't reach, or that didn't answer with 2xx. */
 function proxySays({ status, reason, message, cause }: KubernetesFailure, address: string, isHttp: boolean): PodSays {
-  if (status === 0) return cause instanceof DeadlineExceeded ? "silent" : "unsure";
+  if (status === 0) return cause instanceof DeadlineExceeded ? "late" : "unsure";
   const failure = proxyFailureOf(message, address);
   if (failure === "tunnel") return "unsure";
   if (failure) return !isHttp && failure === "not-http" ? "answers" : "silent";

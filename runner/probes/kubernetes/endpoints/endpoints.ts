@@ -99,9 +99,8 @@ export default defineProbe<{ atLeast: number }>({
       const bad = found.filter(({ value }) => value === "bad");
       if (bad.length > 0)
         return { value: "bad" as const, why: namesOf(bad.map(({ service, why }) => `${service}: ${why}`)) };
-      return found.some(({ value }) => value === "unknown")
-        ? { value: "unknown" as const, why: standings.why }
-        : { value: "good" as const };
+      const unknown = found.find(({ value }) => value === "unknown");
+      return unknown ? { value: "unknown" as const, why: unknown.why! } : { value: "good" as const };
     };
     const collections = [slices, nodes, ...[heartbeats, answers].filter((one) => one !== undefined)];
     return { streams: [watchedStream({ name, clock, timeoutMs, collections, judge, hit })], close: async () => {} };
@@ -176,5 +175,7 @@ function judged(all: readonly Standing[], atLeast: number, whyUnknown: string): 
   const lost = all.filter((one) => one === "silent" || one === "away").length;
   if (lost > 0) return { value: "bad", why: `${lost} of ${all.length} ready endpoints do not answer` };
   const answer = answerOf(countOf(all), atLeast, "ready", whyUnknown);
+  if (answer.value !== "bad" && all.includes("late"))
+    return { value: "unknown", why: "firedrill's health checks of a ready endpoint timed out" };
   return answer.value === "good" && all.includes("suspect") ? { value: "unknown", why: whyUnknown } : answer;
 }

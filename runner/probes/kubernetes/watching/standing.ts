@@ -16,7 +16,7 @@ import { missingContainersSince } from "./missing-containers.ts";
 /**
  * The state of a node or pod. `killed`: by a fault. `away`: a fault has silenced it, and nothing has proven yet that it
  * is back. `suspect`: a fault may be silencing it, and there is no way to tell. `answers`, `silent`: we asked it
- * directly. `unknown`: the reports on it are too old to count. `ready`, `not ready`: as Kubernetes reports it.
+ * directly. `late`: our checks have just begun to time out, and nothing else says that it is down. `unknown`: the reports on it are too old to count. `ready`, `not ready`: as Kubernetes reports it.
  * `spared`: it serves in a lost zone, as it did before. `misplaced`: it serves there, but is new or was hit.
  */
 export type Standing =
@@ -25,6 +25,7 @@ export type Standing =
   | "suspect"
   | "answers"
   | "silent"
+  | "late"
   | "unknown"
   | "ready"
   | "not ready"
@@ -151,7 +152,8 @@ export class Standings {
     // A node's kernel accepts connections, whatever has happened to its processes.
     if (answer && (!beat?.isLate || answer.answers === false || (answer.isProof && answer.askedMs > beat.heardMs))) {
       if (answer.answers === undefined || answer.askedMs < sinceMs) return "unknown";
-      return answer.answers ? this.#byZone("answers", uid, node, this.#ownerOf(uid)) : "silent";
+      if (answer.answers) return this.#byZone("answers", uid, node, this.#ownerOf(uid));
+      return answer.isProof || hits.length > 0 || beat?.isLate ? "silent" : "late";
     }
     return beat && (beat.isLate || beat.heardMs < sinceMs)
       ? "unknown"
@@ -290,9 +292,17 @@ export function countOf(standings: Iterable<Standing>): Count {
 
 function addStanding(count: { good: number; unknown: number; spared?: number }, standing: Standing, by: 1 | -1): void {
   if (standing === "answers" || standing === "ready") count.good += by;
-  else if (standing === "unknown" || standing === "suspect" || standing === "misplaced") count.unknown += by;
+  else if (["unknown", "late", "suspect", "misplaced"].includes(standing)) count.unknown += by;
   else if (standing === "spared") count.spared = (count.spared ?? 0) + by;
 }
+
+const maxReasons = 2;
+
+const reasonOf: Partial<Record<Standing, (pod: string) => string>> = {
+  "not ready": (pod) => `pod ${pod} is not ready`,
+  silent: (pod) => `pod ${pod} fails firedrill's health checks`,
+  late: (pod) => `firedrill's health checks of pod ${pod} timed out, but Kubernetes reports it as ready`,
+};
 
 interface TallyInput {
   readonly context: StandingContext & Pick<ProbeContext, "name" | "inForce">;
@@ -312,8 +322,8 @@ export class PodTally {
   readonly #counted = new Map<string, { readonly key: string; readonly standing: Standing }>();
   readonly #counts = new Map<string, { good: number; unknown: number }>();
   readonly #missingFrom: (pod: WatchedPod) => readonly string[];
-  /** By uid: why a ready pod doesn't count. */
-  readonly #incomplete = new Map<string, string>();
+  /** By uid: why a pod doesn't count, unless that is a fault's direct effect. */
+  readonly #reasons = new Map<string, { readonly isLate: boolean; readonly text: string }>();
   /** Pods whose standing may have changed. */
   #touched = new Set<string>();
   readonly #ends: (() => void)[];
@@ -345,7 +355,7 @@ export class PodTally {
   }
 
   get why(): string {
-    return this.#standings.why;
+    return [...this.#reasons.values()].find(({ isLate }) => isLate)?.text ?? this.#standings.why;
   }
 
   counts(): ReadonlyMap<string, Count> {
@@ -358,9 +368,11 @@ export class PodTally {
     return this.#counts;
   }
 
-  /** Which containers are missing from ready pods, as of the last count. */
-  incomplete(): readonly string[] {
-    return [...new Set(this.#incomplete.values())];
+  /** Why the first few pods that are known to be down don't count, as of the last count. */
+  reasons(): readonly string[] {
+    const texts = new Set<string>();
+    for (const { isLate, text } of this.#reasons.values()) if (!isLate && texts.add(text).size === maxReasons) break;
+    return [...texts];
   }
 
   close(): void {
@@ -376,14 +388,17 @@ export class PodTally {
     const key = pod && isActivePod(pod) ? this.#input.keyOf(pod) : undefined;
     const before = this.#counted.get(uid);
     if (before) addStanding(this.#counts.get(before.key)!, before.standing, -1);
-    this.#incomplete.delete(uid);
+    this.#reasons.delete(uid);
     if (key === undefined) return void this.#counted.delete(uid);
     const count = this.#counts.get(key) ?? { good: 0, unknown: 0 };
     this.#counts.set(key, count);
     const missing = pod!.ready ? this.#missingFrom(pod!) : [];
-    if (missing.length > 0)
-      this.#incomplete.set(uid, `a new pod of ${pod!.workload} has no container ${missing.join(" or ")}`);
     const standing = missing.length > 0 ? "not ready" : this.#standings.pod(pod!);
+    const text =
+      missing.length > 0
+        ? `a new pod of ${pod!.workload} has no container ${missing.join(" or ")}`
+        : reasonOf[standing]?.(pod!.name);
+    if (text !== undefined) this.#reasons.set(uid, { isLate: standing === "late", text });
     addStanding(count, standing, 1);
     this.#counted.set(uid, { key, standing });
   }

@@ -128,7 +128,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       });
       const complaints = [...gone, ...found.flatMap(({ value, why = "" }) => (value === "bad" ? [why] : []))];
       if (complaints.length > 0)
-        return { value: "bad", why: [namesOf(complaints), ...(tally?.incomplete() ?? [])].join("; ") };
+        return { value: "bad", why: [namesOf(complaints), ...(tally?.reasons() ?? [])].join("; ") };
       const replacing = spec.atLeast === undefined ? replacingNow() : undefined;
       const rollouts = now.flatMap((workload, index) => {
         const key = keyOfWorkload(workload);

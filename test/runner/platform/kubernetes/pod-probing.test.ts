@@ -62,7 +62,7 @@ describe("a pod's health check", () => {
       "answers",
       "answers",
       "silent",
-      "silent",
+      "late",
     ]);
     const healthChecks = ["/200", "/503"].map((path) => ({ port, timeoutMs: 20_000, http: { isTls: false, path } }));
     assert.equal(await client.ask({ ...pod, healthChecks }, "direct"), "silent", "one container fails");
@@ -104,7 +104,7 @@ describe("a pod's health check", () => {
       "answers",
     ],
     ["says itself that it is not well", refusal(503, "warming up", call, "c"), "silent", "answers"],
-    ["says nothing in time", silence(new DeadlineExceeded("Kubernetes", 300), call, "https://api"), "silent", "silent"],
+    ["says nothing in time", silence(new DeadlineExceeded("Kubernetes", 300), call, "https://api"), "late", "late"],
     [
       "can't be reached, as the API server has failed",
       refusal(

@@ -87,6 +87,31 @@ for (const [name, [probe, spec]] of Object.entries(ofPods)) {
       await on.close();
     });
 
+    it("is unknown while checks of a ready pod time out, and bad if that lasts, or a fault has hit the pod", async () => {
+      const listening: Listening = { silent: new Set(), as: "late" };
+      const on = await openOnCluster(probe, spec, { listening });
+      const after = async (seconds: number) => live(on, seconds).then(() => on.ask());
+      listening.silent.add("web-2");
+      const late = await after(3);
+      assert.equal(late.value, "unknown");
+      assert.match(late.why!, /firedrill's health checks of .* timed out/);
+      listening.silent.clear();
+      assert.equal((await after(2)).value, "good");
+      assert.ok(on.turns.every(({ is }) => is.value !== "bad"));
+
+      listening.silent.add("web-2");
+      const down = await after(8);
+      assert.equal(down.value, "bad");
+      if (name !== "endpoints") assert.match(down.why!, /pod web-2 fails firedrill's health checks/);
+      listening.silent.clear();
+      assert.equal((await after(2)).value, "good");
+
+      on.context.hits.push({ ...podTarget("web-2", { survives: true }), sentMs: on.clock.now() });
+      listening.silent.add("web-2");
+      assert.equal((await after(3)).value, "bad");
+      await on.close();
+    });
+
     it("trusts Kubernetes for a pod that didn't answer before the fault either, and says so", async () => {
       const on = await openOnCluster(probe, spec, { listening: { silent: new Set(["web-2"]) } });
       await live(on, 3);

@@ -24,7 +24,7 @@ describe("pods-ready", () => {
     "is good while as many are ready as the workload wanted at the start": [
       "good",
       pod("web-1", { ready: false }),
-      "2 of 3 ready",
+      "2 of 3 ready; pod web-1 is not ready",
       pod("web-1"),
       "good",
     ],
@@ -32,7 +32,7 @@ describe("pods-ready", () => {
       hit("web-1"),
       "2 of 3 ready",
       pod("web-4", { ready: false }),
-      "2 of 3 ready",
+      "2 of 3 ready; pod web-4 is not ready",
       pod("web-4"),
       "good",
     ],
@@ -127,7 +127,7 @@ describe("pods-ready", () => {
 
   const unready = rawPod("web-2", { node: "node-2", ready: false });
   walks(open({ select: { ...shop, node: "node-2" } }, unready), {
-    "wants one pod even if none was ready at the start": ["0 of 1 ready"],
+    "wants one pod even if none was ready at the start": ["0 of 1 ready; pod web-2 is not ready"],
   });
 
   for (const select of [
@@ -140,7 +140,7 @@ describe("pods-ready", () => {
         pod("web-1", { ready: false }),
         "good",
         put("pods", unready),
-        "0 of 1 ready",
+        "0 of 1 ready; pod web-2 is not ready",
       ],
     });
   }

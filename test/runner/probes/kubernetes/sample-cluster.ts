@@ -116,6 +116,8 @@ export interface Listening {
   readonly silent: Set<string>;
   /** The API server forwards no request to them. */
   isTunnelDown?: boolean;
+  /** What their checks result in. Default: `silent`. */
+  readonly as?: PodSays;
 }
 
 export const httpCheck = { httpGet: { path: "/health", port: 8080 }, periodSeconds: 10, failureThreshold: 3 };
@@ -148,7 +150,7 @@ export async function openOnCluster<P extends object>(
     async ask({ name, healthChecks }: AskablePod): Promise<PodSays> {
       if (listening?.isTunnelDown) return "unsure";
       const names = [name, ...healthChecks.map(({ container }) => `${name}/${container}`)];
-      return names.some((one) => listening?.silent.has(one)) ? "silent" : "answers";
+      return names.some((one) => listening?.silent.has(one)) ? (listening?.as ?? "silent") : "answers";
     },
     hasProxy: async () => false,
   };
