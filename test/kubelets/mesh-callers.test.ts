@@ -15,6 +15,8 @@ http.createServer(({ url }, answer) => {
 async function platform(kind: "linkerd" | "istio", strict: boolean) {
   const shop = await createNamespace("callers", { labels: { drills: "allowed" } });
   await installMesh(kind, { namespaces: [shop.name], strict });
+  const annotations = { "config.linkerd.io/admin-port": "4291" };
+  await api(`/api/v1/namespaces/${shop.name}`, "PATCH", { metadata: { annotations } });
   await shop.deploy("web", { replicas: 1, container: { image: images.node, command: ["node", "-e", server] } });
   const user = newUser({ kubeconfig: await shop.admin() });
   const [client] = await Promise.all([

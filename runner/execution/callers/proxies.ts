@@ -8,8 +8,10 @@ import {
   outboundSeries,
   podMeshOf,
   ProxyMetrics,
+  proxyMetricsOf,
   resources,
   type KubernetesClient,
+  type MetricsEndpoint,
   type Series,
   type V1Pod,
   type V1Service,
@@ -25,6 +27,7 @@ interface MeshedPod {
   readonly node: string | undefined;
   readonly owner: string;
   readonly mesh: MeshKind;
+  readonly metrics: MetricsEndpoint;
   readonly isRunning: boolean;
   readonly isEnding: boolean;
 }
@@ -160,7 +163,7 @@ export class Proxies {
       if (error instanceof MetricsForbidden || (which === "callers" && !isCaller)) return;
       try {
         const atMs = this.#clock.now();
-        const metrics = await this.#metrics.read(pod, pod.mesh, signal);
+        const metrics = await this.#metrics.read(pod, pod.metrics, signal);
         const times = { ...(last && { from: last.atMs }), to: this.#clock.now() };
         const series = outboundSeries(metrics);
         state.sizeBytes = metrics.length;
@@ -215,6 +218,7 @@ function meshedPodOf(pod: V1Pod): MeshedPod | undefined {
     namespace,
     name,
     mesh,
+    metrics: proxyMetricsOf(pod, mesh),
     node: pod.spec?.nodeName,
     owner: ownerReferences?.[0]?.uid ?? uid,
     isRunning: pod.status?.phase === "Running",

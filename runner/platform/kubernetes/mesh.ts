@@ -10,11 +10,17 @@ export interface PodMarks {
   readonly annotations: Labels;
 }
 
+export interface MetricsEndpoint {
+  readonly port: number;
+  readonly path: string;
+}
+
 interface MeshFacts {
   readonly title: string;
   /** The proxy's container: in each pod, or in ztunnel's. */
   readonly proxy: string;
-  readonly proxyMetrics: { readonly port: number; readonly path?: string };
+  /** The default; a pod may have moved the container port of this name. */
+  readonly proxyMetrics: MetricsEndpoint & { readonly portName?: string };
   /** Where packets between meshed pods go instead of the application's port. */
   readonly tunnelPort?: number;
   /** The ConfigMap with the trust anchors, in the control plane's namespace. */
@@ -32,7 +38,7 @@ export const meshFacts: Readonly<Record<MeshKind, MeshFacts>> = {
   linkerd: {
     title: "Linkerd",
     proxy: "linkerd-proxy",
-    proxyMetrics: { port: 4191 },
+    proxyMetrics: { port: 4191, path: "/metrics", portName: "linkerd-admin" },
     tunnelPort: 4143,
     trustRoots: { configMap: "linkerd-identity-trust-roots", key: "ca-bundle.crt" },
     issuerMetric: { port: 9990, name: "issuer_cert_ttl_seconds", counts: "from-now" },
@@ -46,7 +52,7 @@ export const meshFacts: Readonly<Record<MeshKind, MeshFacts>> = {
   "istio-ambient": {
     title: "Istio ambient",
     proxy: "istio-proxy",
-    proxyMetrics: { port: 15020 },
+    proxyMetrics: { port: 15020, path: "/metrics" },
     tunnelPort: 15008,
     ...istioCertificates,
   },
@@ -78,6 +84,15 @@ export function podMeshOf({ metadata, spec }: RawPod): PodMesh | undefined {
     return { kind: "istio", proxy, revision };
   }
   return annotations["ambient.istio.io/redirection"] === "enabled" ? { kind: "istio-ambient" } : undefined;
+}
+
+/** Where the proxy in a pod serves its metrics. In Linkerd, `config.linkerd.io/admin-port` and Helm's values move it. */
+export function proxyMetricsOf({ spec }: RawPod, kind: MeshKind): MetricsEndpoint {
+  const { port, path, portName } = meshFacts[kind].proxyMetrics;
+  const declared = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])]
+    .flatMap(({ ports = [] }) => ports)
+    .find(({ name }) => portName !== undefined && name === portName);
+  return { port: declared?.containerPort ?? port, path };
 }
 
 /**

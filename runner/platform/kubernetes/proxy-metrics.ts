@@ -1,9 +1,9 @@
 /** Reading the metrics of a mesh's proxies. */
-import { ExpectedError, realClock, withDeadline, type Clock, type Labels, type MeshKind } from "../../core/index.ts";
+import { ExpectedError, realClock, withDeadline, type Clock, type Labels } from "../../core/index.ts";
 import { mayWe } from "./api.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { isForbidden } from "./failure.ts";
-import { meshFacts } from "./mesh.ts";
+import type { MetricsEndpoint } from "./mesh.ts";
 import { podMetrics } from "./pod-metrics.ts";
 
 const ways = ["pods/proxy", "pods/portforward"] as const;
@@ -46,10 +46,10 @@ export class ProxyMetrics {
    */
   async read(
     { namespace, name }: { readonly namespace: string; readonly name: string },
-    mesh: MeshKind,
+    endpoint: MetricsEndpoint,
     signal?: AbortSignal,
   ): Promise<string> {
-    const url = { namespace, name, path: "/metrics", ...meshFacts[mesh].proxyMetrics };
+    const url = { namespace, name, ...endpoint };
     const known = this.#worked.get(`${namespace}/${name}`) ?? this.#worked.get(namespace);
     let failure: unknown = new MetricsForbidden("pods/proxy", namespace);
     for (const way of known === "pods/portforward" ? [known] : ways) {

@@ -23,6 +23,7 @@ function meshOf(names: readonly string[], lacks: readonly string[] = [], scenari
     },
     async stream(request: KubernetesRequest) {
       const name = request.name!.split(":")[0]!;
+      assert.match(request.name!, /:4291$/, "the proxy's admin port has been moved");
       const status = statuses.get(name)!;
       if (status === "frozen") return new Promise(() => {});
       if (status === "denies") throw refusal(403, "", request, "test");
@@ -34,7 +35,7 @@ function meshOf(names: readonly string[], lacks: readonly string[] = [], scenari
   };
   const podOf = (name: string) => ({
     metadata: { namespace: "shop", name, uid: name, ownerReferences: [{ uid: name.split("-")[0] }] },
-    spec: { containers: [{ name: "linkerd-proxy" }] },
+    spec: { containers: [{ name: "linkerd-proxy", ports: [{ name: "linkerd-admin", containerPort: 4291 }] }] },
     status: { phase: "Running" },
   });
   const all = async ({ name }: { name: string }, _scope: object, keep: (pod: object) => unknown) =>

@@ -51,10 +51,11 @@ function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = rou
         .join("");
     });
   }
+  const of = (other: AnyFault) => underTest(other, one.aws);
   const refusal = async () => withOneManifest((await one.plan(spec)).objections).join("\n");
   const paste = async () => apply(objectsIn(await refusal()));
   apply(objects);
-  return { ...one, mesh, apply, answersOf, refusal, paste };
+  return { ...one, of, pods, mesh, apply, answersOf, refusal, paste };
 }
 
 /** What the commands of a refusal would apply. */
@@ -94,6 +95,12 @@ describe("Linkerd's policies", () => {
     assert.match(await one.refusal(), /delete AuthorizationPolicy firedrill-web-8000-front in shop/);
   });
 
+  it("are not looked at for a TCP port, whose refusal advises nothing that the drill lacks", async () => {
+    const one = onLinkerd([], "all-unauthenticated", routeError);
+    one.kubernetes.get("services", "web").spec.ports = [{ port: 6379 }];
+    assert.match(await one.refusal(), /^port 6379 of Service web speaks tcp, [^;]*; use the drill dependency-loss/);
+  });
+
   it("ask only for the requested route if nothing is relayed", async () => {
     const refusal = await onLinkerd(byRoute, "deny", routeError).refusal();
     assert.deepEqual(
@@ -107,8 +114,9 @@ describe("Linkerd's policies", () => {
     for (const { kubernetes } of [closed, open]) kubernetes.routes.denied.add("list servers");
     assert.match(await closed.refusal(), /may not list servers.policy.linkerd.io in shop/);
     assert.equal(await open.refusal(), "");
+    for (const { spec } of open.pods) spec.containers[0].ports = [{ name: "linkerd-admin", containerPort: 4291 }];
     await open.inject(await open.plan(spec));
-    assert.match(JSON.stringify(open.kubernetes.all("jobs")), /:4191\/metrics/);
+    assert.match(JSON.stringify(open.kubernetes.all("jobs")), /:4291\/metrics/);
   });
 });
 
@@ -123,6 +131,31 @@ describe("Linkerd's retries", () => {
     const set = { "retry.linkerd.io/http": "429", "retry.linkerd.io/limit": "5", "retry.linkerd.io/timeout": "1s" };
     assert.match((await planWith(set, routeError)).remedies![0]!.command!, /web '?retry.linkerd.io\/http=429,5xx'?$/);
     assert.match((await planWith(set, routeDelay)).remedies![0]!.command!, /web '?retry.linkerd.io\/timeout=300ms'?$/);
+  });
+
+  for (const [name, , objects, defaultPolicy] of policyCases("shop"))
+    it(`${name}: and the printed policies, applied in either order, let both faults run`, async () => {
+      for (const order of [
+        [routeDelay, routeError],
+        [routeError, routeDelay],
+      ]) {
+        const one = onLinkerd(objects, defaultPolicy);
+        const objections = async (fault: AnyFault) => withOneManifest((await one.of(fault).plan(spec)).objections);
+        one.kubernetes.get("services", "web").metadata.annotations = {
+          "retry.linkerd.io/http": "5xx",
+          "retry.linkerd.io/timeout": "300ms",
+        };
+        for (const fault of order) one.apply(objectsIn((await objections(fault)).join("\n")));
+        for (const fault of order) assert.deepEqual(await objections(fault), []);
+      }
+    });
+
+  it("are not blamed for pods that aren't ready", async () => {
+    const { remedies } = await planWith({}, routeError);
+    assert.deepEqual(
+      remedies!.map(({ symptom }) => symptom),
+      ["failed-requests", "slow-requests"],
+    );
   });
 
   it("get errors from a real backend", async () => {

@@ -4,6 +4,7 @@ import {
   hasTrafficMetrics,
   podMeshOf,
   ProxyMetrics,
+  proxyMetricsOf,
   resources,
   seriesIn,
   type KubernetesClient,
@@ -24,7 +25,7 @@ export async function readMeshMetrics(client: KubernetesClient, pod: V1Pod, call
   const [proxy] = mesh.proxy ? [pod] : await client.all(resources.pods, onNode, (one: V1Pod) => one);
   if (!proxy) return { found: [], unread: [{ code: "no-pod" }] };
   const { namespace = "", name = "" } = proxy.metadata ?? {};
-  const metrics = await new ProxyMetrics(client.connection).read({ namespace, name }, mesh.kind);
+  const metrics = await new ProxyMetrics(client.connection).read({ namespace, name }, proxyMetricsOf(proxy, mesh.kind));
   if (!hasTrafficMetrics(metrics)) return { found: [], unread: [{ code: "no-metrics" }] };
   const called = calledIn(metrics, mesh.proxy ? undefined : caller);
   return { found: called.map((one) => ({ ...one, where: name })), unread: [] };

@@ -1,6 +1,8 @@
 export interface PodPort {
   readonly address: string;
   readonly port: number;
+  /** Of the pod's proxy. */
+  readonly metricsPort: number;
 }
 
 export interface HelperSettings {

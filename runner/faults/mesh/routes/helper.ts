@@ -81,11 +81,12 @@ export interface HelperPlan {
   readonly unverified?: readonly PodPort[];
 }
 
-/** By which a policy selects the helper of one Service. */
+/** By which a policy selects the helper that relays to one Service. */
 export const backendLabels = (service: string): Labels => ({ "firedrill/backend-for": service });
 
-export function helperMarks({ service }: RouteRecord, { mesh, defaultPolicy = "all-authenticated" }: HelperPlan) {
-  const labels = { ...routeHelperLabels, ...backendLabels(service) };
+export function helperMarks(record: RouteRecord, { mesh, defaultPolicy = "all-authenticated" }: HelperPlan) {
+  // One that only sends errors gives access to nothing, so the policy of a relay must not apply to it.
+  const labels = { ...routeHelperLabels, ...(record.delayMs !== undefined && backendLabels(record.service)) };
   const annotations = {
     ...staysAnnotations,
     ...(mesh.kind === "linkerd" && { [defaultPolicyAnnotation]: defaultPolicy }),
@@ -125,11 +126,11 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
     requests: batchSize(record),
     waitMs,
     relays,
-    unverified: (plan.unverified ?? []).map(({ address, port: at }) => {
+    unverified: (plan.unverified ?? []).map(({ address, port: at, metricsPort }) => {
       const origin = `http://${address.includes(":") ? `[${address}]` : address}`;
       return {
         url: `${origin}:${at}${plan.path}`,
-        metricsUrl: `${origin}:${meshFacts.linkerd.proxyMetrics.port}/metrics`,
+        metricsUrl: `${origin}:${metricsPort}/metrics`,
         port: at,
       };
     }),

@@ -12,6 +12,7 @@ import {
   mayWe,
   mirrorOf,
   podAccountIn,
+  proxyMetricsOf,
   readPolicies,
   withManifest,
   type Inbound,
@@ -54,7 +55,11 @@ export async function fitToLinkerd(subject: Subject, world: World) {
       const { objects, unread } = to.namespace === namespace ? own : await readPolicies(client, to.namespace);
       const upstream = inboundOf(to.pod!, to.targetPort, objects);
       if (unread.length > 0 && objects.length === 0)
-        unverified.push({ address: to.pod!.status!.podIP!, port: to.targetPort });
+        unverified.push({
+          address: to.pod!.status!.podIP!,
+          port: to.targetPort,
+          metricsPort: proxyMetricsOf(to.pod!, "linkerd").port,
+        });
       if (unread.length > 0 && upstream.policy === "deny")
         objections.push(
           `a policy of Linkerd's may deny the delayed requests to Service ${to.name}, and these credentials may not list ${listed(unread)}; see ${advice("permissions")}`,
@@ -95,7 +100,7 @@ export async function fitToLinkerd(subject: Subject, world: World) {
       alsoFailsRequests: [callFailures.noResponse, callFailures.timeout, "503", "504"],
     }),
     remedies: retryRemedies(record, annotated, world.environment).flatMap((remedy) =>
-      (["failed-requests", "slow-requests", "not-ready"] as const).map((symptom) => ({ symptom, ...remedy })),
+      (["failed-requests", "slow-requests"] as const).map((symptom) => ({ symptom, ...remedy })),
     ),
     warnings: [
       unverified.length > 0 &&

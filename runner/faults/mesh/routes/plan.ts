@@ -84,7 +84,7 @@ export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanC
   } satisfies HelperPlan;
   const home = clusterOf(inventory, spec.id).namespaces.find((one) => one.name === namespace);
   const waypoint = { ...home?.labels, ...object.metadata?.labels }[waypointLabel];
-  const obstacles = [...serviceObjections(service, waypoint), ...objections, ...ruleObjections(record)];
+  const obstacles = [...serviceObjections(service, spec, waypoint), ...objections, ...ruleObjections(record)];
   // Nobody should change a policy for a fault that is refused anyway.
   const { helper, unverified, ...advice } =
     mesh.kind === "linkerd" && obstacles.length === 0
@@ -141,11 +141,14 @@ async function serviceOf(spec: FaultSpec & RouteSettings, client: KubernetesClie
   return { service, workloads: workloads.sort(byName) };
 }
 
-function serviceObjections({ name, port, protocol = "http", isHeadless, mesh }: FoundService, waypoint = "none") {
+/** A fitting port would have been chosen, so naming another only helps if the drill names one. */
+function serviceObjections(service: FoundService, given: RouteSettings, waypoint = "none") {
+  const { name, port, protocol = "http", isHeadless, mesh } = service;
   return [
-    isHeadless && `Service ${name} is headless, and routes need a cluster IP; name another with service`,
+    isHeadless &&
+      `Service ${name} is headless, and routes need a cluster IP; ${given.service === undefined ? "give the workload a Service that has one" : "name another with service"}`,
     protocol !== "http" &&
-      `port ${port} of Service ${name} speaks ${protocol}, and the effect can only be seen with plain HTTP/1; name another with port, or use the drill dependency-loss on a caller, which works with any protocol`,
+      `port ${port} of Service ${name} speaks ${protocol}, and the effect can only be seen with plain HTTP/1; ${given.port === undefined ? "" : "name another with port, or "}use the drill dependency-loss on a caller, which works with any protocol`,
     mesh?.kind === "istio-ambient" &&
       waypoint === "none" &&
       `Service ${name} has no waypoint, and ztunnel ignores routes; give it one, with the label ${waypointLabel}`,

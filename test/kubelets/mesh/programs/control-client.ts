@@ -30,7 +30,7 @@ export async function joinMesh(changed?: (snapshot: Snapshot) => void): Promise<
       response.writeHead(403).end();
     else if (url === "/metrics") response.end(metricsText());
     else response.writeHead(url === "/live" ? 200 : 404).end();
-  }).listen(linkerd ? 4191 : 15021);
+  }).listen(linkerd ? Number(process.env["ADMIN_PORT"]) : 15021);
   if (mesh.kind === "istio") createServer((_request, response) => response.end(metricsText())).listen(15090);
 
   while ((await statusOf(mesh.identityUrl)) !== 200) await wait(1000);

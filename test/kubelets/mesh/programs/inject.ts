@@ -65,6 +65,7 @@ function linkerd({ metadata, spec }: V1Pod, namespace: V1Namespace, mesh: Instal
   const annotations = { ...namespace.metadata!.annotations, ...metadata!.annotations };
   if (annotations["linkerd.io/inject"] !== "enabled") return undefined;
   const skipped = (direction: string) => annotations[`config.linkerd.io/skip-${direction}-ports`] ?? "4567,4568";
+  const adminPort = Number(annotations["config.linkerd.io/admin-port"] ?? 4191);
   const probePaths = spec!.containers.flatMap((one) => probeNames.flatMap(([key]) => one[key]?.httpGet?.path ?? []));
   return {
     labels: { "linkerd.io/control-plane-ns": mesh.namespace, "linkerd.io/workload-ns": namespace.metadata!.name! },
@@ -75,7 +76,7 @@ function linkerd({ metadata, spec }: V1Pod, namespace: V1Namespace, mesh: Instal
     },
     user: 2102,
     rules: redirectRules(
-      { port: 4143, except: toPorts("4190,4191", skipped("inbound")) },
+      { port: 4143, except: toPorts(`4190,${adminPort}`, skipped("inbound")) },
       { port: 4140, except: ["meta skuid 2102", ...toPorts(skipped("outbound"))] },
     ),
     proxy: {
@@ -85,6 +86,7 @@ function linkerd({ metadata, spec }: V1Pod, namespace: V1Namespace, mesh: Instal
       // Without a request, it would starve beside a container that has one.
       resources: { requests: { cpu: "100m" } },
       env: [
+        { name: "ADMIN_PORT", value: String(adminPort) },
         { name: "PROBE_PATHS", value: probePaths.join(" ") },
         { name: "IDENTITY", value: `${namespace.metadata!.name}/${spec!.serviceAccountName}` },
         {
@@ -94,10 +96,10 @@ function linkerd({ metadata, spec }: V1Pod, namespace: V1Namespace, mesh: Instal
       ],
       ports: [
         { name: "linkerd-proxy", containerPort: 4143 },
-        { name: "linkerd-admin", containerPort: 4191 },
+        { name: "linkerd-admin", containerPort: adminPort },
       ],
-      livenessProbe: { httpGet: { path: "/live", port: 4191 }, initialDelaySeconds: 10 },
-      readinessProbe: { httpGet: { path: "/ready", port: 4191 } },
+      livenessProbe: { httpGet: { path: "/live", port: adminPort }, initialDelaySeconds: 10 },
+      readinessProbe: { httpGet: { path: "/ready", port: adminPort } },
     },
   };
 }
