@@ -160,7 +160,7 @@ export {
   type FoundService,
 } from "./services.ts";
 export { clientsOf, type PlannedWays, type WayIn } from "./ways-in.ts";
-export { httpService } from "./service-requests.ts";
+export { httpService, UnknownProtocol } from "./service-requests.ts";
 export { recordWrites, type ReadBack, type SettledWrite, type WriteRecord, type WriteSink } from "./write-record.ts";
 export { requireRequests } from "./request-rate.ts";
 export { defineWritesProbe, type WritesSettings } from "./writes/define.ts";

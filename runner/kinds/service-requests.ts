@@ -34,6 +34,9 @@ interface Aimed {
   readonly pods?: readonly PodAddress[];
 }
 
+/** Nothing that firedrill could send to a Service would show whether its pods answer. */
+export class UnknownProtocol extends ExpectedError {}
+
 const tcpService: ServiceSupport = {
   key: "address",
   aim(spec, { name, host, port, mesh }) {
@@ -123,6 +126,8 @@ export const httpService: ServiceSupport = {
         caveat: "sends gRPC health checks, not the calls that clients make",
       };
 
+    if (protocol === "tcp" && service.mesh && !(tcpFallback ?? spec.optional)) return greet(spec, service, environment);
+
     const isOther = protocol === "grpc" || protocol === "tcp";
     const doubt =
       protocol === "https" && !environment.traffic?.ca
@@ -140,6 +145,21 @@ export const httpService: ServiceSupport = {
   },
 };
 
+/** A mesh accepts every connection, so only a reply shows that the server is reached. */
+function greet(spec: ProbeSpec, service: FoundService, environment: Environment): Aimed {
+  if (!service.greeting)
+    throw new UnknownProtocol(
+      `port ${service.port} of Service ${service.name} doesn't speak HTTP, and the mesh accepts connections even while its pods are down; to measure it, write a drill with a tcp probe that has expect`,
+    );
+  const { server, send, expect } = service.greeting;
+  const aimed = tcpService.aim({ ...asKind("tcp", spec), ...(send && { send }), expect }, service, environment);
+  return {
+    ...aimed,
+    asks: `${aimed.asks}, on which ${server} has to ${send ? `answer ${send.trim()}` : "send its greeting"}`,
+    caveat: `checks that ${server} replies on a new connection, not the commands that clients send`,
+  };
+}
+
 /** An empty `HealthCheckRequest`, which asks about the whole server. */
 const grpcHealthCheck = {
   method: "POST",
@@ -152,11 +172,11 @@ function aimPerPod(written: ProbeSpec, service: FoundService, environment: Envir
   const { name, host, port, mesh, pods, readiness } = service;
   const request = { ...written, connection: "keep-alive" };
   const aimed = httpService.aim(request, service, environment);
-  // A mesh's proxy chooses the pods and keeps the connections to them, for its callers as for us.
-  if (mesh) return { ...aimed, asks: `${aimed.asks}, on connections that are kept` };
   // Not a kind: the protocol that the Service speaks.
   if (aimed.spec.kind === "tcp")
     throw new ExpectedError(`perPod needs requests, and nothing shows that Service ${name} speaks HTTP; give path`);
+  // A mesh's proxy chooses the pods and keeps the connections to them, for its callers as for us.
+  if (mesh) return { ...aimed, asks: `${aimed.asks}, on connections that are kept` };
   if (pods.length === 0) throw new ExpectedError(`Service ${name} has no ready pod to keep connections to`);
   // Not a kind: the protocol that the Service speaks.
   const isGrpc = aimed.spec.kind === "grpc";

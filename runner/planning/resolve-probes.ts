@@ -19,6 +19,7 @@ import {
   readBackends,
   routeOf,
   serviceNamedBy,
+  UnknownProtocol,
   type Backends,
   type Resolution,
   type ResolveContext,
@@ -110,7 +111,9 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       const why = reasonsOf(error)[0]!.replace(`probe ${name}: `, "");
       // A verdict proves no less for not watching what doesn't exist.
       if (spec.optional && hasNothingToWatch(spec, error, input)) absent.push(`probe ${name} is left out: ${why}`);
-      else if (spec.optional) leftOut.push({ name, why });
+      // With mesh: true and no path, a drill asks for whatever the Service speaks.
+      else if (spec.optional || (error instanceof UnknownProtocol && spec["mesh"] === true))
+        leftOut.push({ name, why });
       else if (error instanceof Refused || isForbidden(error)) {
         // A manifest that admits two probes is printed once.
         if (!why.includes("\n") || !found.refusals.some((one) => one.endsWith(why)))
@@ -142,7 +145,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   found.warnings.push(...blind, ...absent);
   const isAsPlanned =
     entries.every(([name, spec]) => !spec.optional && probes[name]?.select === spec.select) &&
-    found.routes.length === 0;
+    found.routes.length + leftOut.length === 0;
   const plan = isAsPlanned ? planned : await withProbes(planned, { ...input, scenario });
   found.refusals.push(...missRefusals(scenario, plan));
   return { ...found, scenario, plan, ...(whyNoRequests !== undefined && { whyNoRequests }) };

@@ -239,6 +239,7 @@ const rows: Row[] = [
   },
   { ...identity, ...expiredIssuer(50), kinds: ["istio"] },
   { ...identity, ...onlyPod },
+  { ...identity, ...onlyPod, when: "there is only one pod of Redis", protocol: "redis" },
   {
     ...identity,
     when: "the new pod gets ready without the mesh, and callers don't retry",

@@ -58,7 +58,7 @@ const services: Record<string, PlatformOptions> = {
   ...(isRealLinkerd && {
     "a gRPC service": {
       policies,
-      grpc: true,
+      protocol: "grpc",
       mesh: { production: true },
       workload: { container: etcd },
       serviceAnnotations: { ...resilience, "retry.linkerd.io/grpc": "unavailable" },
@@ -75,7 +75,8 @@ const drills: Drill[] = [
   { drill: "mesh-injector-down", set: { "down-for": "15s" } },
   { drill: "mesh-control-plane-restart" },
 ];
-const routeDrills = ["mesh-request-errors", "mesh-slow-requests"].map((drill) => ({ drill, set: { for: "15s" } }));
+// The policy that the first prints must not get in the way of the second.
+const routeDrills = ["mesh-slow-requests", "mesh-request-errors"].map((drill) => ({ drill, set: { for: "15s" } }));
 
 /** If `plan` refuses, pastes what it prints. */
 async function authorize({ user }: Platform, drill: Drill): Promise<void> {
@@ -105,22 +106,23 @@ async function addGrpcProbe({ shop }: Platform): Promise<void> {
 }
 
 for (const [name, options] of Object.entries(services)) {
+  const isGrpc = options.protocol === "grpc";
   describe(`on linkerd in production, with ${name},`, function () {
     this.timeout("12m");
     useCluster();
     let platform: Platform;
     before(async () => {
-      if (options.grpc) await addImages({ name: etcd.image, programs: [findProgram("etcd")!], entrypoint: ["etcd"] });
+      if (isGrpc) await addImages({ name: etcd.image, programs: [findProgram("etcd")!], entrypoint: ["etcd"] });
       platform = await setUp("linkerd", options);
     });
     // Otherwise a stand-in's nine pods and its client would run beside the next one.
     if (!isRealLinkerd)
       after(() => kubectl("delete", "namespace", platform.shop.name, platform.mesh.controlPlane.name, "--wait=false"));
 
-    for (const { drill, set } of options.grpc ? drills : [...drills, ...routeDrills])
+    for (const { drill, set } of isGrpc ? drills : [...drills, ...routeDrills])
       it(`${drill} gives the witness's verdict, once it is allowed`, async () => {
         // Everybody may ask for the readiness path.
-        const asCallers = { drill, set: { ...set, ...(!options.grpc && { path: "/" }) } };
+        const asCallers = { drill, set: { ...set, ...(!isGrpc && { path: "/" }) } };
         await authorize(platform, asCallers);
         if (drill === "mesh-discovery-down") {
           // Without it, each proxy's luck in reconnecting decides, so the witness and the observer may differ.
@@ -130,7 +132,7 @@ for (const [name, options] of Object.entries(services)) {
         await runDrill(platform, asCallers, 0);
       });
 
-    for (const drill of options.grpc ? routeDrills : [])
+    for (const drill of isGrpc ? routeDrills : [])
       it(`${drill.drill} is refused, with what to do instead`, async () => {
         assert.match(
           (await platform.user.expectExit(3, "plan", ...argsOf(drill))).stderr,
@@ -140,7 +142,7 @@ for (const [name, options] of Object.entries(services)) {
 
     it("the survey holds, and the witness only loses requests to the frozen pod", async () => {
       const { user, client } = platform;
-      if (options.grpc) await addGrpcProbe(platform);
+      if (isGrpc) await addGrpcProbe(platform);
       await authorize(platform, drills[0]!);
       const sinceMs = Date.now();
       // Two cores don't carry the default rate through these proxies during a rollout.
@@ -152,8 +154,7 @@ for (const [name, options] of Object.entries(services)) {
       const states = cells.map(({ id, state }) => `${id} ${state}`);
       console.log(`      ${states.join(", ")}\n      The witness: ${JSON.stringify(outcomes)}`);
       assert.ok(
-        cells.length > 0 &&
-          cells.every(({ state, requests }) => state === "held" && (options.grpc ?? requests!.sent > 0)),
+        cells.length > 0 && cells.every(({ state, requests }) => state === "held" && (isGrpc || requests!.sent > 0)),
         stderr,
       );
       assert.equal(services[0]!.measures, "requests");

@@ -14,11 +14,26 @@ export interface ServicePort {
   readonly container?: string | undefined;
   /** `tcp` is anything else; undefined if nothing tells. */
   readonly protocol: "http" | "https" | "h2c" | "grpc" | "tcp" | undefined;
+  /** For a `tcp` port: how to hear from the server, if its protocol has a harmless way that needs no login. */
+  readonly greeting?: Greeting | undefined;
   /** It is for monitoring rather than for clients. */
   readonly isAuxiliary: boolean;
   /** The HTTP or gRPC readiness probe on this very port. */
   readonly readiness?: { readonly path?: string; readonly headers?: Record<string, string>; readonly service?: string };
 }
+
+export interface Greeting {
+  readonly server: string;
+  readonly send?: string;
+  readonly expect: string;
+}
+
+/** MySQL is left out on purpose: it blocks a host after 100 handshakes that were not completed. */
+const greetings: readonly (Greeting & { readonly names: RegExp; readonly port: number })[] = [
+  // Unlike PING, it gets the same reply with and without a password.
+  { server: "Redis", names: /\b(redis|valkey)\b/, port: 6379, send: "QUIT\r\n", expect: "+OK" },
+  { server: "NATS", names: /\bnats\b/, port: 4222, expect: "INFO " },
+];
 
 type Protocol = NonNullable<ServicePort["protocol"]>;
 
@@ -27,7 +42,7 @@ const protocolsByName: readonly (readonly [RegExp, Protocol])[] = [
   [/^(h2c|http2)\b/, "h2c"],
   [/^(http|web|ws|grpc-web)\b/, "http"],
   [/^grpc\b/, "grpc"],
-  [/^(tcp|tls|mysql|postgres(ql)?|redis|mongo(db)?|kafka|amqps?|nats|memcached?|mqtt|smtp|dns)\b/, "tcp"],
+  [/^(tcp|tls|mysql|postgres(ql)?|redis|valkey|mongo(db)?|kafka|amqps?|nats|memcached?|mqtt|smtp|dns)\b/, "tcp"],
 ];
 const protocolsByNumber: readonly (readonly [readonly number[], Protocol])[] = [
   [[80, 8000, 8080], "http"],
@@ -66,7 +81,9 @@ export function servicePortsOf({ spec }: V1Service, pod: V1Pod | undefined): Ser
         targetName,
         container: pod?.spec && containerOn(targetPort, pod.spec)?.name,
         isAuxiliary: isAuxiliaryName(one.name ?? targetName ?? ""),
-        ...(probe ? fromProbe(probe) : { protocol: protocolOf(one, targetPort, targetName) }),
+        ...(probe
+          ? fromProbe(probe)
+          : { protocol: protocolOf(one, targetPort, targetName), greeting: greetingOf(one, targetPort, targetName) }),
       };
     })
     .sort((a, b) => rank(a) - rank(b));
@@ -94,6 +111,12 @@ function fromProbe({ httpGet, grpc }: V1Probe): Pick<ServicePort, "protocol" | "
     protocol: httpGet.scheme === "HTTPS" ? "https" : "http",
     readiness: { path: (httpGet.path ?? "").replace(/^\/?/, "/"), headers },
   };
+}
+
+function greetingOf({ appProtocol, name, port }: V1ServicePort, target: number, targetName = ""): Greeting | undefined {
+  const words = [appProtocol, name, targetName].join(" ").toLowerCase();
+  if (/\b(tls|ssl)\b/.test(words)) return undefined;
+  return greetings.find((one) => one.names.test(words)) ?? greetings.find((one) => [target, port].includes(one.port));
 }
 
 function protocolOf({ appProtocol, name, port }: V1ServicePort, target: number, targetName = ""): Protocol | undefined {

@@ -2,13 +2,13 @@
 import { Resolver } from "node:dns";
 import { Agent, request as httpRequest } from "node:http";
 import { connect, type IncomingHttpHeaders } from "node:http2";
-import type { LookupFunction } from "node:net";
+import { createConnection, type LookupFunction } from "node:net";
 
 export interface Answer {
   /** When the request was sent, since the epoch. */
   readonly atMs: number;
   readonly tookMs: number;
-  /** The status, an error code such as ECONNREFUSED, or `timeout`. A gRPC call has 200, or such as `grpc 14`. */
+  /** The status, an error code such as ECONNREFUSED, or `timeout`. A gRPC call has 200, or such as `grpc 14`, and a PONG has 200. */
   readonly outcome: string;
 }
 
@@ -77,10 +77,24 @@ function grpcCall(signal: AbortSignal, done: Done): void {
     .end(Buffer.alloc(5));
 }
 
+/** Sends PING on a new connection. */
+function redisCall(signal: AbortSignal, done: Done): void {
+  const { hostname, port } = new URL(url!);
+  const socket = createConnection({ host: hostname, port: Number(port), signal });
+  socket
+    .on("data", (reply) => {
+      done(String(reply) === "+PONG\r\n" ? "200" : String(reply));
+      socket.destroy();
+    })
+    .on("error", done)
+    .on("close", () => done("closed"))
+    .write("PING\r\n");
+}
+
 async function send(): Promise<void> {
   const atMs = Date.now();
   const signal = AbortSignal.timeout(Number(timeoutMs));
-  const ask = url!.startsWith("grpc:") ? grpcCall : httpCall;
+  const ask = url!.startsWith("grpc:") ? grpcCall : url!.startsWith("redis:") ? redisCall : httpCall;
   const result = await new Promise<Parameters<Done>[0]>((resolve) => ask(signal, resolve));
   const outcome = typeof result === "string" ? result : signal.aborted ? "timeout" : (result.code ?? result.message);
   console.log(JSON.stringify({ atMs, tookMs: Date.now() - atMs, outcome } satisfies Answer));

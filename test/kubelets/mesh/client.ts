@@ -17,20 +17,20 @@ export interface MeshedClient {
 
 interface MeshedClientOptions extends ClientOptions {
   readonly pod?: Partial<V1PodSpec>;
-  /** Calls gRPC's health check instead of `path`. */
-  readonly grpc?: boolean;
+  /** Calls gRPC's health check, or sends Redis a PING, instead of asking for `path`. */
+  readonly protocol?: "grpc" | "redis" | undefined;
 }
 
 /** The namespace has to be enrolled in a mesh. The pod is deleted after the test. */
 export async function meshedClient(
   namespace: Namespace,
   service: string,
-  { port, path = "/", perSecond = 5, timeoutMs = 2000, pod, grpc }: MeshedClientOptions = {},
+  { port, path = "/", perSecond = 5, timeoutMs = 2000, pod, protocol }: MeshedClientOptions = {},
 ): Promise<MeshedClient> {
   const base = `/api/v1/namespaces/${namespace.name}`;
   const { spec } = await api<V1Service>(`${base}/services/${service}`);
   const address = `${spec!.clusterIP}:${port ?? spec!.ports![0]!.port}`;
-  const url = grpc ? `grpc://${address}/grpc.health.v1.Health/Check` : `http://${address}${path}`;
+  const url = `${protocol ?? "http"}://${address}${protocol === "grpc" ? "/grpc.health.v1.Health/Check" : path}`;
   const command = commandOf("client-program", url, String(perSecond), String(timeoutMs));
   // A pod without a request is the first to starve on a busy node.
   const resources = { requests: { cpu: "200m" } };

@@ -9,6 +9,7 @@ import { retryAfterStall } from "../../e2e/retry.ts";
 import { afterTest, textAt } from "../../scratch.ts";
 import { compareWithWitness } from "../../witness/witnessed.ts";
 import {
+  addImages,
   api,
   createNamespace,
   newUser,
@@ -18,6 +19,7 @@ import {
   type User,
   type WorkloadOptions,
 } from "../cluster/index.ts";
+import { serverImages } from "../survey/shop/images.ts";
 import {
   hasProxy,
   installMesh,
@@ -43,7 +45,8 @@ export interface PlatformOptions {
   /** The Deployment stops its old pods before it starts new ones. */
   readonly recreate?: boolean;
   readonly serviceAnnotations?: Readonly<Record<string, string>>;
-  readonly grpc?: boolean;
+  /** What the workload speaks, if not HTTP. For Redis, it is a real server. */
+  readonly protocol?: "grpc" | "redis";
   /** Applied first. The witness has the service account `caller`. */
   readonly policies?: readonly object[];
 }
@@ -56,6 +59,12 @@ export interface Drill {
 
 /** With less, they starve while a control plane starts on the same two cores. */
 const resources = { requests: { cpu: "300m" } };
+
+const redis = {
+  image: serverImages.redis.name,
+  ports: [{ containerPort: 6379 }],
+  readinessProbe: { exec: { command: ["redis-cli", "ping"] }, periodSeconds: 2, timeoutSeconds: 5 },
+};
 
 export const argsOf = ({ drill, set }: Drill): string[] => [
   drill,
@@ -129,9 +138,11 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
   // One pod each on two nodes; the third is the client's, so its own ztunnel is never hit.
   const topologyKey = "kubernetes.io/hostname";
   const nodeSelectorTerms = [{ matchExpressions: [{ key: topologyKey, operator: "NotIn", values: ["node-c"] }] }];
+  const { protocol, policies = [] } = options;
+  if (protocol === "redis") await addImages(serverImages.redis);
   const [deployment, service] = workload("web", {
     ...options.workload,
-    container: { resources, ...options.workload?.container },
+    container: { resources, ...(protocol === "redis" && redis), ...options.workload?.container },
     pod: {
       affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
       topologySpreadConstraints: [
@@ -144,8 +155,8 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
   // A rollout in one step is the quickest, and the hardest on callers with stale addresses.
   deployment.spec!.strategy = options.recreate ? { type: "Recreate" } : { rollingUpdate: { maxSurge: "100%" } };
   service.metadata = { ...service.metadata, annotations: { ...options.serviceAnnotations } };
-  const { grpc = false, policies = [] } = options;
-  if (grpc) service.spec!.ports![0]!.name = "grpc";
+  if (protocol === "grpc") service.spec!.ports![0]!.name = "grpc";
+  if (protocol === "redis") service.spec!.ports = [{ port: 6379 }];
   const caller = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "caller" } };
   await shop.apply(caller, ...policies, deployment, service);
   await shop.rolledOut("web");
@@ -154,7 +165,7 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
   if (keep) afterTest(() => cpSync(user.folder, join(keep, shop.name), { recursive: true }));
   const pod = { nodeName: "node-c", serviceAccountName: "caller" };
   const [client] = await Promise.all([
-    meshedClient(shop, "web", { perSecond: 10, timeoutMs: 5000, grpc, pod }),
+    meshedClient(shop, "web", { perSecond: 10, timeoutMs: 5000, protocol, pod }),
     user.expectExit(0, "init", "--namespace", shop.name),
   ]);
   const file = "environments/default.yaml";

@@ -2,108 +2,29 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import type { Inventory, Plan } from "../../../runner/core/index.ts";
-import { routeOf, withDefaults, type Backends } from "../../../runner/kinds/index.ts";
-import { drillFingerprint, resolveService } from "../../../runner/planning/index.ts";
+import { routeOf } from "../../../runner/kinds/index.ts";
+import { drillFingerprint } from "../../../runner/planning/index.ts";
 import { placeObservers } from "../../../runner/planning/observers.ts";
+import { resolveProbes } from "../../../runner/planning/resolve-probes.ts";
 import { resourcesWithin } from "../../../runner/platform/observers/admission.ts";
 import { noClusterDns } from "../../../runner/platform/observers/cluster-dns.ts";
 import { observersJob } from "../../../runner/platform/observers/job.ts";
 import { blockedRequests } from "../../../runner/platform/observers/policies.ts";
-import { loadScenario } from "../../../scenarios/load.ts";
 import { afterTest } from "../../scratch.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { bareWorld, kinds, prepared } from "./prepared.ts";
-
-const traffic = { hosts: ["*.shop.svc", "pay"], maxRate: "30/s", maxRequests: 100_000 };
-
-function drillWith(probes: object) {
-  const names = Object.keys(probes);
-  const drill = {
-    name: "watch",
-    title: "Watch",
-    why: "To see.",
-    probes,
-    baseline: { for: "1s" },
-    faults: [],
-    observe: "1s",
-    slos: names.map((probe) => ({ name: probe, probe, always: true })),
-    recovery: { timeout: "1m", stableFor: "1s" },
-  };
-  return withDefaults(loadScenario(JSON.stringify(drill), { file: "watch.yaml", vocabulary: kinds }), kinds);
-}
-
-/** @param services the pods behind each */
-function backendsOf(services: Record<string, string[]>): Backends {
-  const pods = ["web-1", "web-2", "cart-1"].map((uid) => ({
-    uid,
-    name: uid,
-    ready: true,
-    labels: {},
-    workload: `deployment/${uid.slice(0, -2)}`,
-  }));
-  const slices = Object.entries(services).map(([service, uids]) => ({
-    service,
-    labels: service.endsWith("headless") ? { "service.kubernetes.io/headless": "" } : {},
-    endpoints: uids.map((podUid) => ({ podUid, address: podUid, ready: true })),
-  }));
-  return { namespace: "shop", pods, slices } as unknown as Backends;
-}
-
-const web = ["web-1", "web-2"];
-const app = {
-  name: "app",
-  ports: [{ name: "api", containerPort: 3000 }],
-  readinessProbe: { httpGet: { port: "api", path: "/ready" } },
-};
-const meshed = [{ name: "linkerd-proxy", readinessProbe: { httpGet: { port: 4191, path: "/proxy" } } }, app];
-const platform = {
-  service: {},
-  containers: [app] as object[],
-  services: { web, cart: ["cart-1"] } as Record<string, string[]>,
-  resolvesTo: [] as string[],
-  injects: true,
-  defaultPolicy: "all-unauthenticated",
-  obstacle: undefined as string | undefined,
-  environment: {},
-  target: {},
-};
-
-function resolved(probe: object = {}, changes: Partial<typeof platform> = {}) {
-  const { service, containers, services, resolvesTo, injects, obstacle, environment } = { ...platform, ...changes };
-  const find = async ({ resource, name }: { resource: { name: string }; name: string }) =>
-    resource.name === "pods"
-      ? {
-          metadata: { labels: {}, annotations: { "config.linkerd.io/default-inbound-policy": changes.defaultPolicy } },
-          spec: { containers },
-        }
-      : services[name] && { spec: { clusterIP: "127.0.0.1", ports: [{ port: 80, targetPort: "api" }], ...service } };
-  const preflight = async ({ mesh }: { mesh?: object }) => ({ isMeshed: injects && !!mesh, obstacle });
-  const world = bareWorld(
-    {
-      traffic,
-      observers: {},
-      kubernetes: { kubeconfig: "k", context: "c", namespaces: ["first", "shop"] },
-      ...environment,
-    },
-    {
-      kubernetes: async () => ({
-        find,
-        all: async () => [],
-        connection: { request: async () => ({ status: { allowed: true } }) },
-      }),
-      dns: async () => ({ addresses: async () => resolvesTo }),
-      observers: async () => ({ preflight }),
-    },
-  );
-  const spec = drillWith({ p: "select" in probe ? probe : { kind: "http", service: "shop/web", ...probe } }).probes[
-    "p"
-  ]!;
-  const hit = [{ kind: "pod", namespace: "shop", workload: "deployment/web", ...changes.target }] as never;
-  const inventory = { instances: [], groups: [], volumes: [], etcd: undefined };
-  const context = { world, clock: simulatedClock(), hit, inventory, backends: async () => backendsOf(services) };
-  const kind = kinds.probes[spec.kind]!;
-  return kind.resolve?.(spec, context) ?? resolveService(spec, kind, context);
-}
+import {
+  app,
+  backendsOf,
+  drillWith,
+  inMesh,
+  meshed,
+  platform,
+  resolved,
+  traffic,
+  web,
+  worldWith,
+} from "./sample-services.ts";
 
 describe("a probe that names a Service", () => {
   it("asks for the readiness path on a new connection each time, from an observer beside the Service", async () => {
@@ -221,6 +142,8 @@ describe("a probe that names a Service", () => {
     ["a port and a path that are given", { service: "shop/web:metrics", path: "/a?b" }, twoPorts, /:3000\/a\?b,/],
     ["a headless Service", {}, { service: { clusterIP: "None" } }, /:3000\/ready .* to its pods' addresses/],
     ["a database, if it is optional", { optional: true }, database, /^TCP connections to web.shop.svc:5432/],
+    ["Redis in a mesh", { mesh: true }, inMesh({ port: 6379 }), /:6379, on which Redis has to answer QUIT/],
+    ["NATS in a mesh", { mesh: true }, inMesh({ port: 1, name: "tcp-nats" }), /NATS has to send its greeting/],
     ["a gRPC server", {}, grpc, /^gRPC health checks of web.shop.svc:80 for shop.Cart/],
     ["kind grpc", { kind: "grpc", ...byWorkload }, grpc, /^gRPC health checks of web.shop.svc:80/],
     ["several Services of one workload", byWorkload, { services: several }, /^GET http:\/\/front\./],
@@ -254,6 +177,8 @@ describe("a probe that names a Service", () => {
     [{}, database, /use kind: tcp/],
     [{}, { service: { type: "ExternalName", externalName: "pay" } }, /only another name for pay/],
     [{ kind: "tcp" }, { containers: meshed }, /the mesh accepts connections/],
+    [{}, inMesh({ port: 5432 }), /write a drill with a tcp probe that has expect/],
+    [{}, inMesh({ port: 6379, name: "redis-tls" }), /write a drill with a tcp probe that has expect/],
     [{ mesh: true }, {}, /in no mesh/],
     [{ mesh: true }, { containers: meshed, injects: false }, /no observer can join the mesh/],
     [{ optional: true }, { obstacle: "a policy is in the way" }, /a policy is in the way/],
@@ -263,6 +188,25 @@ describe("a probe that names a Service", () => {
   for (const [probe, changes, says] of mistakes)
     it(`rejects ${JSON.stringify(probe)} with “${says.source}”`, () =>
       assert.rejects(async () => resolved(probe, changes), says));
+
+  it("is left out of a mesh drill if the port's protocol is unknown, and the verdict says so", async () => {
+    const world = {
+      ...worldWith(inMesh({ port: 5432 })),
+      once: (question: unknown[], ask: () => unknown) => (question[0] === "backends" ? backendsOf({ web }) : ask()),
+    } as never;
+    const probes = {
+      requests: { kind: "http", service: "shop/web", mesh: true },
+      pay: { kind: "tcp", address: "pay:1" },
+    };
+    const inventory = { instances: [], groups: [], volumes: [], etcd: undefined };
+    const input = { scenario: drillWith(probes), world, kinds, inventory, seed: 1, clock: simulatedClock() };
+    const { scenario, caveats } = await resolveProbes(input, { faults: [], zones: {} } as never);
+    assert.deepEqual(
+      scenario.slos.map(({ probe }) => probe),
+      ["pay"],
+    );
+    assert.match(caveats.join(), /requests is left out .* port 5432 of Service web doesn't speak HTTP/);
+  });
 
   it("doesn't take a mesh's own 403 for an answer of the application", async () => {
     const { spec } = await resolved({}, { ...twoPorts, containers: meshed });
