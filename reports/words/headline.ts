@@ -10,7 +10,7 @@ import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
-import { allFailedRequests, longestImpactMs, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
+import { allFailedRequests, longestImpactMs, outageBehindShare, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
 import { carriedWithin, lateSurge, scalingInHeadline } from "./scaling.ts";
@@ -267,6 +267,7 @@ function decidedBy(slo: SloFacts, doubt: string, run: RunFacts): string[] {
       ? [
           ...(slo.noun === undefined ? [whatBroke(slo, run)] : whatBrokeWrites(slo, run)),
           amongInWords(slo),
+          outageBehindShare(slo, run),
           ...untilUndoInWords([slo], run),
           ...cause,
           ...abandonedSizes(run),

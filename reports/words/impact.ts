@@ -8,7 +8,7 @@ import { latencyOf, total, traitsOf, watchedBy } from "./probes.ts";
 import { sentence, was } from "./sentences.ts";
 import { againstLimit, partOf } from "./slos.ts";
 import { atMost } from "./times.ts";
-import { certainOutages } from "./verdicts.ts";
+import { certainOutages, longestOutage } from "./verdicts.ts";
 import { writesInHeadline } from "./writes.ts";
 
 /** The sentences of a held headline about what the faults did to the service and its data. */
@@ -57,6 +57,17 @@ export function whatBrokeWrites({ probe: name, slo }: SloFacts, run: RunFacts): 
     ...(slo.rpo ? [`The limit on the time lost is ${time(slo.rpo)}.`] : []),
     ...(slo.duplicates ? [`The limit is ${count(slo.duplicates, "duplicate")}.`] : []),
   ];
+}
+
+/** A share doesn't tell whether the failures were scattered or an outage. Partial outages have their own sentence. */
+export function outageBehindShare({ measure, probe: name }: SloFacts, run: RunFacts): string | undefined {
+  const { probe } = watchedBy(name, run);
+  if (measure.code !== "share" || !probe) return undefined;
+  const outages = certainOutages(outagesOf(probe));
+  const longest = longestOutage(outages);
+  if (!longest || longest.partial || longest.length.min < 1_000) return undefined;
+  const length = longest.end ? roughTime(longest.lengthMs) : `at least ${roughTime(longest.length.min, "down")}`;
+  return `the ${outages.length > 1 ? "longest " : ""}outage lasted ${length}`;
 }
 
 /** A broken headline is about one probe. If others lost requests too, this has the sum, as in a survey's table. */

@@ -251,6 +251,7 @@ export function reachOf({ instances, ...blastRadius }: NonNullable<JudgedRun["pl
       return hit === undefined ? [] : [count(hit, kind)];
     }),
     ...(blastRadius.external ? [count(blastRadius.external, "external target")] : []),
+    ...(blastRadius.meshPods ? [`and indirectly the whole mesh (${count(blastRadius.meshPods, "pod")})`] : []),
   ].join(", ");
 }
 

@@ -61,6 +61,8 @@ export interface FaultPlan {
   readonly subnets?: readonly string[];
   /** It hits the control plane of the mesh that serves these namespaces. */
   readonly meshNamespaces?: readonly string[];
+  /** How many pods depend on that control plane. */
+  readonly meshPods?: number;
   /** Its undo brings no target back, and only removes what another tool needed to kill them. */
   readonly undoOnlyCleansUp?: true;
   /** Another system ends it on its own schedule, so it is never kept beyond its `for`. */
@@ -238,6 +240,8 @@ export interface BlastRadius {
   /** Kubernetes counts; absent if none is hit. */
   readonly pods?: number;
   readonly nodes?: number;
+  /** The pods that depend on a mesh's control plane that is hit. They count towards no limit. */
+  readonly meshPods?: number;
   /** Managed services of AWS; absent if none is hit. Each shard counts as a cache. */
   readonly databases?: number;
   readonly caches?: number;

@@ -151,7 +151,7 @@ export const failedLogin = fact(
   },
 );
 
-export const unproxiedPods = list(z.object({ namespace: text, name: text, isEvicted: flag }));
+export const unproxiedPods = list(z.object({ namespace: text, name: text, isEvicted: flag, hasEnded: flag }));
 
 /** The notes of a run; the judge adds more. */
 export const runNotes = [

@@ -404,10 +404,12 @@ export function reachOf(faults: readonly PlannedFault[], inventory: Inventory): 
   const unlisted = faults.flatMap(unlistedMachines);
   const nodes = different([...targets, ...unlisted], isNode);
   const external = different(targets, ({ kind }) => kind === "external");
+  const meshPods = Math.max(0, ...faults.map((fault) => fault.meshPods ?? 0));
   return {
     instances: different([...faults.flatMap(largestDraw), ...unlisted], isMachine),
     ...(pods > 0 ? { pods } : {}),
     ...(nodes > 0 ? { nodes } : {}),
+    ...(meshPods > 0 ? { meshPods } : {}),
     ...managedCounts(faults),
     ...(external > 0 ? { external } : {}),
     zonesLost: zonesLost(faults, inventory),

@@ -146,6 +146,10 @@ export async function undoFault({
   const awaits = (what: string | undefined): void => void (awaited = what);
   const progress = trackProgress(clock, lateMs);
   const unproxied = new Map<string, UnproxiedPod>();
+  const lostProxy = (pod: UnproxiedPod): void => {
+    const key = `${pod.namespace}/${pod.name}`;
+    if (!unproxied.get(key)?.isEvicted) unproxied.set(key, pod);
+  };
   const uses = new Map<string, DependencyUse>();
   const found = () => ({
     ...(unproxied.size > 0 && { lostProxy: [...unproxied.values()] }),
@@ -171,7 +175,7 @@ export async function undoFault({
             hadEnded,
             progress,
             aws: { hitMachines, markRestarted },
-            mesh: { lostProxy: (pod) => void unproxied.set(`${pod.namespace}/${pod.name}`, pod) },
+            mesh: { lostProxy },
             services: { surges, recordUse: (use) => void uses.set(use.id, use) },
             spare: () => {},
           }),

@@ -64,6 +64,21 @@ describe("a headline that says that everything is back", () => {
   });
 });
 
+describe("the headline of a run with too few good requests", () => {
+  const summaryOf = (downMs: number) => {
+    const probes = { p: { kind: "http", every: "20ms", timeout: "2s" } };
+    const { entries } = new JournalBuilder(drill({ probes, slos: [{ name: "up", probe: "p", availability: "99%" }] }))
+      .fault(0, "zone", [instance(3)])
+      .observe("p", [...answers(-5_000, 0), ...answers(0, downMs, "b"), ...answers(downMs, 20_000)])
+      .end(1_000, 20_000);
+    return checked(judge(entries)).verdict.summary;
+  };
+
+  it("says how long their outage lasted", () => {
+    assert.match(summaryOf(12_000), /99% should have\. The outage lasted 12 s\./);
+  });
+});
+
 describe("what a headline says that users noticed", () => {
   it("is no failure if there only was a gap in the data", () => {
     assert.match(

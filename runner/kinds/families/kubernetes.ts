@@ -34,5 +34,10 @@ export interface KubernetesCapability {
 
 export interface MeshContext {
   /** During undo: the fault made this pod start without its mesh's proxy. Such a run is broken. */
-  lostProxy(pod: { readonly namespace: string; readonly name: string; readonly isEvicted?: true }): void;
+  lostProxy(pod: {
+    readonly namespace: string;
+    readonly name: string;
+    readonly isEvicted?: true;
+    readonly hasEnded?: true;
+  }): void;
 }

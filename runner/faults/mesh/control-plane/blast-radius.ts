@@ -25,6 +25,7 @@ export function withWholeMesh(plan: FaultPlan, { mesh, served }: ControlPlane, c
     ...plan,
     says: `${plan.says}; this affects the whole mesh (${meshFacts[mesh.kind].title}: ${count(served.length, "pod")} in ${listed(namespaces, 5)})`,
     meshNamespaces: namespaces,
+    meshPods: served.length,
     objections: [
       ...plan.objections,
       ...[...denied].map(([why, pods]) => `the control plane also serves ${podNames(pods)}, ${why}`),

@@ -34,6 +34,8 @@ interface UnproxiedPod {
   readonly uid: string;
   /** On the API server's clock. */
   readonly createdMs: number;
+  /** It has finished, as a Job's pod does, or is being deleted. */
+  readonly hasEnded: boolean;
 }
 
 /** How long a disruption budget, or a pod that isn't ready yet, may hold up one eviction. */
@@ -55,11 +57,11 @@ export async function findUnproxied(
   const keep = (pod: V1Pod): UnproxiedPod | undefined => {
     const { namespace = "", name = "", uid = "", labels, creationTimestamp, deletionTimestamp } = pod.metadata ?? {};
     const hasEnded = deletionTimestamp !== undefined || isTerminalPhase(pod.status?.phase);
-    if (hasEnded || podMeshOf(pod) || isOwnPod({ labels })) return undefined;
+    if (podMeshOf(pod) || isOwnPod({ labels })) return undefined;
     const home = namespaces.get(namespace);
     return webhooks.some((one) => webhookSelects(one, labels, home?.labels)) &&
       expectsSidecar(kind, pod, home?.annotations)
-      ? { namespace, name, uid, createdMs: Date.parse(String(creationTimestamp)) }
+      ? { namespace, name, uid, createdMs: Date.parse(String(creationTimestamp)), hasEnded }
       : undefined;
   };
   return client.all(resources.pods, {}, keep, { signal });
@@ -81,9 +83,11 @@ export async function replaceUnproxied(
   const evicted: string[] = [];
   const kept = new Map<string, string>();
   for (;;) {
-    const pods = (await findUnproxied(injector, context)).filter(({ createdMs }) => createdMs > outage.afterMs);
+    const all = (await findUnproxied(injector, context)).filter(({ createdMs }) => createdMs > outage.afterMs);
+    for (const { namespace, name, hasEnded } of all)
+      context.mesh?.lostProxy({ namespace, name, ...(hasEnded && { hasEnded }) });
+    const pods = all.filter(({ hasEnded }) => !hasEnded);
     if (pods.length === 0) return evicted;
-    for (const { namespace, name } of pods) context.mesh?.lostProxy({ namespace, name });
     const whyNoMore = pods.some(({ createdMs }) => createdMs > outage.untilMs)
       ? "the injector is back, but new pods still get none"
       : evicted.length >= (environment.limits.pods ?? Infinity)

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { lostProxiesInWords } from "../../../../reports/words/lost-proxies.ts";
+import { reachOf as reachInWords } from "../../../../reports/words/verdicts.ts";
 import type { FaultPlan, MeshKind } from "../../../../runner/core/index.ts";
 import containerSignal from "../../../../runner/faults/kubernetes/container-signal/container-signal.ts";
 import deploymentScale from "../../../../runner/faults/kubernetes/deployment-scale/deployment-scale.ts";
 import rolloutRestart from "../../../../runner/faults/kubernetes/rollout-restart/rollout-restart.ts";
 import { refusalsFor } from "../../../../runner/planning/index.ts";
+import { reachOf } from "../../../../runner/planning/plan.ts";
 import { undoFault } from "../../../../runner/undoing/index.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
@@ -63,9 +66,12 @@ describe("select.mesh", () => {
     ["istio-ambient", deploymentScale, "discovery", ["istiod"]],
   ] as const)
     it(`finds ${part} of ${kind}, and says that the whole mesh is affected`, async () => {
-      const plan = await inMesh(kind, fault).plan(ofWeb(part));
+      const one = inMesh(kind, fault);
+      const plan = await one.plan(ofWeb(part));
       assert.deepEqual([names(plan), plan.objections], [expected, []]);
       assert.match(plan.says, /affects the whole mesh \(.*: 7 pods in shop\)/);
+      const radius = reachOf([{ ...plan, id: "f", kind: "k", when: "0s" }], one.aws.inventory());
+      assert.match(reachInWords(radius), /, and indirectly the whole mesh \(7 pods\)$/);
     });
 
   for (const kind of ["linkerd", "istio"] as const)
@@ -218,6 +224,31 @@ describe("a control plane that is scaled to zero", () => {
     assert.deepEqual(
       lostProxy,
       one.evictions().map((name) => ({ namespace: "shop", name, isEvicted: true })),
+    );
+  });
+
+  it("names a Job's pod that ran without a proxy and has ended, but not one from before", async () => {
+    const one = inMesh("linkerd", deploymentScale);
+    const finishJob = (name: string, minute: number) =>
+      one.kubernetes.pod(
+        name,
+        {},
+        1,
+        { kind: "Job", name },
+        {
+          metadata: { creationTimestamp: new Date(minute * 60_000).toISOString() },
+          status: { phase: "Succeeded" },
+        },
+      );
+    finishJob("report-1", 30);
+    const plan = await one.plan(ofWeb("injector"));
+    await one.inject(plan);
+    finishJob("report-2", 31);
+    const { verified, lostProxy } = await one.undoWithRetries(plan);
+    assert.deepEqual([verified, one.evictions()], [true, []]);
+    assert.match(
+      lostProxiesInWords({ code: "no-proxy", pods: lostProxy! }),
+      /^pod report-2 in shop ran without its proxy while the injector was down/,
     );
   });
 
