@@ -19,7 +19,7 @@ import {
   drillWith,
   inMesh,
   meshed,
-  platform,
+  type platform,
   resolved,
   traffic,
   web,
