@@ -1,6 +1,11 @@
 /** What all clients need of the network: hosts and ports, DNS, whether a port is open, and reading responses. */
 import { BlockList, connect, isIP, type LookupFunction } from "node:net";
-import { messageOf, withDeadline, type Clock } from "../core/index.ts";
+import { hasCode, messageOf, withDeadline, type Clock } from "../core/index.ts";
+
+/** Whether this machine ran out of something, so that nothing was sent. */
+export function isLocalShortage(error: unknown): boolean {
+  return hasCode(error, "EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL");
+}
 
 /** The host of a URL, IPv6 without its brackets. */
 export function hostOf({ hostname }: URL): string {

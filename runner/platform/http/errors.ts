@@ -1,6 +1,7 @@
 /** Why a request failed: its kind, the words of the server, of TLS or of the system, and what to do. */
 import { isSecretName } from "../../../scenarios/passwords.ts";
 import { masked, type Mask, type Quote } from "../../core/index.ts";
+import { isLocalShortage } from "../network.ts";
 import { isOfTls } from "../tls.ts";
 import { bodyOf } from "./body.ts";
 import type { Outcome, RequestSpec } from "./request.ts";
@@ -15,12 +16,6 @@ const outcomes: Readonly<Record<string, Outcome>> = {
   ENOTFOUND: "dns",
   EAI_AGAIN: "dns",
   ERR_HTTP2_ERROR: "wrong answer",
-  // The harness's own machine ran out of something: nothing was sent.
-  EMFILE: "unknown",
-  ENFILE: "unknown",
-  ENOBUFS: "unknown",
-  ENOMEM: "unknown",
-  EADDRNOTAVAIL: "unknown",
 };
 
 export const closedEarly: Failure = {
@@ -31,6 +26,7 @@ export const closedEarly: Failure = {
 /** Classifies an error of Node's. Anything that broke an established connection is `reset`. */
 export function failureOf(error: NodeJS.ErrnoException): Failure {
   if (error.code === "ERR_HTTP2_STREAM_CANCEL" && error.cause instanceof Error) return failureOf(error.cause);
+  if (isLocalShortage(error)) return { outcome: "unknown", error };
   return { outcome: outcomes[error.code ?? ""] ?? (isOfTls(error) ? "tls" : "reset"), error };
 }
 

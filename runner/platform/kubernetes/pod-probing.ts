@@ -3,8 +3,7 @@ import { proxyFailureOf } from "../../kubernetes-model/index.ts";
 import type { KubernetesConnection } from "./connection.ts";
 import { mayWe, requestFor, resources } from "./api.ts";
 import { KubernetesFailure } from "./failure.ts";
-import { failureOf } from "../http/errors.ts";
-import { knock } from "../network.ts";
+import { isLocalShortage, knock } from "../network.ts";
 import http from "../node-http.ts";
 
 export interface AskablePod {
@@ -55,7 +54,7 @@ export function connectPods({ clock, userAgent, kubernetes }: PodsOptions): Pods
       });
     } catch (error) {
       if (error instanceof DeadlineExceeded) return "late";
-      return failureOf(error as Error).outcome === "unknown" ? "unsure" : "silent";
+      return isLocalShortage(error) ? "unsure" : "silent";
     }
   };
 
