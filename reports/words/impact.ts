@@ -61,13 +61,12 @@ export function whatBrokeWrites({ probe: name, slo }: SloFacts, run: RunFacts): 
 
 /** A share doesn't tell whether the failures were scattered or an outage. Partial outages have their own sentence. */
 export function outageBehindShare({ measure, probe: name }: SloFacts, run: RunFacts): string | undefined {
-  const { probe } = watchedBy(name, run);
+  const { probe, failed, label } = watchedBy(name, run);
   if (measure.code !== "share" || !probe) return undefined;
-  const outages = certainOutages(outagesOf(probe));
-  const longest = longestOutage(outages);
+  const longest = longestOutage(certainOutages(outagesOf(probe)));
   if (!longest || longest.partial || longest.length.min < 1_000) return undefined;
   const length = longest.end ? roughTime(longest.lengthMs) : `at least ${roughTime(longest.length.min, "down")}`;
-  return `the ${outages.length > 1 ? "longest " : ""}outage lasted ${length}`;
+  return `${failed}${label} for ${length} in a row`;
 }
 
 /** A broken headline is about one probe. If others lost requests too, this has the sum, as in a survey's table. */

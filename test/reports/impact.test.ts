@@ -75,7 +75,7 @@ describe("the headline of a run with too few good requests", () => {
   };
 
   it("says how long their outage lasted", () => {
-    assert.match(summaryOf(12_000), /99% should have\. The outage lasted 12 s\./);
+    assert.match(summaryOf(12_000), /99% should have\. Requests failed for 12 s in a row\./);
   });
 });
 
