@@ -13,6 +13,9 @@ export function obstacleText(
   scaling: ScalingFacts | { readonly max: number },
 ): string {
   const texts: Readonly<Record<ScalingObstacle["code"], string>> = {
+    paused: "the autoscaler is paused",
+    fallback: "KEDA gets no metric, and uses its fallback replicas",
+    "unread-metric": "the autoscaler can't read all its metrics",
     "no-target": "the autoscaler can't read or scale its target",
     "ambiguous-selector": "several autoscalers select the same pods",
     "scale-up-disabled": "the autoscaler is set never to scale up",
@@ -28,6 +31,9 @@ export function obstacleText(
 }
 
 const remedies: Readonly<Record<ScalingObstacle["code"], (scaling: ScalingFacts) => string>> = {
+  paused: ({ autoscaler }) => `remove the annotation that pauses ${autoscaler}`,
+  fallback: ({ autoscaler }) => `check the triggers of ${autoscaler}`,
+  "unread-metric": ({ autoscaler }) => `check the source of each metric of ${autoscaler}`,
   "no-target": ({ autoscaler }) => `check the scaleTargetRef of ${autoscaler}`,
   "ambiguous-selector": () => "keep one autoscaler for these pods",
   "scale-up-disabled": ({ autoscaler }) => `remove scaleUp.selectPolicy from ${autoscaler}`,

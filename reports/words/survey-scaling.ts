@@ -5,6 +5,9 @@ import type { ScalingObstacle } from "../../runner/core/index.ts";
 import { obstacleText } from "./scaling.ts";
 
 const remedies: Readonly<Record<ScalingObstacle["code"], { label: string; fix: string }>> = {
+  paused: { label: "paused", fix: "remove the annotation that pauses its ScaledObject" },
+  fallback: { label: "fallback", fix: "check the triggers of its ScaledObject" },
+  "unread-metric": { label: "unread metric", fix: "check the source of each of its metrics" },
   "no-target": { label: "no target", fix: "check the autoscaler's scaleTargetRef" },
   "ambiguous-selector": { label: "several autoscalers", fix: "keep one autoscaler for these pods" },
   "scale-up-disabled": { label: "scale-up disabled", fix: "remove its scaleUp.selectPolicy" },

@@ -10,6 +10,7 @@ export type CollectionName =
   | "daemonsets"
   | "endpointslices"
   | "horizontalpodautoscalers"
+  | "scaledobjects"
   | "leases";
 
 export interface WatchScope<C extends CollectionName = CollectionName> {
@@ -161,6 +162,15 @@ export interface AutoscalerState {
   readonly metrics: readonly AutoscalerMetric[];
   /** It is inactive, or wants more than its maximum. */
   readonly obstacle?: ScalingObstacle;
+  /** The names of the metrics that it can't read, if it can still scale up on others. */
+  readonly unreadMetrics?: readonly string[];
+}
+
+/** KEDA's ScaledObject. */
+export interface ScaledObjectState extends Pick<AutoscalerState, "ref" | "workload"> {
+  /** In one direction, or in both. */
+  readonly isPaused: boolean;
+  readonly isFallingBack: boolean;
 }
 
 export interface AutoscalerMetric {
@@ -184,6 +194,7 @@ export interface WatchedObjects {
   readonly daemonsets: WatchedWorkload;
   readonly endpointslices: WatchedSlice;
   readonly horizontalpodautoscalers: WatchedObject & AutoscalerState;
+  readonly scaledobjects: WatchedObject & ScaledObjectState;
   /** Each renewal is a new version. */
   readonly leases: WatchedLease;
 }
@@ -256,6 +267,8 @@ export interface PodAnswer {
   readonly askedMs: number;
   /** Undefined until it has been asked, and while it can't be. */
   readonly answers: boolean | undefined;
+  /** This machine, the API server or its tunnel fails to pass requests on. */
+  readonly isOutOfReach?: true;
   /**
    * Real clients would have fared the same. A bare connection doesn't prove that: the kernel accepts one even for a
    * frozen process. Nor do a few timeouts, which a busy machine on the way causes as well.

@@ -39,6 +39,7 @@ export type {
   AskedTarget,
   AutoscalerMetric,
   AutoscalerState,
+  ScaledObjectState,
   Change,
   ClusterWatch,
   CollectionName,

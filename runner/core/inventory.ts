@@ -90,6 +90,8 @@ export interface Group extends Scoped {
   readonly targetGroups?: readonly string[];
   /** If launches fail in a zone, it keeps trying there instead of using another. */
   readonly isBalancedOnly?: true;
+  /** It fills its Capacity Reservations first, wherever they are, so its zones may stay uneven. */
+  readonly prefersReservations?: true;
   readonly hasWarmPool?: true;
   /** The ARNs of the target groups whose health checks make it replace members. */
   readonly healthCheckedBy?: readonly string[];

@@ -4,15 +4,18 @@ import { flag, list, number, text } from "./shapes.ts";
 
 /** Each can cause those after it: pods that never come keep the metric high, which leads to the maximum. */
 export const scalingObstacles = [
+  "paused",
   "no-target",
   "ambiguous-selector",
   "scale-up-disabled",
   "no-resource-request",
   "no-metric",
+  "fallback",
   "quota",
   "no-node-fits",
   "kept-connections",
   "at-maximum",
+  "unread-metric",
 ] as const;
 
 export const scalingObstacleSchema = z.object({

@@ -242,9 +242,8 @@ export class PodAsker implements PodAnswers {
 
   /** A pod's last answer doesn't stand for the time in which it can't be asked. */
   #lostSight(pod: Askable, askedMs: number): void {
-    const before = this.#answers.get(pod.uid);
-    if (before?.answers === undefined || !this.#checker.mustAnswer(pod)) return;
-    this.#answers.set(pod.uid, { askedMs, answers: undefined, isProof: false, isNear: false });
+    if (this.#answers.get(pod.uid)?.isOutOfReach || !this.#checker.mustAnswer(pod)) return;
+    this.#answers.set(pod.uid, { askedMs, answers: undefined, isOutOfReach: true, isProof: false, isNear: false });
     this.#tell(pod.uid, askedMs);
   }
 

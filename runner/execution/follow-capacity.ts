@@ -85,6 +85,7 @@ function read(before: Group, view: PlatformView, killed: ReadonlySet<string>, is
       zones: zoneSpread(members, before.zones),
       maxWeight: maxWeightOf(members),
       rebalances: !group.suspended.includes("AZRebalance"),
+      ...(group.prefersReservations && { prefersReservations: true }),
     },
     serving: new Set(members.map(({ instanceId }) => instanceId)),
     isFailing,

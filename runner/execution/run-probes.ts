@@ -8,6 +8,7 @@ import {
   rounded,
   type Clock,
   type ClusterWatch,
+  type WatchedNode,
   type Heartbeats,
   type Inventory,
   type Plan,
@@ -20,6 +21,7 @@ import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts"
 import { focusOf, rightsOf, withZones } from "../planning/index.ts";
 import {
   mayWe,
+  unlessForbidden,
   watchCluster,
   type Change,
   type ObserverPool,
@@ -59,6 +61,8 @@ export interface WatchingInput {
   hit(): readonly Target[];
   /** If firedrill breaks nothing itself: what others may take down. */
   readonly others?: TakenByOthers | undefined;
+  /** Takes each change of a node, if a fault hits nodes and they may be watched. */
+  readonly onNode?: (node: WatchedNode) => void;
   changes(): readonly Change[];
   readonly inForce: ProbeContext["inForce"];
   readonly etcdAbsences?: ProbeContext["etcdAbsences"];
@@ -129,6 +133,13 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
     const planned = others?.followed ?? input.plan.faults.flatMap(({ targets }) => targets);
     const unfollow = await followCluster({ cluster: kubernetes, clock, planned, hit, milestone, note: tell });
     teardown.defer("the watch of targets", unfollow);
+    const hitsNodes = planned.some(({ kind }) => kind === "node");
+    const nodes = hitsNodes ? await unlessForbidden(kubernetes.open({ collection: "nodes" })) : undefined;
+    if (nodes)
+      teardown.defer(
+        "the watch of nodes",
+        nodes.onChange(({ before, after }) => input.onNode?.((after ?? before)!)),
+      );
   }
   const asked = await askServices({ ...input, kubernetes, note: tell });
   const opened = await openAll({ ...input, platform, kubernetes, ...asked, milestone, note });

@@ -142,6 +142,7 @@ export async function run(input: RunInput): Promise<Outcome> {
       others,
       run: names,
       hit: () => injector.hit(),
+      onNode: (node) => records.sawNode(node),
       changes: () => changes,
       share: () => control.load,
       etcdAbsences: followEtcdAbsences(inventory, () => injector.begun()),

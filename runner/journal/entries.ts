@@ -416,6 +416,7 @@ const entrySchemas = {
     zones: counts,
     maxWeight: number,
     rebalances: z.boolean(),
+    prefersReservations: z.literal(true).optional(),
     ...between,
   }),
   /** The state of an autoscaler: at the start, and at each change. */

@@ -47,5 +47,6 @@ function stateOf(first: Reading, last: Reading): GroupCapacity["state"] {
   if (missing(last) > 0) return "short";
   if (Object.keys(first.zones).length === 1) return "full";
   if (isBalanced(last.zones, first.zones, last.maxWeight)) return "balanced";
+  if (last.prefersReservations) return "full";
   return last.rebalances ? "not-rebalanced" : "rebalancing-suspended";
 }

@@ -51,7 +51,9 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
   const isOverloaded = fault.surge !== undefined && load?.wasBad === true && load.at.max === Infinity;
   const wasCut = first.seen > begun.min;
   const isNeeded = peakDesired > before || isOverloaded || wasCut || last.isAboveTarget === true;
-  const stoppedBy = firstOf(last.obstacles);
+  // An autoscaler that lacks one metric still scales up on the others.
+  const hasNotReacted = isNeeded && peakDesired === before;
+  const stoppedBy = firstOf(last.obstacles.filter(({ code }) => code !== "unread-metric" || hasNotReacted));
   const delayedBy = isNeeded && !stoppedBy ? delayIn(readings) : undefined;
   const back =
     all[all.findLastIndex(({ reading: one }) => Math.max(one.desired, one.ready) > before || one.terminating) + 1];
@@ -115,6 +117,8 @@ function interventionIn(changes: readonly Change[], all: readonly Change[]): Sca
     if (min > Math.max(previous.reading.min ?? min, previous.reading.desired)) return { raised: "minimum", to: min };
     if (max > first.max && desired > first.max) return { raised: "maximum", to: max };
     if (replicas <= Math.max(first.replicas ?? 0, previous.reading.replicas ?? replicas)) continue;
+    // A paused autoscaler sets the size that somebody has asked for.
+    if (reading.obstacles.some(({ code }) => code === "paused")) return { raised: "replicas", to: replicas };
     const asksForIt = all.slice(all.indexOf(previous)).some((one) => one.reading.scalingTo === replicas);
     if (!isScaledByAutoscaler(by, { asksForIt }))
       return { raised: "replicas", to: replicas, ...(by !== undefined && { by }) };
@@ -160,7 +164,7 @@ function delayIn(readings: readonly ScalingReading[]): ScalingObstacle | undefin
         ({ code }) =>
           code === "quota" ||
           code === "kept-connections" ||
-          (code !== "no-node-fits" && desired <= readings[0]!.desired),
+          (code !== "no-node-fits" && code !== "unread-metric" && desired <= readings[0]!.desired),
       ),
     ),
   );

@@ -10,7 +10,9 @@ import type {
   V1ObjectMeta,
   V1ReplicaSet,
   V1StatefulSet,
+  V2HorizontalPodAutoscaler,
 } from "@kubernetes/client-node";
+import type { ScaledObjectState } from "../core/index.ts";
 import { replicaCountsOf } from "./readiness.ts";
 
 /** Those of Cluster Autoscaler, and of Karpenter since and before its version 1. A mere candidate has another one. */
@@ -190,6 +192,39 @@ export function isScaledByAutoscaler(manager: string | undefined, evidence?: Aut
   if (manager.startsWith("kubectl")) return false;
   const names = ["kube-controller-manager", "keda", "keda-operator", ...writers];
   return names.includes(manager) || (writers.length === 0 && asksForIt);
+}
+
+/**
+ * The positions of the metrics that a HorizontalPodAutoscaler can't read, if it reads others. It then reports that it
+ * is inactive while those ask for fewer pods, but still scales up on them. An unread metric keeps an empty entry.
+ */
+export function unreadAmongMetrics({ spec, status }: Partial<V2HorizontalPodAutoscaler>): number[] {
+  const { metrics = [] } = spec ?? {};
+  const isFailing = status?.conditions?.some(
+    (one) => one.type === "ScalingActive" && one.status === "False" && /^FailedGet\w+Metric$/.test(one.reason ?? ""),
+  );
+  const unread = [...metrics.keys()].filter((index) => !status?.currentMetrics?.[index]?.type);
+  return isFailing && unread.length < metrics.length ? unread : [];
+}
+
+/** The parts of KEDA's ScaledObject that we read. */
+export interface ScaledObject {
+  readonly metadata?: V1ObjectMeta;
+  readonly spec?: { readonly scaleTargetRef?: { readonly kind?: string; readonly name: string } };
+  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
+}
+
+/** What KEDA's HorizontalPodAutoscaler doesn't show: a pause deletes it, and a fallback feeds it a made-up metric. */
+export function scaledObjectStateOf({ metadata, spec, status }: ScaledObject): ScaledObjectState {
+  const is = (type: string): boolean =>
+    (status?.conditions ?? []).some((one) => one.type === type && one.status === "True");
+  const { kind = "Deployment", name = "" } = spec?.scaleTargetRef ?? {};
+  return {
+    ref: `scaledobject/${metadata?.name ?? ""}`,
+    workload: `${kind.toLowerCase()}/${name}`,
+    isPaused: is("Paused"),
+    isFallingBack: is("Fallback"),
+  };
 }
 
 /**

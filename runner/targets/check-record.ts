@@ -18,6 +18,8 @@ export interface Snapshot {
   readonly failingGroups: ReadonlySet<string>;
   /** The node pools that have fewer machines than before, and need no more. */
   readonly shrunkPools?: ReadonlySet<string>;
+  /** The uids of the nodes that an autoscaler has chosen to remove while they worked. */
+  readonly scaledIn?: ReadonlySet<string>;
   /** What was found by other means than counting, by {@link keyOf}. */
   readonly found: ReadonlyMap<string, readonly Absence[] | undefined>;
   /** Other people removed the targets, and may well remove their owners or change their containers. */
@@ -56,6 +58,8 @@ export function recordChecker(
   const known = new Map<Requirement, Checked>();
   return (target, { requires, notReplaced }, missing) => {
     const all = requires.map((requirement): Checked => {
+      if (snapshot.scaledIn?.has(target.id) && (requirement.code === "node" || requirement.code === "machine"))
+        return { absent: [], evidence: "reported" };
       const checked = known.get(requirement) ?? check(requirement, snapshot, missing);
       known.set(requirement, checked);
       return checked.serving?.has(target.machine ?? target.id) ? { absent: [], evidence: checked.evidence } : checked;

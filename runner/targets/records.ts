@@ -8,6 +8,7 @@ import {
   type PlannedFault,
   type Pod,
   type Target,
+  type WatchedNode,
 } from "../core/index.ts";
 import {
   hasOwnHealthCheck,
@@ -18,7 +19,8 @@ import {
   type TargetCheck,
   type TargetRecord,
 } from "../journal/index.ts";
-import { nodeOfTarget, type Kinds, type MissingTarget } from "../kinds/index.ts";
+import { isNodeOf, nodeOfTarget, type Kinds, type MissingTarget } from "../kinds/index.ts";
+import { scaledInNodes } from "../kubernetes-model/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
@@ -104,6 +106,7 @@ export class TargetRecords {
   #baseline: Inventory | undefined;
   /** Read before the first fault, for a drill that hits nodes as machines and so reads no pods itself. */
   #cluster: Cluster | undefined;
+  #scaledIn: ReadonlySet<string> = new Set();
   #isMeasured = false;
   #isClosed = false;
 
@@ -206,6 +209,12 @@ export class TargetRecords {
     return record;
   }
 
+  /** Takes each change of a node. An autoscaler may remove one that a fault has only emptied, before any check. */
+  sawNode(node: WatchedNode): void {
+    const isHarmed = ({ target }: Hit): boolean => (!target.survives || !!target.silenced) && isNodeOf(target, node);
+    this.#scaledIn = scaledInNodes(this.#scaledIn, [node], ({ ready }) => ready && !this.#hits().some(isHarmed));
+  }
+
   unproven(): Unproven {
     const hits = this.#hits();
     const away = hits.filter((hit) => isKilled(hit) || !isBack(hit.tracked));
@@ -275,7 +284,7 @@ export class TargetRecords {
       Promise.all(sources.map((source) => source.missing(signal))),
     ]);
     signal.throwIfAborted();
-    const checkRecord = recordChecker(snapshot);
+    const checkRecord = recordChecker({ ...snapshot, scaledIn: this.#scaledIn });
     // Once a later step has hit the same owner, that step's record answers for it.
     const taken = new Set(due.flatMap(({ tracked }) => (tracked.isSettled ? [] : tracked.record.requires.map(keyOf))));
     const isOwn = (one: Requirement): boolean => keyOf(one) === undefined || !taken.has(keyOf(one));

@@ -102,6 +102,11 @@ describe("a group in three zones that loses one", () => {
     assert.match(run.faults[0]!.says, /will not spread out again.*EKS may report/);
   });
 
+  it("may stay uneven if it fills its reservations first", async () => {
+    const run = await ran({ group: { subnets, prefersReservations: true } }, balanced);
+    assert.equal(summaryOf(run), "held 2/2/2 0/2/2 0/3/3 full");
+  });
+
   it("waits for the zone if it is balanced-only, and isn't held because the fault was short", async () => {
     const group = { isBalancedOnly: true } as const;
     assert.equal(summaryOf(await ran({ group })), "broken 2/2/2 0/2/2 2/2/2 balanced");

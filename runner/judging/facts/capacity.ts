@@ -12,6 +12,8 @@ export const capacitySchema = z.object({
   short: bar.nullable().describe("How long it was below its desired capacity in all; null if it wasn't seen to be"),
   state: z
     .enum(["short", "full", "balanced", "not-rebalanced", "rebalancing-suspended"])
-    .describe("At the end of the run. All but short are at full capacity; full is for a group in one zone"),
+    .describe(
+      "At the end of the run. All but short are at full capacity; full is for a group in one zone, or one that fills its reservations first",
+    ),
 });
 export type GroupCapacity = z.output<typeof capacitySchema>;

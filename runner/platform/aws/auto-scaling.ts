@@ -178,6 +178,9 @@ function toGroup(group: AutoScalingGroup): Omit<Group, "roles"> {
     ...(group.AvailabilityZoneDistribution?.CapacityDistributionStrategy === "balanced-only" && {
       isBalancedOnly: true,
     }),
+    ...(group.AvailabilityZoneDistribution?.CapacityDistributionStrategy === "reservations-then-balanced" && {
+      prefersReservations: true,
+    }),
     ...healthChecksOf(group),
     ...(group.WarmPoolConfiguration && { hasWarmPool: true }),
     ...(group.Operator?.Principal ? { managedBy: group.Operator.Principal } : {}),

@@ -36,6 +36,7 @@ export const resources = {
   nodeclaims: { base: "/apis/karpenter.sh/v1", name: "nodeclaims" },
   endpointslices: { base: "/apis/discovery.k8s.io/v1", name: "endpointslices" },
   horizontalpodautoscalers: { base: "/apis/autoscaling/v2", name: "horizontalpodautoscalers" },
+  scaledobjects: { base: "/apis/keda.sh/v1alpha1", name: "scaledobjects" },
   leases: { base: "/apis/coordination.k8s.io/v1", name: "leases" },
   poddisruptionbudgets: { base: "/apis/policy/v1", name: "poddisruptionbudgets" },
   persistentvolumeclaims: { base: "/api/v1", name: "persistentvolumeclaims" },

@@ -6,7 +6,7 @@ import type {
   V2MetricStatus,
 } from "@kubernetes/client-node";
 import type { AutoscalerMetric, AutoscalerState, ScalingObstacle } from "../../core/index.ts";
-import { amountOf } from "../../kubernetes-model/index.ts";
+import { amountOf, unreadAmongMetrics } from "../../kubernetes-model/index.ts";
 
 const defaultTolerance = 0.1;
 
@@ -15,10 +15,13 @@ export function autoscalerStateOf({ metadata, spec, status }: Partial<V2Horizont
   const { tolerance = defaultTolerance } = (spec?.behavior?.scaleUp ?? {}) as { tolerance?: string };
   const conditions = status?.conditions ?? [];
   const failed = conditions.filter((one) => one.status === "False");
+  const unread = unreadAmongMetrics({ spec, status });
   // A conflict is retried at once.
   const inactive =
     failed.find(({ type, message }) => type === "AbleToScale" && !message?.includes("has been modified")) ??
-    failed.find(({ type }) => type === "ScalingActive");
+    failed.find(({ type }) => type === "ScalingActive" && unread.length === 0);
+  // Without all its metrics, it doesn't renew this condition or its desired replicas.
+  const isIdle = inactive !== undefined || unread.length > 0;
   const limit = conditions.find((one) => one.type === "ScalingLimited" && one.status === "True");
   // An inactive autoscaler keeps its other conditions, and may keep its last values.
   const values = inactive ? [] : (status?.currentMetrics ?? []);
@@ -27,20 +30,22 @@ export function autoscalerStateOf({ metadata, spec, status }: Partial<V2Horizont
       ? { code: "scale-up-disabled" }
       : inactive
         ? whyInactive(inactive)
-        : limit?.reason === "TooManyReplicas" && { code: "at-maximum" };
+        : !isIdle && limit?.reason === "TooManyReplicas" && { code: "at-maximum" };
   const { currentReplicas: replicas = 0, desiredReplicas: desired = 0 } = status ?? {};
   const min = spec?.minReplicas ?? 1;
+  const metrics = (spec?.metrics ?? []).map((metric, index) => metricOf(metric, values[index]));
   return {
     ref: keda ? `scaledobject/${keda.name}` : `hpa/${metadata?.name ?? ""}`,
     workload: `${spec?.scaleTargetRef.kind.toLowerCase()}/${spec?.scaleTargetRef.name}`,
     min,
     max: spec?.maxReplicas ?? 1,
     // It enforces its minimum even without a metric.
-    desired: inactive ? Math.max(replicas, Math.min(desired, min)) : desired,
+    desired: isIdle ? Math.max(replicas, Math.min(desired, min)) : desired,
     ...(replicas > 0 && { replicas }),
     ...(desired > replicas && { scalingTo: desired }),
     tolerance: amountOf(tolerance),
-    metrics: (spec?.metrics ?? []).flatMap((metric, index) => metricOf(metric, values[index]) ?? []),
+    metrics: metrics.filter((metric) => metric !== undefined),
+    ...(unread.length > 0 && { unreadMetrics: unread.flatMap((index) => metrics[index]?.name ?? []) }),
     ...(obstacle && { obstacle }),
   };
 }

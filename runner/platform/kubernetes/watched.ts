@@ -24,7 +24,13 @@ import {
   type WatchedSlice,
   type WatchedWorkload,
 } from "../../core/index.ts";
-import { isServingEndpoint, replicaCountsOf, replicasWriterOf } from "../../kubernetes-model/index.ts";
+import {
+  isServingEndpoint,
+  replicaCountsOf,
+  replicasWriterOf,
+  scaledObjectStateOf,
+  type ScaledObject,
+} from "../../kubernetes-model/index.ts";
 import { autoscalerStateOf } from "./autoscalers.ts";
 import { containersOf, nodeOf, noticedMs, podOf } from "./objects.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
@@ -42,6 +48,7 @@ export const shrinkers: { readonly [C in CollectionName]: (raw: never) => Watche
     ...identityOf(raw.metadata),
     ...autoscalerStateOf(raw),
   }),
+  scaledobjects: (raw: ScaledObject) => ({ ...identityOf(raw.metadata), ...scaledObjectStateOf(raw) }),
   leases: watchedLease,
 };
 

@@ -117,6 +117,23 @@ describe("the report of a surge", () => {
     assert.match(summary, /minimum took checkout from 1 to 2 pods, so scaling on load wasn't tested.* gets no metric/);
   });
 
+  it("only blames a metric that can't be read if the others led to no scaling", () => {
+    const unread = { obstacles: [{ code: "unread-metric", detail: "queue" }] } as const;
+    const scaled = surge(30, { 1: unread, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
+    assert.match(scaled.headline, /^Held.* The autoscaler took checkout from 2 to 4 pods\.$/);
+    assert.match(
+      surge(150, { 1: unread }).verdict.summary,
+      /stopped at 2 pods: .* can't read all its metrics \(queue\)/,
+    );
+  });
+
+  it("doesn't credit the autoscaler with the replicas of KEDA's fallback, or of a pause", () => {
+    const raisedBy = (code: "fallback" | "paused") =>
+      surge(30, { 20: { obstacles: [{ code }], replicas: 4, desired: 4, scaledBy: "keda" }, 30: { ready: 4 } }).verdict;
+    assert.match(raisedBy("fallback").summary, /stopped at 4 pods: KEDA gets no metric, and uses its fallback/);
+    assert.match(raisedBy("paused").headline, /^Inconclusive.*someone else raised the replicas of checkout to 4/);
+  });
+
   const help: Record<string, Partial<ScalingReading>> = {
     "kubectl raised the replicas": { replicas: 9, scaledBy: "kubectl" },
     "someone else raised the replicas": { replicas: 9 },

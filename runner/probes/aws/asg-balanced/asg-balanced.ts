@@ -20,7 +20,7 @@ import { selectedGroups } from "../../affected-by.ts";
 export default defineProbe<HitGroups>({
   summary: "checks that Auto Scaling Groups are spread over their zones",
   description:
-    "Good while each group is at its desired capacity, and its zones' capacities differ by at most that of its largest instance, or by no more than before the faults. It can stay bad while a zone is lost, so use it with `recoversWithin`.",
+    "Good while each group is at its desired capacity, and its zones' capacities differ by at most that of its largest instance, or by no more than before the faults. A group with the distribution `reservations-then-balanced` only needs its capacity. It can stay bad while a zone is lost, so use it with `recoversWithin`.",
   example: { select: { role: "etcd" } },
   schema: hitGroupsSchema,
   traits: {
@@ -71,7 +71,7 @@ export default defineProbe<HitGroups>({
       const fullest = members.filter(({ zone }) => now[zone] === Math.max(...Object.values(now)));
       const isProtected = fullest.length > 0 && fullest.every((one) => one.isProtected);
       const isSettled = totalCapacity(now) >= sizes.required(group) && (surplus < maxWeight || isProtected);
-      if (isSettled && isBalanced(now, before, maxWeight)) return [];
+      if (isSettled && (group.prefersReservations || isBalanced(now, before, maxWeight))) return [];
       const byZone = Object.entries(now).map(([zone, units]) => `${units} in ${zone}`);
       return [`${shortName(group.name)}: ${byZone.join(", ")}${isProtected ? " (protected from scale-in)" : ""}`];
     };

@@ -18,8 +18,11 @@ const filters: Record<NonNullable<HitGroups["only"]>, readonly [noun: string, ma
   "hit-multi-zone": ["group with several zones", ({ zones }) => zones.length > 1],
   "hit-rebalancing": [
     "group that rebalances its zones",
-    ({ zones, suspended, members }) =>
-      zones.length > 1 && !suspended.includes("AZRebalance") && !members.some(({ isProtected }) => isProtected),
+    ({ zones, suspended, members, prefersReservations }) =>
+      zones.length > 1 &&
+      !prefersReservations &&
+      !suspended.includes("AZRebalance") &&
+      !members.some(({ isProtected }) => isProtected),
   ],
 };
 

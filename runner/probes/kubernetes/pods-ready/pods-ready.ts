@@ -29,7 +29,7 @@ import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts
 import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
 import { requireKubernetes, watchedStream } from "../watching/watches.ts";
-import { answerAtLevel, followLevels } from "../watching/replica-levels.ts";
+import { answerAtLevel, followLeavingDaemons, followLevels, type LeavingDaemons } from "../watching/replica-levels.ts";
 import { withSpared } from "../../lost-zones.ts";
 import { countsAll, selectedPods } from "../../affected-by.ts";
 import { collectionsOf, keyOfWorkload, ownerMatcher } from "../watching/custom-workloads.ts";
@@ -93,10 +93,13 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const meant = [...pods.items.values()].filter(
       (pod) => isActivePod(pod) && isOwned(pod) && matches(pod, select, zones),
     );
-    const workloads = typeof spec.atLeast === "number" || isPlace(select) ? undefined : await follow(context, select);
+    const daemons = followLeavingDaemons(context, { pods, nodes });
+    const workloads =
+      typeof spec.atLeast === "number" || isPlace(select) ? undefined : await follow(context, select, daemons);
     // Pods that are normally set apart count if there are no others.
     const onlyApart = meant.length > 0 && meant.every(({ apart }) => apart);
-    const counts = (pod: WatchedPod): boolean => onlyApart || !pod.apart;
+    const counts = (pod: WatchedPod): boolean =>
+      (onlyApart || !pod.apart) && !(workloads?.collections.length && daemons.isLeaving(pod));
     const before = meant.filter((pod) => pod.ready && counts(pod));
     const most = workloads && mostOf(workloads, before);
     const first = most ? sum([...most().values()]) : 0;
@@ -140,6 +143,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       ],
       async close() {
         end();
+        daemons.close();
         tally.close();
       },
     };
@@ -227,7 +231,7 @@ interface Followed {
  * Follows the desired replicas as others scale them; keeps the initial values if these credentials may list but not
  * watch.
  */
-async function follow(context: ProbeContext, select: Select): Promise<Followed> {
+async function follow(context: ProbeContext, select: Select, daemons: LeavingDaemons): Promise<Followed> {
   const cluster = requireKubernetes(context);
   const scopes = collectionsOf(select).map((collection) => ({ collection, namespace: select.namespace }));
   try {
@@ -235,7 +239,7 @@ async function follow(context: ProbeContext, select: Select): Promise<Followed> 
     const atFirst = collections
       .flatMap(({ items }) => [...items.values()])
       .filter((workload) => isMeant(workload, select));
-    const levelOf = followLevels(atFirst, "ready", context);
+    const levelOf = followLevels(atFirst, "ready", context, daemons);
     return {
       collections,
       levels: () =>

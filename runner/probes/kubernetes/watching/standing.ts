@@ -63,6 +63,7 @@ export class Standings {
   readonly #lost = new Map<string, readonly string[]>();
   /** The pods with a frozen container that Kubernetes has reported as not ready. */
   readonly #noticed = new Set<string>();
+  readonly #outOfReach = new Set<string>();
   #byPod: ReadonlyMap<string, readonly Hit[]> = new Map();
   #byNode: ReadonlyMap<string, readonly Hit[]> = new Map();
 
@@ -139,6 +140,7 @@ export class Standings {
       ...(this.#byNode.get(node) ?? []).filter(({ target }) => target.survives),
     ];
     const answer = this.#context.answers?.of(uid);
+    if (answer?.isOutOfReach) this.#outOfReach.add(uid);
     const beat = this.#context.heartbeats?.of(node);
     const sinceMs = this.#sinceMs(hits, ready, ({ target, struckMs }) =>
       answer || target.kind === "pod" ? answeredBy(answer, target, struckMs) : isHeardSince(struckMs, beat),
@@ -175,6 +177,8 @@ export class Standings {
 
   get why(): string {
     if (this.#seen.some(({ isUnsure }) => isUnsure)) return "a fault is being injected";
+    if ([...this.#outOfReach].some((uid) => this.#context.answers?.of(uid)?.isOutOfReach))
+      return "firedrill's health checks are not passed on to the pods, as when the API server's tunnel is down";
     if (this.#outage && this.#hasDiscounted) return servesInLostZone("what runs", this.#outage.zones);
     const inForce = this.#seen.filter(
       ({ silenced, undoingMs, restoredMs }) => silenced && (undoingMs ?? restoredMs) === undefined,
@@ -347,7 +351,9 @@ export class PodTally {
     this.collections = [noticedLate(pods, context), ...[nodes, heartbeats, answers].filter((one) => one !== undefined)];
     this.#ends = [
       pods.onChange(({ before, after }) => this.#touched.add((after ?? before)!.uid)),
-      nodes.onChange(({ before, after }) => void (before?.zone === after?.zone || this.#touchAll())),
+      nodes.onChange(({ before, after }) => {
+        if (before?.zone !== after?.zone || before?.isMarkedForRemoval !== after?.isMarkedForRemoval) this.#touchAll();
+      }),
       heartbeats?.onChange(({ isTurn }) => void ((isTurn || this.#standings.hasSilenced()) && this.#touchAll())),
       answers?.onChange(({ uid }) => this.#touched.add(uid)),
     ].filter((end) => end !== undefined);

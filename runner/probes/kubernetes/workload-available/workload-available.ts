@@ -8,13 +8,20 @@ import {
   type WatchedWorkload,
   type WatchScope,
 } from "../../../core/index.ts";
-import { defineProbe, describeSelect, heartbeatRule, inNamespaces, podNodesRule } from "../../../kinds/index.ts";
+import {
+  defineProbe,
+  describeSelect,
+  heartbeatRule,
+  inNamespaces,
+  podNodesRule,
+  workloadKey,
+} from "../../../kinds/index.ts";
 import { atLeastSchema, countText, namesOf, wantedOf, type AtLeast } from "../../counts.ts";
 import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
 import { countsAll, selectedPods } from "../../affected-by.ts";
 import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
-import { answerAtLevel, followLevels } from "../watching/replica-levels.ts";
+import { answerAtLevel, followLeavingDaemons, followLevels } from "../watching/replica-levels.ts";
 import {
   collectionsOf,
   inferWorkloads,
@@ -97,7 +104,8 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         matches(workload, select),
       );
     const atFirst = requireSome(meant(), select, name);
-    const levelOf = followLevels(atFirst, "available", context);
+    const daemons = there && followLeavingDaemons(context, there);
+    const levelOf = followLevels(atFirst, "available", context, daemons);
     const refs = new Set(atFirst.map(keyOfWorkload));
     const tally =
       there &&
@@ -105,7 +113,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
         context,
         ...there,
         workloads: meant,
-        keyOf: ({ namespace, workload = "" }) => [`${namespace} ${workload}`].find((key) => refs.has(key)),
+        keyOf: (pod) => [workloadKey(pod)].find((key) => refs.has(key) && !daemons?.isLeaving(pod)),
       });
 
     const hasStarted = new Set(refs);
@@ -133,7 +141,11 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const rollouts = now.flatMap((workload, index) => {
         const key = keyOfWorkload(workload);
         if (replacing?.has(key)) return `${workload.ref}: some pods are still on an older version`;
-        return rolloutOf(workload, spec.atLeast) ?? found[index]!.why ?? [];
+        return (
+          rolloutOf({ ...workload, desired: daemons?.sizeOf(workload) ?? workload.desired }, spec.atLeast) ??
+          found[index]!.why ??
+          []
+        );
       });
       return (
         found.find(({ value }) => value === "unknown") ?? {
@@ -153,7 +165,10 @@ export default defineProbe<{ atLeast?: AtLeast }>({
           hit,
         }),
       ],
-      close: async () => tally?.close(),
+      async close() {
+        daemons?.close();
+        tally?.close();
+      },
     };
   },
 });

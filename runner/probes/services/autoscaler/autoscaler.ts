@@ -1,10 +1,10 @@
 import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
-import { ExpectedError } from "../../../core/index.ts";
+import { ExpectedError, isOwnedBy } from "../../../core/index.ts";
 import { defineProbe, inNamespaces, podNodesRule, type ProbeContext } from "../../../kinds/index.ts";
 import { stuckAutoscalerWords, whyCannotScale } from "../../../platform/index.ts";
 import { followGroupScaling, selectedPolicies } from "./group-scaling.ts";
-import { followWorkloadScaling, selectedAutoscaler } from "./workload-scaling.ts";
+import { followWorkloadScaling, refusePaused, selectedAutoscaler } from "./workload-scaling.ts";
 import { awaitingScaleBack } from "./scaling.ts";
 
 const forWorkload = {
@@ -18,6 +18,7 @@ const forWorkload = {
       inNamespaces("metrics.k8s.io", ["pods"], ["list"]),
       inNamespaces("", ["events"], ["list"]),
       inNamespaces("apps", ["deployments", "statefulsets"], ["list", "watch"]),
+      inNamespaces("keda.sh", ["scaledobjects"], ["list", "watch"]),
       podNodesRule,
     ],
   },
@@ -44,7 +45,7 @@ export default defineProbe<{ scalesBack?: boolean }>({
   notes: [
     "An obstacle, such as the maximum, is not a bad answer. Put the SLOs on the service's requests.",
     "For a workload, it lists and watches horizontalpodautoscalers and pods. For a group, it needs autoscaling:DescribeAutoScalingGroups, autoscaling:DescribePolicies, cloudwatch:DescribeAlarms and ec2:DescribeInstances.",
-    "Without the right to list pods.metrics.k8s.io, the rise of the metric counts as part of the decision, and kept connections go unnoticed. Naming a quota takes the right to list events.",
+    "Without the right to list pods.metrics.k8s.io, the rise of the metric counts as part of the decision, and kept connections go unnoticed. Naming a quota takes the right to list events. KEDA's pause and fallback only show with the right to list and watch scaledobjects.keda.sh.",
   ],
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
@@ -70,8 +71,17 @@ export default defineProbe<{ scalesBack?: boolean }>({
       return { awsCalls: { service: "monitoring", action: "DescribeAlarms", perCheck: 1 } };
     }
     const all = await kubernetes!.list({ collection: "horizontalpodautoscalers", namespace: select.namespace });
+    if (!all.some(({ workload }) => isOwnedBy({ workload }, select.owner)))
+      await refusePaused(kubernetes!, select, name);
     const autoscaler = selectedAutoscaler(all, select, name);
     const obstacle = whyCannotScale(autoscaler);
+    const unread = autoscaler.unreadMetrics?.join(" or ");
+    if (!obstacle && unread)
+      return {
+        warnings: [
+          `follows ${autoscaler.ref}, which can't read ${unread}. It can scale up on its other metrics, but not down`,
+        ],
+      };
     if (!obstacle) return {};
     const { says, fix } = stuckAutoscalerWords(obstacle, autoscaler);
     const detail = obstacle.detail ? ` (${obstacle.detail})` : "";

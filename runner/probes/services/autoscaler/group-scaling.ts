@@ -88,7 +88,7 @@ export async function followGroupScaling(select: Select, context: ProbeContext):
       desired: group.desired,
       ready: unitsOf(membersThere(group, view, new Set([...unhealthy, ...killed].map(({ id }) => id)))),
       max: group.max,
-      terminating: group.members.filter(({ lifecycle }) => lifecycle.startsWith("Terminating")).length,
+      terminating: group.members.filter(isLeaving).length,
       obstacles: groupObstacles(group, alarms, activities),
     };
     // Weighted members may add up to more than is desired, and stay so.
@@ -101,6 +101,10 @@ export async function followGroupScaling(select: Select, context: ProbeContext):
     read(signal).catch((error: unknown) => ({ value: "unknown", why: `AWS: ${messageOf(error)}` }));
   return { streams: [{ name, indirect: true, check }], close: async () => {} };
 }
+
+/** A retained instance stays in its group until somebody terminates it. */
+export const isLeaving = ({ lifecycle }: Pick<Group["members"][number], "lifecycle">): boolean =>
+  lifecycle.startsWith("Terminating") && lifecycle !== "Terminating:Retained";
 
 const isFiring = ({ state }: Pick<Alarm, "state">): boolean => state === "ALARM";
 

@@ -29,24 +29,27 @@ export interface ScalingInput {
 }
 
 export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingInput): ScalingReading {
-  const { desired, min, max, replicas, scalingTo, tolerance, obstacle } = autoscaler;
+  const { desired, min, max, replicas, scalingTo, tolerance, obstacle, unreadMetrics } = autoscaler;
   const alive = pods.filter(isActivePod);
   const ready = alive.filter((pod) => pod.ready).length;
   const pending = alive.filter(({ node, waits }) => node === undefined && waits?.reason === "Unschedulable");
   const terminating = pods.filter((pod) => pod.terminating).length;
   const [metric] = autoscaler.metrics
+    .filter(({ name }) => !unreadMetrics?.includes(name))
     .flatMap((one) => currentValue(one, samples) ?? [])
     .sort((a, b) => b.value / b.target - a.value / a.target);
+  const isAboveTarget = metric !== undefined && metric.value > metric.target * (1 + tolerance);
   const obstacles: (ScalingObstacle | false | undefined)[] = [
     // While pods are still starting, the maximum isn't what is missing.
     (obstacle?.code !== "at-maximum" || ready >= max) && obstacle,
     quota !== undefined && alive.length < desired && { code: "quota", detail: quota },
     pending[0] && { code: "no-node-fits", detail: (pending[0].waits?.message ?? "").replace(/\.(?: .*)?$/s, "") },
     keptConnections(samples),
+    unreadMetrics && !isAboveTarget && { code: "unread-metric", detail: unreadMetrics.join(", ") },
   ];
   return {
     ...(metric && { metric }),
-    ...(metric && metric.value > metric.target * (1 + tolerance) && { isAboveTarget: true }),
+    ...(isAboveTarget && { isAboveTarget }),
     desired,
     ready,
     min,

@@ -5,7 +5,9 @@ import {
   isOwnedBy,
   listed,
   nameInRef,
+  type Answer,
   type AutoscalerState,
+  type ClusterWatch,
   type Moment,
   type WatchedPod,
 } from "../../../core/index.ts";
@@ -18,6 +20,7 @@ import {
   listPodUsage,
   resources,
   unlessForbidden,
+  unlessGone,
   type Amounts,
   type KubernetesClient,
   type KubernetesObject,
@@ -46,24 +49,56 @@ export function selectedAutoscaler<T extends AutoscalerState>(all: readonly T[],
   );
 }
 
+/** @throws ExpectedError if KEDA has paused the selected workload, and so deleted its HorizontalPodAutoscaler */
+export async function refusePaused(
+  cluster: Pick<ClusterWatch, "list">,
+  { namespace, owner }: Select,
+  probe: string,
+): Promise<void> {
+  const all = await unlessGone(unlessForbidden(cluster.list({ collection: "scaledobjects", namespace })));
+  const paused = all?.find(({ workload, isPaused }) => isPaused && isOwnedBy({ workload }, owner));
+  if (paused)
+    throw new ExpectedError(
+      `probe ${probe}: ${paused.ref} is paused, so nothing scales ${paused.workload}; remove its annotation autoscaling.keda.sh/paused or autoscaling.keda.sh/paused-replicas`,
+    );
+}
+
 export async function followWorkloadScaling(select: Select, context: ProbeContext): Promise<OpenProbe> {
   const { name, clock, timeoutMs } = context;
   const cluster = requireKubernetes(context);
   const autoscalers = await cluster.open({ collection: "horizontalpodautoscalers", namespace: select.namespace });
-  const { namespace, workload, ref } = selectedAutoscaler([...autoscalers.items.values()], select, name);
+  const first = selectedAutoscaler([...autoscalers.items.values()], select, name);
+  const { namespace, workload, ref } = first;
+  const isKeda = ref.startsWith("scaledobject/");
   const [collection, ...others] = collectionsOf({ owner: workload });
-  const [client, pods, nodes, isOwned, workloads] = await Promise.all([
+  const [client, pods, nodes, isOwned, workloads, scaledObjects] = await Promise.all([
     context.world.kubernetes(),
     cluster.open({ collection: "pods", namespace }),
     unlessForbidden(cluster.open({ collection: "nodes" })),
     ownerMatcher(cluster, { namespace, owner: workload }),
     others.length > 0 ? undefined : unlessForbidden(cluster.open({ collection: collection!, namespace })),
+    isKeda ? unlessForbidden(cluster.open({ collection: "scaledobjects", namespace })) : undefined,
   ]);
   const scaled = () => [...(workloads?.items.values() ?? [])].find((one) => one.ref === workload);
-  const current = (): AutoscalerState | undefined => {
+  const scaledObject = () => [...(scaledObjects?.items.values() ?? [])].find((one) => one.ref === ref);
+  let latest: AutoscalerState = first;
+  const reported = (): AutoscalerState | undefined => {
     const found = [...autoscalers.items.values()].find(
       (one) => one.namespace === namespace && one.workload === workload,
     );
+    const { isPaused, isFallingBack } = scaledObject() ?? {};
+    if (found) {
+      latest = found;
+      const metrics = found.metrics.filter(({ isResource }) => isResource);
+      return isFallingBack ? { ...found, metrics, obstacle: { code: "fallback" } } : found;
+    }
+    if (!isPaused) return undefined;
+    const { min, max, tolerance } = latest;
+    const desired = scaled()?.desired ?? ownPods().filter(isActivePod).length;
+    return { ref, workload, min, max, desired, tolerance, metrics: [], obstacle: { code: "paused" } };
+  };
+  const current = (): AutoscalerState | undefined => {
+    const found = reported();
     // If a fault scales the workload down, the autoscaler's status doesn't show that.
     const replicas = scaled()?.desired;
     return found && replicas !== undefined ? { ...found, replicas, desired: Math.min(found.desired, replicas) } : found;
@@ -87,7 +122,14 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     };
     recorder.record(reading, at);
   };
-  const collections = [autoscalers, pods, ...(nodes ? [nodes] : []), ...(workloads ? [workloads] : [])];
+  const collections = [autoscalers, pods, nodes, workloads, scaledObjects].filter((one) => one !== undefined);
+  const judge = (): Answer => {
+    if (current()) return recorder.answer();
+    // KEDA may delete it before it reports the pause, and creates it again afterwards.
+    return isKeda && (!scaledObjects || scaledObject())
+      ? { value: "unknown", why: `${ref} has no HorizontalPodAutoscaler, as when it is paused` }
+      : { value: "bad", why: `${ref} is gone` };
+  };
   record({ notYetMs: clock.now(), seenMs: clock.now() });
   const unsubscribes = collections.map((one) => one.onChange(record));
 
@@ -122,7 +164,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
         clock,
         timeoutMs,
         collections,
-        judge: () => (current() ? recorder.answer() : { value: "bad", why: `${ref} is gone` }),
+        judge,
       }),
     ],
     async close() {

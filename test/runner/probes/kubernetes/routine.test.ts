@@ -99,15 +99,45 @@ for (const [name, probe] of Object.entries({ "pods-ready": podsReady, "workload-
     });
   });
 
+  describe(`${name}, of a DaemonSet that tolerates every taint`, () => {
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "DaemonSet", name: "agent", controller: true }];
+    const podOn = (index: number, ready = true) => {
+      const pod = rawPod(`agent-${index}`, { node: `node-${index}`, ready });
+      return { ...pod, metadata: { ...pod.metadata, ownerReferences } };
+    };
+    const agent = (ready: number, all = 3) => ({
+      metadata: { name: "agent" },
+      spec: { template: {} },
+      status: { desiredNumberScheduled: all, updatedNumberScheduled: all, numberReady: ready, numberAvailable: ready },
+    });
+    const before = (api: OnCluster["api"]): void => {
+      for (const index of [1, 2, 3]) api.put("pods", podOn(index));
+      api.put("daemonsets", agent(3));
+    };
+    const mark = put("nodes", { ...rawNode(3), spec: { taints: [{ key: "ToBeDeletedByClusterAutoscaler" }] } });
+    const select = { namespace: "shop", owner: "daemonset/agent" };
+
+    walks(() => openOnCluster(probe as Probe<never>, { select }, { before }), {
+      "doesn't miss its pod on a node that an autoscaler removes": [
+        ...[mark, remove("agent-3"), put("daemonsets", agent(2)), "good"],
+        ...[remove("node-3"), put("daemonsets", agent(2, 2)), "good"],
+      ],
+      "doesn't let that pod stand in for another": [mark, put("pods", podOn(1, false)), "bad"],
+      "sees no outage in a new node": [put("nodes", rawNode(4)), put("daemonsets", agent(3, 4)), "good"],
+    });
+  });
+
   it(`${name} neither blames nor trusts pods while the API server's tunnel is down`, async () => {
     const listening: Listening = { silent: new Set() };
     const on = await open({ listening });
     const valueIf = async (isTunnelDown: boolean) => {
       listening.isTunnelDown = isTunnelDown;
       await on.clock.advance(3_000);
-      return (await on.ask()).value;
+      const { value, why = "" } = await on.ask();
+      return `${value} ${why}`;
     };
-    assert.deepEqual([await valueIf(true), await valueIf(false)], ["unknown", "good"]);
+    assert.match(await valueIf(true), /^unknown .*tunnel is down/);
+    assert.equal(await valueIf(false), "good ");
     assert.deepEqual(on.turns, []);
     await on.close();
   });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isAtRest } from "../../../../runner/core/index.ts";
+import { isAtRest, type ScalingReading } from "../../../../runner/core/index.ts";
 import { autoscalerStateOf, shrinkers } from "../../../../runner/platform/index.ts";
 import probe from "../../../../runner/probes/services/autoscaler/autoscaler.ts";
 import {
@@ -8,7 +8,8 @@ import {
   type UsageSample,
 } from "../../../../runner/probes/services/autoscaler/scaling-reading.ts";
 import { selectedAutoscaler } from "../../../../runner/probes/services/autoscaler/workload-scaling.ts";
-import { rawPod } from "../../fake-kubernetes-api.ts";
+import { rawPod, type FakeKubernetesApi } from "../../fake-kubernetes-api.ts";
+import { openOnCluster } from "../kubernetes/sample-cluster.ts";
 
 const cpu = { type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 70 } } };
 const spec = { scaleTargetRef: { kind: "Deployment", name: "web" }, maxReplicas: 2, metrics: [cpu] };
@@ -91,6 +92,28 @@ describe("autoscaler", () => {
     );
   });
 
+  it("is not inactive while it reads one of two metrics", async () => {
+    const queue = { type: "External", external: { metric: { name: "queue" }, target: { type: "Value", value: "10" } } };
+    const reading = (...currentMetrics: object[]) =>
+      autoscalerStateOf({
+        metadata: { name: "web" },
+        spec: { ...spec, maxReplicas: 9, metrics: [queue, cpu] },
+        status: {
+          currentReplicas: 2,
+          desiredReplicas: 2,
+          currentMetrics: currentMetrics as never,
+          conditions: [{ type: "ScalingActive", status: "False", reason: "FailedGetExternalMetric" }],
+        },
+      });
+    const autoscaler = reading({ type: "" }, { type: "Resource", resource: { current: { averageUtilization: 20 } } });
+    assert.deepEqual(read({ autoscaler }).obstacles, [{ code: "unread-metric", detail: "queue" }]);
+    assert.equal(isAtRest(read({ autoscaler, samples: [using("200m")] })), false, "it is going to scale on the other");
+    const context = { name: "p", kubernetes: { list: async () => [autoscaler] } };
+    const limits = await probe.preflight!({ select: { owner: "deployment/web" } } as never, context as never);
+    assert.match(limits!.warnings![0]!, /can't read queue\. It can scale up on its other metrics/);
+    assert.equal(reading({ type: "" }, { type: "" }).obstacle?.code, "no-metric");
+  });
+
   it("tells a size that it set from one that it adopted", () => {
     const from = (currentReplicas: number) =>
       read({ autoscaler: autoscalerStateOf({ spec, status: { currentReplicas, desiredReplicas: 2 } }) });
@@ -142,5 +165,77 @@ describe("autoscaler", () => {
       /no Horiz.*hpa\/web scales deployment\/web/,
     );
     assert.throws(() => selectedAutoscaler([hpa(), hpa()], { owner: "deployment/web" }, "p"), /several autoscalers/);
+  });
+});
+
+describe("autoscaler, with KEDA", () => {
+  const select = { namespace: "shop", owner: "deployment/web" };
+  const metric = { name: "s0-queue" };
+  const scaledObject = (...types: string[]) => ({
+    metadata: { name: "web", uid: "uid-scaled" },
+    spec: { scaleTargetRef: { name: "web" } },
+    status: { conditions: types.map((type) => ({ type, status: "True" })) },
+  });
+  const itsHpa = (value: string) => ({
+    metadata: { name: "keda-hpa-web", uid: "uid-hpa", ownerReferences: [{ kind: "ScaledObject", name: "web" }] },
+    spec: { ...spec, maxReplicas: 9, metrics: [{ type: "External", external: { metric, target: { value: "10" } } }] },
+    status: {
+      currentReplicas: 3,
+      desiredReplicas: 3,
+      currentMetrics: [{ type: "External", external: { current: { value } } }],
+    },
+  });
+
+  async function follow() {
+    const readings: ScalingReading[] = [];
+    const recording: typeof probe = {
+      ...probe,
+      open: (given, context) => probe.open(given, { ...context, recordScaling: (_, one) => void readings.push(one) }),
+    };
+    const on = await openOnCluster(
+      recording,
+      { select },
+      {
+        world: { kubernetes: async () => ({ all: async () => [] }) as never },
+        before(api) {
+          api.put("scaledobjects", scaledObject());
+          api.put("horizontalpodautoscalers", itsHpa("5"));
+        },
+      },
+    );
+    const after = async (change: (api: FakeKubernetesApi) => void) => {
+      change(on.api);
+      await on.clock.advance(1);
+      const { metric: seen, obstacles } = readings.at(-1)!;
+      return [(await on.ask()).value, seen?.value, ...obstacles.map(({ code }) => code)];
+    };
+    return { on, after };
+  }
+
+  it("sees no outage in a pause, which deletes the HorizontalPodAutoscaler", async () => {
+    const { on, after } = await follow();
+    assert.deepEqual(await after((api) => api.remove("uid-hpa")), ["unknown", 5]);
+    assert.deepEqual(await after((api) => api.put("scaledobjects", scaledObject("Paused"))), [
+      "good",
+      undefined,
+      "paused",
+    ]);
+    await assert.rejects(
+      on.clock.until(Promise.resolve(probe.preflight!({ select } as never, on.context as never))),
+      /scaledobject\/web is paused, so nothing scales deployment\/web/,
+    );
+    assert.equal((await after((api) => api.remove("uid-scaled")))[0], "bad");
+    await on.close();
+  });
+
+  it("doesn't take the metric of a fallback for load", async () => {
+    const { on, after } = await follow();
+    await after((api) => api.put("scaledobjects", scaledObject("Fallback")));
+    assert.deepEqual(await after((api) => api.put("horizontalpodautoscalers", itsHpa("80"))), [
+      "good",
+      undefined,
+      "fallback",
+    ]);
+    await on.close();
   });
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { groupObstacles } from "../../../../runner/probes/services/autoscaler/group-scaling.ts";
+import { groupObstacles, isLeaving } from "../../../../runner/probes/services/autoscaler/group-scaling.ts";
 
 describe("a group's failed launch", () => {
   const members = [{ instanceId: "i-1", zone: "a", lifecycle: "Pending", healthy: true }];
@@ -18,4 +18,14 @@ describe("a group's failed launch", () => {
   });
 
   it("is no obstacle once another launch has succeeded", () => assert.deepEqual(codesOf(quota, 1), []));
+});
+
+describe("a group that scales in", () => {
+  it("is not waited for while it retains an instance", () => {
+    const states = ["InService", "Terminating", "Terminating:Wait", "Terminating:Retained"];
+    assert.deepEqual(
+      states.filter((lifecycle) => isLeaving({ lifecycle })),
+      ["Terminating", "Terminating:Wait"],
+    );
+  });
 });
