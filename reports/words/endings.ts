@@ -117,6 +117,16 @@ export function absenceInWords(absence: Absence): string {
       return `etcd member ${absence.name} ${absence.why === undefined ? "is gone" : `does not answer${aside(absence.why)}`}`;
     case "member-apart":
       return `etcd member ${absence.name} answers, but does not follow the leader`;
+    case "etcd-split":
+      return `etcd has split: ${listedInProse(absence.endpoints)} ${absence.endpoints.length === 1 ? "no longer belongs" : "no longer belong"} to the cluster`;
+    case "etcd-voters":
+      return `etcd has ${count(absence.has, "voter")} instead of ${absence.of}${absence.silent > 0 ? `, and only ${absence.has - absence.silent} of them answered` : ""}`;
+    case "etcd-leaders":
+      return absence.leaders === 0
+        ? "etcd has no leader"
+        : `etcd's members follow ${absence.leaders} different leaders`;
+    case "etcd-alarm":
+      return `etcd has raised the alarm ${absence.name}`;
     case "host":
       return `machine ${absence.name} does not answer${aside(absence.why)}`;
     case "container":

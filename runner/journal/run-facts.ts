@@ -21,6 +21,13 @@ const share = { has: number, of: number };
 export const absenceSchema = oneOf("absence", "Something that was hit and isn't back", [
   fact("member", "An etcd member is gone or, with `why`, doesn't answer", { name: text, why: text.optional() }),
   fact("member-apart", "An etcd member answers, but doesn't follow the leader", { name: text }),
+  fact("etcd-split", "These endpoints of etcd answer for another cluster", { endpoints: list(text) }),
+  fact("etcd-voters", "etcd has fewer voters than before, or more of which some are silent", {
+    ...share,
+    silent: number,
+  }),
+  fact("etcd-leaders", "etcd's members follow no leader, or several", { leaders: number }),
+  fact("etcd-alarm", "etcd has raised an alarm", { name: text }),
   fact("host", "A machine that ran commands before doesn't now", { name: text, why: text }),
   fact("machine", "A machine isn't running; without `state` it is gone", { name: text, state: text.optional() }),
   fact("node", "A node can't take pods", { name: text, state: z.enum(["gone", "not ready", "cordoned"]) }),

@@ -8,6 +8,11 @@ const nodes = number.optional().describe("How many of them were ready nodes");
 
 export const requirementSchema = oneOf("requirement", "What a target was before its fault, and has to be again", [
   fact("member", "An etcd member answered and followed the leader", { id: text, name: text, serving }),
+  fact("etcd", "etcd was one cluster with one leader and no alarm; `name` is its id", {
+    name: text,
+    voters: number.optional().describe("How many voters it had, unless the drill says that one may stay away"),
+    strangers: list(text).describe("The endpoints that already answered for another cluster"),
+  }),
   fact("machine", "A machine was running", { id: text, name: text, isReplaceable: flag }),
   fact("host", "A machine that no API reports ran a command", { id: text, name: text, address: text.optional() }),
   fact("group", "Its Auto Scaling Group, in capacity units", { name: text, serving, desired, nodes }),

@@ -3,6 +3,7 @@ import type { Absence, Evidence, Requirement, Resize, TargetCheck, TargetRecord 
 import type { MissingTarget } from "../kinds/index.ts";
 import { requiredAfterResize } from "../kubernetes-model/index.ts";
 import { membersThere, unitsOf } from "../platform/index.ts";
+import { etcdAbsences } from "./etcd-cluster.ts";
 import { countContainers, indexPods, isReady, ownerKey, readyNodes, runningIn, servingMembers } from "./serving.ts";
 
 /** All that was read and asked for one check of the records. */
@@ -80,6 +81,8 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly M
   switch (requirement.code) {
     case "member":
       return { absent: member(requirement, snapshot.inventory), evidence: "answered" };
+    case "etcd":
+      return { absent: etcdAbsences(requirement, snapshot.inventory) };
     case "machine":
       return { absent: machine(requirement, snapshot.inventory), evidence: "reported" };
     case "node":

@@ -13,6 +13,7 @@ import type { NotReplaced, Requirement, TargetRecord } from "../journal/index.ts
 import { isOutOfService, isOwnPod, nodeOfTarget } from "../kinds/index.ts";
 import { replacingProcesses, membersByPod, membersThere, unitsOf } from "../platform/index.ts";
 import { podOwnerOf } from "./check-record.ts";
+import { etcdRequirements } from "./etcd-cluster.ts";
 import { managedRequirements } from "./managed.ts";
 import {
   countContainers,
@@ -80,12 +81,15 @@ export function openRecords(input: OpenInput): TargetRecord[] {
   const { plan, hasOwnCheck, live } = input;
   const inPods = membersByPod(live);
   const workloads = new Workloads(input);
+  const mayShrink = plan.targets.some((target) => whyNotReplaced(target, input) !== undefined);
+  const ofEtcd = etcdRequirements(input.baseline, mayShrink);
   return plan.targets.map((target) => {
     const notReplaced = whyNotReplaced(target, input);
     const ports = plan.ports?.[target.id];
     const host = withMachine(target, input);
+    const asMember = member(target.etcdMember ?? inPods.get(target.id), input);
     const own: Requirement[] = [
-      ...member(target.etcdMember ?? inPods.get(target.id), input),
+      ...asMember,
       ...machine(host, input),
       ...group(machineOfDaemon(target, plan) ?? host, input),
       ...node(target, input),
@@ -96,7 +100,12 @@ export function openRecords(input: OpenInput): TargetRecord[] {
     ];
     // These outlast a target that is gone for good: a machine's pods have to run elsewhere, for example.
     const onNode = workloads.onNodeOf(target, notReplaced !== undefined);
-    const aftermath = [...onNode, ...workloads.oldPodsOf([...own, ...onNode]), ...(input.lookups?.(target) ?? [])];
+    const aftermath = [
+      ...(asMember.length > 0 ? ofEtcd : []),
+      ...onNode,
+      ...workloads.oldPodsOf([...own, ...onNode]),
+      ...(input.lookups?.(target) ?? []),
+    ];
     return {
       id: target.id,
       requires: [...(notReplaced ? [] : own), ...aftermath],

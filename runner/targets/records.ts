@@ -24,6 +24,7 @@ import { scaledInNodes } from "../kubernetes-model/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
+import { etcdRequirements } from "./etcd-cluster.ts";
 import type { HealthChecker } from "./health-checker.ts";
 import { HostChecks } from "./host-checks.ts";
 import { LookupChecks } from "./lookup-checks.ts";
@@ -177,15 +178,23 @@ export class TargetRecords {
       pods: podsOn(plan.targets[index]!, cluster),
     }));
     this.#faults.push({ source, byId: new Map(tracked.map((one) => [one.record.id, one])) });
-    if (records.length === 0) this.#openUntargeted(plan.id, this.#lookups(plan, spec, live)(), source);
+    if (records.length === 0) {
+      const ofEtcd = this.#probesEtcd() ? etcdRequirements(this.#baseline, spec.comesBack === false) : [];
+      this.#openUntargeted(plan.id, [...this.#lookups(plan, spec, live)(), ...ofEtcd], source);
+    }
     return records;
   }
 
+  #probesEtcd(): boolean {
+    const { scenario, kinds } = this.#input;
+    return Object.values(scenario?.probes ?? {}).some(({ kind }) => kinds.probes[kind]?.needs?.includes("etcd"));
+  }
+
   /** A command may hit anything without saying so. Its record stands for the clusters that the environment describes. */
-  #openUntargeted(fault: string, lookups: readonly Requirement[], source: RecordedFault): void {
-    if (lookups.length === 0) return;
+  #openUntargeted(fault: string, ofClusters: readonly Requirement[], source: RecordedFault): void {
+    if (ofClusters.length === 0) return;
     const target: Target = { kind: "group", id: fault, name: fault, zone: "", roles: [], survives: true };
-    const record: TargetRecord = { id: fault, requires: [...lookups, { code: "undo" }] };
+    const record: TargetRecord = { id: fault, requires: [...ofClusters, { code: "undo" }] };
     this.#faults.push({
       source: { ...source, hit: () => [target] },
       byId: new Map([[fault, { fault, record, pods: [] }]]),
@@ -202,7 +211,9 @@ export class TargetRecords {
     const opened = this.#open(plan, {}, this.#input.inventory)[0]!;
     const isApart = indexPods(this.#input.inventory.kubernetes).byUid.get(target.id)?.apart;
     const requires = opened.requires.filter(({ code }) => code !== "workload" || !isApart);
-    const isAwaited = requires.some(({ code }) => code !== "old-pods" && code !== "role" && code !== "in-sync");
+    const isAwaited = requires.some(
+      ({ code }) => code !== "old-pods" && code !== "role" && code !== "in-sync" && code !== "etcd",
+    );
     const record: TargetRecord = { ...(!isAwaited && { notReplaced: "no-workload" }), ...opened, requires };
     const source = { hit: () => [target], isOver: () => true, missing: async () => [] };
     this.#faults.push({ source, byId: new Map([[target.id, { fault, record, pods: [] }]]) });

@@ -18,6 +18,7 @@ export interface LocalEtcd {
   resume(member: number): void;
   /** Starts a killed member again, with its data. */
   start(member: number): void;
+  isRunning(member: number): boolean;
   close(): Promise<void>;
 }
 
@@ -63,9 +64,11 @@ export async function startLocalEtcd(
       { stdio: "ignore" },
     );
   };
+  const isRunning = (member: number): boolean =>
+    (processes[member]!.exitCode ?? processes[member]!.signalCode) === null;
   const kill = async (member: number): Promise<void> => {
     const process = processes[member]!;
-    if (process.exitCode !== null || process.signalCode !== null) return;
+    if (!isRunning(member)) return;
     const ended = once(process, "exit");
     process.kill("SIGKILL");
     await ended;
@@ -85,6 +88,7 @@ export async function startLocalEtcd(
     endpoints: members.map(clientUrl),
     kill,
     start,
+    isRunning,
     close,
     pause: (member) => pauseProcess(processes[member]!.pid!),
     resume: (member) => processes[member]!.kill("SIGCONT"),

@@ -35,4 +35,6 @@ export type EtcdSelf = EtcdStatus & {
   readonly revision: number;
   /** The part of its database file that defragmenting would keep. */
   readonly dbSizeInUseBytes?: number;
+  /** It has a leader, and still reports errors. */
+  readonly hasErrors?: true;
 };

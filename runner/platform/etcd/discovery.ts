@@ -48,7 +48,9 @@ interface Membership {
 }
 
 export async function discoverEtcd(world: WithEtcd): Promise<EtcdState> {
-  const { clusterId, listed, asked } = await askMembership(world);
+  const membership = await askMembership(world);
+  const { clusterId, listed } = membership;
+  const asked = await Promise.all(membership.asked.map(withAlarms));
   const strangers = asked.flatMap(({ client, isStranger, silence }) =>
     isStranger
       ? [
@@ -65,6 +67,14 @@ export async function discoverEtcd(world: WithEtcd): Promise<EtcdState> {
     members: listed.map((member) => describe(member, listed, asked)),
     ...(strangers.length > 0 && { strangers }),
   };
+}
+
+/** Asking for the alarms takes an entry in etcd's log, so it is only done if a member's status shows errors. */
+async function withAlarms(one: Asked): Promise<Asked> {
+  const { client, status } = one;
+  if (!status?.hasErrors) return one;
+  const alarms = await client.alarms(silenceMs).catch(failureOf);
+  return alarms instanceof EtcdFailure ? one : { ...one, status: { ...status, alarms } };
 }
 
 /**

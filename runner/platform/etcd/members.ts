@@ -85,7 +85,7 @@ function podAt(host: string, pods: readonly Pod[]): Pod | undefined {
 
 const means: Readonly<Record<string, string>> = {
   NOSPACE: "it refuses writes because it is out of space: compact and defragment it, then disarm the alarm",
-  CORRUPT: "its data differs from that of the other members: replace it, then disarm the alarm",
+  CORRUPT: "a member's data differs from that of the others: replace that member, then disarm the alarm",
 };
 
 /** What the id begins with, in ASCII: `fire`. */
@@ -123,10 +123,13 @@ export function alarmTexts(
   members: readonly { readonly id: string; readonly name: string }[],
 ): string[] {
   const names = new Map(members.map(({ id, name }) => [id, name]));
+  // Releases 3.4 and 3.5 don't say which member is corrupt.
+  const at = ({ memberId }: EtcdAlarm): string =>
+    memberId === "0" ? "" : ` at member ${names.get(memberId) || memberId}`;
   const says = (alarm: EtcdAlarm): string =>
     isOwnAlarm(alarm)
       ? `has the alarm ${alarm.name} from a drill (etcd-space), and refuses writes: if that drill is no longer running, undo it with ${advice("recover --sweep")}`
-      : `has raised the alarm ${alarm.name} at member ${names.get(alarm.memberId) || alarm.memberId}: ${means[alarm.name] ?? "see the documentation of etcd"}`;
+      : `has raised the alarm ${alarm.name}${at(alarm)}: ${means[alarm.name] ?? "see the documentation of etcd"}`;
   return [...new Set(alarms.map(says))];
 }
 

@@ -239,13 +239,17 @@ export function decodeStatus(message: Buffer): EtcdSelf {
     memberId: numberOf(header, 2).toString(16),
     revision: Number(numberOf(header, 3)),
     ...(alarms.length > 0 ? { alarms } : {}),
+    ...(errors.length > 0 && leader !== 0n && { hasErrors: true }),
   };
 }
 
-/** Alarms are among a member's errors, as `memberID:9813 alarm:NOSPACE `. */
+/**
+ * Without a quorum, etcd can't be asked for its alarms, and only a member's errors show them. They are in protobuf's text
+ * format, such as `memberID:9813 alarm:NOSPACE`, which has no fixed spacing and omits an id of 0.
+ */
 function alarmIn(error: string): EtcdAlarm[] {
-  const [, member, name] = /^memberID:(\d+) alarm:(\w+)/.exec(error) ?? [];
-  return member === undefined || name === undefined ? [] : [{ name, memberId: BigInt(member).toString(16) }];
+  const [, member = "0", name] = /^\s*(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/.exec(error) ?? [];
+  return name === undefined ? [] : [{ name, memberId: BigInt(member).toString(16) }];
 }
 
 type Fields = ReadonlyMap<number, bigint | Buffer>;

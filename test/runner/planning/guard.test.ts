@@ -184,7 +184,7 @@ describe("guard", () => {
           member: () => ({ status: { ...status, alarms: [{ name: "CORRUPT", memberId: "222" }] } }),
         }),
       }),
-      /^etcd has raised the alarm CORRUPT at member peer-2: its data differs from that of the other members: replace it, then disarm the alarm$/,
+      /^etcd has raised the alarm CORRUPT at member peer-2: a member's data differs from that of the others: replace that member, then disarm the alarm$/,
     ],
     [
       "what a right is missing for",

@@ -88,9 +88,10 @@ export class EtcdVoters {
       asked.find(({ status }) => status?.memberId === member.id)?.client ??
       known.get(member.id) ??
       asked.find(({ client }) => isEndpointOf(member, client))?.client;
+    const voting = listed.filter(({ learner }) => !learner);
+    if (!this.isChanging && isBreakaway(voting, this.#voters)) return;
     this.#clusterId = clusterId;
-    this.#voters = listed
-      .filter(({ learner }) => !learner)
+    this.#voters = voting
       .map((member) => {
         const client = clientOf(member);
         return { id: member.id, name: client?.name ?? (member.name || member.id), client };
@@ -117,6 +118,15 @@ export class EtcdVoters {
       };
     }
   }
+}
+
+/**
+ * Only a majority can remove a member. A shorter list without one comes from members that were forced into a cluster of
+ * their own, which keeps the old cluster's id.
+ */
+function isBreakaway(listed: readonly EtcdListed[], before: readonly Voter[]): boolean {
+  const kept = before.filter(({ id }) => listed.some((one) => one.id === id)).length;
+  return listed.length < before.length && kept <= before.length / 2;
 }
 
 export interface Vote {

@@ -42,11 +42,17 @@ describe("etcd's messages", () => {
   });
 
   it("alarms are separated from a member's other errors", () => {
-    const errors = ["etcdserver: no leader", "memberID:9813 alarm:NOSPACE ", "memberID:9814 alarm:CORRUPT "];
+    const errors = [
+      "etcdserver: no leader",
+      "memberID:9813 alarm:NOSPACE ",
+      "memberID:9814  alarm:CORRUPT",
+      "alarm:CORRUPT ",
+    ];
     const message = Buffer.concat(errors.flatMap((error) => [Buffer.of(0x42, error.length), Buffer.from(error)]));
     assert.deepEqual(decodeStatus(message).alarms, [
       { name: "NOSPACE", memberId: "2655" },
       { name: "CORRUPT", memberId: "2656" },
+      { name: "CORRUPT", memberId: "0" },
     ]);
   });
 

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { eventually, patiently } from "../eventually.ts";
+import { afterTest, put, tempFolder } from "../scratch.ts";
+import { expectEnded, startFiredrill } from "./firedrill.ts";
+import { startLocalEtcd } from "./local-etcd.ts";
+
+const etcdctl = (endpoint: string, ...args: string[]): string =>
+  execFileSync("etcdctl", ["--endpoints", endpoint, ...args], { encoding: "utf8", stdio: "pipe" });
+const fieldOf = (endpoint: string, name: string): string =>
+  new RegExp(`"${name}" : (\\d+)`).exec(etcdctl(endpoint, "endpoint", "status", "-w", "fields"))![1]!;
+
+/** Three members, and a drill whose command lasts until the test has done something to them. */
+async function setUp(probe: string) {
+  const flags: string[] = [];
+  const etcd = await startLocalEtcd(3, { flags });
+  afterTest(() => etcd.close());
+  const cwd = tempFolder();
+  const environment = {
+    name: "staging",
+    etcd: { endpoints: etcd.endpoints, clusterId: fieldOf(etcd.endpoints[0]!, "ClusterID") },
+    commands: {
+      wait: {
+        run: ["sh", "-c", "touch begun on; until [ -e done ]; do sleep 0.1; done"],
+        undo: ["rm", "-f", "on"],
+        inForce: ["test", "-e", "on"],
+      },
+    },
+  };
+  const drill = {
+    name: "identity",
+    title: "etcd comes back as it was",
+    why: "Members that answer may still not be one cluster.",
+    probes: { etcd: { kind: probe, every: "250ms", timeout: "2s" } },
+    baseline: { for: "1s" },
+    faults: [{ id: "wait", kind: "command", run: "wait", for: "1s" }],
+    slos: [{ name: "etcd recovers", probe: "etcd", recoversWithin: "20s" }],
+    limits: { quorumLoss: "expected" },
+    recovery: { timeout: "20s", stableFor: "1s" },
+  };
+  const files = [
+    put(cwd, "drill.yaml", JSON.stringify(drill)),
+    "--env",
+    put(cwd, "e.yaml", JSON.stringify(environment)),
+  ];
+  const start = () => startFiredrill(["run", ...files, "--yes"], { cwd });
+  async function runWhile(act: () => Promise<unknown> | string) {
+    const { ended, says } = start();
+    await says(/phase: inject/);
+    await eventually("the fault", () => existsSync(join(cwd, "begun")));
+    await act();
+    writeFileSync(join(cwd, "done"), "");
+    return ended;
+  }
+  return { etcd, flags, start, runWhile };
+}
+
+async function raiseCorrupt(endpoint: string): Promise<void> {
+  const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT", memberID: "0" });
+  await fetch(`${endpoint}/v3/maintenance/alarm`, { method: "POST", body });
+  assert.match(etcdctl(endpoint, "alarm", "list"), /CORRUPT/);
+}
+
+describe("an etcd that answers after a fault", function () {
+  this.timeout("3m");
+
+  for (const [probe, exitCode, says] of [
+    ["etcd-write", 4, /etcd has split: 127\.0\.0\.1:\d+ and 127\.0\.0\.1:\d+ no longer belong to the cluster/],
+    ["etcd-members", 1, /members disagree about the leader/],
+  ] as const)
+    it(`has not recovered for ${probe} if each member has become a cluster of its own`, async () => {
+      const { etcd, flags, runWhile } = await setUp(probe);
+      const leaders = (): Set<string> => new Set(etcd.endpoints.map((one) => fieldOf(one, "Leader")));
+      const ended = await runWhile(async () => {
+        await Promise.all([0, 1, 2].map((member) => etcd.kill(member)));
+        flags.push("--force-new-cluster");
+        const isSplit = (): boolean => {
+          // etcd 3.4 may exit at its first start with that flag.
+          for (const member of [0, 1, 2]) if (!etcd.isRunning(member)) etcd.start(member);
+          return leaders().size === 3 && !leaders().has("0");
+        };
+        await eventually("three leaders", isSplit, { ...patiently, retryErrors: true });
+      });
+      expectEnded(exitCode, ["run"], ended);
+      assert.match(ended.stdout, says);
+    });
+
+  it("has not recovered if it has lost a voter @nightly", async () => {
+    const { etcd, runWhile } = await setUp("etcd-write");
+    const follower = etcd.endpoints.find((one) => fieldOf(one, "Leader") !== fieldOf(one, "MemberID"))!;
+    const id = BigInt(fieldOf(follower, "MemberID")).toString(16);
+    const other = etcd.endpoints.find((one) => one !== follower)!;
+    // etcd only removes a member once its peers have been connected for five seconds.
+    const ended = await runWhile(() =>
+      eventually("the removal", () => etcdctl(other, "member", "remove", id), { ...patiently, retryErrors: true }),
+    );
+    expectEnded(4, ["run"], ended);
+    assert.match(ended.stdout, /etcd has 2 voters instead of 3/);
+  });
+
+  it("has not recovered if it is corrupt, and refuses the next drill", async () => {
+    const { etcd, start, runWhile } = await setUp("etcd-quorum");
+    const ended = await runWhile(() => raiseCorrupt(etcd.endpoints[0]!));
+    expectEnded(4, ["run"], ended);
+    assert.match(ended.stdout, /etcd has raised the alarm CORRUPT/);
+    const next = await start().ended;
+    expectEnded(3, ["run"], next);
+    assert.match(next.stderr, /etcd has raised the alarm CORRUPT: /);
+  });
+
+  it("has recovered if a member has only restarted @nightly", async () => {
+    const { etcd, runWhile } = await setUp("etcd-members");
+    expectEnded(0, ["run"], await runWhile(() => etcd.kill(0).then(() => etcd.start(0))));
+  });
+});
