@@ -45,6 +45,8 @@ export function watchedStream({
   let lastMs = -Infinity;
   /** Since when the answer may have flipped unnoticed. */
   let unknownMs = Infinity;
+  /** The last outage began after this, so it can't have ended before. */
+  let outageFromMs = -Infinity;
   const know = (is: Answer): void => {
     last = is;
     lastMs = clock.now();
@@ -101,7 +103,9 @@ export function watchedStream({
           }
           const [was, sinceMs] = [last, Math.min(notYetMs, unknownMs, struckMs(lastMs))];
           know(is);
-          if (was && was.value !== is.value) tell({ was, notYetMs: sinceMs, is, seenMs, sureMs });
+          if (!was || was.value === is.value) return;
+          if (is.value === "bad") outageFromMs = sinceMs;
+          tell({ was, notYetMs: Math.max(sinceMs, outageFromMs), is, seenMs, sureMs });
         }),
       );
       return () => {
