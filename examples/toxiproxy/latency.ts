@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { defineFault, z } from "firedrill/plugin";
 
 // Not a setting, so that a drill can't point the fault at another server.
@@ -28,10 +29,10 @@ export default defineFault({
   },
 
   async prepare(_settings, { target, fault, refuse }) {
-    const { enabled } = await request<{ enabled: boolean }>("GET", [target.name]);
+    const { enabled, listen } = await request<{ enabled: boolean; listen: string }>("GET", [target.name]);
     if (!enabled) refuse(`proxy ${target.name} is disabled; enable it first`);
     // Named in advance, so that the undo finds it even if inject never returns.
-    return { toxic: `firedrill-${fault}` };
+    return { toxic: `firedrill-${fault}`, listen };
   },
 
   async inject({ latencyMs }, { target, state }) {
@@ -39,9 +40,13 @@ export default defineFault({
     await request("POST", [target.name, "toxics"], toxic);
   },
 
-  async isActive(_settings, { target, state }) {
+  // A toxic may be listed and delay nothing, so this also times a request through the proxy.
+  async isActive({ latencyMs }, { target, state, signal }) {
     const toxics = await request<{ name: string }[]>("GET", [target.name, "toxics"]);
-    return toxics.some(({ name }) => name === state.toxic);
+    if (!toxics.some(({ name }) => name === state.toxic)) return false;
+    const answered = fetch(`http://${state.listen}/`, { method: "HEAD", signal });
+    const isSlow = await Promise.race([answered.then(() => false), setTimeout(Math.min(latencyMs / 2, 500), true)]);
+    return isSlow || { active: false, partly: true, says: `the toxic on ${target.name} delays nothing` };
   },
 
   async undo(_settings, { target, state }) {

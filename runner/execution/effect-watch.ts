@@ -42,6 +42,12 @@ export interface EffectWatch {
   seenMs(): number | undefined;
   /** The undo begins: effects that leave no trace can't be seen after this. */
   undo(): Promise<void>;
+  /**
+   * Before the undo. If a check has failed since the effect was last seen, checks once more.
+   *
+   * @returns how that check failed, unless this one sees the effect
+   */
+  confirm(withinMs: number, stop: AbortSignal): Promise<string | undefined>;
   /** Stops checking: any effect not seen by now counts as not seen. */
   stop(): Promise<void>;
 }
@@ -68,8 +74,8 @@ export function watchEffect({
   );
   const seen = new Set<string>();
   let seenMs: number | undefined;
-  /** Targets on which the effect is still in force: when that was last seen, and when it first seemed to have ended. */
-  const inForce = new Map<string, { lastMs: number; goneMs?: number }>();
+  /** Targets on which the effect is still in force: when that was last seen, and what the checks said since. */
+  const inForce = new Map<string, { lastMs: number; goneMs?: number; failure?: string }>();
 
   const take = ({ id, took, says, partly, mayMiss, exitCode }: EffectCheck, askedMs: number): void => {
     if (!took) return void waiting.set(id, { saw: says, lastMs: askedMs });
@@ -114,13 +120,14 @@ export function watchEffect({
   const lookOnce = async (
     longestMs: number,
     undone: Pick<ObserveContext, "undoneMs"> = {},
+    stop = stopping.signal,
   ): Promise<readonly EffectCheck[]> =>
     withDeadline(
       clock,
       longestMs,
       "checking its effect",
       (signal) => observe!(plan, { world, clock, run, signal, ...undone }),
-      stopping.signal,
+      stop,
     );
   const pause = (ms: number): Promise<void> => clock.sleep(ms, stopping.signal).catch(() => undefined);
 
@@ -172,8 +179,10 @@ export function watchEffect({
       try {
         const sightings = await lookOnce(observeTimeoutMs);
         isUnsure = sightings.map((sighting) => check(sighting, askedMs)).includes(true);
-      } catch {
-        // A failed check adds nothing: the fault was in force when it was last seen.
+      } catch (error) {
+        // A check that the undo interrupts has not failed, unless it was hanging.
+        if (stopping.signal.aborted && clock.now() - askedMs < lastLookMs) return;
+        for (const one of inForce.values()) one.failure ??= messageOf(error);
         isUnsure = false;
       }
     }
@@ -196,6 +205,17 @@ export function watchEffect({
       if (!leavesTrace || !looking) return stop();
       undone = { undoneMs: clock.wall() };
       untilMs = Math.min(untilMs, clock.now() + traceMs);
+    },
+    async confirm(withinMs, stopped) {
+      const failure = () => [...inForce.values()].find((one) => one.failure !== undefined)?.failure;
+      if (failure() === undefined) return undefined;
+      const askedMs = clock.now();
+      try {
+        for (const sighting of await lookOnce(withinMs, {}, stopped)) check(sighting, askedMs);
+      } catch (error) {
+        return failure() ?? messageOf(error);
+      }
+      return failure();
     },
     stop,
   };

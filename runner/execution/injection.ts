@@ -193,23 +193,27 @@ export class Injection {
     responses: readonly Injection[],
     hitMachines: readonly HitMachine[],
   ): Promise<{ readonly verified: boolean; readonly said: string }> {
-    const { journal, scenario, world, clock, run } = this.#input;
+    const { journal, scenario, world, clock, run, stopping } = this.#input;
     const { spec, strikes } = this;
     this.isOpen = false;
     if (this.inForce) this.inForce.toMs = clock.now();
     const isSeen = this.effect?.isSeen();
     await this.effect?.undo();
+    let isUnconfirmed = false;
+    const onUnconfirmed = (why: string): void => {
+      isUnconfirmed = true;
+      noteFact(this.#input, { code: "not-watched", what: "fault", name: spec.id, why });
+    };
+    if (this.kind.isOnlyWatched && !stopping.aborted) {
+      const failure = await this.effect?.confirm(finalCheckMs, stopping);
+      if (failure !== undefined) onUnconfirmed(failure);
+    }
     const checked = this.kind.finalCheck && this.inForce ? await this.#finalCheck() : [];
     // A response that took effect after this point would have nothing to respond to.
     for (const response of responses) await response.effect?.stop();
     const undoneMs = clock.wall();
     strikes.undoing();
     const beganMs = clock.now();
-    let isUnconfirmed = false;
-    const onUnconfirmed = (why: string): void => {
-      isUnconfirmed = true;
-      noteFact(this.#input, { code: "not-watched", what: "fault", name: spec.id, why });
-    };
     const undone = await undoFault({
       id: spec.id,
       fault: this.kind,
@@ -228,7 +232,7 @@ export class Injection {
     await this.#stopFollowing?.();
     // A late check may count what only followed the undo, but that is better than a false held.
     const found = checked ?? (await this.#finalCheck({ undoneMs }));
-    if (isUnconfirmed || (!found && !this.#input.stopping.aborted))
+    if (isUnconfirmed || (!found && !stopping.aborted))
       noteFact(this.#input, { code: "not-confirmed", fault: spec.id });
     const lapses = found ?? [];
     journal.append("fault.undone", {

@@ -156,6 +156,8 @@ interface Observable {
   readonly observesFromNodes?: true;
   /** The platform records the fault's effects, so they can still be seen for a while after the undo. */
   readonly leavesTrace?: true;
+  /** Its undo can't tell whether others had ended it, so the last call of `observe` has to answer. */
+  readonly isOnlyWatched?: true;
   /**
    * For a fault that has to be in force to its very end: called right before its undo. Until then, `observe` goes on
    * even if the fault leaves a trace.

@@ -50,6 +50,15 @@ describe("the Toxiproxy example, from the installed package", function () {
     expectEnded(4, runWords, await ended);
   });
 
+  it("is inconclusive if the toxic is listed, but delays nothing", async () => {
+    const example = await startExample();
+    example.edit("latency.ts", 'type: "latency",', 'type: "latency", toxicity: 0,');
+    const { ended } = example.firedrill(...runWords);
+    await untilInjected(example);
+    assert.equal(await example.page(), wholePage);
+    assert.match(expectEnded(4, runWords, await ended).stdout, /delays\s+nothing/);
+  });
+
   for (const [what, message, change] of [
     ["a disabled proxy", /reviews is disabled/, (one) => one.post("/proxies/reviews", { enabled: false })],
     ["a proxy that isn't opted in", /opt/, (one) => one.edit("local.yaml", 'upstream: "', 'upstream: "other-')],

@@ -76,6 +76,7 @@ export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
   observe: ({ targets }, context) => observeStates(targets, context),
 
   undoWithinMs,
+  isOnlyWatched: true,
   async undo(undoRecord, context) {
     const known = stoppedRecord.parse(undoRecord);
     if (hasNotBegun(known)) return notBegun;

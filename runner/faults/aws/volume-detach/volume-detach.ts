@@ -142,6 +142,7 @@ export default definePlatformFault({
   },
 
   undoWithinMs,
+  isOnlyWatched: true,
   async undo(undoRecord, context) {
     const { fault, volumes, marks } = record.parse(undoRecord);
     if (hasNotBegun({ marks })) return notBegun;

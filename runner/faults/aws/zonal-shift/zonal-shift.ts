@@ -156,6 +156,7 @@ export default definePlatformFault<z.output<typeof schema>>({
   },
 
   undoWithinMs,
+  isOnlyWatched: true,
   async undo(undoRecord, context) {
     const { fault, balancers, zone, own } = record.parse(undoRecord);
     const { world, signal } = context;

@@ -97,6 +97,9 @@ elif has curl; then curl -sk -m 2 -o /dev/null "http://$h:$p/"
 else exit ${noTool}
 fi`;
 
+/** By SIGKILL, as when the container runs out of memory. */
+const killed = 137;
+
 const meshedScript = `${answersFunction}
 answers "\${1:-$KUBERNETES_SERVICE_HOST}" "\${2:-$KUBERNETES_SERVICE_PORT}"`;
 
@@ -114,6 +117,7 @@ export async function connects(
     );
     if (exitCode === undefined || exitCode === 126 || exitCode === noTool)
       return `${from.pod} has no shell with nc, bash or curl`;
+    if (exitCode === killed) return `the check in ${from.pod} was killed`;
     if (exitCode !== 0 && output.includes("usage")) return `${from.pod} has an incompatible version of nc`;
     return exitCode === 0;
   } catch (error) {
