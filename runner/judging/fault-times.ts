@@ -1,5 +1,5 @@
-import type { Bar, Target } from "../core/index.ts";
-import type { FaultHistory } from "./run-history.ts";
+import type { Bar, PlannedFault, Target } from "../core/index.ts";
+import type { FaultHistory, History } from "./run-history.ts";
 
 /**
  * When a fault began to take effect: during its first destructive call or, if none is recorded, between its intent and
@@ -18,6 +18,11 @@ export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
 /** The fault with this id in the drill, or the parts of a rolling one, which are called `<id>/<target>`. */
 export function partsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
   return faults.filter((fault) => fault.id === id || fault.id.startsWith(`${id}/`));
+}
+
+/** The plan of a fault, or of the rolling one that it is a part of. Under older rules, a part has none. */
+export function plannedAs(id: string, { plan, rules }: Pick<History, "plan" | "rules">): PlannedFault | undefined {
+  return plan?.faults.find((one) => one.id === (rules >= 5 ? id.split("/")[0] : id));
 }
 
 /** When the search for a fault's recovery ends: the next part of a rolling fault causes its own outages. */

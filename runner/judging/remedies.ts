@@ -2,6 +2,7 @@ import type { Remedy } from "../core/index.ts";
 import type { CallersFacts } from "./facts/callers.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { History } from "./run-history.ts";
+import { partsOf } from "./fault-times.ts";
 
 /** The remedies of the injected faults that fit what broke. */
 export function remediesOf(
@@ -15,7 +16,7 @@ export function remediesOf(
   if (callers?.calls.some(({ verdict, finding }) => verdict === "broken" && finding?.code === "over-limit"))
     symptoms.add("failed-requests");
   const fitting = (plan?.faults ?? [])
-    .filter(({ id }) => faults.some((fault) => fault.id === id && fault.injectedMs !== null))
+    .filter(({ id }) => partsOf(id, faults).some(({ injectedMs }) => injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)
     .filter(({ symptom }) => symptoms.has(symptom));
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];

@@ -5,6 +5,7 @@ import type { CallersFacts } from "./facts/callers.ts";
 import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
 import { isMeasured, type History } from "./run-history.ts";
+import { plannedAs } from "./fault-times.ts";
 
 export function uncheckedOf(
   history: History,
@@ -17,7 +18,7 @@ export function uncheckedOf(
   const back = records.filter(({ state, before }) => state === "back" && before.length > 0);
   const named = (is: (record: TargetFacts) => boolean): string[] => back.filter(is).map(({ name }) => name);
   const injected = history.faults.filter(({ injectedMs }) => injectedMs !== null);
-  const planned = history.plan?.faults.filter(({ id }) => injected.some((fault) => fault.id === id)) ?? [];
+  const planned = injected.flatMap(({ id }) => plannedAs(id, history) ?? []);
   const knowsRoles = history.milestones.some(({ facet }) => facet === "holder");
   const ways = history.notes.flatMap(({ fact }): Unchecked[] =>
     fact.code === "ways-untested" ? [{ ...fact, code: "ways" }] : [],

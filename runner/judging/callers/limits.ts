@@ -1,7 +1,7 @@
 /** Which failures of a Service's callers a drill asks for, and how many others it tolerates. */
 import type { Slo } from "../../../scenarios/schema.ts";
 import { faultTraits } from "../../core/index.ts";
-import { faultBar, partsOf } from "../fault-times.ts";
+import { faultBar, partsOf, plannedAs } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
 import { isMeasured, type History, type ProbeHistory } from "../run-history.ts";
 import type { Window } from "../slo/finding.ts";
@@ -29,12 +29,12 @@ export function isSubject(service: string, { callers, probes }: History): boolea
   return isHit || probes.some(({ destination }) => askedService(destination) === service);
 }
 
-export function injectedInto(service: string, { faults, started, plan }: History): Injected[] {
+export function injectedInto(service: string, { faults, started, plan, rules }: History): Injected[] {
   return faults.flatMap((fault) => {
     const kinds = faultTraits(fault.kind, started).failsRequests;
     const { namespace, service: name, percent } = fault.undoRecord ?? {};
     if (!kinds || [namespace, name].join("/") !== service) return [];
-    const more = plan?.faults.find(({ id }) => id === fault.id)?.alsoFailsRequests ?? [];
+    const more = plannedAs(fault.id, { plan, rules })?.alsoFailsRequests ?? [];
     return {
       kinds: [...new Set([...kinds, ...more])],
       share: Number(percent) / 100,

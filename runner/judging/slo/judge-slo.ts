@@ -2,7 +2,7 @@ import { sloForms, type Slo, type SloForm } from "../../../scenarios/schema.ts";
 import { faultTraits, isKill, type Bar, type Expectation, type Target } from "../../core/index.ts";
 import { concerns } from "../causes.ts";
 import type { SloBasis, Surprise } from "../facts/slo.ts";
-import { faultBar } from "../fault-times.ts";
+import { faultBar, plannedAs } from "../fault-times.ts";
 import type { RecoveryFacts, SloFacts } from "../judged-run.ts";
 import { isMeasured, type FaultHistory, type History, type ProbeHistory } from "../run-history.ts";
 import { judgeAlways, judgeAvailability, judgeErrorBudget, judgeNever, judgeWall } from "./availability.ts";
@@ -169,7 +169,7 @@ function endOf(
   const backMs = recoveries.flatMap(({ fault, whole }) => (fault === id ? intentMs + (whole?.max ?? Infinity) : []));
   if (!undone) return undoRecord !== null || backMs.length === 0 ? Infinity : Math.max(...backMs);
   if (!undone.verified) return Infinity;
-  const planned = plan?.faults.find((one) => one.id === id);
+  const planned = plannedAs(id, { plan, rules });
   return rules >= 4 && planned && isKill(planned) ? Math.max(undone.atMs, ...backMs) : undone.atMs;
 }
 
