@@ -120,6 +120,9 @@ export const seed = {
 export const withoutResponses = {
   help: "skip the drill's responses to its faults (respond), to see what they are worth",
 } as const;
+export const requireRequests = {
+  help: "refuse a drill that would measure no requests",
+} as const;
 export const undoEarly = {
   default: true,
   help: "keep the faults for their full time, even once an outage has broken an SLO; stop conditions still apply",

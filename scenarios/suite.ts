@@ -67,6 +67,7 @@ export const suiteSchema = z.strictObject({
     .describe(
       `How often a run is retried if it is inconclusive only because firedrill itself stalled; ${defaultRetries} by default`,
     ),
+  requireRequests: z.boolean().optional().describe("Refuses drills that would measure no requests"),
   slower: percentage.default(0.1).describe("How much slower than the baseline a drill may be; 10% by default"),
   within: positiveDuration
     .optional()

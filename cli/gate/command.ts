@@ -9,6 +9,7 @@ import {
   lockTimeout,
   out,
   storeEnv,
+  requireRequests,
   retries,
   seed,
   yes,
@@ -33,6 +34,7 @@ export const gate = command({
     },
     junit: { value: "<file>", help: "write all runs into one JUnit file" },
     failFast: { help: "stop after the first drill that does not hold" },
+    requireRequests,
     shard: { value: "<which>", help: "run one part of the drills, such as 2/4 for the second of four" },
     only: { value: "<tag>", help: "run only drills with any of these tags", repeats: true, default: [] },
     within: {

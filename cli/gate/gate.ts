@@ -60,7 +60,12 @@ export async function gateCommand(what: readonly string[], options: OptionsOf<ty
   if (own.length > 0 && named.own.env === undefined && named.own.lab === undefined) return inOneLab(own, kinds, json);
   await clearJunit(junit);
   const platforms = await platformsFor({ suite, file, drills: selected, named, yes: options.yes });
-  const toRun = { ...suite, drills: suite.drills.filter(({ id }) => selected.some((drill) => drill.id === id)) };
+  const requireRequests = options.requireRequests ?? suite.requireRequests;
+  const toRun = {
+    ...suite,
+    requireRequests,
+    drills: suite.drills.filter(({ id }) => selected.some((drill) => drill.id === id)),
+  };
   const variants = await loadDrills({ suite: toRun, file }, kindsFor, options.repeat, platforms);
   const drills = variants.map(({ drill }) => drill);
 

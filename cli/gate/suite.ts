@@ -100,7 +100,8 @@ export async function drillLoader(
       place,
       slos: sloLines(read.text).map((line) => (isOurs ? { file: ownFile, line } : place)),
     };
-    return { drill, scenario, call: { drill: source, set, undoEarly: listed.undoEarly, environment } };
+    const { requireRequests } = suite;
+    return { drill, scenario, call: { drill: source, set, undoEarly: listed.undoEarly, requireRequests, environment } };
   };
 }
 

@@ -150,6 +150,7 @@ const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
   optIn: "Drills hit only what carries these, and no more at once than the limits allow.",
   limits: null,
   maxFaultMinutes: null,
+  requireRequests: "Refuses drills that measure no requests: true, false, or services for pods behind a Service.",
   traffic: "Where probes may send requests, and how many.",
   observers: "Lets a temporary pod send them, if a Service is out of reach. For a mirror of its image, add registry.",
 };

@@ -28,6 +28,8 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
     optIn: Object.keys(optIn!).length > 0 ? optIn : { tags: mark },
     limits: Object.keys(limits!).length > 0 ? limits : { instances: 1 },
     maxFaultMinutes: 10,
+    // A Job or a worker takes no requests, and nothing is known of what AWS machines serve.
+    requireRequests: merged.kubernetes ? "services" : !merged.aws,
   };
 }
 

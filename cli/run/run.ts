@@ -55,6 +55,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     command: commandAgain(name, options, seed),
     observerPool: observerPool(campaignIn(environment), chosen, join(options.out, id)),
     lockTimeoutMs: lockTimeoutMs(options),
+    requireRequests: options.requireRequests,
     approved: options.plan,
     approval,
     allowProtected: options.allowProtected,
@@ -116,7 +117,7 @@ function commandAgain(name: string, options: RunOptions, seed: number): string {
   return shellWords([
     "firedrill",
     "run",
-    ...drillWords({ drill: name, seed, set: options.set, undoEarly: options.undoEarly }, [], undefined),
+    ...drillWords({ ...options, drill: name, seed }, [], undefined),
     ...optionWords("--recovery-timeout", options.recoveryTimeout),
     ...optionWords("--undo-timeout", options.undoTimeout),
     ...(options.withoutResponses ? ["--without-responses"] : []),

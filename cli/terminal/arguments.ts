@@ -28,6 +28,7 @@ export interface DrillWords {
   readonly drill: string;
   readonly set: readonly string[];
   readonly undoEarly?: boolean | undefined;
+  readonly requireRequests?: boolean | undefined;
   /** Random when omitted. */
   readonly seed?: number | undefined;
 }
@@ -37,7 +38,7 @@ export function platformWords({ env, lab }: NamedPlatform): string[] {
 }
 
 export function drillWords(
-  { drill, set, seed, undoEarly }: DrillWords,
+  { drill, set, seed, undoEarly, requireRequests }: DrillWords,
   platform: readonly string[],
   allowProtected: string | undefined,
 ): string[] {
@@ -47,6 +48,7 @@ export function drillWords(
     ...(seed === undefined ? [] : ["--seed", String(seed)]),
     ...optionWords("--set", ...set),
     ...(undoEarly === false ? ["--no-undo-early"] : []),
+    ...(requireRequests ? ["--require-requests"] : []),
     ...platform,
     ...optionWords("--allow-protected", allowProtected),
   ];

@@ -42,6 +42,13 @@ export const environmentSchema = z
       .optional()
       .describe("A drill needs a second person's `firedrill approve`, unless it only observes")
       .register(keys, { personal: true }),
+    requireRequests: z
+      .literal([true, false, "services"])
+      .optional()
+      .describe(
+        "Refuses drills that would measure no requests; with `services`, only those that hit pods behind a Service",
+      )
+      .register(keys, { is: "plain" }),
     timeZone: calendarShape.timeZone.register(keys, { is: "plain" }),
     windows: calendarShape.windows.register(keys, { is: "plain" }),
     blackouts: calendarShape.blackouts.register(keys, { is: "plain" }),

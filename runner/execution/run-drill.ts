@@ -18,6 +18,7 @@ import {
 import { maxFaultDurationMs, requireReadableNames, type Environment } from "../environment/index.ts";
 import {
   keepReceipt,
+  partsOfRunName,
   previousReceipt,
   requireSigning,
   signEnd,
@@ -106,6 +107,8 @@ export interface DrillInput {
   readonly lockTimeoutMs?: number | undefined;
   /** Nobody chose the limits of its SLOs, so a pass is qualified. */
   readonly hasNoObjective?: boolean | undefined;
+  /** Requires measured requests even if the environment doesn't. */
+  readonly requireRequests?: boolean | undefined;
   readonly beyond?: Beyond | undefined;
   /** The expected results of the drill's SLOs, based on this plan and on earlier runs. */
   expect?(prepared: Prepared): Promise<readonly Expectation[]>;
@@ -346,6 +349,8 @@ async function prepareSafely(input: DrillInput, { world, unverified }: Locked): 
     clock: realClock,
     shortcomings: lacking,
     extraMs: input.beyond?.longestMs,
+    requireRequests: input.requireRequests,
+    isSurvey: partsOfRunName(input.campaign ?? "")?.drill === "survey",
     allowProtected,
     approval,
     unverified,

@@ -32,4 +32,4 @@ export { compareRevisions, readRevisions, revisionsFor, workloadRevision, type R
 export { eventRightsIn, eventRightsOf, examineEvents } from "./event-rights.ts";
 export { toleranceInWords } from "./tolerance.ts";
 export { currentRefusals } from "./edited-policy.ts";
-export { noRequestsWarning } from "./resolve-probes.ts";
+export { noRequestsWarning } from "./required-requests.ts";

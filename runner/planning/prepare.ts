@@ -47,7 +47,7 @@ import { optedInWarnings } from "./plan.ts";
 import { quorumSum } from "./quorum.ts";
 import { needsWholeRegion } from "./scope.ts";
 import { preflightProbes } from "./preflight.ts";
-import { planDrill } from "./resolve-probes.ts";
+import { planDrill, type Unmeasured } from "./resolve-probes.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
 import { lockHostWarnings } from "./lock-warnings.ts";
@@ -74,7 +74,7 @@ const looksInDoubt = 3;
 const doubtForMs = 700;
 
 /** A drill that is ready to run, as far as can be told without touching anything. */
-export interface Prepared {
+export interface Prepared extends Unmeasured {
   /** The drill to run: its Services have addresses, and optional probes that can't run are left out. */
   readonly scenario: Scenario;
   /** The drill before that, which is what people approve. */
@@ -103,10 +103,6 @@ export interface Prepared {
   readonly warnings?: readonly string[];
   /** Those of the warnings that limit what a held verdict proves. */
   readonly caveats?: readonly string[];
-  /** Why its probes for requests are left out, if all are. */
-  readonly whyNoRequests?: string;
-  /** Without measured requests, the run is inconclusive. */
-  readonly requiresRequests?: true;
   /** The roles that have no single holder even now; omitted if there are none. */
   readonly ignoredRoles?: readonly string[];
   /** The longest lag of any probe; omitted if none lags. */
@@ -138,6 +134,8 @@ export async function prepare(input: {
   approval?: GivenApproval | "later" | undefined;
   /** How much longer than the drill itself the run may take. */
   extraMs?: number | undefined;
+  requireRequests?: boolean | undefined;
+  isSurvey?: boolean | undefined;
   /** For a platform that is only described: it is not discovered, and neither probes nor etcd are tried. */
   described?: Pick<Prepared, "identity" | "inventory">;
 }): Promise<Prepared> {
@@ -278,7 +276,7 @@ export async function prepare(input: {
     ...(lacks.deniedBy.length > 0 ? { deniedBy: lacks.deniedBy } : {}),
     ...(warnings.length > 0 ? { warnings } : {}),
     ...(caveats.length > 0 && { caveats }),
-    ...(resolved.whyNoRequests !== undefined && { whyNoRequests: resolved.whyNoRequests }),
+    ...resolved.unmeasured,
     ...(lookups.ignoredRoles.length > 0 && { ignoredRoles: lookups.ignoredRoles }),
     ...(lagMs > 0 && { lagMs }),
     ...(unverified.length > 0 ? { unverified } : {}),

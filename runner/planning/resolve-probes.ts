@@ -5,7 +5,6 @@ import {
   exitCodes,
   ExpectedError,
   listed,
-  measuresRequests,
   NothingSelected,
   observersOf,
   reasonsOf,
@@ -35,6 +34,7 @@ import { placeObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { makePlan, withoutSkipped, withProbes, type PlanInput } from "./plan.ts";
 import { clusterLister, preflightProbes } from "./preflight.ts";
+import { judgesRequests, noRequestsWarning, requireRequests } from "./required-requests.ts";
 import { resolveService } from "./service-route.ts";
 import { demandsOf, trafficRefusals } from "./traffic.ts";
 import { requireUsableRoles } from "./role-selection.ts";
@@ -46,7 +46,17 @@ interface ResolveInput extends PlanInput {
   /** The platform can't be asked, so nothing is resolved. */
   readonly isDescribed?: boolean;
   readonly extraMs?: number | undefined;
+  readonly requireRequests?: boolean | undefined;
+  readonly isSurvey?: boolean | undefined;
   readonly allowProtected?: string | undefined;
+}
+
+/** Of a drill without an SLO on requests; empty for others. */
+export interface Unmeasured {
+  /** Why its probes for requests are left out, if it has any. */
+  readonly whyNoRequests?: string;
+  /** Unless real callers are counted, the run is inconclusive. */
+  readonly requiresRequests?: true;
 }
 
 export interface ResolvedDrill {
@@ -56,8 +66,7 @@ export interface ResolvedDrill {
   readonly routes: string[];
   readonly warnings: string[];
   readonly caveats: string[];
-  /** Why its probes for requests are left out, if all are. */
-  readonly whyNoRequests?: string;
+  readonly unmeasured: Unmeasured;
   /** Why probes that the drill needs can't run, or would test nothing. */
   readonly refusals: string[];
 }
@@ -80,7 +89,12 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   if (planned.skipped && written.slos.length === 0 && given.scenario.slos.length > 0)
     throw new NothingSelected("no SLO is left to judge: each counts from a fault that has nothing to hit");
   const context = contextOf(input, planned);
-  const found: Omit<ResolvedDrill, "scenario" | "plan"> = { routes: [], warnings: [], caveats: [], refusals: [] };
+  const found: Omit<ResolvedDrill, "scenario" | "plan" | "unmeasured"> = {
+    routes: [],
+    warnings: [],
+    caveats: [],
+    refusals: [],
+  };
   const probes: Record<string, ProbeSpec> = {};
   const entryProbes: string[] = Object.keys(input.world.environment.survey?.entryUrls ?? {}).flatMap(probesOfEntryUrl);
   const guessed = new Set<string>();
@@ -127,7 +141,8 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       `requests only ask for ${listed([...guessed], 3)}; to ask what your users do, give a path (${howToSet("path", "/cart")} in a catalogue drill)`,
     );
   const scenario = keeping(written, probes);
-  const whyNoRequests = judgesRequests(scenario, kinds)
+  const isMeasured = judgesRequests(scenario, kinds);
+  const whyNoRequests = isMeasured
     ? undefined
     : leftOut.find(({ name }) => judgesRequests(keeping(written, { [name]: written.probes[name]! }), kinds))?.why;
   for (const [why, some] of Map.groupBy(leftOut, (one) => one.why)) {
@@ -142,20 +157,23 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
     throw new ExpectedError(
       `no SLO is left to judge, as ${leftOut.length > 0 ? (blind[0] ?? found.caveats.at(-1)) : absent.join("; ")}`,
     );
-  found.warnings.push(...blind, ...absent);
   const isAsPlanned =
     entries.every(([name, spec]) => !spec.optional && probes[name]?.select === spec.select) &&
     found.routes.length + leftOut.length === 0;
   const plan = isAsPlanned ? planned : await withProbes(planned, { ...input, scenario });
   found.refusals.push(...missRefusals(scenario, plan));
-  return { ...found, scenario, plan, ...(whyNoRequests !== undefined && { whyNoRequests }) };
-}
-
-export const noRequestsWarning = (why: string): string => `no requests are measured, because ${why}`;
-
-/** Whether an SLO of the drill is about requests, writes or events. */
-export function judgesRequests({ probes, slos }: Scenario, kinds: PlanInput["kinds"]): boolean {
-  return slos.some(({ probe }) => measuresRequests(kinds.probes[probes[probe]?.kind ?? ""]?.traits ?? {}));
+  const { requireRequests: isAsked = false, isSurvey = false } = given;
+  const { refusal, ...required } = isMeasured
+    ? {}
+    : await requireRequests({ why: whyNoRequests, plan, isAsked, isSurvey }, context);
+  if (refusal !== undefined) found.refusals.push(refusal);
+  found.warnings.push(...(refusal === undefined ? blind : []), ...absent);
+  return {
+    ...found,
+    scenario,
+    plan,
+    unmeasured: { ...required, ...(whyNoRequests !== undefined && { whyNoRequests }) },
+  };
 }
 
 function hasNothingToWatch({ kind }: ProbeSpec, error: ExpectedError, { kinds, world }: ResolveInput): boolean {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { tempFolder, textAt } from "../scratch.ts";
+import { eventually } from "../eventually.ts";
+import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended } from "./firedrill.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
@@ -39,6 +40,22 @@ describe("firedrill init, on a cluster with a Deployment and an etcd beside it",
       `${plan.stdout}${plan.stderr}`.replaceAll(/\s+/g, " "),
       /no requests are measured, because no Service in namespace default selects the pods of deployment\/api/,
     );
+  });
+
+  it("requires requests of a workload behind a Service, and says what to allow", async () => {
+    await expect(0, "init", "strict.yaml", "--kubeconfig", cluster.api.kubeconfig);
+    const written = parse(textAt(cwd, "strict.yaml")) as Record<string, unknown>;
+    assert.equal(written["requireRequests"], "services");
+    put(cwd, "strict.yaml", JSON.stringify({ ...written, traffic: undefined }));
+    const plan = async (): Promise<string> => {
+      const { stdout, stderr } = await expect(3, "plan", "pod-kill", "--set", "workload=api", "--env", "strict.yaml");
+      return `${stdout}${stderr}`.replaceAll(/\s+/g, " ");
+    };
+    assert.doesNotMatch(await plan(), /requires measured requests/);
+    await cluster.kubectl("expose deployment api --port=80".split(" "));
+    afterTest(() => cluster.kubectl("delete service api".split(" ")));
+    await eventually("its endpoints", async () => (await plan()).includes("requires measured requests"));
+    assert.match(await plan(), /allows no traffic to this Service\. Add "\*\.default\.svc" to its traffic\.hosts/);
   });
 
   it("names a missing kubeconfig, and no environment file", async () => {

@@ -13,6 +13,7 @@ export interface DrillCall {
   readonly drill: string;
   readonly set: readonly string[];
   readonly undoEarly?: false | undefined;
+  readonly requireRequests?: boolean | undefined;
   readonly seed?: number | undefined;
   /** A key of the host's environments; by default null, the one from the command line. */
   readonly environment?: string | null;

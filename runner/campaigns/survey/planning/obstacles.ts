@@ -97,6 +97,7 @@ export async function checkRun(
   const { environment, ownPlace, ownHost } = world;
   const planning = { world, kinds, seed: 0, clock };
   const { plan, identity, inventory, refusals } = await prepare({
+    isSurvey: true,
     ...planning,
     scenario: written,
     shortcomings: (instancesFor, scenario, planned) =>

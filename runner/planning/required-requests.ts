@@ -1,0 +1,65 @@
+/** Drills that have to measure requests, because the environment or a gate says so. */
+import type { Scenario } from "../../scenarios/schema.ts";
+import { measuresRequests, type Inventory, type Plan, type Target } from "../core/index.ts";
+import { servicesOfWorkload, type Kinds, type ResolveContext } from "../kinds/index.ts";
+import { unlessForbidden } from "../platform/index.ts";
+
+export const noRequestsWarning = (why: string): string => `no requests are measured, because ${why}`;
+
+/** Whether an SLO of the drill is about requests, writes or events. */
+export function judgesRequests({ probes, slos }: Scenario, kinds: Pick<Kinds, "probes">): boolean {
+  return slos.some(({ probe }) => measuresRequests(kinds.probes[probes[probe]?.kind ?? ""]?.traits ?? {}));
+}
+
+interface Unmeasured {
+  /** Why the drill's probes for requests are left out, if it has any. */
+  readonly why: string | undefined;
+  readonly plan: Plan;
+  /** By `--require-requests`, or a suite. */
+  readonly isAsked: boolean;
+  /** A survey has its own rule for Services that get no requests, and cells that need none. */
+  readonly isSurvey: boolean;
+}
+
+/**
+ * For a drill without an SLO on requests. It is refused if they are required, unless a mesh may count the calls of real
+ * callers: the judge then decides.
+ */
+export async function requireRequests(
+  { why, plan, isAsked, isSurvey }: Unmeasured,
+  context: ResolveContext,
+): Promise<{ requiresRequests?: true; refusal?: string }> {
+  const { name, requireRequests: setting } = context.world.environment;
+  if (!isAsked && setting !== true && !(setting === "services" && !isSurvey && (await hitsService(context)))) return {};
+  if (mayHaveCallers(plan, context.inventory)) return { requiresRequests: true };
+  const who = isAsked ? "this run requires" : `environment ${name} requires`;
+  const lack = why ?? "the drill has no SLO on them. Add one, or set the parameter that gives the drill its URL";
+  const otherwise = isAsked ? "" : ". To run it without requests, set requireRequests: false";
+  return { requiresRequests: true, refusal: `${who} measured requests, but ${noRequestsWarning(lack)}${otherwise}` };
+}
+
+/** A pod whose Services can't be read may have one. */
+async function hitsService({ hit, backends, inventory }: ResolveContext): Promise<boolean> {
+  const known = inventory.kubernetes?.pods ?? [];
+  const hitPods = [...hit, ...known.filter((pod) => hit.some((target) => isOn(pod.node, target)))];
+  for (const [namespace, pods] of Map.groupBy(hitPods, (pod) => pod.namespace)) {
+    if (namespace === undefined) continue;
+    const read = await unlessForbidden(backends(namespace));
+    if (!read || pods.some(({ workload }) => workload && servicesOfWorkload(workload, read).length > 0)) return true;
+  }
+  return false;
+}
+
+function isOn(node: string | undefined, target: Target): boolean {
+  return (target.kind === "node" || target.kind === "instance") && node === (target.node ?? target.name);
+}
+
+function mayHaveCallers({ faults }: Plan, { kubernetes }: Inventory): boolean {
+  const targets = faults.flatMap((fault) => fault.targets);
+  return (
+    faults.some(({ meshNamespaces }) => meshNamespaces) ||
+    (kubernetes?.pods ?? []).some(
+      (pod) => pod.mesh && (targets.length === 0 || targets.some(({ namespace }) => namespace === pod.namespace)),
+    )
+  );
+}
