@@ -160,6 +160,12 @@ export const limitsSchema = z.strictObject({
   podsOfWorkload: replicaLimit.describe(
     "How many pods of any one workload may be missing at once, including those that were not ready before the drill; by default all but one",
   ),
+  podsOfOtherWorkloads: z
+    .literal("all")
+    .optional()
+    .describe(
+      "Lifts the drill's `podsOfWorkload` for Jobs, and for workloads that no fault or probe selects by `owner` or `labels`, such as the others on a drained node. The environment's limit still applies",
+    ),
   nodes: z.int().min(0).optional().describe("How many nodes may be hit"),
   databases: z.int().min(0).optional().describe("How many RDS instances and clusters may be hit"),
   caches: z.int().min(0).optional().describe("How many ElastiCache shards may be hit"),

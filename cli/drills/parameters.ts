@@ -251,6 +251,5 @@ async function minAvailableOf(
     .filter(({ spec }) => pods.every(({ labels }) => budgetSelects(spec, labels)))
     // A budget may cover other pods too.
     .map(({ status }) => (status?.desiredHealthy ?? 0) - Math.max(0, (status?.expectedPods ?? 0) - pods.length));
-  if (guaranteed.length === 0 && pods.length > Number(parameter.default)) return {};
   return { [parameter.key]: String(Math.max(1, ...guaranteed)) };
 }

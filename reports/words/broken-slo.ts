@@ -33,6 +33,8 @@ export function whatBroke(slo: SloFacts, run: RunFacts): string {
   const overLimit = timed
     ? `${above(timed.length, timed.limitMs)}${partOf(slo)}${basis.code === "longest-outage" ? why(basis.why) : ""}, and the limit is ${time(timed.limitMs)}`
     : "";
+  if (basis.code === "no-leader")
+    return `${basis.workload} had no leader ${timed ? `until ${above(timed.length, timed.limitMs)} after the fault` : "when the run ended"}, and the limit is ${time(slo.slo.recoversWithin!)}`;
   switch (measure.code) {
     case "answers": {
       const checks = `${measure.wrong} of ${count(measure.of, "check")}`;

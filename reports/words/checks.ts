@@ -23,6 +23,7 @@ function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): strin
   const has = (...codes: string[]): boolean => before.some(({ code }) => codes.includes(code));
   const the = (one: string, many = `${one}s`): string => (isOnly ? `the ${one} was` : `the ${many} were`);
   if (has("member")) return [`${the("member")} following etcd's leader`];
+  if (has("lease")) return ["the pods were ready", "their leader renewed its Lease"];
   if (has("workload", "job")) return ["the pods were ready"];
   if (has("node")) return [`${the("node")} ready`];
   if (has("target-group")) return ["the load balancers reported their targets as healthy"];
@@ -41,6 +42,7 @@ const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways">, 
   role: (names) => `if the cluster has a primary, whether ${names} may still step down and drop writes`,
   service: (names) => `${names}, beyond what AWS reports`,
   command: (names) => `what command ${names} hit`,
+  leader: (names) => `whether a pod of ${names} has to lead through a Lease`,
   replicas: (names) => `whether the replicas of ${names} are in sync`,
   controllers: (names) => `whether ${names} rejoined the controllers' quorum`,
 };
@@ -65,6 +67,7 @@ export function uncheckedInWords({ verdict, run, callers }: RunFacts): string | 
     const { code, names, key } = one;
     if (code === "callers") return [];
     if (code === "ways") return untestedWaysInWords(one);
+    if (code === "leader") return `${subjects[code](listed(names, 3))} (${one.why ?? `grant ${one.right!}`})`;
     return `${subjects[code](listed(names, 3))} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
   });
   return `Not checked: ${clauses(...each, ...(callers ? uncheckedCallers(callers) : []))}.`;

@@ -137,6 +137,10 @@ export function absenceInWords(absence: Absence): string {
       return absence.holders.length === 0
         ? `nobody holds the role ${absence.role}`
         : `${listedInProse(absence.holders)} hold the role ${absence.role} at once`;
+    case "no-leader":
+      return `no pod of ${absence.name} renews Lease ${absence.lease}`;
+    case "lease-unconfirmed":
+      return `the leader of ${absence.name} has not yet been seen to renew Lease ${absence.lease}`;
     case "role-moved":
       return `the role ${absence.role} has only just moved to ${absence.name}`;
     case "failback":
@@ -252,6 +256,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `pod ${note.name} in ${note.namespace} was killed at the end of its grace period`;
     case "proxies-unchecked":
       return `couldn't check whether new pods have their proxy: ${note.why}`;
+    case "leaders-unchecked":
+      return `the Leases in ${note.namespace} were not read, so a leader of ${listedInProse(note.names)} is not waited for: ${note.why ?? "these credentials may not list them"}`;
     case "job-denied":
       return `job/${note.name} in ${note.namespace} has lost a pod and may have given up, but these credentials may not get jobs; check it with other credentials`;
     case "services-unchecked":

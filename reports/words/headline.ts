@@ -7,6 +7,7 @@ import { whatBroke } from "./broken-slo.ts";
 import { callersInHeadline } from "./callers.ts";
 import { whatWasChecked } from "./checks.ts";
 import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
+import { failedDrainInWords } from "./drains.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./findings.ts";
@@ -22,7 +23,7 @@ import { clock } from "./times.ts";
 import { untilUndoInWords } from "./until-undo.ts";
 import { longestEarlyOutage } from "./verdicts.ts";
 import { writesInHeadline } from "./writes.ts";
-import { failoversInWords, silentCandidates } from "./roles.ts";
+import { electionsInWords, failoversInWords, silentCandidates } from "./roles.ts";
 import { qualificationInWords } from "./looks.ts";
 
 const verdictWords = { held: "Held", broken: "Broken", inconclusive: "Inconclusive" } as const;
@@ -51,7 +52,9 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
     ...callersInHeadline(run).filter((one) => !story.includes(one)),
     // Lost data is named however the run ended.
     ...writesInHeadline(run).filter((one) => !story.includes(one)),
-    ...[...failoversInWords(run), ...killedPods(run)].map(sentence).filter((one) => !story.includes(one)),
+    ...[...failoversInWords(run), ...electionsInWords(run), ...killedPods(run)]
+      .map(sentence)
+      .filter((one) => !story.includes(one)),
     // A failed undo names the pods itself.
     ...(basis.code === "no-proxy" || basis.code === "not-undone" ? [] : lostProxies(run)),
     ...(basis.code === "doubts"
@@ -135,6 +138,8 @@ function storyOf(run: RunFacts): string[] {
       ];
     case "no-proxy":
       return [...lostProxies(run), ...brokenBesides(run, "as well")];
+    case "not-drained":
+      return [...failedDrainInWords(basis).map(sentence), ...brokenBesides(run, "as well")];
     case "unfinished":
       return [
         "The run did not end: it was killed, or is still going on.",
@@ -215,7 +220,7 @@ function held(run: RunFacts, withinMs = 0): string[] {
       : [run.slos.length === 1 ? "The SLO held." : `All ${run.slos.length} SLOs held.`];
   const causes = new Set(run.slos.flatMap(({ causedBy }) => (causedBy ? [causeInWords(causedBy)] : [])));
   return [
-    ...[clause, ...failoversInWords(run)].map(sentence),
+    ...[clause, ...failoversInWords(run), ...electionsInWords(run)].map(sentence),
     ...outcome,
     ...[
       ...earlyOutageInWords(run),

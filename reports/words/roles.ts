@@ -38,6 +38,24 @@ export function failoversInWords({ failovers = [], roles = [], run, verdict }: R
   return [...[...new Set(moves)].slice(0, maxFailovers), ...new Set(splits)];
 }
 
+/** Whether a fault hit the holder of a Lease, and for how long nobody led, a clause each. */
+export function electionsInWords({ elections = [], faults }: RunFacts): string[] {
+  const told = elections
+    .toSorted((a, b) => (b.leaderless?.min ?? -1) - (a.leaderless?.min ?? -1))
+    .flatMap(({ fault, lease, workload, from, wasHit, leaderless }) => {
+      const held = `pod ${from} held Lease ${lease}`;
+      if (leaderless?.max === Infinity)
+        return `${held}, and nobody has led ${workload} since, for at least ${roughTime(leaderless.min, "down")}`;
+      if (leaderless)
+        return `${held}, and nobody led ${workload} for ${roughTime((leaderless.min + leaderless.max) / 2)}`;
+      if (wasHit) return `${held}, which never lapsed`;
+      // Most leaders have nothing to do with the loss of some node.
+      const isOnPods = faults.find(({ id }) => id === fault)?.targets.every(({ kind }) => kind === "pod");
+      return isOnPods ? `${held} and was not hit, so no election was tested` : [];
+    });
+  return [...new Set(told)].slice(0, maxFailovers);
+}
+
 export function missedFailoverInWords({ fault, role }: { fault: string; role: string }, run: RunFacts): string {
   const found = run.failovers?.find((one) => one.fault === fault && one.role === role);
   if (!found) return `nobody could see whether the role ${role} moved during fault “${fault}”`;

@@ -182,7 +182,7 @@ export function reasonFor(slo: SloFacts): string {
 
 function withDetails(slo: SloFacts): string {
   const { worstOf, relapse, basis } = slo;
-  if (["unwatched", "undone-early", "until-undo", "slower-target", "login-failed"].includes(basis.code))
+  if (["unwatched", "undone-early", "until-undo", "slower-target", "no-leader", "login-failed"].includes(basis.code))
     return basisOf(slo);
   const worst =
     worstOf &&
@@ -296,6 +296,8 @@ function basisOf(slo: SloFacts): string {
       return `the alert may have fired unseen, as there was ${gapInWords(basis.gap)}${aside(basis.why)}`;
     case "slower-target":
       return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
+    case "no-leader":
+      return `${basis.workload} has only recovered once a pod renews Lease ${basis.lease}`;
     case "not-at-rest":
       return "not everything that was hit came back, so the data may still change";
     case "silent-agent":

@@ -10,7 +10,7 @@ import {
   type PlannedFault,
   type UndoRecord,
 } from "../core/index.ts";
-import type { Journal, JournalWords } from "../journal/index.ts";
+import type { Blocker, Journal, JournalWords } from "../journal/index.ts";
 import type { Fault, HitMachine, InjectContext, Kinds, SurgeControl } from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
@@ -65,6 +65,7 @@ export class Injection {
   extendedMs = 0;
   readonly #input: InjectionInput;
   readonly #checks: LateChecks;
+  readonly #blockers: Blocker[] = [];
   /** When the injection timed out, with a call in flight whose outcome will never be known. */
   #cutShortMs: number | undefined;
   #stopFollowing: (() => Promise<void>) | undefined;
@@ -143,7 +144,11 @@ export class Injection {
     strikes.end("injected");
     if (!plan.undo) strikes.restored();
     this.inForce = { fromMs: clock.now(), toMs: Infinity };
-    journal.append("fault.injected", { fault, ...strikes.recorded((ms) => journal.runTime(ms)) });
+    journal.append("fault.injected", {
+      fault,
+      ...strikes.recorded((ms) => journal.runTime(ms)),
+      ...(this.#blockers.length > 0 && { blockers: this.#blockers }),
+    });
     this.#watchEffect();
     this.#follow();
   }
@@ -293,6 +298,7 @@ export class Injection {
       note: this.#note,
       output: (text) => noteFact(this.#input, { code: "output", text }),
       spare: (ids, why) => this.strikes.spare(ids, why),
+      blockedBy: (blocker) => void this.#blockers.push(blocker),
       strike: async (ids, call) => {
         this.#checks.requireFreshPlan();
         return this.strikes.strike(ids, call);

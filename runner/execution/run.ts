@@ -133,6 +133,7 @@ export async function run(input: RunInput): Promise<Outcome> {
   teardown.defer("the clock's watch", noteSleep(input));
   teardown.defer("the callers' watch", () => callers.stop());
   const stopWatching = teardown.mark();
+  teardown.defer("the Leases' watch", () => records.leases.stop());
   let end: PhasesEnd;
   try {
     await callers.start(stopping);

@@ -34,7 +34,7 @@ import {
   type Ending,
   type RunNote,
 } from "./run-facts.ts";
-import { targetCheckSchema, type TargetRecord } from "./target-facts.ts";
+import { blockerSchema, targetCheckSchema, type TargetRecord } from "./target-facts.ts";
 import { writeEntries } from "./write-entries.ts";
 
 /** The journal's format; readers take this and every older one. */
@@ -287,6 +287,7 @@ const entrySchemas = {
     fault: text,
     spared: list(text).optional(),
     why: z.record(text, text).optional(),
+    blockers: list(blockerSchema).optional(),
     hits: z.record(text, z.tuple([number, number]).readonly()).optional(),
   }),
   /**
@@ -302,6 +303,18 @@ const entrySchemas = {
     mayMiss: flag,
     exitCode: number.optional(),
     ...between,
+  }),
+  /**
+   * Nobody renewed a Lease after its renewal or release at `from`, until pod `holder` did at `to`. Written once without
+   * those two as soon as it is certain, and again when it ends.
+   */
+  leaderless: z.object({
+    fault: text,
+    lease: text,
+    from: z.object(between),
+    to: z.object(between).optional(),
+    holder: text.optional(),
+    checked: number.describe("It was still so at this time"),
   }),
   /** A fault raises the rate of a probe, from this time until its undo. */
   surge: surgeSchema.extend({ fault: text, from: number }),

@@ -87,10 +87,12 @@ export { fileHash, verifyRun, type RecordFinding, type VerifiedRun } from "./ver
 export {
   evidenceSchema,
   notReplacedSchema,
+  blockerSchema,
   hasOwnHealthCheck,
   requirementSchema,
   resizeSchema,
   targetRecordSchema,
+  type Blocker,
   type NotReplaced,
   type TargetCheck,
   type TargetRecord,

@@ -63,6 +63,11 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
   fact("target-group", "A target group has too few healthy targets", { name: text, ...share }),
   fact("ecs-service", "An ECS service has too few running, healthy tasks", { name: text, ...share }),
   fact("old-pods", "Pods are still shutting down", { namespace: text, pods: list(text) }),
+  fact("no-leader", "No running pod of a workload renews the Lease that one of them held", { name: text, lease: text }),
+  fact("lease-unconfirmed", "A running pod holds a Lease, but has not yet been seen to renew it", {
+    name: text,
+    lease: text,
+  }),
   fact("role", "A role has no holder, or several", { role: text, holders: list(text) }),
   fact("role-moved", "A role has only just moved to this holder", { role: text, name: text }),
   fact("failback", "The first holder of a role has rejoined, and may still take it back", { role: text, name: text }),
@@ -208,6 +213,15 @@ export const runNotes = [
   }),
   fact("unreadable", "Part of the platform's state couldn't be read", { what: text, why: text }),
   fact("leases-denied", "The credentials may not watch the nodes' leases", { namespace: text }),
+  fact(
+    "leaders-unchecked",
+    "Nobody knows whether a pod of these workloads held a Lease; without `why`, the credentials may not list them",
+    {
+      namespace: text,
+      names: list(text),
+      why: text.optional(),
+    },
+  ),
   fact("job-denied", "The credentials may not read a Job that lost a pod", { namespace: text, name: text }),
   fact(
     "services-unchecked",

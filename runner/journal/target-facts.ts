@@ -25,6 +25,12 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
     desired: desired.optional(),
     containers: counts.describe("How many of the serving pods had each container"),
   }),
+  fact("lease", "A pod of this owner held a Lease, and renewed it", {
+    id: text.describe("The Lease, as `namespace/name`"),
+    namespace: text,
+    name: text,
+    holder: text.describe("The pod's name"),
+  }),
   fact("old-pods", "None of this owner's pods was shutting down", { namespace: text, name: text }),
   fact("role", "A role for which it is a candidate had one holder, and every candidate answered", {
     name: text,
@@ -117,6 +123,17 @@ export const targetCheckSchema = z.object({
   seen: number.optional(),
 });
 
+export const blockerSchema = z.object({
+  id: text.describe("The pod's"),
+  by: z
+    .enum(["budget", "termination"])
+    .describe("budget: its eviction was refused; termination: it was evicted, and didn't go away"),
+  names: list(text).describe("Its disruption budgets, if they could be read, or its finalizers"),
+  afterMs: number.describe("How long the drain waited for it"),
+});
+
+/** A pod that kept a drain from completing. */
+export type Blocker = z.output<typeof blockerSchema>;
 export type Requirement = z.output<typeof requirementSchema>;
 export type NotReplaced = z.output<typeof notReplacedSchema>;
 /** Written before the fault. */

@@ -29,7 +29,7 @@ import {
 import { joined, type Stall } from "./observations.ts";
 import { withPartialOutages } from "./partial/partial-outages.ts";
 import { emptyStream, probesOf, readObservations, type StreamRead } from "./stream-history.ts";
-import { readCheck, readRecord } from "./target-history.ts";
+import { addLeaderless, addRemoved, readCheck, readRecord } from "./target-history.ts";
 import { readWindow } from "./traffic/window.ts";
 import { WriteCollector } from "./write-history.ts";
 
@@ -145,6 +145,7 @@ export function readHistory(entries: Iterable<Entry>): History {
         if (!fault) break;
         const { spared = [], why = {}, hits = {} } = entry;
         fault.injectedMs = atMs;
+        fault.blockers = entry.blockers;
         fault.spared = fault.targets.flatMap((target) =>
           spared.includes(target.id) ? [{ target, why: whySpared(why[target.id] ?? "") }] : [],
         );
@@ -176,17 +177,15 @@ export function readHistory(entries: Iterable<Entry>): History {
       case "fault.over":
         faults.get(entry.fault)?.over.push({ id: entry.id, says: entry.says, at: barOf(entry) });
         break;
+      case "leaderless":
+        addLeaderless(faults, entry, zeroMs);
+        break;
       case "kill.checked":
         faults.get(entry.fault)?.awayAt?.set(entry.other, entry.isAway);
         break;
-      case "others.took": {
-        const work = faults.get(entry.fault);
-        if (!work) break;
-        work.targets = [...work.targets, entry.target];
-        if (entry.record) (work.records ??= new Map()).set(entry.target.id, readRecord(entry.record));
-        work.hits = new Map([...work.hits, [entry.target.id, barOf(entry)]]);
+      case "others.took":
+        addRemoved(faults.get(entry.fault), entry, barOf(entry));
         break;
-      }
       case "targets.checked":
         for (const check of entry.checks) faults.get(check.fault)?.checks.set(check.id, readCheck(check, zeroMs));
         break;

@@ -12,6 +12,7 @@ import { causeOf } from "./causes.ts";
 import { clusterLives, instanceLives, withDowntime } from "./lives.ts";
 import { holderTimelines, judgedProbe, observationsOf } from "./lanes.ts";
 import { effectOf, healedAtMs, withNotices } from "./effect.ts";
+import { allowingForElections, judgeElections } from "./elections.ts";
 import { allowingForSilentAgent, judgeFailovers } from "./failovers.ts";
 import { faultBar } from "./fault-times.ts";
 import { readHistory } from "./history.ts";
@@ -76,6 +77,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   const capacity = judgeCapacity(history.capacity);
   const scaling = judgeScaling(history);
   const failovers = judgeFailovers(history);
+  const elections = judgeElections(history);
   const observers = judgedObservers({ ...history, probes: read.probes });
   const responses = judgedResponses(history, (response) => judgedFault(response, history));
   return {
@@ -127,6 +129,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
     ...(callers && { callers }),
     ...holderTimelines(milestones, endMs),
     ...(failovers.length > 0 && { failovers }),
+    ...(elections.length > 0 && { elections }),
     lives: withDowntime([...instanceLives(milestones, plan, endMs), ...clusterLives(milestones, endMs)], targets),
     waterfall: [...scaling.flatMap(({ recovery }) => recovery ?? []), ...recoveries],
     ...(scaling.length > 0 && { scaling: scaling.map(({ facts }) => facts) }),
@@ -185,13 +188,15 @@ function judgeSlos(
       (facts) => allowingForEarlyOutage(facts, probe, history),
       (facts) => allowingForBaseline(facts, probe, history),
       (facts) => noBetterThanTable(facts, probe, history, recoveries),
+      (facts) => allowingForElections(facts, probe, history),
       allowingForLogins,
       unwatched,
       allowingForEarlyUndo,
     ];
     const judged = corrections.reduce((facts, correct) => correct(facts, history), found);
     const causedBy =
-      isOnce || ["until-undo", "undone-early", "login-failed", "failing-before"].includes(judged.basis.code)
+      isOnce ||
+      ["until-undo", "undone-early", "login-failed", "failing-before", "no-leader"].includes(judged.basis.code)
         ? undefined
         : causeOf(judged, { history, recoveries, consistency });
     const expectation = history.expects.find((one) => one.slo === slo.name);

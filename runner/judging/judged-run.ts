@@ -59,7 +59,7 @@ import { capacitySchema } from "./facts/capacity.ts";
 import { scalingSchema, sentSurgeSchema } from "./facts/scaling.ts";
 import { writesSchema } from "./facts/writes.ts";
 import { added, part } from "./facts/part.ts";
-import { failoverSchema, recovery, step, targetFactsSchema, uncheckedSchema } from "./facts/targets.ts";
+import { leadership, recovery, step, targetFactsSchema, uncheckedSchema } from "./facts/targets.ts";
 
 export type {
   InstanceLife,
@@ -335,7 +335,7 @@ const whole = z.object({
   )
     .optional()
     .describe("For each role that was watched: who held it over time, and who could not be asked"),
-  failovers: list(failoverSchema).optional().describe("For each fault on the holder of a role, where the role went"),
+  ...leadership,
   lives: list(lifeSchema).describe("The states of machines, pods and nodes over time"),
   milestones: list(milestoneSchema).describe("Every change of state that was seen on the platform"),
   calls: callsSchema.optional().describe("Requests to AWS, retries included"),

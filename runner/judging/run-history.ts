@@ -12,7 +12,15 @@ import {
   type TimedSurge,
   type UndoRecord,
 } from "../core/index.ts";
-import type { Detail, EntryBodies, Milestone, PhaseName, TargetCheck, TargetRecord } from "../journal/index.ts";
+import type {
+  Blocker,
+  Detail,
+  EntryBodies,
+  Milestone,
+  PhaseName,
+  TargetCheck,
+  TargetRecord,
+} from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
 import type { NoteFact, Noticed } from "./facts/run.ts";
 import type { FaultFacts, JudgedChange, MeasuredWork, Note, RunFacts } from "./judged-run.ts";
@@ -123,6 +131,15 @@ export interface FaultHistory {
   undone: FaultFacts["undone"];
   /** Targets that were not hit after all, with the platform's reason if it gave one. */
   spared: readonly { readonly target: Target; readonly why: string }[];
+  /** When nobody held a Lease; `to` is null if that didn't end, and `checkedMs` is then when it was last seen. */
+  leaderless?: readonly {
+    readonly lease: string;
+    readonly from: Bar;
+    readonly to: Bar | null;
+    readonly holder: string | undefined;
+    readonly checkedMs: number;
+  }[];
+  blockers?: readonly Blocker[] | undefined;
   /** By target id: between sending the call that broke it and the response. */
   hits: ReadonlyMap<string, Bar>;
   /** True if its effect was checked, or why it can't be; undefined in older journals. */

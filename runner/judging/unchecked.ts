@@ -38,6 +38,17 @@ export function uncheckedOf(
     },
     // Several probes may have found the same.
     ...new Map(ways.map((one) => [JSON.stringify(one), one])).values(),
+    ...history.notes.flatMap(({ fact }): Unchecked[] =>
+      fact.code === "leaders-unchecked"
+        ? [
+            {
+              code: "leader",
+              names: fact.names,
+              ...(fact.why === undefined ? { right: "list leases" } : { why: fact.why }),
+            },
+          ]
+        : [],
+    ),
     {
       code: "service",
       key: "probes",

@@ -77,7 +77,9 @@ export function verdictOf(
   // A breach after the first fault breaks the drill; one before it makes the result inconclusive.
   const breach = breachesIn(history);
   const lostProxy = history.notes.some(({ fact }) => fact.code === "no-proxy");
-  const value = breach?.afterFault || lostProxy ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
+  const notDrained = failedDrain(history);
+  const value =
+    breach?.afterFault || lostProxy || notDrained ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
   const qualifications = value === "held" ? qualificationsOf(history, callers) : [];
   const keySlo = keySloOf(slos, value);
   const remedies = value === "broken" ? remediesOf(history, slos, callers) : [];
@@ -87,6 +89,7 @@ export function verdictOf(
     basis:
       endOf(history, records) ??
       (lostProxy ? { code: "no-proxy" } : undefined) ??
+      notDrained ??
       (callersDecide ? { code: "callers" } : undefined) ??
       (judged === "held" ? heldWithin(history, records) : whyNotHeld(history, judged, slos, doubts)),
     doubts,
@@ -96,6 +99,17 @@ export function verdictOf(
     ...(remedies.length > 0 && { remedies }),
     ...uncheckedOf(history, slos, records, callers),
   };
+}
+
+/** A node that can't be drained can't be maintained, however well its services do meanwhile. */
+function failedDrain({ faults }: History): VerdictBasis | undefined {
+  const pods = faults.flatMap(({ blockers = [], targets, spared }) =>
+    blockers.flatMap((blocker) => {
+      const all = [...spared, ...targets.map((target) => ({ target, why: "" }))];
+      return all.filter(({ target }) => target.id === blocker.id).map((pod) => ({ ...blocker, ...pod }));
+    }),
+  );
+  return pods.length === 0 ? undefined : { code: "not-drained", pods };
 }
 
 /** A response has to be seen to take effect, and to be undone, just like a fault. */

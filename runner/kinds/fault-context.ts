@@ -1,6 +1,7 @@
 /** What the engine gives a fault at each step. */
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Clock, Inventory, Rng, Target, UndoRecord } from "../core/index.ts";
+import type { Blocker } from "../journal/index.ts";
 import type { World } from "../platform/index.ts";
 import type { AwsContext, AwsPreflightContext } from "./families/aws.ts";
 import type { MeshContext } from "./families/kubernetes.ts";
@@ -104,6 +105,8 @@ export interface FaultContext {
 
 /** The extra context for injecting, used to mark what is broken. */
 export interface InjectContext extends FaultContext {
+  /** The platform keeps a drain from completing, which breaks the drill whatever its SLOs say. */
+  blockedBy?(blocker: Blocker): void;
   /**
    * Signals that everything the fault changes is changed, or at least marked. Call it before any long wait: until then,
    * no other fault can be undone.

@@ -93,6 +93,7 @@ export {
   inOwnNamespace,
   inventoryRules,
   jobRule,
+  leaseRule,
   leasesOfNodes,
   nodeInventoryRules,
   observerRules,

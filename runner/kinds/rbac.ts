@@ -77,6 +77,9 @@ export const callerRules: readonly RbacRule[] = [
 /** To see whether a Job that lost a pod has given up. */
 export const jobRule: RbacRule = inNamespaces("batch", ["jobs"], ["get"]);
 
+/** To see which pod leads a workload, and whether one does again. */
+export const leaseRule: RbacRule = inNamespaces("coordination.k8s.io", ["leases"], ["list"]);
+
 /** For observers in pods. A Job's events are the only place that says why its pods can't be created. */
 export const observerRules = {
   start: [

@@ -145,9 +145,9 @@ async function planned(
       span: { wallMs: clock.wall(), takesMs: longestDrillMs(scenario, [...plan.faults, ...(plan.responses ?? [])]) },
     });
   // A refusal that no limit could lift is more informative than an exceeded limit.
-  const { quorumLoss, podsOfWorkload, namespaces = [], bystanders = [] } = scenario.limits;
+  const { quorumLoss, podsOfWorkload, podsOfOtherWorkloads, namespaces = [], bystanders = [] } = scenario.limits;
   const [reason] = [
-    ...refusals({ quorumLoss, podsOfWorkload, namespaces, bystanders }, {}),
+    ...refusals({ quorumLoss, podsOfWorkload, podsOfOtherWorkloads, namespaces, bystanders }, {}),
     ...refusals({ ...scenario.limits }, { ...environment.limits }),
   ];
   if (reason === undefined) return { plan };

@@ -30,10 +30,10 @@ import {
 import type { Unproven } from "../targets/index.ts";
 import { hitsItself } from "./own-place.ts";
 import { howToGetApproved, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
-import { groupSums, missingTargets, mostDown, passesShare, takenFromZones, workloadSums } from "./blast-radius.ts";
+import { groupSums, missingTargets, passesShare, takenFromZones } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
 import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
-import { passedLimits, tooManyExternal } from "./limits.ts";
+import { passedLimits, tooManyExternal, tooManyPodsOfWorkload } from "./limits.ts";
 import { tooManyTasksOfService } from "./managed-guard.ts";
 import { machinesAmongUnknownNodes } from "./namespaced.ts";
 import { nodePoolSums } from "./node-pool-sums.ts";
@@ -117,7 +117,7 @@ const refusals: readonly Refusal[] = [
   namespaceTerminating,
   tooMany("pod"),
   tooMany("node"),
-  tooManyPodsOfWorkload,
+  (input) => tooManyPodsOfWorkload(input, input.faults.flatMap(takenAtOnce)),
   ...managedKinds.map(tooMany),
   tooManyTasksOfService,
   (input) => tooManyExternal(input, blastRadius(input)),
@@ -419,24 +419,6 @@ function namespaceTerminating({ inventory, faults }: GuardInput): string[] {
   return ending
     .filter((name) => hit.has(name))
     .map((name) => `namespace ${name} is terminating: nothing that is broken there would come back; select another`);
-}
-
-/** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */
-function tooManyPodsOfWorkload(input: GuardInput): string[] {
-  const { scenario, faults, inventory, unproven } = input;
-  if (!inventory.kubernetes) return [];
-  return workloadSums(faults.flatMap(takenAtOnce), inventory.kubernetes, unproven).flatMap(
-    ({ namespace, ref, desired, down, taken }) => {
-      const total = down + taken;
-      if (taken === 0) return [];
-      const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down (${down} not ready now + ${taken} to be taken)`;
-      const remedy = desired === 1 ? "give it a second replica" : undefined;
-      const passed = passedLimits(input, "podsOfWorkload", (limit) => total > mostDown(limit, desired), remedy);
-      if (passed !== undefined) return [`${sum}, ${passed}`];
-      const noneStays = scenario.limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
-      return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
-    },
-  );
 }
 
 function trafficNotAllowed({ traffic = [], environment, span }: GuardInput): string[] {

@@ -1,7 +1,10 @@
 import { howToSet } from "../../scenarios/given-by.ts";
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
-import { count, type BlastRadius } from "../core/index.ts";
+import { count, type BlastRadius, type Inventory, type Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
+import { matchPods } from "../kinds/index.ts";
+import { ownerKey, ownerKeyOf, type Unproven } from "../targets/index.ts";
+import { mostDown, workloadSums } from "./blast-radius.ts";
 
 type Shared = Exclude<keyof Environment["limits"], "quorumLoss">;
 
@@ -41,6 +44,43 @@ export function passedLimits<K extends Shared>(
   });
   if (passed.length === 0) return undefined;
   return `limits.${key} is ${passed.map(({ says }) => says).join(" and ")}; ${remedy}, or ${passed.length > 1 ? "change both limits" : passed[0]!.change}`;
+}
+
+/** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */
+export function tooManyPodsOfWorkload(
+  input: Parameters<typeof passedLimits>[0] & {
+    readonly inventory: Inventory;
+    readonly unproven?: Unproven | undefined;
+  },
+  targets: readonly Target[],
+): string[] {
+  const { scenario, environment, inventory, unproven } = input;
+  const cluster = inventory.kubernetes;
+  if (!cluster) return [];
+  const named = new Set(
+    [...scenario.faults, ...Object.values(scenario.probes)].flatMap(({ select: { namespace, owner, labels } = {} }) =>
+      (owner ?? labels) === undefined ? [] : matchPods(cluster, { namespace, owner, labels }).map(ownerKeyOf),
+    ),
+  );
+  const takesNodes = targets.some(({ kind }) => kind === "node" || kind === "instance");
+  return workloadSums(targets, cluster, unproven).flatMap(({ namespace, ref, desired, down, taken }) => {
+    if (taken === 0) return [];
+    const total = down + taken;
+    const [isJob, isNamed] = [ref.startsWith("job/"), named.has(ownerKey({ namespace, name: ref }))];
+    const isLifted = scenario.limits.podsOfOtherWorkloads !== undefined && (isJob || !isNamed);
+    const limits = isLifted ? { ...scenario.limits, podsOfWorkload: "all" as const } : scenario.limits;
+    const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down (${down} not ready now + ${taken} to be taken)`;
+    const needsReplica = desired === 1 && !isJob && (isNamed || !takesNodes);
+    const passed = passedLimits(
+      { scenario: { ...scenario, limits }, environment },
+      "podsOfWorkload",
+      (limit) => total > mostDown(limit, desired),
+      needsReplica ? "give it a second replica" : takesNodes ? "select another node" : undefined,
+    );
+    if (passed !== undefined) return [`${sum}, ${passed}`];
+    const noneStays = limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
+    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
+  });
 }
 
 /** No other limit covers a plugin's own targets, so an environment that doesn't mention them allows none. */

@@ -17,6 +17,7 @@ import {
   conditionalFor,
   followingRules,
   jobRule,
+  leaseRule,
   nodeInventoryRules,
   observerRules,
   reachingRules,
@@ -152,9 +153,10 @@ export function rightsOf(
         add({ iam: [], rbac: followingRules, eitherPlatform: true }, select?.namespace, allowed);
       // A machine or a node may have pods of any namespace.
       const takesNodes = pods === "all" || checksPods;
-      if (withLooks && takesNodes) add({ iam: [], rbac: [jobRule], eitherPlatform: true }, undefined, undefined);
+      if (withLooks && takesNodes)
+        add({ iam: [], rbac: [jobRule, leaseRule], eitherPlatform: true }, undefined, undefined);
       if (withLooks && pods === "some")
-        add({ iam: [], rbac: [jobRule], eitherPlatform: true }, select?.namespace, allowed);
+        add({ iam: [], rbac: [jobRule, leaseRule], eitherPlatform: true }, select?.namespace, allowed);
       // What can be left behind must be found again when the journal is lost, and every run looks for what others left.
       if (undo || withLooks)
         add(

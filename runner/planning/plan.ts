@@ -21,6 +21,7 @@ import { describeSelect, type AffectsContext, type Kinds, type PlanContext } fro
 import { actFor, type World } from "../platform/index.ts";
 import { withProtection } from "./group-protection.ts";
 import { betterCandidates, linksOf, relationOf, subjectsOf, type Relation } from "./links.ts";
+import { aimedAtLeader } from "./leaders.ts";
 import { explainHidden, planUnlessManaged } from "./managed-instances.ts";
 import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
@@ -313,7 +314,12 @@ export async function planFault({
   const among =
     first && kind.selects.includes("names") ? await betterCandidates(zoned, first, inventory, relation) : planned;
   const better = among && (await draw(among).catch(unlessNothingIsLeft));
-  const plan = better ?? first ?? (await draw());
+  const chosen = better ?? first ?? (await draw());
+  // Faults that overlap stay with the pod that led when they were planned.
+  const mayAim = kind.selects.includes("names") && (!spec.overlaps || relation !== undefined);
+  const drawAmong = (ids: readonly string[]) => draw(ids).catch(unlessNothingIsLeft);
+  const context = { world, inventory, clock, signal };
+  const { plan, among: leaders } = await aimedAtLeader(zoned, chosen, context, mayAim ? drawAmong : undefined);
   const { sparesZone, hitsZone } = kind;
   const own = {
     ...roles.annotate(plan),
@@ -321,6 +327,7 @@ export async function planFault({
     kind: spec.kind,
     when: whenOf(spec),
     ...(better && { among }),
+    ...(spec.overlaps && leaders && { among: leaders }),
     ...(sparesZone && { sparesZone }),
     ...(hitsZone && { hitsZone }),
   };

@@ -101,6 +101,7 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly M
         evidence: requirement.ports ? "answered" : "undone",
       };
     // Their answers are in `found`.
+    case "lease":
     case "old-pods":
     case "peers":
     case "role":

@@ -27,6 +27,7 @@ import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.t
 import { etcdRequirements } from "./etcd-cluster.ts";
 import type { HealthChecker } from "./health-checker.ts";
 import { HostChecks } from "./host-checks.ts";
+import { LeaseChecks } from "./lease-checks.ts";
 import { LookupChecks } from "./lookup-checks.ts";
 import { lookupRequirements, type LookupInput } from "./lookups.ts";
 import { MachineServices } from "./machine-services.ts";
@@ -96,6 +97,7 @@ interface Hit {
 
 /** The records of a run. Each starts as not proven, and only {@link check} closes it. Times are clock times. */
 export class TargetRecords {
+  readonly leases: LeaseChecks;
   readonly #input: RecordsInput;
   readonly #hosts: HostChecks;
   readonly #lookupChecks: LookupChecks;
@@ -117,6 +119,7 @@ export class TargetRecords {
     this.#lookupChecks = new LookupChecks(input.world, input.clock, input.scenario?.recovery.timeout);
     this.#brokers = new BrokerChecks(input);
     this.#services = new MachineServices(input);
+    this.leases = new LeaseChecks(input, (fact) => this.#noteOnce(fact));
     this.#sinceMs = input.clock.wall();
   }
 
@@ -153,7 +156,11 @@ export class TargetRecords {
     ]);
     for (const error of errors.flat())
       if (!signal.aborted) this.#noteOnce({ code: "unreadable", what: "health checks", why: messageOf(error) });
-    await this.#services.preflight(faults, inventory, signal);
+    const workloads = all.filter((one) => one.code === "workload");
+    await Promise.all([
+      this.#services.preflight(faults, inventory, signal),
+      this.leases.preflight(workloads, inventory, signal),
+    ]);
     return pods;
   }
 
@@ -167,7 +174,7 @@ export class TargetRecords {
     this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
     this.#lookupChecks.restart();
     const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#hosts.reachesHost(one.id);
-    const records = this.#open(plan, spec, live).map((one) => ({
+    const records = this.leases.addTo(this.#open(plan, spec, live), plan, live).map((one) => ({
       ...one,
       requires: [...one.requires.filter(canBeMet), ...(one.notReplaced ? [] : this.#hosts.peersOf(one.id))],
     }));
@@ -275,6 +282,7 @@ export class TargetRecords {
         lookups: this.#lookupChecks,
         brokers: this.#brokers,
         services: this.#services,
+        leases: this.leases,
         requirements: due.flatMap(({ tracked }) => tracked.record.requires),
         targets: due.map(({ target }) => target),
         killed: new Set([
@@ -419,14 +427,15 @@ export class TargetRecords {
   }
 }
 
+/** The run waits for these to pass, but they are no downtime. */
+const aftermath = new Set<Absence["code"]>(["old-pods", "failback", "role-moved", "lease-unconfirmed"]);
+
 function hasPods({ kubernetes }: Inventory): boolean {
   return (kubernetes?.pods.length ?? 0) > 0;
 }
 
 function isBack({ finding }: Pick<Tracked, "finding">): boolean {
-  return (
-    finding?.absent.every(({ code }) => code === "old-pods" || code === "failback" || code === "role-moved") ?? false
-  );
+  return finding?.absent.every(({ code }) => aftermath.has(code)) ?? false;
 }
 
 function isAtRest({ finding }: Tracked): boolean {

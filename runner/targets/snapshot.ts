@@ -22,6 +22,7 @@ import { oldPods } from "./old-pods.ts";
 import { peerAbsences } from "./peer-connections.ts";
 import { needsNoMoreMachines } from "./pool-demand.ts";
 import { indexPods, isReady, ownerKey, runningIn } from "./serving.ts";
+import type { LeaseChecks } from "./lease-checks.ts";
 import type { LookupChecks } from "./lookup-checks.ts";
 import { isLookup, settingsOf } from "./lookups.ts";
 import { managedAbsences } from "./managed.ts";
@@ -32,6 +33,7 @@ export interface SnapshotInput extends Pick<Snapshot, "killed" | "isMeasured"> {
   readonly healthChecker: HealthChecker;
   readonly hosts: HostChecks;
   readonly lookups: LookupChecks;
+  readonly leases: LeaseChecks;
   readonly brokers: BrokerChecks;
   readonly services: MachineServices;
   readonly requirements: readonly Requirement[];
@@ -125,7 +127,12 @@ async function aftermathOf(requirements: readonly Requirement[], inventory: Inve
     });
   const absent = await input.lookups.check(lookups, inventory, input);
   const ofLookups = lookups.map((one, index) => [keyOf(one)!, absent[index]] as const);
-  return [...ofPods, ...ofLookups, ...(await Promise.all(ofPeers))];
+  return [
+    ...ofPods,
+    ...input.leases.check(requirements, inventory, input.killed),
+    ...ofLookups,
+    ...(await Promise.all(ofPeers)),
+  ];
 }
 
 /** The ready pods that are new, were hit, or are on a node that was. Nothing has happened to the others. */

@@ -1,8 +1,8 @@
 name: node-drain
 title: Drain a node for maintenance
 why: >-
-  Nodes are replaced all the time: one is cordoned and its pods are evicted, as far as disruption budgets allow. The service must
-  stay up, and its pods must start elsewhere.
+  Nodes are replaced all the time: one is cordoned and its pods are evicted, as disruption budgets allow. The drain must
+  complete, the service must stay up, and its pods must start elsewhere.
 tags: [kubernetes, node]
 
 parameters:
@@ -13,7 +13,10 @@ parameters:
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   availability: { default: 99%, description: the share of requests that must succeed }
   node: { names: node, optional: true, description: the node to drain; by default any }
-  addresses: { names: min-available, default: 4, description: how many ready addresses the disruption budget guarantees }
+  addresses: { names: min-available, default: 4, description: "how many ready addresses must stay; by default what the workload's disruption budget guarantees, or 1" }
+  evicts-within: { default: 30s, description: how long a disruption budget may refuse an eviction }
+  force: { optional: true, description: "true also evicts pods that have no controller, which nothing recreates" }
+  extra-namespace: { optional: true, description: one of the environment's extraNamespaces whose pods may be evicted too }
   recovers-within: { default: 2m, description: how long the pods may take to be ready elsewhere, formerly: whole-again-within }
 
 probes:
@@ -26,7 +29,7 @@ probes:
 baseline: { for: 3s }
 
 faults:
-  - { id: drain, kind: node-drain, at: 0s, within: 30s, select: { node: $node, pick: 1 } }
+  - { id: drain, kind: node-drain, at: 0s, within: $evicts-within, force: $force, select: { node: $node, pick: 1 } }
 
 slos:
   - { name: the disruption budget is kept, probe: served, always: true }
@@ -41,7 +44,7 @@ undoEarly: true
 abort:
   - { probe: served, badFor: 60s }
 
-limits: { zones: 0, instances: 0, etcdMembersDown: 1, nodes: 1, podsOfWorkload: 50% }
+limits: { zones: 0, instances: 0, etcdMembersDown: 1, nodes: 1, podsOfWorkload: 50%, podsOfOtherWorkloads: all, namespaces: [$extra-namespace] }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:

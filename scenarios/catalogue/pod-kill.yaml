@@ -39,7 +39,7 @@ slos:
 abort:
   - { probe: served, badFor: 60s }
 
-limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1, podsOfWorkload: 50% }
+limits: { zones: 0, instances: 0, etcdMembersDown: 1, pods: 1, podsOfWorkload: 50%, podsOfOtherWorkloads: all }
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:

@@ -213,8 +213,9 @@ describe("faults of Kubernetes, in the lab", () => {
         .join("\n");
     await inconclusive(run(`id: evict, kind: pod-evict, at: 0s, within: 3s, ${web}, pick: 1 }`));
     assert.match(notes(), /was not evicted: its disruption budget refused \d+ times/);
-    await inconclusive(run("id: drain, kind: node-drain, at: 0s, within: 3s, select: { pick: 1 }"));
-    assert.match(notes(), /node \S+ was not drained: /);
+    const drain = await run("id: drain, kind: node-drain, at: 0s, within: 3s, select: { pick: 1 }").ended;
+    assert.equal(drain.code, 1, drain.stdout + drain.stderr);
+    assert.match(cluster.runs.report().verdict.headline, /could not be drained: disruption budget strict refused/);
     await cluster.apply({ ...budget, metadata: { name: "second", namespace: "shop" } });
     const { code, stderr } = await run(`id: evict, kind: pod-evict, at: 0s, ${web}, pick: 1 }`).ended;
     assert.equal(code, 3, stderr);

@@ -1,6 +1,13 @@
 import { z } from "zod";
 import { connectionFailures, counts, fact, list, number, oneOf, targetSchema, text } from "../../core/index.ts";
-import { absenceSchema, comparedSchema, endingSchema, failedLogin, runNotes } from "../../journal/index.ts";
+import {
+  absenceSchema,
+  blockerSchema,
+  comparedSchema,
+  endingSchema,
+  failedLogin,
+  runNotes,
+} from "../../journal/index.ts";
 
 export const instant = number.describe(
   "Milliseconds from the first fault, or from the start of the run if nothing was broken",
@@ -194,6 +201,9 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
   fact("doubts", "The run proves nothing, for the reasons in `doubts`"),
   fact("callers", "Real callers failed; the first of `callers.calls` decided"),
   fact("no-proxy", "Pods came back without their mesh's proxy; the notes with this code name them"),
+  fact("not-drained", "A drain failed, because these pods stayed on their nodes", {
+    pods: list(blockerSchema.extend({ target: targetSchema, why: recorded.describe("The API's reason, if any") })),
+  }),
   fact("unfinished", "The journal stops before the run ended"),
   fact("not-undone", "Something may still be broken"),
   fact("undone-later", "The run couldn't undo everything, but it has been undone since"),

@@ -167,6 +167,10 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     why: recorded,
   }),
   fact("alert-unknown", "The alert may have fired while its state was unknown", { gap, why: recorded }),
+  fact("no-leader", "The pods were ready sooner than one of them held their Lease again", {
+    workload: text,
+    lease: text,
+  }),
   fact("slower-target", "A target took longer to come back than the probe reports", {
     target: text,
     took: bar,

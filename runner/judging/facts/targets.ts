@@ -33,7 +33,7 @@ export const targetFactsSchema = z.object({
 
 export type TargetFacts = z.output<typeof targetFactsSchema>;
 
-export const failoverSchema = z.object({
+const failoverSchema = z.object({
   fault: text,
   role: text,
   from: text.describe("Its holder before the fault"),
@@ -42,19 +42,58 @@ export const failoverSchema = z.object({
   last: text.optional().describe("Its holder at the end of the run, if it moved again"),
 });
 
+const electionSchema = z.object({
+  fault: text,
+  lease: text.describe("As `namespace/name`"),
+  namespace: text,
+  workload: text,
+  from: text.describe("The pod that held it before the fault"),
+  wasHit: z.boolean().describe("Whether the fault hit that pod"),
+  to: text.optional().describe("The identity of whoever took it, after the longest time without a leader"),
+  leaderless: bar
+    .optional()
+    .describe("That time, from the last renewal or the fault; unbounded if it didn't end. Absent if there was none"),
+  back: bar.optional().describe("From the fault until it had a leader for good"),
+});
+
+/** The keys of a run that say who took over from whom. */
+export const leadership = {
+  failovers: list(failoverSchema).optional().describe("For each fault on the holder of a role, where the role went"),
+  elections: list(electionSchema)
+    .optional()
+    .describe("For each fault on a workload that elects its leader through a Lease, how that went"),
+};
+
 export const uncheckedSchema = z.object({
   code: z
-    .enum(["health", "pods", "targets", "role", "service", "command", "replicas", "controllers", "callers", "ways"])
+    .enum([
+      "health",
+      "pods",
+      "targets",
+      "role",
+      "service",
+      "command",
+      "replicas",
+      "controllers",
+      "leader",
+      "callers",
+      "ways",
+    ])
     .describe(
-      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; callers: those in a mesh, for the reasons in `callers`; ways: ways in which users reach a Kubernetes Service or etcd",
+      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; leader: whether a workload elects one through a Lease; callers: those in a mesh, for the reasons in `callers`; ways: ways in which users reach a Kubernetes Service or etcd",
     ),
   names: list(text),
   key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).optional().describe("The key that would ask them"),
   right: text.optional().describe("The right in Kubernetes that is missing"),
   service: text.optional().describe("The Service that the ways lead to, such as shop/web, or else etcd"),
-  why: text.optional().describe("Why those ways were not tested; absent if their observer was removed from its node"),
+  why: text
+    .optional()
+    .describe(
+      "Why the Leases were not read, or those ways not tested; absent if their observer was removed from its node",
+    ),
 });
 
+export type ElectionFacts = z.output<typeof electionSchema>;
 export type FailoverFacts = z.output<typeof failoverSchema>;
 export type Unchecked = z.output<typeof uncheckedSchema>;
 

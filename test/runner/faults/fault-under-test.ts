@@ -3,6 +3,7 @@ import type { Fault, EffectCheck } from "../../../runner/kinds/fault.ts";
 import type { InjectContext } from "../../../runner/kinds/fault-context.ts";
 import type { Permissions } from "../../../runner/kinds/permissions.ts";
 import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
+import type { Blocker } from "../../../runner/journal/index.ts";
 import { lookingAgain } from "../../../runner/planning/plan.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
@@ -47,6 +48,7 @@ export interface UnderTest {
   /** Notes in the journal, and spared targets. */
   readonly notes: string[];
   readonly spared: string[];
+  readonly blockers: Blocker[];
   /** Targets hit by a call of their own. */
   readonly struck: string[];
   /** What an undo found changed. */
@@ -83,6 +85,7 @@ export function underTest(
 ): UnderTest {
   const notes: string[] = [];
   const spared: string[] = [];
+  const blockers: Blocker[] = [];
   const struck: string[] = [];
   const missed: string[] = [];
   const alive: string[] = [];
@@ -100,6 +103,7 @@ export function underTest(
     notAsBefore: (what) => void missed.push(what),
     aws: { markRestarted: (ids) => void alive.push(...ids) },
     spare: (ids) => void spared.push(...ids),
+    blockedBy: (blocker) => void blockers.push(blocker),
     async strike(ids, call) {
       const answer = await call();
       struck.push(...ids);
@@ -115,6 +119,7 @@ export function underTest(
     tellsLate: (late) => aws.tellsLate(late, clock),
     notes,
     spared,
+    blockers,
     struck,
     missed,
     alive,

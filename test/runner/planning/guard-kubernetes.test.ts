@@ -33,6 +33,33 @@ describe("the guard, on Kubernetes", () => {
     );
   }
 
+  it("lets a drill lift its own share for what only goes with a node, and advises no replica for that", () => {
+    aws.kubernetes.pod("redis-0", {}, 1, { kind: "Cache", name: "redis" });
+    const drained = [nodeTarget(aws.inventory().kubernetes.nodes[0]!), ...pods("redis-0"), ...web(1)];
+    const limits = { podsOfWorkload: "50%", podsOfOtherWorkloads: "all" };
+    assert.deepEqual(refusals(drained, { limits }), []);
+    for (const given of [
+      { limits: { podsOfWorkload: "50%" } },
+      { limits, environment: { limits: { podsOfWorkload: "50%" } } },
+    ])
+      assert.match(
+        refusals(drained, given).join(),
+        /^1 of 1 pods of cache\/redis .*; select another node, or change the limit there/,
+      );
+  });
+
+  it("keeps a drill's own share for the workload that it watches", () => {
+    const scenario = sampleScenario({
+      probes: { pods: { kind: "pods-ready", select: { namespace: "shop", owner: "deployment/web" } } },
+      limits: { quorumLoss: "refuse", podsOfWorkload: "50%", podsOfOtherWorkloads: "all" },
+    });
+    const input = guardInput(aws.inventory(), [faultOn(web(1, 2, 3, 4))], {
+      scenario,
+      environment: sampleEnvironment({ kubernetes }),
+    });
+    assert.match(refusalsFor(input).join(), /4 of 6 pods of deployment\/web/);
+  });
+
   it("allows hitting some replicas", () => {
     assert.deepEqual(refusals(web(1, 2, 3)), []);
     assert.deepEqual(refusals(web(1, 2, 3, 4, 5)), []);
@@ -86,6 +113,7 @@ describe("the guard, on Kubernetes", () => {
     etcdMembersDown: [99, { limits: { etcdMembersDown: 0 } }, /limits\.etcdMembersDown is 0 in environment/],
     pods: [99, { limits: { pods: 0 } }, /limits\.pods is 0 in environment/],
     podsOfWorkload: ["all", { limits: { podsOfWorkload: 1 } }, /limits\.podsOfWorkload is 1 in environment/],
+    podsOfOtherWorkloads: ["all", { limits: { podsOfWorkload: 1 } }, /limits\.podsOfWorkload is 1 in environment/],
     nodes: [99, { limits: { nodes: 0 } }, /limits\.nodes is 0 in environment/],
     databases: [99, { limits: { databases: 0 } }, /limits\.databases is 0 in environment/],
     caches: [99, { limits: { caches: 0 } }, /limits\.caches is 0 in environment/],

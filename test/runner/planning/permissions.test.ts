@@ -69,7 +69,9 @@ describe("the permissions that drills need", () => {
       const wide = clusterWide(drillOf({ kind }));
       assert.deepEqual(
         wide.filter((resource) => !unscoped.includes(resource)),
-        ofNodes.includes(kind) ? ["pods", "daemonsets", "deployments", "replicasets", "statefulsets", "jobs"] : [],
+        ofNodes.includes(kind)
+          ? ["pods", "daemonsets", "deployments", "replicasets", "statefulsets", "jobs", "leases"]
+          : [],
         kind,
       );
     }
@@ -168,7 +170,10 @@ describe("the permissions that drills need", () => {
         looks: true,
         environment: sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "c", namespaces: ["ops"] } }),
       }),
-      [["ops", "create,delete,get,list,patch"]],
+      [
+        ["ops", "create,delete,get,list,patch"],
+        ["shop", "list"],
+      ],
     );
   });
 

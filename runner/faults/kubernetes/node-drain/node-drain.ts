@@ -2,7 +2,7 @@ import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { selectSchema } from "../../../../scenarios/select.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
-import { count, isDaemon, listed, type Pod } from "../../../core/index.ts";
+import { count, isDaemon, listed, type Cluster, type Node, type Pod } from "../../../core/index.ts";
 import {
   clusterOf,
   definePlatformFault,
@@ -14,7 +14,9 @@ import {
   pickFrom,
   podTarget,
   requireTargets,
+  type PlanContext,
 } from "../../../kinds/index.ts";
+import { mostDown, workloadSums } from "../../../planning/index.ts";
 import { kubectl, resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
 import {
   alreadyAnnotated,
@@ -24,10 +26,11 @@ import {
   patiently,
   readLeft,
 } from "../../../undoing/index.ts";
-import { askBudgets, evict, evictionRules } from "../objects/eviction.ts";
+import { askBudgets, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, podKilling, podNames, seenToEnd } from "../objects/pods.ts";
 import { preflightDeletions, preflightEvictions } from "../objects/dry-runs.ts";
 import { requireAdmitted } from "../../undo-records.ts";
+import { budgetRule, drain } from "./drain.ts";
 
 /** Stored on each node that was not already cordoned, by the patch that cordons it. */
 const left = z.strictObject({});
@@ -55,13 +58,20 @@ export default definePlatformFault<Spec>({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [
-    "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. A drill with no other fault can't hold if an SLO's probe selects pods on those nodes, by `namespace` or `owner`, and disruption budgets let none of them go. The probe's `labels` are not considered, and if it selects no pod there, the drill can still hold.",
+    "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. DaemonSet, static and finished pods stay. A pod without a controller refuses the drill, unless `force` is set.",
+    "The drain is complete once every evicted pod is gone. It has failed, and the drill is broken whatever its SLOs say, if a disruption budget still refuses an eviction after `within`, or a pod is still there a minute after its grace period.",
+    "With a number for `pick`, it prefers nodes whose pods the environment lets it evict.",
     "With `workloads`, the drill can't hold if a new pod of theirs is on a drained node at the end or, without `pick`, on a matching node that was added meanwhile.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({
-    within: positiveDuration.default(30_000).describe("How long to retry an eviction that a disruption budget refuses"),
-    force: z.boolean().default(false).describe("Also evicts pods that no controller would recreate"),
+    within: positiveDuration
+      .default(30_000)
+      .describe("How long to retry an eviction that a disruption budget refuses, before the drain has failed"),
+    force: z
+      .boolean()
+      .default(false)
+      .describe("Also evicts pods that no controller would recreate; otherwise they refuse the drill"),
     deleteEmptyDirData: z
       .boolean()
       .default(true)
@@ -84,13 +94,17 @@ export default definePlatformFault<Spec>({
   ],
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
-  permissions: { rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])] },
+  permissions: {
+    rbac: [...nodeInventoryRules, ...evictionRules, inCluster("", ["nodes"], ["get", "patch"])],
+    optionalRbac: [budgetRule],
+  },
   conditionalPermissions: [
     { neededFor: "kill: true", ...podKilling.permissions, whenSet: ({ kill }) => kill === true },
   ],
   traits: { wording: { participle: "drained" } },
 
-  async plan(spec, { inventory, rng, world, lastsMs }) {
+  async plan(spec, context) {
+    const { inventory, rng, world, lastsMs } = context;
     const select = spec.select ?? {};
     const cluster = clusterOf(inventory, spec.id);
     const { workloads, kill } = spec;
@@ -100,7 +114,11 @@ export default definePlatformFault<Spec>({
     const matched = matchNodes(cluster, select);
     const occupied = matched.filter(({ name }) => evictable.some(({ node }) => node === name));
     const { pick = "all" } = select;
-    const picked = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
+    const drawn = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
+    const byNode = Map.groupBy(movable, ({ node }) => node);
+    const isDrainable = ({ name }: Node): boolean => mayEvict(byNode.get(name) ?? [], spec, cluster, context);
+    const better = typeof pick === "number" && !drawn.every(isDrainable) ? occupied.filter(isDrainable) : [];
+    const picked = better.length >= Math.max(1, drawn.length) ? pickFrom(better, pick, rng) : drawn;
     requireTargets(picked, spec.select, spec.id, "node with a pod to evict", cluster.nodes);
     const isThere = ({ node }: Pod): boolean => picked.some(({ name }) => name === node);
     const pods = evictable.filter(isThere);
@@ -110,21 +128,17 @@ export default definePlatformFault<Spec>({
     const removal = kill
       ? `${podKilling.says(pods, 0)}; other pods stay`
       : `evict ${count(pods.length, "pod")} (not undone); ${workloads ? "other" : "DaemonSet and static"} pods stay; ` +
-        `evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`;
+        `the drain fails if a disruption budget still refuses after ${formatDuration(spec.within)}${budgets.says}`;
     const names = picked.map(({ name }) => name);
     return {
       targets: [...picked.map((node) => ({ ...nodeTarget(node), survives: true as const })), ...pods.map(podTarget)],
       says:
         `drain ${names.join(", ")}: cordon (undone by uncordon) and ${removal}` +
-        (alone.length === 0
-          ? ""
-          : spec.force
-            ? `; nothing replaces ${podNames(alone)}`
-            : `; ${podNames(alone)} ${alone.length === 1 ? "stays" : "stay"}, as nothing would bring ${alone.length === 1 ? "it" : "them"} back (force: true evicts)`) +
+        (spec.force && alone.length > 0 ? `; nothing replaces ${podNames(alone)}` : "") +
         (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       undo: { fault: spec.id, lastsMs, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
       movesTargets: true,
-      ...(!kill && { waitsMs: spec.within }),
+      ...(!kill && { waitsMs: spec.within + goneWithinMs(pods) }),
       effectWithinMs: goneWithinMs(pods, kill ? 0 : undefined),
       settings: {
         withinMs: spec.within,
@@ -133,6 +147,11 @@ export default definePlatformFault<Spec>({
       },
       objections: [
         ...budgets.objections,
+        ...(spec.force || kill || alone.length === 0
+          ? []
+          : [
+              `no controller would recreate ${podNames(alone)}, which also stops kubectl drain; select another node, or set force to true`,
+            ]),
         ...(spec.deleteEmptyDirData || losing.length === 0
           ? []
           : [`the emptyDir volumes of ${podNames(losing)} would be lost, which deleteEmptyDirData: false forbids`]),
@@ -159,7 +178,7 @@ export default definePlatformFault<Spec>({
     await (settings.parse(plan.settings).kill ? preflightDeletions : preflightEvictions)(plan, context);
   },
 
-  async inject({ targets, undo, settings: given }, context) {
+  async inject({ targets, undo, effectWithinMs = 0, settings: given }, context) {
     const { fault, lastsMs, nodes } = record.parse(undo);
     const client = await context.world.kubernetes();
     for (const { name, uid } of nodes) {
@@ -174,14 +193,7 @@ export default definePlatformFault<Spec>({
     const pods = targets.filter(({ kind }) => kind === "pod");
     const { kill, withinMs } = settings.parse(given);
     if (kill) return podKilling.inject(pods, 0, context);
-    const evicted = await evict(pods, { withinMs }, context);
-    for (const { id, name } of targets.filter(({ kind }) => kind === "node")) {
-      const itsPods = pods.filter(({ node }) => node === name);
-      if (itsPods.length === 0 || itsPods.some((pod) => evicted.has(pod.id))) continue;
-      const why = `node ${name} was not drained: ${itsPods.length === 1 ? "its pod" : `all ${itsPods.length} pods`} stayed`;
-      context.spare([id], why);
-      context.note(why);
-    }
+    await drain(pods, { withinMs, goneWithinMs: effectWithinMs }, context);
   },
 
   async observe({ targets }, context) {
@@ -255,6 +267,23 @@ export default definePlatformFault<Spec>({
       .nodes.filter(({ uid }) => isPending(uid))
       .map(({ name }) => kubectl(environment, "uncordon", name)),
 });
+
+/** Whether the drill and the environment let all these pods go at once. The guard has the last word. */
+function mayEvict(pods: readonly Pod[], { force }: Spec, cluster: Cluster, { world, isAllowed }: PlanContext): boolean {
+  const { kubernetes, limits } = world.environment;
+  const targets = pods.map(podTarget);
+  return (
+    targets.every(
+      (pod) =>
+        (force || pod.workload !== undefined) &&
+        kubernetes?.namespaces?.includes(pod.namespace!) !== false &&
+        isAllowed?.(pod) !== false,
+    ) &&
+    workloadSums(targets, cluster).every(
+      ({ desired, down, taken }) => down + taken <= mostDown(limits.podsOfWorkload ?? "all", desired),
+    )
+  );
+}
 
 function isAmong({ namespace, workload }: Pod, workloads: readonly string[] | undefined): boolean {
   return workloads?.includes(`${namespace}/${workload}`) ?? true;

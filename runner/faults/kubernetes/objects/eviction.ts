@@ -62,52 +62,59 @@ interface EvictionOptions {
   readonly withinMs: number;
 }
 
+/** `gone`: somebody else had removed it. `stopped`: the run was stopped while a budget still refused. */
+type Evicted = "evicted" | "refused" | "gone" | "stopped";
+
 /**
- * Evicts pods as `kubectl drain` does, retrying until the time is up if a disruption budget refuses. A refusal is a
- * valid result: it is recorded in the journal and the pod counts as spared, as does a pod that is still refused when
- * the run is stopped.
+ * Evicts pods as `kubectl drain` does, retrying until the time is up if a disruption budget refuses. A pod that is not
+ * evicted counts as spared, and the journal says why.
  *
- * @returns the ids of the evicted pods
+ * @param then continues with each pod as soon as its outcome is known
  */
 export async function evict(
   targets: readonly Target[],
   options: EvictionOptions,
   context: InjectContext,
-): Promise<ReadonlySet<string>> {
+  then?: (target: Target, outcome: Evicted) => Promise<void>,
+): Promise<void> {
   const client = await context.world.kubernetes();
   context.allMarked?.();
   const untilMs = context.clock.now() + options.withinMs;
-  const evicted = await Promise.all(
-    targets.map(async (target) =>
-      (await evictOne(client, target, { ...options, untilMs }, context)) ? [target.id] : [],
-    ),
+  await Promise.all(
+    targets.map(async (target) => {
+      const outcome = await evictOne(client, target, { ...options, untilMs }, context);
+      await then?.(target, outcome);
+    }),
   );
-  return new Set(evicted.flat());
 }
 
-/** Whether the pod was evicted; if not, it counts as spared and the journal says why. */
 async function evictOne(
   client: KubernetesClient,
   target: Target,
   { graceSeconds, untilMs }: { graceSeconds?: number | undefined; untilMs: number },
   context: InjectContext,
-): Promise<boolean> {
+): Promise<Evicted> {
   const { clock, signal, note, stopping = signal } = context;
-  const spare = (noted: string, why: string): false => {
+  const spare = (outcome: Evicted, noted: string, why: string): Evicted => {
     context.spare([target.id], why);
     note(noted);
-    return false;
+    return outcome;
   };
   const pod = podRef(target);
   let refused = 0;
   let why = "";
-  const stays = (): false =>
-    spare(`pod ${pod.name} in ${pod.namespace} was not evicted: its disruption budget refused ${refused} times`, why);
+  const stays = (outcome: Evicted): Evicted =>
+    spare(
+      outcome,
+      `pod ${pod.name} in ${pod.namespace} was not evicted: its disruption budget refused ${refused} times`,
+      why,
+    );
   for (let pauseMs = againAfterMs.first; ; pauseMs = Math.min(2 * pauseMs, againAfterMs.most)) {
     try {
       // An eviction that fails on the uid has already used up the budget, so check first.
       if ((await patiently(context, () => client.podUid(pod, { signal }))) !== pod.uid) {
         return spare(
+          "gone",
           `pod ${pod.name} in ${pod.namespace} was replaced before it could be evicted`,
           "it had already been replaced",
         );
@@ -116,10 +123,11 @@ async function evictOne(
       await patiently(context, () => client.evictPod(pod, { graceSeconds, signal, dryRun: true }));
       await context.strike([target.id], () => ending(context, () => client.evictPod(pod, { graceSeconds, signal })));
       if (refused > 0) note(`pod ${pod.name} in ${pod.namespace} was evicted after ${refused} refusals`);
-      return true;
+      return "evicted";
     } catch (error) {
       if (isGone(error) || isConflict(error)) {
         return spare(
+          "gone",
           `pod ${pod.name} in ${pod.namespace} disappeared before it could be evicted`,
           "it was already gone",
         );
@@ -127,6 +135,7 @@ async function evictOne(
       if (!(error instanceof KubernetesFailure)) throw error;
       if (hasTwoBudgets(error)) {
         return spare(
+          "refused",
           `pod ${pod.name} in ${pod.namespace} was not evicted: the API does not evict a pod that matches more than one disruption budget; keep only one budget, or use pod-kill`,
           error.said,
         );
@@ -135,12 +144,12 @@ async function evictOne(
       refused += 1;
       why = error.said;
       if (refused === 1) note(`the eviction of ${pod.name} in ${pod.namespace} was refused, retrying: ${why}`);
-      if (clock.now() + againAfterMs.first > untilMs) return stays();
+      if (clock.now() + againAfterMs.first > untilMs) return stays("refused");
     }
     // Stopping the run is not a failure of the eviction.
     await clock
       .sleep(Math.min(pauseMs, untilMs - clock.now()), AbortSignal.any([signal, stopping]))
       .catch(() => signal.throwIfAborted());
-    if (stopping.aborted) return stays();
+    if (stopping.aborted) return stays("stopped");
   }
 }

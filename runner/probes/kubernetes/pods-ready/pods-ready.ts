@@ -38,7 +38,7 @@ const none: Count = { good: 0, unknown: 0 };
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods ready",
-  description: "Killed pods never count, but their replacements do.",
+  description: "Killed pods never count, but their replacements do. So does a Job's pod that succeeds during the run.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema

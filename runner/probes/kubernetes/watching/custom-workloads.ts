@@ -4,6 +4,7 @@ import { isOwnedBy, nameInRef, type ClusterWatch, type WatchedPod, type WatchedW
 import { isOwnPod, workloadKey } from "../../../kinds/index.ts";
 import { isActivePod } from "../../../kubernetes-model/index.ts";
 import { listWorkloads } from "../../../platform/index.ts";
+import { isOfJob } from "./finished-pods.ts";
 
 const builtIn = ["deployments", "statefulsets", "daemonsets"] as const;
 
@@ -29,12 +30,20 @@ export async function ownerMatcher(
   return (pod) => isOwnedBy(pod, owner) || owned.has(workloadKey(pod));
 }
 
-/** The long-running pods whose workload is none of these. */
-export function podsOfOthers(pods: Iterable<WatchedPod>, workloads: readonly WatchedWorkload[]): WatchedPod[] {
+/** The pods whose workload is none of these. Those that run to completion only count if `owner` names their Job. */
+export function podsOfOthers(
+  pods: Iterable<WatchedPod>,
+  workloads: readonly WatchedWorkload[],
+  { owner }: Select,
+): WatchedPod[] {
   const known = new Set(workloads.map(keyOfWorkload));
   return [...pods].filter(
     (pod) =>
-      pod.workload !== undefined && !pod.apart && isActivePod(pod) && !isOwnPod(pod) && !known.has(workloadKey(pod)),
+      pod.workload !== undefined &&
+      (!pod.apart || (isOfJob(pod) && pod.workload === owner)) &&
+      isActivePod(pod) &&
+      !isOwnPod(pod) &&
+      !known.has(workloadKey(pod)),
   );
 }
 

@@ -11,6 +11,7 @@ import type {
 import { isNodeOf, type HitTarget, type ProbeContext } from "../../../kinds/index.ts";
 import { isActivePod } from "../../../kubernetes-model/index.ts";
 import { servesInLostZone, shortfallOf, withSpared, type Count } from "../../lost-zones.ts";
+import { FinishedPods } from "./finished-pods.ts";
 import { missingContainersSince } from "./missing-containers.ts";
 
 /**
@@ -325,6 +326,7 @@ export class PodTally {
   readonly #standings: Standings;
   readonly #counted = new Map<string, { readonly key: string; readonly standing: Standing }>();
   readonly #counts = new Map<string, { good: number; unknown: number }>();
+  readonly #finished = new FinishedPods();
   readonly #missingFrom: (pod: WatchedPod) => readonly string[];
   /** By uid: why a pod doesn't count, unless that is a fault's direct effect. */
   readonly #reasons = new Map<string, { readonly isLate: boolean; readonly text: string }>();
@@ -367,11 +369,12 @@ export class PodTally {
   counts(): ReadonlyMap<string, Count> {
     const hit = this.#standings.takeHits();
     if (hit.some(({ kind }) => kind !== "pod")) this.#touchAll();
+    if (hit.some(({ id }) => this.#counted.has(id))) this.#finished.beforeHit(this.#counts);
     for (const { id } of hit) this.#touched.add(id);
     const touched = this.#touched;
     this.#touched = new Set();
     for (const uid of touched) this.#recount(uid);
-    return this.#counts;
+    return this.#finished.with(this.#counts);
   }
 
   /** Why the first few pods that are known to be down don't count, as of the last count. */
@@ -395,6 +398,7 @@ export class PodTally {
     const before = this.#counted.get(uid);
     if (before) addStanding(this.#counts.get(before.key)!, before.standing, -1);
     this.#reasons.delete(uid);
+    if (before && before.standing !== "killed") this.#finished.add(before.key, pod);
     if (key === undefined) return void this.#counted.delete(uid);
     const count = this.#counts.get(key) ?? { good: 0, unknown: 0 };
     this.#counts.set(key, count);

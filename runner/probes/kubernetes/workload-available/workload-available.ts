@@ -36,7 +36,7 @@ import { unlessForbidden } from "../../../platform/index.ts";
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods available",
   description:
-    "Watches Deployments, StatefulSets, DaemonSets, Argo Rollouts and custom resources' pods with `restartPolicy: Always`. A resource that owns its pods directly must keep as many as it had at the start, of any version. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, that is neither an outage nor a recovery, except in a drill with a `command` fault. A rollout is only downtime while replicas are missing, but without `atLeast` the workload has not recovered until it is complete. A Deployment, StatefulSet or DaemonSet that is created during the run is waited for, and judged by its controller's counts once it has been available.",
+    "Watches Deployments, StatefulSets, DaemonSets, Argo Rollouts and custom resources' pods with `restartPolicy: Always`, and a Job that `select.owner` names, whose pods count while they run and once they have succeeded. A resource that owns its pods directly must keep as many as it had at the start, of any version. A workload that a fault has scaled down counts as incomplete; if anyone else scales one, that is neither an outage nor a recovery, except in a drill with a `command` fault. A rollout is only downtime while replicas are missing, but without `atLeast` the workload has not recovered until it is complete. A Deployment, StatefulSet or DaemonSet that is created during the run is waited for, and judged by its controller's counts once it has been available.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema
@@ -74,7 +74,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       unlessForbidden(kubernetes!.list({ collection: "pods", namespace })),
       unlessForbidden(kubernetes!.list({ collection: "replicasets", namespace })),
     ]);
-    const inferred = inferWorkloads(podsOfOthers(pods, lists.flat()), replicaSets);
+    const inferred = inferWorkloads(podsOfOthers(pods, lists.flat(), select), replicaSets);
     requireSome(
       inferred.filter((workload) => matches(workload, select)),
       select,
@@ -94,7 +94,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const builtIn = (): WatchedWorkload[] => collections.flatMap(({ items }) => [...items.values()]);
     const there = await podsIfAllowed(context, select.namespace);
     const isOwned = await ownerMatcher(cluster, select);
-    const others = podsOfOthers(there?.pods.items.values() ?? [], builtIn()).filter(isOwned);
+    const others = podsOfOthers(there?.pods.items.values() ?? [], builtIn(), select).filter(isOwned);
     const replicaSets =
       others.length > 0
         ? await unlessForbidden(cluster.open({ collection: "replicasets", namespace: select.namespace }))

@@ -65,6 +65,7 @@ export function clientOf(cluster: FakeKubernetes, change: Change): KubernetesCli
       answered(() => {
         if (resource.name !== "nodes" && cluster.readable && !cluster.readable.includes(namespace ?? ""))
           throw failure(403, "Forbidden");
+        if (cluster.unlisted.has(resource.name)) throw failure(403, "Forbidden");
         const job = labelSelector?.split("job-name=")[1];
         if (job) return cluster.routes.podsOf(job).flatMap((pod) => keep(pod) ?? []);
         return [...cluster.objects].flatMap(([key, object]) => {

@@ -47,6 +47,8 @@ export class FakeKubernetes {
   readonly budgetRefusals = new Map<string, number>();
   /** Pods covered by two budgets. */
   readonly twoBudgets = new Set<string>();
+  /** The resources that may not be listed. */
+  readonly unlisted = new Set<string>();
   /** How kubelets answer resizes; `Infeasible` and `Deferred` are reported but not applied. */
   resizes: "done" | "Infeasible" | "Deferred" = "done";
   /** An admission policy: sees the result of a patch or resize, and what is deleted. */

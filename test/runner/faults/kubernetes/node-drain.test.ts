@@ -49,14 +49,50 @@ describe("node-drain", () => {
     assert.equal(one.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
   });
 
-  it("counts a node as untouched if no pod could leave, and still uncordons it", async () => {
+  it("fails if a budget keeps a pod, names that budget, and still uncordons", async () => {
     const one = underTest(nodeDrain);
     one.kubernetes.budgetRefusals.set("web-2", 1_000);
+    for (const app of ["web", "db"])
+      one.kubernetes.put("poddisruptionbudgets", {
+        metadata: { name: `keep-${app}`, namespace: "shop" },
+        spec: { maxUnavailable: 0, selector: { matchLabels: { app } } },
+      });
     const plan = await one.plan({ ...node2, within: "5s" });
     await one.inject(plan);
-    assert.deepEqual(one.spared, plan.targets.map(({ id }) => id).reverse());
-    assert.match(one.notes.at(-1)!, /^node node-2 was not drained: its pod stayed$/);
+    assert.deepEqual(one.blockers, [{ id: plan.targets[1]!.id, by: "budget", names: ["keep-web"], afterMs: 5_000 }]);
     assert.equal(await one.undo(plan), "uncordoned node-2");
+  });
+
+  it("is complete if a budget only delays an eviction", async () => {
+    const one = underTest(nodeDrain);
+    one.kubernetes.budgetRefusals.set("web-2", 4);
+    await one.inject(await one.plan(node2));
+    assert.deepEqual([one.blockers, one.spared], [[], []]);
+  });
+
+  it("has not failed if the run is stopped while a budget refuses", async () => {
+    const one = underTest(nodeDrain);
+    one.kubernetes.budgetRefusals.set("web-2", 1_000);
+    await one.inject(await one.plan(node2), "run-1", { stopping: AbortSignal.abort() });
+    assert.deepEqual([one.blockers, one.spared.length], [[], 1]);
+  });
+
+  it("fails if an evicted pod doesn't go away", async () => {
+    const one = underTest(nodeDrain);
+    one.kubernetes.keepsPods = true;
+    one.kubernetes.get("pods", "web-2").metadata.finalizers = ["example.com/backup"];
+    const plan = await one.plan(node2);
+    await one.inject(plan);
+    assert.deepEqual(one.blockers, [
+      { id: plan.targets[1]!.id, by: "termination", names: ["example.com/backup"], afterMs: 90_000 },
+    ]);
+  });
+
+  it("picks a node that can be drained", async () => {
+    const one = underTest(nodeDrain);
+    for (const n of [1, 2, 3, 4, 6]) one.kubernetes.pod(`by-hand-${n}`, {}, n);
+    const plan = await one.plan({ select: { pick: 1 } });
+    assert.deepEqual([names(plan), plan.objections], [["node-5", "web-5"], []]);
   });
 
   it("names the pods that a disruption budget currently protects", async () => {
@@ -72,12 +108,12 @@ describe("node-drain", () => {
     );
   });
 
-  it("leaves a pod without a controller in place, unless the drill says otherwise", async () => {
+  it("refuses a node with a pod that has no controller, unless the drill says otherwise", async () => {
     const one = underTest(nodeDrain);
     one.kubernetes.pod("by-hand", {}, 2);
     const plan = await one.plan(node2);
     assert.deepEqual(names(plan), ["node-2", "web-2"]);
-    assert.match(plan.says, /; by-hand in shop stays, as nothing would bring it back \(force: true evicts\)$/);
+    assert.match(plan.objections.join(), /^no controller would recreate by-hand in shop, .* or set force to true$/);
     const forced = await one.plan({ ...node2, force: true });
     assert.deepEqual(names(forced), ["node-2", "by-hand", "web-2"]);
     assert.match(forced.says, /; nothing replaces by-hand in shop$/);

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { catalogue } from "./catalogue.ts";
+import { judged } from "./catalogue-runs.ts";
+import { quickCluster } from "./life.ts";
+
+describe("the built-in node-drain", () => {
+  const drill = catalogue.get("node-drain")!;
+
+  it("is broken if a budget keeps a pod, although every SLO holds", async () => {
+    const { verdict, slos } = await judged(drill, { cluster: { ...quickCluster, mayBeDown: 0 } });
+    assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1], verdict.headline);
+    assert.ok(slos.every((slo) => slo.verdict === "held"));
+    assert.match(
+      verdict.headline,
+      /^Broken: Node node-\d could not be drained: the eviction of pod web-\S+ in shop was refused/,
+    );
+  });
+
+  it("is broken if an evicted pod never goes away", async () => {
+    const { verdict } = await judged(
+      { ...drill, undoEarly: false },
+      { cluster: quickCluster, sabotage: ["stuck-terminating"] },
+    );
+    assert.match(verdict.headline, /^Broken: Node node-\d could not be drained: pod web-\S+ in shop had not ended/);
+  });
+});
