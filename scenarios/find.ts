@@ -36,7 +36,7 @@ export async function catalogue(): Promise<string[]> {
     .sort();
 }
 
-/** Folders in the catalogue. Each has the drills that work differently where etcd runs on these, and not on EC2. */
+/** Folders in the catalogue. Each has the drills that work differently where etcd or the nodes run on these, and not on EC2. */
 export const variants = ["hosts", "pods"] as const;
 export type DrillVariant = (typeof variants)[number];
 

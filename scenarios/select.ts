@@ -68,7 +68,11 @@ export const selectSchema = z.strictObject({
   etcdMember: z.literal(true).optional().describe("Only the pods in which members of the environment's etcd run"),
   namespace: z.string().min(1).optional().describe("A Kubernetes namespace"),
   labels: matchers.optional().describe("By Kubernetes label values; `*` matches any text"),
-  node: z.string().min(1).optional().describe("The name of a Kubernetes node"),
+  node: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("The name of a Kubernetes node, or `*` for any; for a fault on machines, the machine of that node"),
   owner: z
     .string()
     .regex(/^[a-z][a-z0-9]*\/(?:[a-z0-9.-]+|\*)$/, {

@@ -39,21 +39,24 @@ export interface DrillOptions {
   readonly variantFor?: Environment | undefined;
 }
 
-function variantOf({ etcd, aws, kubernetes, machines }: Environment): DrillVariant | undefined {
-  if (!etcd) return undefined;
+/** A drill about etcd goes by where etcd runs, and any other by where the machines come from. */
+function variantOf({ text }: DrillFile, { etcd, aws, kubernetes, machines }: Environment): DrillVariant | undefined {
+  const { tags } = readYaml(text, { quiet: true }).value as { tags: readonly string[] };
+  if (!etcd || !tags.includes("etcd")) return !aws && machines?.length ? "hosts" : undefined;
   const runsOn = etcd.runsOn ?? (aws ? "ec2" : kubernetes && !machines?.length ? "pods" : "hosts");
   return runsOn === "ec2" ? undefined : runsOn;
 }
 
 /** A drill's file for an environment. Without one, as in `validate`, the first variant that has the given parameters. */
 export async function findVariant(source: string, { set = [], variantFor }: DrillOptions): Promise<DrillFile> {
-  if (variantFor) return findDrill(source, variantOf(variantFor));
   const read = await findDrill(source);
+  if (read.catalogueName === undefined) return read;
+  if (variantFor) return findDrill(source, variantOf(read, variantFor));
   const takesAll = (one: DrillFile): boolean => {
     const declared = declaredIn(one);
     return Object.keys(underCurrentNames(declared, parameters(set))).every((name) => takes(declared, name));
   };
-  if (read.catalogueName === undefined || set.length === 0 || takesAll(read)) return read;
+  if (set.length === 0 || takesAll(read)) return read;
   return (await Promise.all(variants.map((variant) => findDrill(source, variant)))).find(takesAll) ?? read;
 }
 

@@ -7,6 +7,7 @@ import {
   matchesPattern,
   matchesPatterns,
   mostFrequent,
+  nodeOfMachine,
   NothingSelected,
   poolOf,
   shortName,
@@ -56,15 +57,22 @@ export function pickGroupNames({ id, select }: FaultSpec, { inventory, rng }: Pl
  * is made among those in service: the loss of another would prove nothing.
  */
 export function matchInstances(
-  inventory: Pick<Inventory, "instances"> & Partial<Pick<Inventory, "groups" | "etcd">>,
+  inventory: Pick<Inventory, "instances"> & Partial<Pick<Inventory, "groups" | "etcd" | "kubernetes">>,
   select: Select,
 ): Instance[] {
   const isPicked = (select.pick ?? "all") !== "all";
+  const runsNode = (one: Instance): boolean =>
+    select.node === undefined || isNamedNode(nodeOfMachine(one, inventory.kubernetes?.nodes ?? [])?.name, select.node);
   return inventory.instances
     .filter(
       (one) => one.state === "running" && matchesInstance(one, select) && !(isPicked && isOutOfService(one, inventory)),
     )
+    .filter(runsNode)
     .sort(byName);
+}
+
+export function isNamedNode(node: string | undefined, selected: string): boolean {
+  return node !== undefined && (selected === "*" || node === selected);
 }
 
 /** Including those outside `aws.scope`, which can be bystanders. */
@@ -348,8 +356,10 @@ export function membersAstray(inventory: Inventory): string | undefined {
   return `etcd has ${distinct(hosts)}, but not on any known machine${machines.length > 0 ? `; ${namesOf(machines)}` : ""}; ${howToList}, with these addresses`;
 }
 
-function runningIn({ machines, instances }: Inventory): readonly Selectable[] {
-  return (machines ?? instances).filter(({ state }) => state === "running");
+function runningIn({ machines, instances, kubernetes }: Inventory): readonly Selectable[] {
+  return (machines ?? instances)
+    .filter(({ state }) => state === "running")
+    .map((one) => ({ ...one, node: nodeOfMachine(one, kubernetes?.nodes ?? [])?.name }));
 }
 
 function namesOf(all: readonly Selectable[]): string {

@@ -18,6 +18,7 @@ export const programsFor = {
   endToEnd,
   hosts,
   kubelets,
+  kubeadm: [...basic, "kubernetes", "sshd"],
   faults: [...cluster, ...hosts, "nginx", "moto"],
   ci: [...basic, "ci"],
   moto: [...basic, "aws", "moto", "opentofu"],

@@ -78,7 +78,7 @@ const oneStep = (description: string, files: string[], jobs = 1): ShardTests => 
 
 const unit = restOf(
   "**",
-  testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,moto,hosts,kafka,karpenter,ci,toxiproxy}/*"),
+  testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,moto,hosts,kafka,karpenter,ci,toxiproxy}/*"),
 );
 
 const kafkaEvents = inFolder("kafka", "events settings settings-nats");
@@ -363,6 +363,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
   ...needing(programsFor.toxiproxy, {
     toxiproxy: oneStep("a fault plugin from the installed package, killed at every step", restOf("toxiproxy")),
+  }),
+  ...needing(programsFor.kubeadm, {
+    kubeadm: oneStep("the loss of a node and of etcd's quorum, on real kubelets reached by ssh", restOf("kubeadm")),
   }),
   ...needing(programsFor.karpenter, {
     karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),

@@ -24,6 +24,7 @@ const timeoutSeconds: Readonly<Record<string, number>> = {
   "test/alone": 300,
   "test/kubelets": 300,
   "test/karpenter": 400,
+  "test/kubeadm": 600,
   "test/hosts": 600,
   "test/kafka": 600,
 };

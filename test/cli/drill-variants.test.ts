@@ -45,6 +45,23 @@ describe("the basic etcd drills", () => {
   });
 });
 
+describe("the drills on nodes and on the control plane", () => {
+  const etcdOn = (runsOn: string) => ({ etcd: { ...etcd, runsOn } });
+  for (const [where, keys, ofNode, ofQuorum] of [
+    ["on AWS", { aws, ...hosts }, "node-loss", "instance-terminate"],
+    ["on hosts", hosts, "network-cut", "process-pause"],
+    ["on hosts without etcd", { ...hosts, etcd: undefined }, "network-cut", "process-pause"],
+    ["on hosts, with etcd in pods", { ...hosts, ...etcdOn("pods") }, "network-cut", "instance-terminate"],
+    ["on AWS, with etcd on hosts", { aws, ...hosts, ...etcdOn("hosts") }, "node-loss", "process-pause"],
+  ] as const)
+    it(`use ${ofNode} and ${ofQuorum} ${where}`, async () => {
+      const variantFor = environment({ kubernetes, ...keys });
+      const drills = ["node-loss", "control-plane-quorum-loss"].map((name) => chooseDrill(name, kinds, { variantFor }));
+      const used = (await Promise.all(drills)).map(({ scenario }) => scenario.faults[0]!.kind);
+      assert.deepEqual(used, [ofNode, ofQuorum]);
+    });
+});
+
 describe("a parameter with an example", () => {
   it("has to be set for a run", () =>
     assert.rejects(load("process-kill", hosts, "machine=m1"), /needs --set unit=… --set url=…\n.*or set port/));

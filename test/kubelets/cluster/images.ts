@@ -38,12 +38,18 @@ export interface Image {
   readonly config?: { Cmd?: readonly string[]; User?: string; WorkingDir?: string; StopSignal?: string };
 }
 
+export const pauseImage: Image = {
+  name: images.pause,
+  programs: [inPrograms("debian/usr/bin/catatonit")],
+  entrypoint: ["catatonit", "-P"],
+};
+
 export async function addStandardImages(): Promise<void> {
   const { observerImage } = await import("../../../runner/platform/observers/image.ts");
   const { defaultNodeShellImage } = await import("../../../runner/environment/connection-settings.ts");
   const app = stripTypeScriptTypes(textAt(import.meta.dirname, "app.ts"));
   await addImages(
-    { name: images.pause, programs: [inPrograms("debian/usr/bin/catatonit")], entrypoint: ["catatonit", "-P"] },
+    pauseImage,
     { name: images.app, programs: [process.execPath], files: { "app.mjs": app }, entrypoint: ["node", "/app.mjs"] },
     {
       name: images.node,

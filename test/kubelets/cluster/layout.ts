@@ -28,6 +28,9 @@ export const nodes = ["a", "b", "c"].map((letter, index) => ({
 }));
 export type ClusterNode = (typeof nodes)[number];
 
+/** With kubeadm's stacked etcd: a static pod on each node. The API server then uses the member on the first node. */
+export const stackedEtcd = nodes.map(({ address }) => `http://${address}:2379`);
+
 /** A kubeconfig with all rights. */
 export const clusterAdmin = inState("admin.kubeconfig");
 export const apiSocket = inState("api.sock");

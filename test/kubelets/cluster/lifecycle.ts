@@ -11,11 +11,12 @@ import { install } from "./install.ts";
 import { inState, nodes, programPath } from "./layout.ts";
 import { clusterDns } from "./manifests.ts";
 import { pidOf } from "./processes.ts";
+import { startStackedEtcd } from "./stacked-etcd.ts";
 
 export const isUp = (): boolean => pidOf("cluster") !== undefined && existsSync(inState("ready"));
 
 /** Starts a cluster that outlives this process, unless one is up. If that fails, only its files remain, with the logs. */
-export async function up(say: (line: string) => void): Promise<void> {
+export async function up(say: (line: string) => void, { isStacked = false } = {}): Promise<void> {
   if (process.getuid?.() !== 0) throw new Error("real kubelets need root on Linux");
   if (isUp()) return;
   if (pidOf("cluster") !== undefined) {
@@ -27,7 +28,7 @@ export async function up(say: (line: string) => void): Promise<void> {
   await install(say);
   say(`starting ${nodes.length} nodes, with their logs in ${inState()}`);
   try {
-    await boot();
+    await boot(isStacked);
     await addStandardImages();
     await apply(clusterDns(), "kube-system");
     await rolledOut("kube-system", "coredns");
@@ -38,14 +39,15 @@ export async function up(say: (line: string) => void): Promise<void> {
   }
 }
 
-async function boot(): Promise<void> {
+async function boot(isStacked: boolean): Promise<void> {
   mkdirSync(inState(), { mode: 0o700 });
-  const machines = await (await import("./machines.ts")).configureMachines();
+  const machines = await (await import("./machines.ts")).configureMachines(isStacked);
   createGroups(machines.map(({ name }) => name));
   const [program, ...args] = bootCommand(machines);
   const log = openSync(inState("boot.log"), "a");
   spawn(program, args, { cwd: "/", env: { PATH: programPath }, detached: true, stdio: ["ignore", log, log] }).unref();
   closeSync(log);
+  if (isStacked) await startStackedEtcd();
   await until("the nodes to be ready", async () => {
     const errors = textAt(inState("boot.log"));
     if (errors !== "") throw new Error(`the cluster did not boot: ${errors}`);

@@ -17,6 +17,7 @@ import {
   nodes,
   podRange,
   serviceRange,
+  stackedEtcd,
   type ClusterNode,
 } from "./layout.ts";
 import type { Command } from "./processes.ts";
@@ -28,8 +29,8 @@ const kubeconfigOf = (name: string): string => inState(`${name}.kubeconfig`);
 const kubeconfigFlag = (name: string): string => `--kubeconfig=${kubeconfigOf(name)}`;
 
 /** Writes the credentials and the configuration files. */
-export async function configureMachines(): Promise<Machine[]> {
-  return [await controlPlane(), ...nodes.map(worker)];
+export async function configureMachines(isStacked: boolean): Promise<Machine[]> {
+  return [await controlPlane(isStacked), ...nodes.map(worker)];
 }
 
 async function writeCredentials() {
@@ -54,11 +55,11 @@ async function writeCredentials() {
   return { tls: certificates, users };
 }
 
-async function controlPlane(): Promise<Machine> {
+async function controlPlane(isStacked: boolean): Promise<Machine> {
   const { apiServer, controllers, signingKey } = defineControlPlane({
     ...(await writeCredentials()),
     folder: inState(),
-    etcd: [etcd],
+    etcd: [isStacked ? stackedEtcd[0]! : etcd],
     address: controlPlaneAddress,
     port: apiPort,
     serviceRange,
@@ -78,8 +79,14 @@ async function controlPlane(): Promise<Machine> {
     },
   });
   const rateLimit = { "kube-api-qps": 200, "kube-api-burst": 400 };
+  const ownEtcd: Command = [
+    "etcd",
+    "--data-dir=/run/etcd",
+    `--listen-client-urls=${etcd}`,
+    `--advertise-client-urls=${etcd}`,
+  ];
   const daemons: Command[] = [
-    ["etcd", "--data-dir=/run/etcd", `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`],
+    ...(isStacked ? [] : [ownEtcd]),
     apiServer,
     ...controllers({
       scheduler: rateLimit,
@@ -88,8 +95,8 @@ async function controlPlane(): Promise<Machine> {
         "root-ca-file": inState("ca.pem"),
         "service-account-private-key-file": signingKey,
         "flex-volume-plugin-dir": "/var/lib/volume-plugins",
-        // A busy machine must not look like lost nodes.
-        "node-monitor-grace-period": "3m",
+        // A busy machine must not look like lost nodes, except where nodes are lost on purpose.
+        "node-monitor-grace-period": isStacked ? "50s" : "3m",
         "horizontal-pod-autoscaler-sync-period": "5s",
       },
     }),
@@ -157,6 +164,7 @@ function kubeletConfig({ name }: ClusterNode): string {
     clusterDNS: [dnsAddress],
     clusterDomain: "cluster.local",
     resolvConf: "",
+    staticPodPath: inState(name, "manifests"),
     failCgroupV1: false,
     failSwapOn: false,
     oomScoreAdj: 0,

@@ -8,7 +8,7 @@ import { from, onNode, type Command } from "./processes.ts";
 
 const usage = `npm run -s kubelets -- <command>
 
-  up                       installs what is missing, and starts the cluster
+  up [stacked]             installs what is missing, and starts the cluster; stacked runs etcd in a static pod on each node
   down                     removes it, or what a crash has left of it
   kubectl <args…>          runs kubectl with all rights
   kubeconfig [namespace]   prints the path of a kubeconfig with all rights, or with the admin role in one namespace
@@ -30,7 +30,7 @@ const say = (line: string): void => console.error(`kubelets: ${line}`);
 const [command, ...args] = process.argv.slice(2);
 const [first, ...rest] = args;
 try {
-  if (command === "up") await up(say).then(() => say("the cluster is up"));
+  if (command === "up") await up(say, { isStacked: first === "stacked" }).then(() => say("the cluster is up"));
   else if (command === "down") await down();
   else if (command === "kubectl") exec(kubectlCommand(...args));
   else if (command === "kubeconfig") console.log(first === undefined ? clusterAdmin : await namespaceAdmin(first));

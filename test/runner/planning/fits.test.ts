@@ -16,14 +16,16 @@ import { sampleAws } from "../sample-platform.ts";
 
 const kinds = await loadKinds();
 
-async function scenariosFor(variantFor: Environment) {
-  const all = await Promise.all((await catalogue()).map((name) => chooseDrill(name, kinds, { variantFor })));
+async function scenariosFor(variantFor: Environment, only?: readonly string[]) {
+  const all = await Promise.all((only ?? (await catalogue())).map((name) => chooseDrill(name, kinds, { variantFor })));
   return all.filter(({ read }) => missingParameters(declaredIn(read), {}).length === 0).map(({ scenario }) => scenario);
 }
 
 interface Layout {
   readonly file: object;
   readonly inventory: Inventory;
+  /** In place of the whole catalogue. */
+  readonly only?: readonly string[];
   /** The expected order of those that are named. */
   readonly fitting: readonly string[];
   readonly reasons: Readonly<Record<string, string>>;
@@ -85,6 +87,28 @@ function inPods({ etcd, kubernetes }: Inventory): Inventory {
   return { instances: [], groups: [], volumes: [], kubernetes, etcd: { ...etcd!, members } };
 }
 
+/** The nodes' machines and three for etcd, which only the environment file lists. */
+function kubeadm({ kubernetes }: Inventory): Inventory {
+  const { machines, ...ofEtcd } = listed((n) => ({ name: `m${n}`, zone: `rack-${n}` }));
+  const nodes = kubernetes!.nodes.map((node) => ({ ...node, instanceId: undefined }));
+  const workers = nodes.map(({ name, address, zone }) => ({
+    ...machines![0]!,
+    id: name,
+    name,
+    address,
+    zone,
+    roles: [],
+  }));
+  const namespaces = [...kubernetes!.namespaces, { ...kubernetes!.namespaces[0]!, name: "default" }];
+  return { ...ofEtcd, machines: [...machines!, ...workers], kubernetes: { ...kubernetes!, nodes, namespaces } };
+}
+const onKubeadm = {
+  name: "here",
+  etcd,
+  kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
+  machines: kubeadm(fake()).machines!.map(({ name }) => ({ name })),
+};
+
 /** Each layout has only what it names. */
 const layouts: Readonly<Record<string, Layout>> = {
   "nine members on AWS in three zones": {
@@ -139,6 +163,27 @@ const layouts: Readonly<Record<string, Layout>> = {
     fitting: ["daemon-kill-one-node", "pod-kill"],
     reasons: { "node-loss": "no AWS" },
   },
+  "Kubernetes and its etcd on machines that are reached by ssh": {
+    file: { ...onKubeadm, reach: { ssh: {} } },
+    inventory: kubeadm(fake()),
+    only: ["node-loss", "control-plane-quorum-loss"],
+    fitting: ["node-loss", "control-plane-quorum-loss"],
+    reasons: {},
+  },
+  "the same, reached through Kubernetes": {
+    file: { ...onKubeadm, reach: { kubernetes: {} } },
+    inventory: kubeadm(fake()),
+    only: ["node-loss", "control-plane-quorum-loss"],
+    fitting: ["control-plane-quorum-loss"],
+    reasons: { "node-loss": "fault node: a machine that is cut off from everything can only be reached by SSH" },
+  },
+  "the same, where no node may be lost": {
+    file: { ...onKubeadm, reach: { ssh: {} }, limits: { nodes: 0 } },
+    inventory: kubeadm(fake()),
+    only: ["node-loss", "control-plane-quorum-loss"],
+    fitting: ["control-plane-quorum-loss"],
+    reasons: { "node-loss": "1 node would be hit, limits.nodes is 0 in environment here" },
+  },
   "three members in pods": {
     file: { name: "here", etcd, kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" } },
     inventory: inPods(fake()),
@@ -167,10 +212,10 @@ const layouts: Readonly<Record<string, Layout>> = {
 };
 
 describe("which drills of the catalogue a platform can run", () => {
-  for (const [name, { file, inventory, fitting, reasons }] of Object.entries(layouts)) {
+  for (const [name, { file, inventory, only, fitting, reasons }] of Object.entries(layouts)) {
     it(`is found by planning them: ${name}`, async () => {
       const environment = environmentSchema.parse(file);
-      const scenarios = await scenariosFor(environment);
+      const scenarios = await scenariosFor(environment, only);
       const machines = {
         ...new FakeMachines(
           () => true,

@@ -1,7 +1,13 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { Refused, shortName, type Target } from "../../../core/index.ts";
-import { machineSelects, type Fault, type FaultContext, type PlanContext } from "../../../kinds/index.ts";
+import {
+  machineSelects,
+  nodeInventoryRules,
+  type Fault,
+  type FaultContext,
+  type PlanContext,
+} from "../../../kinds/index.ts";
 import {
   onMachineByHand,
   restoredBefore,
@@ -16,6 +22,7 @@ import {
   choosePlaces,
   limitedToPorts,
   placeNames,
+  podsOnNodes,
   portsByTarget,
   refusalsOf,
   type Looked,
@@ -130,9 +137,13 @@ export function changesMachines<P extends object, S extends object = P>(
             .describe(`The processes on the selected machines; defaults to ${otherwise[hits]}`),
         })
       : schema,
-    selects: machineSelects,
+    selects: [...machineSelects, "node"],
     permissions: { iam: [] },
     needs: ["reach"],
+    requirements: ({ node }) =>
+      node === undefined
+        ? { needs: ["reach"], permissions: { iam: [] } }
+        : { needs: ["reach", "kubernetes"], permissions: { iam: [], rbac: nodeInventoryRules } },
 
     async plan(spec, context) {
       const own = Object.fromEntries(
@@ -156,15 +167,16 @@ export function changesMachines<P extends object, S extends object = P>(
       const targets = chosen.targets.map((one) => (ports ? limitedToPorts(one, ports, context.inventory) : one));
       // The guard only knows this machine by its addresses.
       const itself = sparesZone || ports ? [] : chosen.places.filter((one) => one.isOwnMachine && !one.process);
+      const silences = kind.silences?.(settings) ?? false;
+      const bystanders = silences ? podsOnNodes(targets, context.inventory) : [];
       return {
+        ...(bystanders.length > 0 && { bystanders }),
         ...(before && { before }),
         ...(chosen.places.some(({ process }) => process) && {
           before: { ...before, footprints },
           ports: portsByTarget(chosen.places),
         }),
-        targets: kind.silences?.(settings)
-          ? targets.map((target) => ({ ...target, silenced: true as const }))
-          : targets,
+        targets: silences ? targets.map((target) => ({ ...target, silenced: true as const })) : targets,
         says: kind.says(settings, placeNames(chosen)),
         undo: {
           fault: spec.id,

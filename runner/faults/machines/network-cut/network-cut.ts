@@ -1,7 +1,9 @@
 import { z } from "zod";
+import { ExpectedError } from "../../../core/index.ts";
 import { changesMachines } from "../changes/change.ts";
 import {
   neverOnNetwork,
+  othersThan,
   peersOf,
   peersSchema,
   peersShape,
@@ -11,6 +13,7 @@ import {
   type PeersSelect,
 } from "../network/network-peers.ts";
 import {
+  checksDefaultRoute,
   checksNames,
   checksRules,
   countsHits,
@@ -29,6 +32,12 @@ interface Cut {
   readonly ports?: readonly number[];
 }
 
+/** It has no `hosts` if the machines are cut off from everything. */
+interface Settings extends Cut, Partial<Peers> {
+  /** In that case, the platform's other machines. Traffic to them shows whether the fault took effect. */
+  readonly known?: readonly string[] | undefined;
+}
+
 const drop = ["counter drop"];
 
 /** What is dropped. With `in` or `out`, the other direction still works, so open connections hang half-open. */
@@ -38,18 +47,19 @@ function effectsOf({ direction }: Cut): PacketEffects {
 
 const ways = { both: "both ways", in: "incoming packets only", out: "outgoing packets only" };
 
-export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
+export default changesMachines<Cut & { peers?: PeersSelect | "everything" }, Settings>({
   summary: "cuts machines off from others, in one direction or both",
   description:
     "Packets to or from the peers' addresses are dropped on the machines themselves, including those of open connections and containers. The SSH connection of firedrill is not affected.",
   undoneBy: "removing the nftables rules that drop packets",
-  involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
+  involves: ({ select = {}, peers }) => (typeof peers === "object" ? [select, peers] : [select]),
   example: { for: "20s", select: { leader: true }, peers: { role: "etcd" }, direction: "in" },
   schema: z.strictObject({
-    peers: peersSchema
+    peers: z
+      .union([peersSchema, z.literal("everything")])
       .optional()
       .describe(
-        "The machines to cut them off from, with the same keys as `select`; defaults to the environment's other machines. Machines that are selected together stay connected",
+        "The machines to cut them off from, with the same keys as `select`; defaults to the environment's other machines. Machines that are selected together stay connected. `everything` needs `reach.ssh`, and drops all traffic on the interfaces that have a default route or lead to those machines",
       ),
     direction: z
       .enum(directions)
@@ -58,22 +68,41 @@ export default changesMachines<Cut & { peers?: PeersSelect }, Cut & Peers>({
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),
   traits: { wording: { participle: "cut off" }, cutsOffPeers: true },
-  settings: z.object({ direction: z.enum(directions), ports: portsSchema.exactOptional(), ...peersShape }),
-
-  settle: ({ peers, direction, ports, ...spec }, context, targets) => ({
-    direction,
-    ...(ports && { ports }),
-    ...peersOf(spec, peers, targets, context),
+  settings: z.object({
+    direction: z.enum(directions),
+    ports: portsSchema.exactOptional(),
+    hosts: peersShape.hosts.exactOptional(),
+    peerNames: peersShape.peerNames.exactOptional(),
+    known: peersShape.hosts.optional(),
   }),
+  silences: ({ hosts, ports }) => hosts === undefined && ports === undefined,
 
-  around: async ({ hosts }, context, targets) => ({ hosts: await withOtherAddresses(hosts, targets, context) }),
+  settle({ peers, direction, ports, ...spec }, context, targets) {
+    if (peers === "everything" && !context.world.environment.reach?.ssh)
+      throw new ExpectedError(
+        `fault ${spec.id}: a machine that is cut off from everything can only be reached by SSH; add reach: { ssh: { user: <user> } } to the environment file, in place of any other way`,
+      );
+    return {
+      direction,
+      ...(ports && { ports }),
+      ...(peers !== "everything" && peersOf(spec, peers, targets, context)),
+    };
+  },
+
+  around: async ({ hosts }, context, targets) =>
+    hosts ? { hosts: await withOtherAddresses(hosts, targets, context) } : { known: othersThan(targets, context) },
 
   scripts: (cut, { key }) => ({
-    check: checksRules(effectsOf(cut)),
+    // The check is given the drill's own settings.
+    check: `${checksRules(effectsOf(cut))}${"peers" in cut && cut.peers === "everything" ? checksDefaultRoute("name the peers in the drill, such as peers: { role: etcd }") : ""}`,
     preflight: checksNames(cut.hosts),
-    begin: makesRules(key, { hosts: cut.hosts ?? [], on: onPorts(cut.ports) }, effectsOf(cut)),
+    begin: makesRules(
+      key,
+      { hosts: cut.hosts ?? "everybody", known: cut.known, on: onPorts(cut.ports) },
+      effectsOf(cut),
+    ),
     restore: removesRules(key),
-    seen: `${countsHits(key, { absent: "nothing is cut off", knocks: knocksAt(cut.hosts, cut.ports) })}
+    seen: `${countsHits(key, { absent: "nothing is cut off", knocks: knocksAt(cut.hosts ?? cut.known, cut.ports) })}
 if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers to drop'; else echo "took ${hitsInWords("packet")} dropped"; fi`,
   }),
 
@@ -81,6 +110,6 @@ if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
-  says: ({ peerNames, direction, ports }, names) =>
+  says: ({ peerNames = "everything but the SSH connection of firedrill", direction, ports }, names) =>
     `cut ${names} off from ${peerNames}${ports ? ` on port ${ports.join(", ")}` : ""} (${ways[direction]}; undone by removing the rules, which the machine does itself if necessary)`,
 });

@@ -3,6 +3,7 @@ import {
   byName,
   ExpectedError,
   messageOf,
+  nodeOfMachine,
   shortName,
   type EtcdMember,
   type Instance,
@@ -14,7 +15,9 @@ import {
   membersAstray,
   matchMachines,
   matchMembers,
+  matchPods,
   pickFrom,
+  podTarget,
   requireTargets,
   targetOf,
   type PlanContext,
@@ -103,8 +106,12 @@ export async function choosePlaces(
         zone: instance.zone,
         process: of?.process && at(instance, of.process),
       }));
+  // A whole machine that is selected by its node also counts as that node.
+  const nodeOf = ({ instance, process }: Candidate) =>
+    select.node === undefined || process ? undefined : nodeOfMachine(instance, inventory.kubernetes?.nodes ?? []);
   const isNamed = (one: Candidate): boolean => {
-    const own = [one.instance.name, shortName(one.instance.name), one.instance.id, idOf(one), one.member?.name ?? ""];
+    const { name: host, id } = one.instance;
+    const own = [host, shortName(host), id, idOf(one), one.member?.name, nodeOf(one)?.uid];
     return names === undefined || names.some((name) => own.includes(name));
   };
   const picked = pickFrom(all.filter(isNamed), select.pick ?? "all", rng);
@@ -160,6 +167,7 @@ export async function choosePlaces(
       const facts = Object.fromEntries(
         said("fact").map((fact) => [fact.split(" ", 1)[0]!, fact.slice(fact.indexOf(" ") + 1)]),
       );
+      const node = nodeOf(one);
       const own = said("own");
       const also = one.process
         ? []
@@ -176,7 +184,7 @@ export async function choosePlaces(
           also,
           isOwnMachine: !client.isOneMachine && own.some((line) => line === world.ownHost?.networkId),
         },
-        target: targetAt(one, members[0], tree, processes.length, machines),
+        target: { ...targetAt(one, members[0], tree, processes.length, machines), ...(node && { node: node.name }) },
       };
     }),
   );
@@ -310,6 +318,14 @@ export function limitedToPorts(target: Target, ports: readonly number[], { etcd 
   if (affected?.some(({ id }) => id === target.etcdMember)) return { ...target, ports };
   const { etcdHost: _etcdHost, ...machine } = target;
   return { ...machine, etcdMember: affected?.sort(byName)[0]?.id, ports };
+}
+
+/** The pods on the machines that were selected by their nodes. Static pods count as part of the machine. */
+export function podsOnNodes(targets: readonly Target[], { kubernetes }: Inventory): Target[] {
+  const pods = targets.flatMap(({ node }) => (node && kubernetes ? matchPods(kubernetes, { node }) : []));
+  return pods
+    .filter(({ mirror }) => !mirror)
+    .map((pod) => ({ ...podTarget(pod), roles: ["pods"], survives: true, isCutOff: true }));
 }
 
 /** For `FaultPlan.ports`. */
