@@ -20,14 +20,26 @@ interface DrainTimes {
   readonly goneWithinMs: number;
 }
 
-export function drain(pods: readonly Target[], { withinMs, goneWithinMs }: DrainTimes, context: InjectContext) {
-  return evict(pods, { withinMs }, context, async (pod, outcome) => {
+/** @param targets the nodes and their pods */
+export async function drain(
+  targets: readonly Target[],
+  { withinMs, goneWithinMs }: DrainTimes,
+  context: InjectContext,
+): Promise<void> {
+  const pods = targets.filter(({ kind }) => kind === "pod");
+  const tested = new Set<string | undefined>();
+  await evict(pods, { withinMs }, context, async (pod, outcome) => {
     const { id } = pod;
+    if (outcome === "evicted" || outcome === "refused") tested.add(pod.node);
     if (outcome === "refused")
       context.blockedBy?.({ id, by: "budget", names: await budgetsOf(pod, context), afterMs: withinMs });
     const finalizers = outcome === "evicted" ? await waitUntilGone(pod, goneWithinMs, context) : undefined;
     if (finalizers) context.blockedBy?.({ id, by: "termination", names: finalizers, afterMs: goneWithinMs });
   });
+  // A cordon alone proves nothing, as when others have removed the node's pods first.
+  for (const { kind, id, name } of targets)
+    if (kind === "node" && !tested.has(name) && pods.some(({ node }) => node === name))
+      context.spare([id], `no pod was evicted from ${name}`);
 }
 
 /** Empty if the credentials may not list them. */

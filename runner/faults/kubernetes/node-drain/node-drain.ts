@@ -193,7 +193,7 @@ export default definePlatformFault<Spec>({
     const pods = targets.filter(({ kind }) => kind === "pod");
     const { kill, withinMs } = settings.parse(given);
     if (kill) return podKilling.inject(pods, 0, context);
-    await drain(pods, { withinMs, goneWithinMs: effectWithinMs }, context);
+    await drain(targets, { withinMs, goneWithinMs: effectWithinMs }, context);
   },
 
   async observe({ targets }, context) {

@@ -74,7 +74,7 @@ describe("node-drain", () => {
     const one = underTest(nodeDrain);
     one.kubernetes.budgetRefusals.set("web-2", 1_000);
     await one.inject(await one.plan(node2), "run-1", { stopping: AbortSignal.abort() });
-    assert.deepEqual([one.blockers, one.spared.length], [[], 1]);
+    assert.deepEqual([one.blockers, one.spared.length], [[], 2]);
   });
 
   it("fails if an evicted pod doesn't go away", async () => {
