@@ -6,7 +6,7 @@ import { comparisonNote, differenceInWords, grownInWords } from "../words/differ
 import { escaped, fitting, table, visible } from "../words/untrusted.ts";
 import { scoreText } from "../words/verdicts.ts";
 import { nothing } from "../words/times.ts";
-import { signs } from "../words/looks.ts";
+import { signs, lookOf } from "../words/looks.ts";
 
 const mostBytes = { rows: 50_000, notes: 4_000 };
 
@@ -92,11 +92,12 @@ function nameOf({ kind, name, of }: ComparedRow): string {
   return of === "used" ? `${name} (of its limit)` : `${name} (${of})`;
 }
 
-function verdictCell({ runs, verdicts }: ComparedSide): string {
-  const parts = (["held", "broken", "inconclusive"] as const).filter((value) => verdicts[value] > 0);
-  return runs === 1
-    ? parts.map((value) => `${signs[value]} ${value}`).join("")
-    : parts.map((value) => `${signs[value]} ${verdicts[value]} ${value}`).join(", ");
+function verdictCell({ runs, verdicts, qualifications }: ComparedSide): string {
+  return (["held", "broken", "inconclusive"] as const)
+    .filter((value) => verdicts[value] > 0)
+    .map((value) => lookOf({ value, qualifications }))
+    .map(({ sign, value, label }) => `${sign} ${runs === 1 ? label : `${verdicts[value]} ${label}`}`)
+    .join(", ");
 }
 
 function figureCell(figure: ComparedFigure | null, { unit }: ComparedRow): string {

@@ -10,6 +10,7 @@ import { badge } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
 import { plainWords } from "../words/verdicts.ts";
+import { lookOfRow } from "../words/looks.ts";
 
 const box = { width: 900, height: 200, left: 70, right: 20, top: 12, bottom: 26 } as const;
 
@@ -73,7 +74,7 @@ function tableOf({ points }: TrendSeries): Markup {
     [["verdict"], ["run"], ["began"], ["took", "num"], ["allowed", "num"]],
     points.map(
       (point) =>
-        html`<tr role="row">${cell(badge(point.verdict))}${rowHead(html`<code>${point.run}</code>`)}${cell(utcOf(point.startedAt).slice(0, 16))}${cell(figures(summedTime(point)), "num")}${cell(point.limitMs === null ? nothing : figures(time(point.limitMs)), "num")}</tr>`,
+        html`<tr role="row">${cell(badge(lookOfRow(point)))}${rowHead(html`<code>${point.run}</code>`)}${cell(utcOf(point.startedAt).slice(0, 16))}${cell(figures(summedTime(point)), "num")}${cell(point.limitMs === null ? nothing : figures(time(point.limitMs)), "num")}</tr>`,
     ),
   );
 }

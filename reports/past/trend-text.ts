@@ -5,7 +5,7 @@ import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";
 import { utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
 import { visible } from "../words/untrusted.ts";
-import { signs } from "../words/looks.ts";
+import { lookOfRow } from "../words/looks.ts";
 
 const usualWidth = 40;
 const leastWidth = 10;
@@ -34,7 +34,7 @@ function chart({ name, of, subject, points, change }: TrendSeries, style: Style)
     {
       rows: shown.map((point, index) => [
         utcOf(point.startedAt).slice(0, 16),
-        signs[point.verdict],
+        lookOfRow(point).sign,
         bar(point, longest, width),
         times[index]!,
       ]),
@@ -45,7 +45,7 @@ function chart({ name, of, subject, points, change }: TrendSeries, style: Style)
   return [
     ...(subject === undefined ? [] : sentenceLines(visible(subject), columns).map(style.faint)),
     ...titleLines(visible(name), `(${of}${limitInWords(shown.at(-1)?.limitMs ?? null, longest)})`, style),
-    ...rows.flatMap((lines, index) => lines.map(style[shown[index]!.verdict])),
+    ...rows.flatMap((lines, index) => lines.map(style[lookOfRow(shown[index]!).colour])),
     ...(earlier > 0 ? [style.faint(`and ${count(earlier, "run")} before`)] : []),
     ...(change ? sentenceLines(trendChange(change), columns) : []),
   ];

@@ -46,6 +46,8 @@ export interface ComparedSide {
   readonly name: string;
   readonly runs: number;
   readonly verdicts: Readonly<Record<VerdictValue, number>>;
+  /** Of all its runs that held. */
+  readonly qualifications?: RunSummary["qualifications"];
   readonly score: number | null;
 }
 
@@ -214,7 +216,8 @@ function comparedSide({ name, runs }: Side): ComparedSide {
   const broken = scores.filter((value) => value !== null && value <= 0) as number[];
   const score =
     broken.length > 0 ? Math.min(...broken) : scores.includes(null) ? null : Math.min(...(scores as number[]));
-  return { name, runs: runs.length, verdicts, score };
+  const qualifications = runs.flatMap((run) => run.qualifications ?? []);
+  return { name, runs: runs.length, verdicts, ...(qualifications.length > 0 && { qualifications }), score };
 }
 
 function sideOfBaseline({ name, drill }: { readonly name: string; readonly drill: DrillBaseline }): ComparedSide {

@@ -264,6 +264,7 @@ export interface TrendPoint extends SummedTime {
   /** UTC, ISO 8601. */
   readonly startedAt: string;
   readonly verdict: VerdictValue;
+  readonly qualifications?: RunSummary["qualifications"];
   /** The limit at the time, if any. */
   readonly limitMs: number | null;
 }
@@ -280,13 +281,13 @@ export function trendOf(drill: string, runs: readonly RunSummary[]): Trend {
   const complete = runs.filter((run) => run.complete).toSorted((a, b) => (a.startedAt < b.startedAt ? -1 : 1));
   const series = new Map<string, { name: string; of: string; subject?: string; points: TrendPoint[] }>();
   const subjects = trendSubjects(complete);
-  for (const [index, { run, startedAt, slos, recovery, verdict }] of complete.entries()) {
+  for (const [index, { run, startedAt, slos, recovery, verdict, qualifications }] of complete.entries()) {
     const subject = subjects[index];
     const add = (name: string, of: string, point: TrendPoint): void => {
       const key = JSON.stringify([subject, name, of]);
       const one = series.get(key) ?? { name, of, ...(subject && { subject }), points: [] };
       series.set(key, one);
-      one.points.push(point);
+      one.points.push({ ...point, ...(qualifications && { qualifications }) });
     };
     for (const slo of slos) {
       for (const { of, limitMs, ms, plusMs, minusMs } of slo.times)

@@ -31,8 +31,10 @@ function noRequests(history: History, callers: CallersFacts | undefined): (Quali
   const isProbed = history.probes.some(
     ({ name, traits }) => measuresRequests(traits) && scenario.slos.some(({ probe }) => probe === name),
   );
+  // What other people's work hits isn't known, so every call counts.
+  const isWatching = measuredIn(history) !== undefined;
   const isCalled = callers?.calls.some(
-    ({ service, sent, finding }) => sent > 0 && !finding && isSubject(service, history),
+    ({ service, sent, finding }) => sent > 0 && !finding && (isWatching || isSubject(service, history)),
   );
   return isProbed || isCalled ? undefined : { code: "no-requests", ...(why !== undefined && { why }) };
 }

@@ -53,7 +53,7 @@ describe("coverage of an Auto Scaling Group", () => {
     );
 
     const coverage = async () => (await bob.expectExit(0, "history", "--coverage", "--env", "env.yaml")).stdout;
-    assert.match(await coverage(), /^app +\(✓\) (now|\d+ min) +– never$/m);
+    assert.match(await coverage(), /^app +○ (now|\d+ min) +– never$/m);
     await boto3("ec2", "create_launch_template_version", template);
     await boto3("autoscaling", "update_auto_scaling_group", group("2"));
     assert.match(await coverage(), /^app .* changed +– never +launch template$/m);

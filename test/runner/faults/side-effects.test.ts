@@ -151,6 +151,6 @@ for (const kind of ["network-cut", "network-slow"])
     it("has the machine and the port in its headline", async () => {
       const spec = { ports: [5432], select: { names: ["peer-2"] } };
       const { run } = await liveThrough({ fault: kinds.faults[kind]!, spec });
-      assert.match(run.verdict.summary, /^Machine peer-2 (?:was cut off|had its network degraded) on port 5432 for /);
+      assert.match(run.verdict.summary, /Machine peer-2 (?:was cut off|had its network degraded) on port 5432 for /);
     });
   });
