@@ -2,7 +2,6 @@
 import type { Inventory } from "../core/index.ts";
 import type { Absence, Requirement } from "../journal/index.ts";
 import { isOwnAlarm } from "../platform/index.ts";
-import type { RequirementOf } from "./check-record.ts";
 
 /** @param mayShrink whether the drill says that a member needn't come back */
 export function etcdRequirements({ etcd }: Inventory, mayShrink: boolean): Requirement[] {
@@ -13,7 +12,7 @@ export function etcdRequirements({ etcd }: Inventory, mayShrink: boolean): Requi
 }
 
 /** How etcd differs from one cluster with one leader, its voters, and no alarm. Pure. */
-export function etcdAbsences(was: RequirementOf<"etcd">, { etcd }: Inventory): Absence[] {
+export function etcdAbsences(was: Extract<Requirement, { code: "etcd" }>, { etcd }: Inventory): Absence[] {
   const { members = [], strangers = [] } = etcd ?? {};
   const endpoints = strangers.map(({ endpoint }) => endpoint).filter((one) => !was.strangers.includes(one));
   if (endpoints.length > 0) return [{ code: "etcd-split", endpoints }];
