@@ -34,7 +34,7 @@ export function whatBroke(slo: SloFacts, run: RunFacts): string {
     ? `${above(timed.length, timed.limitMs)}${partOf(slo)}${basis.code === "longest-outage" ? why(basis.why) : ""}, and the limit is ${time(timed.limitMs)}`
     : "";
   if (basis.code === "no-leader")
-    return `${basis.workload} had no leader ${timed ? `until ${above(timed.length, timed.limitMs)} after the fault` : "when the run ended"}, and the limit is ${time(slo.slo.recoversWithin!)}`;
+    return `${basis.workload} ${timed && timed.length.max < Infinity ? `took ${above(timed.length, timed.limitMs)} to get a new leader` : "had no new leader when the run ended"}, and the limit is ${time(slo.slo.recoversWithin!)}`;
   switch (measure.code) {
     case "answers": {
       const checks = `${measure.wrong} of ${count(measure.of, "check")}`;

@@ -20,7 +20,13 @@ function electionsOf(fault: FaultHistory): ElectionFacts[] {
     const gaps = gapsOf(fault, lease).map(({ from: last, to, holder, checkedMs }) => {
       const end = to ?? { min: checkedMs, max: Infinity };
       const start = { min: Math.max(last.min, hit.min), max: Math.max(last.max, hit.max) };
-      return { ...(holder !== undefined && { to: holder }), leaderless: between(start, end), back: between(hit, end) };
+      // A rollout reaches the leader at a time of its own choosing.
+      const since = fault.targets.some(({ kind }) => kind === "workload") ? start : hit;
+      return {
+        ...(holder !== undefined && { to: holder }),
+        leaderless: between(start, end),
+        back: between(since, end),
+      };
     });
     if (gaps.length === 0) return about;
     const longest = gaps.reduce((a, b) => (b.leaderless.max > a.leaderless.max ? b : a));

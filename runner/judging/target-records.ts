@@ -90,7 +90,12 @@ function recordOf(one: Followed, peers: Peers, history: History): TargetFacts {
     about.before.some(({ code }) => code === "role" || code === "health-check") || hasOwnHealthCheck(about.before);
   const isSlower = end !== null && (isLookedUp ? seen > end.max : notYet > end.max && peers.last === one);
   const earliestMs = Math.max(notYet, hitBar(fault, target).min, (down && heldDownUntilMs(one, history)) ?? -Infinity);
-  const back = end && !isSlower ? end : down && { min: Math.min(earliestMs, seen), max: seen };
+  const own = end && !isSlower ? end : down && { min: Math.min(earliestMs, seen), max: seen };
+  // A restarted container looks fine until the Lease that it held turns out to have lapsed.
+  const led = fault.leaderless?.findLast(({ lease }) =>
+    about.before.some((was) => "id" in was && was.id === lease),
+  )?.to;
+  const back = own && led && led.max > own.max ? led : own;
   return { ...about, state: "back", back, evidence, ...(resized && { resized }) };
 }
 

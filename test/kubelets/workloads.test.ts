@@ -45,6 +45,9 @@ describe("a controller that elects its leader through a Lease", function () {
     [team, user] = await teamIn("leader");
     await team.kubectl("create", "role", "elect", "--verb=get,create,update", "--resource=leases");
     await team.kubectl("create", "rolebinding", "elect", "--role=elect", `--serviceaccount=${team.name}:default`);
+    // To kill PID 1 of a container without a shell.
+    await team.kubectl("create", "role", "signals", "--verb=patch", "--resource=pods/ephemeralcontainers");
+    await team.kubectl("create", "rolebinding", "signals", "--role=signals", `--serviceaccount=${team.name}:team`);
     const args = [
       "--secure-port=0",
       "--controllers=ttl",
@@ -57,19 +60,15 @@ describe("a controller that elects its leader through a Lease", function () {
     await until("a leader", async () => (await lease())?.holderIdentity !== undefined);
   });
 
-  for (const [limit, code] of [
-    ["10s", 1],
-    ["1m", 0],
+  for (const [drill, limit, code] of [
+    ["pod-kill", "10s", 1],
+    ["pod-kill", "1m", 0],
+    ["pod-crash", "10s", 1],
   ] as const)
-    it(`loses its leader to pod-kill, which exits with ${code} if the limit is ${limit}`, async () => {
+    it(`loses its leader to ${drill}, which exits with ${code} if the limit is ${limit}`, async () => {
       const leader = (await lease())!.holderIdentity!;
       let last = (await lease())!;
-      const run = user.start(
-        "run",
-        "pod-kill",
-        ...settings("workload=controller", `recovers-within=${limit}`),
-        "--yes",
-      );
+      const run = user.start("run", drill, ...settings("workload=controller", `recovers-within=${limit}`), "--yes");
       await until("another leader", async () => {
         const now = (await lease())!;
         if (now.holderIdentity === leader) last = now;
@@ -78,12 +77,13 @@ describe("a controller that elects its leader through a Lease", function () {
       const { code: exitCode, stdout, stderr } = await run.ended;
       assert.equal(exitCode, code, stdout + stderr);
 
-      const { faults, elections, verdict } = user.report();
+      const { faults, elections, verdict, waterfall } = user.report();
       assert.equal(faults[0]!.targets[0]!.name, leader.split("_")[0]);
       assert.match(verdict.headline, /held Lease \S+controller, and nobody led deployment\/controller for \d+ s/);
       // By the electors' own stamps. The fault came up to one period after the last renewal.
       const gapMs = Date.parse(String((await lease())!.acquireTime)) - Date.parse(String(last.renewTime));
       const { min, max } = elections![0]!.leaderless!;
+      assert.ok(waterfall[0]!.whole!.max >= min, "the pod is only back when there is a leader");
       assert.ok(gapMs > 19_000 && min <= gapMs && gapMs - 3_000 <= max, `${gapMs} ms, measured as ${min} to ${max}`);
     });
 });

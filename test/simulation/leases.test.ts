@@ -97,7 +97,7 @@ describe("a workload that elects its leader through a Lease", () => {
     );
     assert.match(faults[0]!.says, /holds Lease controller, so it is the leader$/);
     assert.deepEqual([verdict.value, slos[0]!.basis?.code], ["broken", "no-leader"], verdict.headline);
-    assert.match(verdict.headline, /had no leader until 4\d s after the fault.* nobody led deployment\/web for 4\d s/);
+    assert.match(verdict.headline, /took 4\d s to get a new leader.* nobody led deployment\/web for 4\d s/);
     // The fault came up to one period after the last renewal.
     const [{ min, max }, [gapMs = NaN]] = [elections![0]!.leaderless!, witness.gapsMs];
     assert.ok(min <= gapMs && gapMs - 2_000 <= max, `${gapMs} ms, measured as ${min} to ${max}`);
@@ -113,7 +113,7 @@ describe("a workload that elects its leader through a Lease", () => {
   it("is not back if nobody ever takes over", async () => {
     const { verdict, targets } = await run(onePod, { takesOverMs: Infinity });
     assert.deepEqual([verdict.value, targets[0]!.state], ["broken", "not-proven"], verdict.headline);
-    assert.match(verdict.headline, /nobody has led deployment\/web since/);
+    assert.match(verdict.headline, /had no new leader when the run ended.*nobody has led deployment\/web since/);
   });
 
   it("says that no election was tested if a standby is named", async () => {
@@ -132,6 +132,13 @@ describe("a workload that elects its leader through a Lease", () => {
   it("sees the gap before a replacement with the same identity leads, although the Lease never expired", async () => {
     const { verdict } = await run(onePod, { keepsIdentity: true, takesOverMs: 30_000 });
     assert.match(verdict.headline, /^Broken: .*nobody led deployment\/web for (2[89]|30) s/);
+  });
+
+  it("counts a rollout's election from when the leader stopped", async () => {
+    const { verdict, elections } = await run({ kind: "rollout-restart", select }, { takesOverMs: 8_000 });
+    assert.equal(verdict.value, "held", verdict.headline);
+    assert.ok(elections![0]!.leaderless!.min > 4_000);
+    assert.deepEqual(elections![0]!.back, elections![0]!.leaderless);
   });
 
   it("finds a Lease in kube-system", async () => {

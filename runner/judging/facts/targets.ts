@@ -53,7 +53,9 @@ const electionSchema = z.object({
   leaderless: bar
     .optional()
     .describe("That time, from the last renewal or the fault; unbounded if it didn't end. Absent if there was none"),
-  back: bar.optional().describe("From the fault until it had a leader for good"),
+  back: bar
+    .optional()
+    .describe("From the fault, or from when a rollout or scale-down reached the leader, until it had one for good"),
 });
 
 /** The keys of a run that say who took over from whom. */
