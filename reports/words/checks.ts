@@ -35,7 +35,9 @@ function seenOf({ before, evidence, kind }: TargetFacts, isOnly: boolean): strin
   return has("undo") ? ["the undo was verified"] : [];
 }
 
-const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways">, (names: string) => string>> = {
+const subjects: Readonly<
+  Record<Exclude<Unchecked["code"], "callers" | "ways" | "reach" | "slos">, (names: string) => string>
+> = {
   health: (names) => `the health of ${names}`,
   pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
   targets: (names) => `the targets of ${names}, beyond what AWS reports`,
@@ -66,6 +68,12 @@ export function uncheckedInWords({ verdict, run, callers }: RunFacts): string | 
   const each = verdict.unchecked.flatMap((one) => {
     const { code, names, key } = one;
     if (code === "callers") return [];
+    if (code === "reach") return `whether any SLO depends on ${listed(names, 3)} (no probe failed)`;
+    if (code === "slos")
+      return `${listed(
+        names.map((name) => `“${name}”`),
+        3,
+      )} (no fault hit what ${names.length > 1 ? "they watch" : "it watches"})`;
     if (code === "ways") return untestedWaysInWords(one);
     if (code === "leader") return `${subjects[code](listed(names, 3))} (${one.why ?? `grant ${one.right!}`})`;
     return `${subjects[code](listed(names, 3))} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;

@@ -218,6 +218,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `answers from probe ${note.stream} lag by up to ${time(note.delayMs)}, so the run waits ${note.waitMs === undefined ? "that much" : time(note.waitMs)} longer for recovery`;
     case "protecting":
       return `fault ${note.fault} stays in force for now: its groups would terminate machines that another fault has hit`;
+    case "reduced":
+      return `the target of fault ${note.fault} has grown since the plan, so to take no more than was planned it will ${note.says}`;
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "undone-early":

@@ -55,6 +55,16 @@ function wordsOf(one: Qualification): { readonly label: string; readonly clause:
       return { label: "command failed", clause: `the command failed with exit code ${one.exitCode}` };
     case "no-objective":
       return { label: "no objective", clause: "no --objective was given, so any outage of up to 10 minutes passes" };
+    case "reduced":
+      return {
+        label: "reduced fault",
+        clause: `the workload had grown since the plan, so fault “${one.fault}” only removed as many replicas as were planned`,
+      };
+    case "not-reached":
+      return {
+        label: "not affected",
+        clause: `no SLO watches ${listed(one.targets, 3)} or noticed the fault, so this only shows that the rest is unaffected`,
+      };
     case "no-requests":
       return {
         label: "no requests",

@@ -94,6 +94,8 @@ export interface FaultPlan {
   readonly alsoFailsRequests?: readonly string[];
   /** The outages that it foresees. Like `remedies`, they are not part of the approval. */
   readonly warnings?: readonly string[];
+  /** Warnings that limit what a held verdict proves. */
+  readonly caveats?: readonly string[];
   readonly remedies?: readonly Remedy[];
   /**
    * Why its effect can't be observed from outside; absent if it can. `plan` says so in advance, and the verdict is only
@@ -157,6 +159,14 @@ export interface Link {
   readonly isOpaque?: true;
   /** With `no`: the first few nodes or machines that would affect it. */
   readonly instead?: readonly string[];
+}
+
+/** A link has at most one more, which shows that there are others. */
+export const maxLinkNames = 3;
+
+/** What a link calls a target: its workload or node, if it has one. */
+export function linkName({ kind, name, workload, node }: Target): string {
+  return workload ?? (kind === "pod" ? undefined : node) ?? name;
 }
 
 export interface SkippedFault {

@@ -6,7 +6,7 @@ import type { CommandSettings } from "./command-settings.ts";
 import { keys } from "./keys.ts";
 
 /** In a URL. */
-export const candidateFields = /\{(address|name|namespace)\}/g;
+export const candidateFields = /\{(address|name|namespace|port)\}/g;
 /** In a command, as whole arguments: inside a longer one they could be run as shell code. */
 const candidateArguments = ["$address", "$name"];
 
@@ -18,9 +18,17 @@ const amongSchema = selectSchema
     { error: "give role, tags or names for machines; for pods, give namespace, with labels or owner" },
   );
 
+function exampleOf(template: string): string {
+  return template.replaceAll(candidateFields, (_, field) => (field === "port" ? "1" : "x"));
+}
+
 function isUrlTemplate(template: string): boolean {
-  const example = template.replaceAll(candidateFields, "x");
-  return example !== template && !/[{}]/.test(example) && requestShape.url.safeParse(example).success;
+  const example = exampleOf(template);
+  return (
+    /\{(address|name|namespace)\}/.test(template) &&
+    !/[{}]/.test(example) &&
+    requestShape.url.safeParse(example).success
+  );
 }
 
 const lookupSchema = z
@@ -90,8 +98,17 @@ const failbackWithin = duration
     "How long after rejoining a former holder may take the role back: the run goes on until it has, or this is over. By default 15s, or a quarter of `recovery.timeout` if that is less; 0s with `broker`",
   );
 
+const ports = z
+  .array(z.int().min(1).max(65_535))
+  .min(1)
+  .max(8)
+  .optional()
+  .describe(
+    "If a machine runs several servers: their ports, each asked as `{port}` or `$port`. A fault whose `process.port` is one of them hits the server that holds the role",
+  );
+
 export const roleLookupsSchema = z
-  .record(identifier, lookupSchema.safeExtend({ failbackWithin }))
+  .record(identifier, lookupSchema.safeExtend({ failbackWithin, ports }))
   .optional()
   .describe("Roles that move, such as a database's primary: how to find out who holds each, right before a fault")
   .register(keys, { is: "plain" });
@@ -104,7 +121,7 @@ export const healthChecksSchema = z
   )
   .register(keys, { is: "plain" });
 
-export type RoleLookup = z.output<typeof lookupSchema>;
+export type RoleLookup = z.output<typeof lookupSchema> & { readonly ports?: z.output<typeof ports> };
 
 interface WithLookups {
   readonly roleLookups?: Readonly<Record<string, RoleLookup>> | undefined;
@@ -141,7 +158,7 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
     Object.entries(environment[section] ?? {}).map(([key, lookup]) => ({ section, key, ...lookup })),
   );
   const isFixed = (role: string) => Object.hasOwn(roles, role) || machines.some((one) => one.roles.includes(role));
-  for (const { section, key, among, command: name, onMachine, broker } of all) {
+  for (const { section, key, among, command: name, onMachine, broker, url, ports: asked } of all) {
     const reject = (message: string, ...path: string[]) =>
       context.addIssue({ code: "custom", path: [section, key, ...path], message });
     if (section === "roleLookups" && isFixed(key))
@@ -158,6 +175,9 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
     if (broker && section === "healthChecks")
       reject("brokers are always checked; this key is for roleLookups", "broker");
     else if (broker && !environment.events) reject("it needs the events section", "broker");
+    const hasPort = url?.includes("{port}") ?? commands[name ?? ""]?.run.includes("$port");
+    if (asked && !hasPort) reject("put {port} into the url, or give the command $port as an argument", "ports");
+    if (!asked && url?.includes("{port}")) reject("{port} needs ports, which only roleLookups can have", "url");
     if (name === undefined) continue;
     const command = commands[name];
     if (command?.use !== "lookup") reject("give the name of a command that has use: lookup", "command");
@@ -175,8 +195,8 @@ export function checkRoleLookups(environment: Sections, context: z.RefinementCtx
       });
 }
 
-/** Undefined unless it is asked by a URL. */
+/** Undefined unless it is asked by a URL with one port. */
 export function portOfLookup(lookup: Pick<RoleLookup, "url"> | undefined): number | undefined {
-  const url = URL.parse(lookup?.url?.replaceAll(candidateFields, "x") ?? "");
+  const url = URL.parse(lookup?.url?.includes("{port}") ? "" : exampleOf(lookup?.url ?? ""));
   return url ? Number(url.port || (url.protocol === "https:" ? 443 : 80)) : undefined;
 }

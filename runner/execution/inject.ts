@@ -318,10 +318,13 @@ export class Injector {
       focus: focusOf(this.#input),
       wholeRegion: needsWholeRegion([spec], kinds),
     };
+    const planned = this.#input.plan.faults.find(({ id }) => id === spec.id);
     for (let attempt = 1; ; attempt += 1) {
       const lookedMs = clock.now();
       const { identity, inventory } = await discover(world, clock, needs, signal);
-      const fault = await this.#plan(spec, inventory, signal);
+      const written = await this.#plan(spec, inventory, signal);
+      const reduced = planned && attempt > 1 && kinds.faults[spec.kind]?.withinPlan?.(spec, planned, written);
+      const fault = reduced ? await this.#plan(reduced, inventory, signal) : written;
       const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;
       const takesMs = longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery);
       const refusals = await currentRefusals(
@@ -334,7 +337,7 @@ export class Injector {
           hit: this.#faults().map(asHit),
           unproven: this.#input.records.unproven(),
           identity,
-          approved,
+          approved: reduced ? undefined : approved,
           allowProtected,
           unverified,
           written: this.#input.written,
@@ -346,9 +349,9 @@ export class Injector {
         },
         world,
       );
-      const planned = this.#input.plan.faults.find(({ id }) => id === spec.id)?.targets ?? [];
-      refusals.push(...droppedSincePlan(spec, planned, [...this.hit(), ...fault.targets], inventory));
+      refusals.push(...droppedSincePlan(spec, planned?.targets ?? [], [...this.hit(), ...fault.targets], inventory));
       if (refusals.length === 0) {
+        if (reduced) noteFact(this.#input, { code: "reduced", fault: spec.id, says: fault.says });
         if (!this.#stalls?.since(lookedMs)) return { fault, inventory, lookedMs };
         if (attempt >= replan.tries) throw new StalePlan(spec.id);
       }

@@ -18,7 +18,7 @@ import {
 import { wallsOf } from "../environment/index.ts";
 import type { Journal, JournalWords, Milestone, RunNote } from "../journal/index.ts";
 import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts";
-import { focusOf, rightsOf, withZones } from "../planning/index.ts";
+import { focusOf, rightsOf, undecidableRefusals, withZones } from "../planning/index.ts";
 import {
   mayWe,
   unlessForbidden,
@@ -39,7 +39,7 @@ import { followHeartbeats } from "./heartbeats.ts";
 import { loginNotes } from "./login-notes.ts";
 import { followLostZones } from "./lost-zones.ts";
 import { slowPollMs, watchPlatform } from "./platform-watch.ts";
-import { noteFact } from "./record.ts";
+import { Stop, noteFact } from "./record.ts";
 import type { TakenByOthers } from "./taken-by-others.ts";
 import { startLoads } from "./traffic/load.ts";
 import type { Surges } from "./traffic/surges.ts";
@@ -81,7 +81,7 @@ export interface Watching {
   stalledMs(): number;
   /** Ends the baseline: from now on, services have to answer. */
   begin(): void;
-  /** @throws ExpectedError if a probe's answers can't be trusted */
+  /** @throws ExpectedError if a probe's answers can't be trusted; Stop if it could never decide an SLO */
   selfTest(signal: AbortSignal): Promise<void>;
   /** Stops asking, and lets the probes read back what they wrote. @throws the signal's reason */
   readBack(signal: AbortSignal): Promise<void>;
@@ -185,6 +185,10 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
   const untested = [...opened];
   const selfTest = async (signal: AbortSignal): Promise<void> => {
     for (const { probe } of untested.splice(0)) await probe.selfTest?.(signal);
+    const refusals = undecidableRefusals(input.scenario.slos, (slo) =>
+      opened.find(({ name }) => name === slo.probe)?.probe.cannotDecide?.(slo),
+    );
+    if (refusals.length > 0) throw new Stop("failed", { code: "refused", why: refusals.join("; ") }, input.words);
   };
   const readBack = async (signal: AbortSignal): Promise<void> => {
     if (!hasBegun || signal.aborted || !opened.some(({ probe }) => probe.readBack)) return;

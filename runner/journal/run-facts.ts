@@ -190,6 +190,10 @@ export const runNotes = [
     waitMs: number.optional(),
   }),
   fact("protecting", "A fault outlasts its time, as it protects machines that another fault has hit", { fault: text }),
+  fact("reduced", "A fault's targets had grown since the plan, so it only takes as much as was planned", {
+    fault: text,
+    says: text,
+  }),
   fact("time-limit", "A fault was undone because it had lasted as long as is allowed", {
     fault: text,
     lastedMs: number,

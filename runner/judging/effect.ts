@@ -166,7 +166,9 @@ function fellSilent(fault: FaultHistory, { faults, probes, silent, endMs }: Hist
  * Consumers got past the fault's event: they passed on a later one from the same topic. Events with one key keep their
  * order, and a fault uses the first key.
  */
-function gotPast(fault: FaultHistory, { events, plan, started: { scenario } }: History): Notice | undefined {
+function gotPast(fault: FaultHistory, { rules, events, plan, started: { scenario } }: History): Notice | undefined {
+  // Later events flow just as well if the brokers never took the fault's.
+  if (rules >= 5 && fault.hits.size === 0) return undefined;
   const topic = plan?.faults.find(({ id }) => id === fault.id)?.settings?.["topic"];
   const { max: publishedMs } = faultBar(fault);
   for (const [name, { keys, sentMs, arrivals }] of events) {

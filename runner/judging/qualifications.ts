@@ -3,12 +3,23 @@ import { measuresRequests } from "../core/index.ts";
 import { isSubject } from "./callers/limits.ts";
 import type { CallersFacts } from "./facts/callers.ts";
 import type { Doubt, Qualification } from "./facts/run.ts";
+import type { Unreached } from "./reach.ts";
 import { measuredIn, type History } from "./run-history.ts";
 
 /** The most important first. Runs of older rules have none. */
-export function qualificationsOf(history: History, callers: CallersFacts | undefined): Qualification[] {
+export function qualificationsOf(
+  history: History,
+  callers: CallersFacts | undefined,
+  unreached: Unreached,
+): Qualification[] {
   if (history.rules < 5) return [];
-  return [commandFailed(history), noObjective(history), noRequests(history, callers)].filter((one) => !!one);
+  return [
+    commandFailed(history),
+    noObjective(history),
+    notReached(unreached),
+    reduced(history),
+    noRequests(history, callers),
+  ].filter((one) => !!one);
 }
 
 /** Where measured requests are required, a run without them is no pass. */
@@ -24,6 +35,15 @@ function commandFailed(history: History): Qualification | undefined {
 
 function noObjective({ started }: History): Qualification | undefined {
   return started.hasNoObjective && { code: "no-objective" };
+}
+
+function notReached({ targets, isOpaque }: Unreached): Qualification | undefined {
+  return targets.length > 0 && !isOpaque ? { code: "not-reached", targets } : undefined;
+}
+
+function reduced({ notes }: History): Qualification | undefined {
+  const [fault] = notes.flatMap(({ fact }) => (fact.code === "reduced" ? fact.fault : []));
+  return fault === undefined ? undefined : { code: "reduced", fault };
 }
 
 function noRequests(history: History, callers: CallersFacts | undefined): (Qualification & Doubt) | undefined {

@@ -4,6 +4,7 @@ import { clientsOf, routeOf } from "../kinds/index.ts";
 import type { CallersFacts } from "./facts/callers.ts";
 import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
+import type { Unreached } from "./reach.ts";
 import { isMeasured, type History } from "./run-history.ts";
 import { plannedAs } from "./fault-times.ts";
 
@@ -12,6 +13,7 @@ export function uncheckedOf(
   slos: readonly SloFacts[],
   records: readonly TargetFacts[],
   callers: CallersFacts | undefined,
+  unreached: Unreached | undefined,
 ): Pick<VerdictFacts, "notAsked" | "unchecked"> {
   const notAsked = notAskedOf(history, slos, records);
   // Older runs didn't record what was asked of a target.
@@ -64,6 +66,8 @@ export function uncheckedOf(
         targets.length === 0 && typeof undo?.["command"] === "string" ? [undo["command"]] : [],
       ),
     },
+    { code: "reach", names: unreached?.isOpaque ? unreached.targets : [] },
+    { code: "slos", names: unreached?.slos ?? [] },
   ];
   const unchecked = all.map((one) => ({ ...one, names: [...new Set(one.names)] }));
   return {

@@ -9,6 +9,7 @@ import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
 import { withoutGone } from "./observers.ts";
 import { qualificationsOf, requiredRequests } from "./qualifications.ts";
+import { unreachedOf } from "./reach.ts";
 import { remediesOf } from "./remedies.ts";
 import { idleResponses } from "./responses.ts";
 import { isMeasured, measuredIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
@@ -80,7 +81,8 @@ export function verdictOf(
   const notDrained = failedDrain(history);
   const value =
     breach?.afterFault || lostProxy || notDrained ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
-  const qualifications = value === "held" ? qualificationsOf(history, callers) : [];
+  const unreached = unreachedOf(history, slos, records);
+  const qualifications = value === "held" ? qualificationsOf(history, callers, unreached) : [];
   const keySlo = keySloOf(slos, value);
   const remedies = value === "broken" ? remediesOf(history, slos, callers) : [];
   return {
@@ -97,7 +99,7 @@ export function verdictOf(
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
     ...(remedies.length > 0 && { remedies }),
-    ...uncheckedOf(history, slos, records, callers),
+    ...uncheckedOf(history, slos, records, callers, value === "held" ? unreached : undefined),
   };
 }
 

@@ -7,6 +7,16 @@ import type { AwsContext, AwsPreflightContext } from "./families/aws.ts";
 import type { MeshContext } from "./families/kubernetes.ts";
 import type { ServicesContext } from "./families/services.ts";
 
+/** A process that a fault would hit. */
+export interface SeenProcess {
+  /** `redis-server on db-1` */
+  readonly name: string;
+  /** The TCP ports that it listens on. */
+  readonly ports: readonly number[];
+  /** Those of other processes of the same program on its machine. */
+  readonly siblingPorts: readonly number[];
+}
+
 /** Nothing here changes the platform, except through `world`. */
 export interface PlanContext {
   readonly inventory: Inventory;
@@ -23,6 +33,8 @@ export interface PlanContext {
   readonly probes?: Scenario["probes"] | undefined;
   /** For deadlines; absent where plans are only sampled. */
   readonly clock?: Clock | undefined;
+  /** Set if the fault selects the holder of a role: a fault on processes reports each, so that it can be checked. */
+  readonly reportProcess?: ((process: SeenProcess) => void) | undefined;
   /** The drill lists it under `respond`. */
   readonly isResponse?: boolean | undefined;
   /** Right before an injection: aborted when the run is stopped. */

@@ -130,6 +130,11 @@ interface Guarded<P> extends Involving<FaultSpec & P> {
    * with its last machine.
    */
   readonly sparesZone?: true;
+  /**
+   * If the guard refuses it at its injection because its targets have grown since the plan, as under the drill's own
+   * load: the settings with which it takes no more of the same targets than was planned.
+   */
+  withinPlan?(spec: FaultSpec, planned: FaultPlan, now: FaultPlan): FaultSpec | undefined;
   /** It hits the zones of its targets as a whole, so firedrill must not run in them, and plans it on the whole region. */
   readonly hitsZone?: true;
   /** For a kind that hits either pods or machines: replaces `needs` and `permissions` for this selection. */

@@ -14,6 +14,7 @@ export {
 } from "./fault.ts";
 export type { ConditionalPermissions, Permissions } from "./permissions.ts";
 export type {
+  SeenProcess,
   FaultContext,
   IsPending,
   UndoProgress,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Kind, probeBase, ProbeSpec } from "../../scenarios/schema.ts";
+import type { Kind, probeBase, ProbeSpec, Slo } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
 import type {
   Answer,
@@ -239,7 +239,10 @@ export interface PredictionInput {
   readonly quorum: QuorumSum | null;
 }
 
-export type PlannedHits = Pick<PredictionInput, "inventory" | "hit">;
+export interface PlannedHits extends Pick<PredictionInput, "inventory" | "hit"> {
+  /** Those that are known to affect the probe. */
+  readonly affecting: readonly Target[];
+}
 
 /** Whether what a probe watches will be down, judging by the platform's current state. */
 export interface Prediction {
@@ -260,6 +263,8 @@ export interface OpenProbe {
   readonly requests?: readonly RequestStream[];
   /** Called once the baseline is steady. If it throws, no fault is injected. */
   selfTest?(signal: AbortSignal): Promise<void>;
+  /** Like its kind's, with what `selfTest` has shown. */
+  cannotDecide?(slo: Slo): string | undefined;
   /** Called before `close`, when all is undone and nothing is measured any more, unless the run was stopped. */
   readBack?(signal: AbortSignal): Promise<void>;
   /** Called once, before the first fault. */
@@ -373,13 +378,15 @@ interface Plannable<P> extends Involving<ProbeSpec & P> {
    * @returns undefined if that can't be predicted
    */
   predict?(spec: ProbeSpec & P, input: PredictionInput): Prediction | undefined;
+  /** Why it could never decide this SLO, as a phrase that follows `probe <name>`, with the remedy. That refuses the drill. */
+  cannotDecide?(spec: ProbeSpec & P, slo: Slo): string | undefined;
   /**
    * Which targets can affect what it sees. Faults prefer those, and a drill that is sure to miss them is refused. Without
    * this, the answer is `unknown` for all.
    */
   affectedBy?(spec: ProbeSpec & P, context: AffectsContext): Affects | Promise<Affects>;
   /**
-   * Whether it needs the very targets that affect it, as a count of all members does. No failover can make it good, so
+   * Whether it needs the very targets that are hit, as a count of all members does. No failover can make it good, so
    * its SLOs are about their return. Without this, an outage that lasts until the undo is inconclusive.
    */
   needsTargets?(spec: ProbeSpec & P, hits: PlannedHits): boolean;

@@ -163,7 +163,7 @@ export async function findHolder(
   role: string,
   candidates: readonly Candidate[],
   { world, clock, signal, hit = [] }: HolderContext,
-): Promise<{ holder: Candidate; others: Candidate[] }> {
+): Promise<{ holder: Candidate; others: Candidate[]; port?: number | undefined }> {
   const lookup = requireLookup(who, role, world.environment);
   const among = `${who}: roleLookups.${role}.among ${describeSelect(lookup.among)} matches`;
   if (candidates.length === 0) throw new NothingSelected(`${among} no ${lookup.among.namespace ? "pod" : "machine"}`);
@@ -175,7 +175,10 @@ export async function findHolder(
       answers.flatMap((one) => (one.holds === holds ? one.candidate : []));
     const holders = saying(true);
     const isComplete = saying(undefined).every((one) => wasHit(one, hit));
-    if (holders.length === 1 && isComplete) return { holder: holders[0]!, others: saying(false) };
+    if (holders.length === 1 && isComplete) {
+      const { port } = answers.find(({ holds }) => holds)!;
+      return { holder: holders[0]!, others: saying(false), ...(port !== undefined && { port }) };
+    }
     if (holders.length > 1 || attempt === retry.attempts || lookup.label || !clock) {
       // All brokers have the same answer, which says what is wrong.
       if (lookup.broker && holders.length === 0)

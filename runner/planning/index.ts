@@ -25,6 +25,7 @@ export { denialOfPod, namespacesHit, optInCommandsFor, targetPolicyRefusals } fr
 export { credentialsUsed, needsApproval, sendsTo } from "./logins.ts";
 export { hostsToConnectTo, matchesHost, partsOf, trafficRefusals, type LoadPart } from "./traffic.ts";
 export { clusterLister } from "./preflight.ts";
+export { undecidableRefusals } from "./decidable.ts";
 export { linksInWords } from "./links.ts";
 export { planFaults } from "./resolve-probes.ts";
 export { resolveService } from "./service-route.ts";

@@ -2,7 +2,9 @@
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
 import {
+  linkName,
   listed,
+  maxLinkNames,
   type FaultPlan,
   type Inventory,
   type Link,
@@ -27,9 +29,6 @@ import {
 
 /** What affects each probe, by the probe's name. */
 export type Relation = ReadonlyMap<string, Affects>;
-
-/** More would make the plan long. */
-const mostNamed = 3;
 
 /** @param probes with their zones resolved */
 export async function relationOf(probes: Scenario["probes"], kinds: Kinds, context: AffectsContext): Promise<Relation> {
@@ -68,8 +67,7 @@ export function linksOf(
 }
 
 function namesOf(targets: readonly Target[]): string[] {
-  const names = targets.map((one) => (one.kind === "pod" ? one.workload : (one.workload ?? one.node)) ?? one.name);
-  return [...new Set(names)].slice(0, mostNamed + 1);
+  return [...new Set(targets.map(linkName))].slice(0, maxLinkNames + 1);
 }
 
 /** @param namesWorkloads the drill chose the pods themselves, and not only their nodes */
@@ -138,7 +136,7 @@ export function missRefusals({ slos }: Pick<Scenario, "slos">, { links = [], fau
   const instead = [...new Set(links.flatMap((link) => link.instead ?? []))];
   return [
     `nothing that the SLOs watch is on ${listed(hit)}, so the drill would test nothing; ` +
-      `${instead.length > 0 ? `select ${instead.slice(0, mostNamed).join(" or ")} instead` : "select what they watch"}. ` +
+      `${instead.length > 0 ? `select ${instead.slice(0, maxLinkNames).join(" or ")} instead` : "select what they watch"}. ` +
       `To show that it is unaffected, use always: true in place of recoversWithin, as in SLO "${waiting.name}"`,
   ];
 }
@@ -148,7 +146,7 @@ export function linksInWords({ links = [] }: Pick<Plan, "links">): string[] {
   return [...Map.groupBy(links, ({ fault }) => fault)].map(([fault, own]) => {
     const phrases = Map.groupBy(own, ({ reach, through = [] }) =>
       reach === "yes" && through.length > 0
-        ? ` (through ${through.slice(0, mostNamed).join(", ")}${through.length > mostNamed ? " and more" : ""})`
+        ? ` (through ${through.slice(0, maxLinkNames).join(", ")}${through.length > maxLinkNames ? " and more" : ""})`
         : reach,
     );
     const rank = (key: string): number => ["unknown", "no"].indexOf(key);

@@ -213,8 +213,8 @@ function probesOfTargets(
   return Object.entries(probes).flatMap(([name, spec]) => {
     const kind = kinds.probes[spec.kind];
     const all = kind?.countsOtherZones && spec.select?.zone === undefined ? awaitsUndo : hit;
-    const own = all.filter((target) => relation.get(name)!(target) === "yes");
-    return own.length > 0 && kind?.needsTargets?.(spec, { inventory, hit: own }) ? [name] : [];
+    const affecting = all.filter((target) => relation.get(name)!(target) === "yes");
+    return kind?.needsTargets?.(spec, { inventory, hit: all, affecting }) ? [name] : [];
   });
 }
 
@@ -293,6 +293,7 @@ export async function planFault({
         world,
         lastsMs,
         isResponse,
+        reportProcess: roles.reportProcess,
         probes,
         signal,
         clock,

@@ -36,6 +36,7 @@ import { fingerprint, isSameFault, whyNotApproved, type GivenApproval } from "./
 import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
 import { claimRefusals } from "./claims.ts";
+import { coarseWarnings } from "./decidable.ts";
 import { replacementWarnings, unreadableHealthChecks } from "./group-protection.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
@@ -238,6 +239,7 @@ export async function prepare(input: {
   const allowed = refusals.length > 0 || input.described ? [] : plan.faults;
   const lookups = await preflightLookups(allowed, inventory, input);
   refusals.push(...lookups.refusals);
+  caveats.push(...plan.faults.flatMap((fault) => fault.caveats ?? []));
   caveats.push(...lookups.caveats, ...(await brokerCaveats(allowed, inventory, { ...input, scenario })));
   const warnings = [
     ...plan.faults.flatMap((fault) => fault.warnings ?? []),
@@ -245,6 +247,7 @@ export async function prepare(input: {
     ...loginWarnings(scenario, kinds, world.environment),
     ...vantageWarnings(scenario, plan),
     ...durationWarnings(scenario, plan, kinds),
+    ...coarseWarnings(scenario, kinds),
     ...leaderWarnings(scenario, plan),
     ...optedInWarnings(planning, plan.zones),
     ...caveats,

@@ -25,6 +25,7 @@ import {
 } from "../kinds/index.ts";
 import { askOnce, isForbidden, type World } from "../platform/index.ts";
 import { longestDrillMs } from "./calendar.ts";
+import { undecidableAsWritten } from "./decidable.ts";
 import { examine, shortcomings } from "./doctor.ts";
 import { changesByProbes, onlyLooks } from "./guard.ts";
 import { missRefusals } from "./links.ts";
@@ -161,7 +162,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
     entries.every(([name, spec]) => !spec.optional && probes[name]?.select === spec.select) &&
     found.routes.length + leftOut.length === 0;
   const plan = isAsPlanned ? planned : await withProbes(planned, { ...input, scenario });
-  found.refusals.push(...missRefusals(scenario, plan));
+  found.refusals.push(...missRefusals(scenario, plan), ...undecidableAsWritten(scenario, kinds));
   const { requireRequests: isAsked = false, isSurvey = false } = given;
   const { refusal, ...required } = isMeasured
     ? {}

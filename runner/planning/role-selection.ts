@@ -23,10 +23,12 @@ import {
   type Fault,
   type Kinds,
   type PlanContext,
+  type SeenProcess,
 } from "../kinds/index.ts";
 import { listedMachines } from "../platform/index.ts";
+import { doubtsAbout } from "./role-process.ts";
 
-type Spec = FaultSpec & { readonly peers?: Select | undefined };
+type Spec = FaultSpec & { readonly peers?: Select | undefined; readonly process?: { readonly port?: number } };
 
 /** What came before a fault. */
 export interface Earlier {
@@ -42,7 +44,8 @@ interface Resolved {
   readonly spec: Spec;
   /** To plan it on. */
   readonly inventory: Inventory;
-  /** Adds who holds the role. */
+  readonly reportProcess: PlanContext["reportProcess"];
+  /** Adds who holds the role, and any doubt that the right process is hit. */
   annotate(plan: FaultPlan): FaultPlan;
 }
 
@@ -98,21 +101,23 @@ export async function resolveRoles(
   const { environment } = context.world;
   const who = `fault ${spec.id}`;
   // Both ends of a network fault go by the same answers.
-  const found = new Map<string, Awaited<ReturnType<typeof findHolder>>>();
+  const found = new Map<string, Awaited<ReturnType<typeof lookUp>>>();
   const remarks: string[] = [];
 
   async function lookUp(role: string) {
     const candidates = candidatesIn(requireLookup(who, role, environment), inventory, environment);
-    const { holder, others } = await findHolder(who, role, candidates, { ...context, hit });
+    const { holder, others, port } = await findHolder(who, role, candidates, { ...context, hit });
     // After a failover it hits one more, which the limits have to allow before anything is broken.
     const mayMove = role === spec.select?.role && !spec.overlaps && wasHit(holder, planned);
     const next = mayMove ? others.find((one) => !wasHit(one, planned)) : undefined;
     remarks.push(
       next
         ? `${shortName(next.name)} stands for whoever is the ${role} by then`
-        : `${shortName(holder.name)} is the ${role} now`,
+        : `${shortName(holder.name)}${port === undefined ? "" : `:${port}`} is the ${role} now`,
     );
-    return next ? { holder: next, others: candidates.filter((one) => one !== next) } : { holder, others };
+    return next
+      ? { holder: next, others: candidates.filter((one) => one !== next), isStandIn: true }
+      : { holder, others, port };
   }
 
   async function resolve(select: Select): Promise<Select> {
@@ -137,15 +142,26 @@ export async function resolveRoles(
   const select = spec.select && (await resolve(spec.select));
   const peers = spec.peers && (await resolve(spec.peers));
   const { role = "" } = spec.select ?? {};
-  const holder = found.get(role)?.holder;
+  const { holder, port, isStandIn } = found.get(role) ?? {};
+  const lookup = lookupOf(role, environment)!;
+  // Any of the lookup's ports stands for the one that holds the role now.
+  const isMeant = port !== undefined && lookup.ports!.includes(spec.process?.port ?? 0);
+  const seen = new Map<string, SeenProcess>();
   return {
-    spec: { ...spec, ...(select && { select }), ...(peers && { peers }) },
+    spec: { ...spec, ...(select && { select }), ...(peers && { peers }), ...(isMeant && { process: { port } }) },
     inventory: holder ? inventory : context.inventory,
-    annotate: (plan) => ({
-      ...plan,
-      says: [plan.says, ...remarks].join("; "),
-      targets: plan.targets.map((one) => ((one.machine ?? one.id) === holder?.id ? { ...one, holds: role } : one)),
-    }),
+    reportProcess: holder && !isStandIn ? (one) => void seen.set(one.name, one) : undefined,
+    annotate(plan) {
+      const doubts = [...seen.values()].map((one) => doubtsAbout(one, { role, lookup, port }, environment));
+      const caveats = doubts.flatMap((one) => one.caveats);
+      return {
+        ...plan,
+        says: [plan.says, ...remarks].join("; "),
+        targets: plan.targets.map((one) => ((one.machine ?? one.id) === holder?.id ? { ...one, holds: role } : one)),
+        objections: [...plan.objections, ...doubts.flatMap((one) => one.objections)],
+        ...(caveats.length > 0 && { caveats: [...(plan.caveats ?? []), ...caveats] }),
+      };
+    },
   };
 }
 

@@ -33,6 +33,8 @@ export interface Candidate {
   readonly nodeIdentity?: NodeIdentity | undefined;
   readonly workload?: string | undefined;
   readonly labels?: Labels;
+  /** While it is asked at one of a lookup's `ports`. */
+  readonly port?: number;
 }
 
 interface Reply {
@@ -46,6 +48,8 @@ export interface RoleAnswer extends Reply {
   readonly candidate: Candidate;
   /** The clock time of the answer, or of giving up. */
   readonly atMs: number;
+  /** The one of the lookup's `ports` that holds the role. */
+  readonly port?: number | undefined;
 }
 
 /** Never throws, unless the signal aborts. */
@@ -84,7 +88,7 @@ export function connectRoles(environment: Environment, links: Links): RolesClien
           : lookup.broker
             ? askBrokers(lookup, await links.events(), await links.dns())
             : await byCommand(lookup, environment, links);
-      return async (candidate, timeoutMs, stop) => {
+      const askOne: AskCandidate = async (candidate, timeoutMs, stop) => {
         const asking = withDeadline(clock, timeoutMs, candidate.name, (signal) => ask(candidate, signal), stop);
         const { holds, says } = await asking.catch((error: unknown): Reply => {
           stop?.throwIfAborted();
@@ -93,7 +97,24 @@ export function connectRoles(environment: Environment, links: Links): RolesClien
         const shown = printable(says, (text) => mask.text(text)).replaceAll(/\s+/g, " ");
         return { candidate, holds, says: truncated(shown, maxReplyLength), atMs: clock.now() };
       };
+      return lookup.ports ? atEachPort(askOne, lookup.ports) : askOne;
     },
+  };
+}
+
+/** A machine holds a role if exactly one of its servers does. With two, nobody can say which to hit. */
+function atEachPort(ask: AskCandidate, ports: readonly number[]): AskCandidate {
+  return async (candidate, timeoutMs, signal) => {
+    const answers = await Promise.all(ports.map((port) => ask({ ...candidate, port }, timeoutMs, signal)));
+    const [holder, second] = answers.filter(({ holds }) => holds);
+    const isUnsure = holder ? second !== undefined : answers.some(({ holds }) => holds === undefined);
+    return {
+      candidate,
+      holds: isUnsure ? undefined : holder !== undefined,
+      says: answers.map((one) => `port ${one.candidate.port!}: ${one.says}`).join("; "),
+      atMs: Math.max(...answers.map(({ atMs }) => atMs)),
+      port: holder?.candidate.port,
+    };
   };
 }
 
@@ -108,6 +129,7 @@ function byLabel(wanted: Labels): Ask {
 
 /** Whoever can tag a machine chooses its name, which must not become an option, or another part of a URL. */
 function fieldOf(candidate: Candidate, field: string): string {
+  if (field === "port") return String(candidate.port);
   const value = candidate[field as "address" | "name" | "namespace"];
   if (value === undefined) throw new Error(`it has no ${field}`);
   if (!/^\w[\w.-]*$/.test(value) && !isIPv6(value)) throw new Error(`its ${field} is not a valid host name`);
@@ -149,7 +171,9 @@ async function byCommand(lookup: RoleLookup, { commands = {} }: Environment, lin
   const { run, folder = ".", timeout: timeoutMs, secrets } = command;
   const wordsFor = (candidate: Candidate): string[] =>
     run.map((word, index) =>
-      index > 0 && /^\$(?:address|name|namespace)$/.test(word) ? fieldOf(candidate, word.slice(1)) : word,
+      index > 0 && (/^\$(?:address|name|namespace)$/.test(word) || (lookup.ports && word === "$port"))
+        ? fieldOf(candidate, word.slice(1))
+        : word,
     );
   if (lookup.onMachine) {
     const machines = await links.machines();

@@ -9,6 +9,7 @@ import {
   throughPods,
   type Affects,
   type AffectsContext,
+  type PlannedHits,
 } from "../kinds/index.ts";
 import { membersByPod } from "../platform/index.ts";
 
@@ -48,6 +49,6 @@ export function selectedPods({ select = {} }: Spec, { inventory }: AffectsContex
 }
 
 /** For `Probe.needsTargets`: with `atLeast`, a probe can do without some of what it counts. */
-export function countsAll({ atLeast }: { readonly atLeast?: unknown }): boolean {
-  return atLeast === undefined;
+export function needsEach(spec: object, { affecting }: PlannedHits): boolean {
+  return affecting.length > 0 && !("atLeast" in spec && spec.atLeast !== undefined);
 }

@@ -12,7 +12,7 @@ parameters:
   port: { optional: true, description: the Service's port to request }
   path: { optional: true, description: the path to request; by default that of its readiness probe }
   availability: { default: 99%, description: the share of requests that must succeed }
-  node: { names: node, optional: true, description: the node to drain; by default any }
+  node: { names: node, optional: true, description: the node to drain; by default one that runs the workload }
   addresses: { names: min-available, default: 4, description: "how many ready addresses must stay; by default what the workload's disruption budget guarantees, or 1" }
   evicts-within: { default: 30s, description: how long a disruption budget may refuse an eviction }
   force: { optional: true, description: "true also evicts pods that have no controller, which nothing recreates" }

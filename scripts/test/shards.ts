@@ -162,7 +162,7 @@ const clusterNodes = inFolder(
 );
 const clusterSecrets = inFolder("in-cluster", "secrets audit-trail");
 const hostsDatabase = inFolder("hosts", "failover postgres-* roles");
-const hostsRedis = inFolder("hosts", "redis redis-cluster");
+const hostsRedis = inFolder("hosts", "redis redis-cluster role-process");
 const hostsGalera = inFolder("hosts", "galera");
 const hostsChores = inFolder("hosts", "etcd-chores");
 const hostsQuestions = inFolder("hosts", "questions");

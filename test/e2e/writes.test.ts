@@ -87,9 +87,11 @@ describe("a probe that writes, on the command line", function () {
       assert.equal(api.doubled().length, 2);
     });
 
-  it("finds nothing lost, but can't rule out duplicates if it reads one payment for each id", async () => {
-    const { exits } = await project({ read: "/payments/{{uuid}}" });
-    assert.match(await exits(4, ...run), /held none lost .* inconclusive none twice/);
+  it("is refused before the fault if it reads one payment for each id, which can't show duplicates", async () => {
+    const { exits, has } = await project({ read: "/payments/{{uuid}}" });
+    const said = await exits(3, ...run);
+    assert.match(said, /"none twice" could never be decided, .* let read.url list all .* Nothing was broken/);
+    assert.ok(!has("was-broken"));
   });
 
   it("reads back after a recovery timeout", async () => {

@@ -7,12 +7,12 @@ import { judge } from "../judged.ts";
 import { catalogue } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
 import { fair, live } from "./live.ts";
+import { Scene } from "./scene.ts";
+import { cards } from "./untested-drills.ts";
 
 const kinds = await loadKinds();
 const platform = { ...quickPlatform, cluster: { ...quickCluster, hasMesh: true } };
 const nodes = [1, 2, 3, 4, 5, 6].map((nth) => `node-${nth}`);
-/** Two pods on six nodes, in a namespace that has pods on all of them. */
-const cards = { namespace: "bank", workload: "deployment/cards", service: "cards", addresses: 1 };
 
 function builtIn(name: string, values: Readonly<Record<string, unknown>>): DrawnDrill {
   const drill = catalogue.get(name)!;
@@ -23,8 +23,11 @@ function builtIn(name: string, values: Readonly<Record<string, unknown>>): Drawn
   return { ...drill, parameters: Object.fromEntries(parameters) };
 }
 
-async function tried(drill: DrawnDrill, seed = 1) {
-  const lived = await live({ seed, drill, platform, hasWatchdog: false, accidents: [], weather: fair }, kinds);
+async function tried(drill: DrawnDrill, seed = 1, prepare?: (scene: Scene) => void) {
+  const life = { seed, drill, platform, hasWatchdog: false, accidents: [], weather: fair };
+  const scene = new Scene(life);
+  prepare?.(scene);
+  const lived = await live(life, kinds, scene);
   const { ending, changes } = lived;
   if (ending.how !== "ended") return { refusal: "why" in ending ? ending.why : ending.how, changes };
   const entries = parseJournal(lived.journal, "journal");
@@ -85,6 +88,8 @@ describe("what a fault reaches, in simulated time", () => {
     const { plan, run } = await tried(custom({ select: { node: without } }, { always: true }));
     assert.equal(run!.verdict.value, "held");
     assert.deepEqual(linksInWords(plan!), ["fault fault does not affect cards"]);
+    assert.equal(run!.verdict.qualifications![0]!.code, "not-reached");
+    assert.match(run!.verdict.headline, new RegExp(`^Held: No SLO watches ${without}, .* or noticed the fault`));
   });
 
   it("kills a pod that the workload may depend on, whatever the SLO", async () => {
@@ -93,6 +98,31 @@ describe("what a fault reaches, in simulated time", () => {
     assert.equal(run!.verdict.value, "held");
     assert.deepEqual(linksInWords(plan!), ["fault fault may affect cards"]);
   });
+
+  for (const [limit, to, qualified] of [
+    ["50%", 3, true],
+    ["all", 1, false],
+  ] as const)
+    it(`scales a workload that has doubled since the plan to ${to}, if ${limit} of it may be down`, async () => {
+      const select = { namespace: "bank", owner: "deployment/cards" };
+      const drill = {
+        ...custom({ kind: "deployment-scale", to: 1, for: "10s", select }, { recoversWithin: "1m" }),
+        baseline: { for: "20s" },
+        limits: { podsOfWorkload: limit },
+      };
+      const { run } = await tried(drill, 1, ({ clock, platform: simulated }) =>
+        clock.schedule(clock.now() + 3_000, () => {
+          const deployment = simulated.aws.kubernetes
+            .all("deployments")
+            .find(({ metadata }) => metadata.name === "cards");
+          simulated.aws.kubernetes.put("deployments", { ...deployment, spec: { ...deployment.spec, replicas: 4 } });
+          simulated.changed();
+        }),
+      );
+      assert.equal(run!.verdict.value, "held", run!.verdict.headline);
+      assert.match(run!.faults[0]!.says, new RegExp(`from 4 to ${to} `));
+      assert.equal(/had grown since the plan/.test(run!.verdict.headline), qualified);
+    });
 
   it("picks a watched pod from a whole namespace", async () => {
     for (let seed = 1; seed <= 3; seed += 1) {

@@ -239,6 +239,8 @@ const noRequests = fact("no-requests", "No SLO is about requests, writes or even
 export const qualificationSchema = oneOf("qualification", "What a run that held doesn't prove", [
   fact("command-failed", "The command of `firedrill during` failed", { exitCode: number }),
   fact("no-objective", "`firedrill during` was given no objective"),
+  fact("reduced", "A fault left more than the drill says, because its target had grown", { fault: text }),
+  fact("not-reached", "No SLO watches what the faults hit, and none noticed them", { targets: list(text) }),
   noRequests,
 ]);
 

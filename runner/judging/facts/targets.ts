@@ -80,9 +80,11 @@ export const uncheckedSchema = z.object({
       "leader",
       "callers",
       "ways",
+      "reach",
+      "slos",
     ])
     .describe(
-      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; leader: whether a workload elects one through a Lease; callers: those in a mesh, for the reasons in `callers`; ways: ways in which users reach a Kubernetes Service or etcd",
+      "health: machines or processes; pods, targets: those of workloads or target groups; role: possible former primaries; service: what AWS manages; command: one that doesn't say what it hits; replicas, controllers: whether those of brokers are in sync; leader: whether a workload elects one through a Lease; callers: those in a mesh, for the reasons in `callers`; ways: ways in which users reach a Kubernetes Service or etcd; reach: targets that no SLO is known to depend on, while no probe failed; slos: those about the recovery of something that was not hit",
     ),
   names: list(text),
   key: z.enum(["healthChecks", "roleLookups", "probes", "hits"]).optional().describe("The key that would ask them"),

@@ -117,6 +117,10 @@ export function asKind(probe: Implementation): Probe {
       ...(wording && { traits: { wording } }),
       ...(probe.hasAddresses && { hosts: (spec) => inspected(spec).addresses }),
       leaves: () => `by the plugin ${probe.name}, which firedrill does not remove`,
+      duplicates: {
+        maySee: () => store.seesDuplicates,
+        remedy: "set seesDuplicates in the plugin if its readBack returns every copy, or remove the SLO",
+      },
       connect: async (spec, context, throttle) => asStore(await open(spec, context), store.seesDuplicates, throttle),
     });
   return defineProbe<{ readonly every?: unknown }>({

@@ -1,6 +1,6 @@
 /** Makes a whole probe of two functions: one that writes an id, and one that reads ids back. */
 import { z } from "zod";
-import type { ProbeSpec } from "../../../scenarios/schema.ts";
+import type { ProbeSpec, Slo } from "../../../scenarios/schema.ts";
 import { formatRate, positiveDuration, rate } from "../../../scenarios/values.ts";
 import { DeadlineExceeded, ExpectedError, slackMs, time, withDeadline } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
@@ -34,13 +34,19 @@ export const writesShape = {
 };
 export type WritesSettings = z.output<z.ZodObject<typeof writesShape>>;
 
-type Derived = "open" | "checkOnce" | "traffic" | "sideEffect" | "streamRate" | "footprint";
+type Derived = "open" | "checkOnce" | "traffic" | "sideEffect" | "streamRate" | "footprint" | "cannotDecide";
 
 interface WritesDefinition<P extends object> extends Omit<ProbeDefinition<P & WritesSettings>, Derived> {
   /** @param throttle to call before each read request, if the probe has `hosts` */
   connect(spec: ProbeSpec & P & WritesSettings, context: ProbeContext, throttle: Throttle): Promise<WriteStore>;
   /** For the plan: where the writes go and what becomes of them, such as `in a table that it drops afterwards`. */
   leaves(spec: P, environment: Environment): string;
+  /** Set if its store may not see duplicates. */
+  readonly duplicates?: {
+    /** `false` if its settings alone show that it doesn't. */
+    maySee(spec: P): boolean;
+    readonly remedy: string;
+  };
   /** The `host:port`s that the environment's `traffic` must allow. */
   hosts?(spec: P): readonly string[];
 }
@@ -62,7 +68,11 @@ const maxReadBackMs = ({ readTimeout, maxLag, retries }: WritesSettings, timeout
 
 /** `schema` has only the probe's own keys. */
 export function defineWritesProbe<P extends object>(definition: WritesDefinition<P>): Probe<P & WritesSettings> {
-  const { connect, leaves, hosts, defaults = writesDefaults, ...own } = definition;
+  const { connect, leaves, hosts, duplicates, defaults = writesDefaults, ...own } = definition;
+  const cannotCount = (slo: Slo, seesDuplicates: boolean): string | undefined =>
+    slo.duplicates === undefined || seesDuplicates
+      ? undefined
+      : `can't tell one copy of a write from two; ${duplicates?.remedy ?? "remove the SLO"}`;
   return defineProbe<P & WritesSettings>({
     ...own,
     schema: own.schema.extend(writesShape),
@@ -83,7 +93,8 @@ export function defineWritesProbe<P extends object>(definition: WritesDefinition
         extraMs: (limits.extraMs ?? 0) + maxSelfTestMs(spec) + maxReadBackMs(spec, context.timeoutMs),
       };
     },
-    open: (spec, context) => open(spec, context, (throttle) => connect(spec, context, throttle)),
+    cannotDecide: (spec, slo) => cannotCount(slo, duplicates?.maySee(spec) ?? true),
+    open: (spec, context) => open(spec, context, (throttle) => connect(spec, context, throttle), cannotCount),
   });
 }
 
@@ -91,6 +102,7 @@ async function open(
   spec: WritesSettings,
   context: ProbeContext,
   connect: (throttle: Throttle) => Promise<WriteStore>,
+  cannotCount: (slo: Slo, seesDuplicates: boolean) => string | undefined,
 ): Promise<OpenProbe> {
   const { name, clock, timeoutMs, world } = context;
   const { noun, rate: perSecond, maxLag: maxLagMs } = spec;
@@ -131,6 +143,7 @@ async function open(
       const error = await tryReading((signal) => verifyReads({ ...reader, signal }), maxSelfTestMs(spec), stop);
       if (error !== undefined) throw new ExpectedError(`probe ${name} can't read its writes back: ${error}`);
     },
+    cannotDecide: (slo) => cannotCount(slo, store.seesDuplicates),
     async readBack(stop) {
       context.note(`probe ${name} is reading its writes back`);
       const found = new Map<string, number>();

@@ -27,7 +27,7 @@ export interface WriteStore {
    * @throws if it can't tell
    */
   readBack(ids: readonly string[], signal: AbortSignal): Promise<readonly string[]>;
-  /** Whether `readBack` would show a second copy. It is read after the read-back. */
+  /** Whether `readBack` would show a second copy. It is read after the first read, and after the read-back. */
   readonly seesDuplicates: boolean;
   /**
    * How many ids `readBack` takes: by default a batch of up to 1000. Otherwise it has to set deadlines for its own

@@ -117,7 +117,7 @@ describe("a health check of the environment", () => {
   it("keeps the run going until the member has rejoined, and is named in the headline", async () => {
     const { headline, notChecked } = await drill({}, [byName], { probes, health: { 2_000: "nyy", 40_000: "yyy" } });
     assert.match(headline, /Within 4\d s of the fault, the probe passed, .*health check db passed\./);
-    assert.equal(notChecked, undefined);
+    assert.doesNotMatch(notChecked!, /the health of/);
   });
 
   it("rules out held if any member stays unhealthy, even one that wasn't hit", async () => {
@@ -137,7 +137,10 @@ describe("a health check of the environment", () => {
 
   it("is asked for below the headline of every format, if there is none", async () => {
     const { run, unchecked } = await drill({}, [byName], { probes });
-    assert.deepEqual(unchecked, [{ code: "health", key: "healthChecks", names: ["db-1"] }]);
+    assert.deepEqual(unchecked, [
+      { code: "health", key: "healthChecks", names: ["db-1"] },
+      { code: "reach", names: ["db-1"] },
+    ]);
     for (const format of [text, markdown, html, junit]) assert.match(format.render(run), /Not checked: the health of/);
     assert.equal(
       (await drill({}, [script])).notChecked,

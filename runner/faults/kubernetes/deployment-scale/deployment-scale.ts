@@ -116,6 +116,7 @@ export default definePlatformFault<{ to: number }>({
   triesUndo: true,
   undoWithinMs: (undo) => (undo?.["mesh"] ? outageUndoMs : 60_000),
   notes: [
+    "If the workload has grown since the plan, so that the limits or an approval no longer allow `to`, it removes as many replicas as were planned, and the verdict says so. That doesn't apply to `to: 0`.",
     "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
     "With `select.mesh` and `to: 0`, it takes down that part of the control plane of the selected pods' mesh, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
   ],
@@ -196,6 +197,15 @@ export default definePlatformFault<{ to: number }>({
     if (!checks[0]) return inMesh;
     const outage = await planOutage(inMesh, controlPlane, checks[0].webhooks, context);
     return withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context);
+  },
+
+  withinPlan(spec, planned, now) {
+    const [was, is] = [record.parse(planned.undo), record.parse(now.undo)];
+    const [[before], [after, ...others]] = [was.deployments, is.deployments];
+    // With 0, the point is that none is left.
+    if (was.to === 0 || !before || before.uid !== after?.uid || others.length > 0) return undefined;
+    const grown = after.original - before.original;
+    return grown > 0 && before.original > was.to ? { ...spec, to: was.to + grown } : undefined;
   },
 
   claims: (undoRecord) => record.parse(undoRecord).deployments.map(({ uid }) => uid),

@@ -35,7 +35,7 @@ import {
 } from "../../../platform/index.ts";
 import { findsMembers, nameTheProcess, verifiesMember } from "./etcd-processes.ts";
 import { footprintOf, readTree, type Footprint, type ProcessTree } from "./process-tree.ts";
-import { processText, tellsProcesses, type ProcessRef } from "./processes.ts";
+import { findsProcesses, processText, tellsProcesses, type ProcessRef } from "./processes.ts";
 import { refOfMachine } from "../../undo-records.ts";
 
 /** A machine, or processes on one, that a fault hits. */
@@ -83,7 +83,7 @@ export interface Chosen {
  */
 export async function choosePlaces(
   spec: FaultSpec,
-  { inventory, rng, world }: PlanContext,
+  { inventory, rng, world, reportProcess }: PlanContext,
   of: { readonly process?: ProcessRef | undefined } | undefined,
   check: (process: ProcessRef | undefined) => string,
 ): Promise<Chosen> {
@@ -172,6 +172,14 @@ export async function choosePlaces(
       const also = one.process
         ? []
         : known.filter((other) => other.id !== id && (client.isOneMachine || isCalled(other, own)));
+      const target = targetAt(one, members[0], tree, processes.length, machines);
+      const footprint = footprintOf(tree);
+      const [oldest] = tree.processes.values();
+      if (reportProcess && one.process && oldest) {
+        const all = await client.run(machine, markingErrors(findsProcesses({ name: oldest.name })));
+        const siblingPorts = footprintOf(readTree(all.output)).ports.filter((port) => !footprint.ports.includes(port));
+        reportProcess({ name: target.name, ports: footprint.ports, siblingPorts });
+      }
       return {
         place: {
           target: idOf(one),
@@ -179,12 +187,12 @@ export async function choosePlaces(
           ...(one.process && { process: one.process }),
           refused,
           processes,
-          footprint: footprintOf(tree),
+          footprint,
           facts,
           also,
           isOwnMachine: !client.isOneMachine && own.some((line) => line === world.ownHost?.networkId),
         },
-        target: { ...targetAt(one, members[0], tree, processes.length, machines), ...(node && { node: node.name }) },
+        target: { ...target, ...(node && { node: node.name }) },
       };
     }),
   );

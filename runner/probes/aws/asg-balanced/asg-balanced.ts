@@ -15,7 +15,7 @@ import { membersThere, type PlatformView } from "../../../platform/index.ts";
 import { hitGroupsSchema, resolveHitGroups, type HitGroups } from "../fleet/hit-groups.ts";
 import { GroupSizes, requireGroups, requirePlatform, withoutKilled } from "../fleet/instances.ts";
 import { namesOf } from "../../counts.ts";
-import { selectedGroups } from "../../affected-by.ts";
+import { needsEach, selectedGroups } from "../../affected-by.ts";
 
 export default defineProbe<HitGroups>({
   summary: "checks that Auto Scaling Groups are spread over their zones",
@@ -29,7 +29,7 @@ export default defineProbe<HitGroups>({
     recoverySteps: ["new instance running"],
   },
   affectedBy: selectedGroups,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   polls: ({ select = {} }) => ({ groups: [select] }),
   selects: ["role", "tags", "names"],
   permissions: { iam: ["autoscaling:DescribeAutoScalingGroups", "ec2:DescribeInstances"] },

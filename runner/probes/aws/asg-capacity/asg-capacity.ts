@@ -26,7 +26,7 @@ export default defineProbe<HitGroups>({
   },
   countsOtherZones: true,
   affectedBy: selectedGroups,
-  needsTargets: ({ only }, { hit }) => only !== "hit-multi-zone" || hit.some(({ isCutOff }) => !isCutOff),
+  needsTargets: ({ only }, { affecting }) => affecting.some(({ isCutOff }) => !(isCutOff && only === "hit-multi-zone")),
   polls: ({ select = {} }) => ({ groups: [select] }),
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["autoscaling:DescribeAutoScalingGroups", "ec2:DescribeInstances"] },

@@ -15,7 +15,7 @@ import { ShrunkPools } from "./shrunk-pools.ts";
 import { namesOf } from "../../counts.ts";
 import { GroupSizes, requirePlatform, withoutKilled } from "../fleet/instances.ts";
 import { eachPrediction } from "../../predictions.ts";
-import { selectedInstances } from "../../affected-by.ts";
+import { needsEach, selectedInstances } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that as many EC2 instances are up as at the start",
@@ -30,7 +30,7 @@ export default defineProbe({
   },
   countsOtherZones: true,
   affectedBy: selectedInstances,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   polls: ({ select = {} }) => ({ instances: [select] }),
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["ec2:DescribeInstances"] },

@@ -21,7 +21,7 @@ import {
   type TargetGroup,
   type World,
 } from "../../../platform/index.ts";
-import { countsAll } from "../../affected-by.ts";
+import { needsEach } from "../../affected-by.ts";
 import { registeredIn } from "./registered.ts";
 import { isDeregistered, successorOf } from "./releases.ts";
 import { coalesced, maxInFlight, readInBatches, selectTargetGroups } from "./target-groups.ts";
@@ -52,7 +52,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   },
   countsOtherZones: true,
   affectedBy: ({ select = {} }, context) => registeredIn(select, context),
-  needsTargets: countsAll,
+  needsTargets: needsEach,
   selects: ["names"],
   permissions: { iam: ["elasticloadbalancing:DescribeTargetGroups", "elasticloadbalancing:DescribeTargetHealth"] },
   checksTargetsDirectly: true,

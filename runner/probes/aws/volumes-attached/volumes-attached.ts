@@ -12,7 +12,7 @@ import {
 import { defineProbe, describeSelect, matchInstances } from "../../../kinds/index.ts";
 import { namesOf } from "../../counts.ts";
 import { requirePlatform, withoutKilled } from "../fleet/instances.ts";
-import { selectedInstances } from "../../affected-by.ts";
+import { needsEach, selectedInstances } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that data volumes are attached to running instances",
@@ -21,7 +21,7 @@ export default defineProbe({
   schema: z.strictObject({}),
   traits: { wording: { failed: "volumes were detached", still: "volumes were still detached" }, layer: "volumes" },
   affectedBy: selectedInstances,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   polls: ({ select = {} }) => ({ instances: [select] }),
   selects: ["role", "zone", "notZone", "tags", "names"],
   permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeVolumes"] },

@@ -1,6 +1,6 @@
 import { defineWritesProbe } from "../../../kinds/index.ts";
 import { hostsOfRequest, requestWarnings, type RequestSpec } from "../../../platform/index.ts";
-import { schema, type Settings } from "./settings.ts";
+import { readsByServerId, schema, type Settings } from "./settings.ts";
 import { HttpStore } from "./store.ts";
 
 export default defineWritesProbe<Settings>({
@@ -9,7 +9,7 @@ export default defineWritesProbe<Settings>({
     "Each write has a unique id, which is looked for after the recovery. The SLOs `lossless`, `duplicates` and `rpo` judge what was found, and the others judge the writes as requests.",
   notes: [
     "The writes stay in the service, so use a test account.",
-    "`duplicates` needs a read that shows every copy: a list, or a search by `{{uuid}}` that returns a list or a `read.count`. With any other it is inconclusive.",
+    "`duplicates` needs a read that shows every copy: a list, or a search by `{{uuid}}` that returns a list or a `read.count`. With any other, the drill is refused before its first fault.",
     "With `write.id`, the response to a read by `{{id}}` must also contain the write's `{{uuid}}`, as a server may give the id of a lost write to another one.",
     "It counts against `traffic.maxRate` with every attempt and one read for each write: `rate` × (`retries` + 2).",
   ],
@@ -22,6 +22,10 @@ export default defineWritesProbe<Settings>({
   requests: ({ write, read }) => [write, read],
   address: ({ write }) => write.url,
   leaves: ({ write }) => `by ${write.method} ${write.url}, which firedrill does not remove`,
+  duplicates: {
+    maySee: (spec) => !readsByServerId(spec),
+    remedy: "let read.url list all writes, or search by {{uuid}} for a list or a read.count, or remove the SLO",
+  },
 
   preflight({ write, read }) {
     const { caveats, warnings } = warningsOf(write);

@@ -53,6 +53,14 @@ export default defineProbe<{ role: string }>({
   address: ({ role }, environment) => lookupOf(role, environment)?.url,
 
   // A lookup that never says yes would pass every check.
+  affectedBy({ role }, { inventory, world: { environment } }) {
+    const lookup = lookupOf(role, environment);
+    const candidates = lookup ? candidatesIn(lookup, inventory, environment) : [];
+    // A candidate's machine also runs processes that have nothing to do with the role.
+    return (target) =>
+      target.kind !== "process" && candidates.some((one) => wasHit(one, [target])) ? "yes" : "unknown";
+  },
+
   async preflight({ role, every = minEveryMs }, { name, world, clock, inventory, kubernetes }) {
     if (every < minEveryMs)
       throw new ExpectedError(`probe ${name} asks every candidate; give every: ${formatDuration(minEveryMs)} or more`);

@@ -4,7 +4,7 @@ import { defineProbe } from "../../../kinds/index.ts";
 import type { EtcdHash } from "../../../platform/index.ts";
 import { EtcdVoters } from "../members/voters.ts";
 import { namesOf } from "../../counts.ts";
-import { etcdMembers } from "../../affected-by.ts";
+import { needsEach, etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that all etcd voters have the same data",
@@ -17,7 +17,7 @@ export default defineProbe({
     layer: "etcd",
   },
   affectedBy: etcdMembers,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   needs: ["etcd"],
   defaults: { everyMs: 1000, timeoutMs: 2000 },
 

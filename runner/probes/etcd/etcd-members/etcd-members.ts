@@ -6,7 +6,7 @@ import { membersByPod, type EtcdSelf } from "../../../platform/index.ts";
 import { agreedOn, EtcdVoters, type VoterAnswer } from "../members/voters.ts";
 import { namesOf } from "../../counts.ts";
 import { eachPrediction } from "../../predictions.ts";
-import { etcdMembers } from "../../affected-by.ts";
+import { needsEach, etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe<{ behind: number }>({
   summary: "checks that every etcd voter answers and has caught up",
@@ -26,7 +26,7 @@ export default defineProbe<{ behind: number }>({
     countsMembers: true,
   },
   affectedBy: etcdMembers,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   needs: ["etcd"],
   defaults: { everyMs: 200, timeoutMs: 500 },
 

@@ -3,7 +3,7 @@ import { ExpectedError, type Answer } from "../../../core/index.ts";
 import { defineProbe } from "../../../kinds/index.ts";
 import type { EtcdMemberClient } from "../../../platform/index.ts";
 import { namesOf } from "../../counts.ts";
-import { etcdMembers } from "../../affected-by.ts";
+import { needsEach, etcdMembers } from "../../affected-by.ts";
 
 /** Tries new connections, since open ones may survive whatever blocks those. */
 export default defineProbe({
@@ -13,7 +13,7 @@ export default defineProbe({
   schema: z.strictObject({}),
   traits: { wording: { failed: "members were unreachable", still: "members were still unreachable" }, layer: "etcd" },
   affectedBy: etcdMembers,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   needs: ["etcd"],
   defaults: { everyMs: 500, timeoutMs: 1000 },
 

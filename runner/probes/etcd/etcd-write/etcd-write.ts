@@ -9,7 +9,7 @@ import { MemberWatch, withConnectedClients } from "./connected-clients.ts";
 import { dialTimeoutMs, folderUndo, ownKeys, type OwnKeys } from "../keyspace/keys.ts";
 import { recordedWrites } from "./recorded-writes.ts";
 import { majorityPrediction, refusalPrediction } from "../../predictions.ts";
-import { etcdMembers } from "../../affected-by.ts";
+import { needsEach, etcdMembers } from "../../affected-by.ts";
 
 const defaults = { everyMs: 100, timeoutMs: 1000 };
 
@@ -54,7 +54,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
     measuresEtcdWrites: true,
   },
   affectedBy: etcdMembers,
-  needsTargets: ({ via }) => via === "each",
+  needsTargets: ({ via }, hits) => via === "each" && needsEach({}, hits),
   needs: ["etcd"],
   defaults,
   // Unlike an HTTP probe's rate, the interval isn't shared: it decides how exact each observer is.
@@ -64,6 +64,8 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   streamRate: ({ readBack }) => readBack?.rate ?? Infinity,
 
   predict: (_spec, input) => refusalPrediction(input) ?? majorityPrediction(input, true),
+
+  cannotDecide: (spec, slo) => spec.readBack && recordedWrites.cannotDecide!({ ...spec, ...spec.readBack }, slo),
 
   async preflight(spec, context) {
     if (!spec.readBack) return {};

@@ -12,6 +12,7 @@ export const recordedWrites = defineWritesProbe({
   example: {},
   schema: z.strictObject({}),
   leaves: () => "as keys that it deletes afterwards",
+  duplicates: { maySee: () => false, remedy: "a key is only stored once, so remove the SLO" },
 
   async connect(_spec, context) {
     const { world, clock, run, timeoutMs } = context;

@@ -14,7 +14,7 @@ import { atLeastSchema, wantedOfThoseThere, type AtLeast } from "../../counts.ts
 import { answerOf, countOf, Standings } from "../watching/standing.ts";
 import { eachPrediction } from "../../predictions.ts";
 import { matchingNodes, requireKubernetes, watchedStream } from "../watching/watches.ts";
-import { countsAll } from "../../affected-by.ts";
+import { needsEach } from "../../affected-by.ts";
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that as many nodes are ready as at the start",
@@ -36,7 +36,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     const nodes = inventory.kubernetes?.nodes.filter((node) => matchesNode(node, select));
     return (target) => (nodeOfTarget(target, nodes) ? "yes" : "unknown");
   },
-  needsTargets: countsAll,
+  needsTargets: needsEach,
   selects: ["names", "labels", "zone", "notZone"],
   permissions: { iam: [], rbac: [inCluster("", ["nodes"], ["list", "watch"])], optionalRbac: [heartbeatRule] },
   needs: ["kubernetes"],

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { defineProbe, inNamespaces, isOwnPod, podNodesRule } from "../../../kinds/index.ts";
 import { Standings } from "../watching/standing.ts";
 import { requireKubernetes, requireNamespace, watchedStream } from "../watching/watches.ts";
-import { selectedPods } from "../../affected-by.ts";
+import { needsEach, selectedPods } from "../../affected-by.ts";
 
 /** A pod stuck in Terminating keeps its volumes, its name and its place on the node. */
 export default defineProbe({
@@ -14,7 +14,7 @@ export default defineProbe({
     waitsForDeletion: true,
   },
   affectedBy: selectedPods,
-  needsTargets: () => true,
+  needsTargets: needsEach,
   followsTargets: true,
   selects: ["namespace"],
   permissions: {

@@ -31,7 +31,7 @@ import { podsPrediction } from "../../predictions.ts";
 import { requireKubernetes, watchedStream } from "../watching/watches.ts";
 import { answerAtLevel, followLeavingDaemons, followLevels, type LeavingDaemons } from "../watching/replica-levels.ts";
 import { withSpared } from "../../lost-zones.ts";
-import { countsAll, selectedPods } from "../../affected-by.ts";
+import { needsEach, selectedPods } from "../../affected-by.ts";
 import { collectionsOf, keyOfWorkload, ownerMatcher } from "../watching/custom-workloads.ts";
 
 const none: Count = { good: 0, unknown: 0 };
@@ -49,7 +49,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
   }),
   traits: { wording: { failed: "pods were not ready", still: "pods were still not ready" }, recoverySteps: ["ready"] },
   affectedBy: selectedPods,
-  needsTargets: countsAll,
+  needsTargets: needsEach,
   selects: ["namespace", "labels", "owner", "node", "zone", "notZone"],
   permissions: {
     iam: [],

@@ -19,7 +19,7 @@ import {
 import { atLeastSchema, countText, namesOf, wantedOf, type AtLeast } from "../../counts.ts";
 import { answerOf, PodTally, type Count } from "../watching/standing.ts";
 import { podsPrediction } from "../../predictions.ts";
-import { countsAll, selectedPods } from "../../affected-by.ts";
+import { needsEach, selectedPods } from "../../affected-by.ts";
 import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
 import { answerAtLevel, followLeavingDaemons, followLevels } from "../watching/replica-levels.ts";
 import {
@@ -50,7 +50,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     recoverySteps: ["ready"],
   },
   affectedBy: selectedPods,
-  needsTargets: countsAll,
+  needsTargets: needsEach,
   selects: ["namespace", "labels", "names", "owner"],
   permissions: {
     iam: [],

@@ -3,17 +3,18 @@ import type { Select } from "../../../../scenarios/select.ts";
 import { isDaemon, type Inventory, type Node, type Target } from "../../../core/index.ts";
 import { opaque, isNodeOf, matchesNode, type Affects, type PlannedHits } from "../../../kinds/index.ts";
 
+/** Nothing shows which of a node's daemons is the proxy. */
 export function throughNodeProxies(select: Select, inventory: Inventory): Affects {
   const nodes = selectedNodes(select, inventory);
-  return opaque((target) =>
-    nodes.some((node) => isDaemonOn(target, node) || isNodeOf(target, node)) ? "yes" : "unknown",
-  );
+  return opaque((target) => (nodes.some((node) => isNodeOf(target, node)) ? "yes" : "unknown"));
 }
 
 /** Whether every selected node is silenced, or has a daemon that is hit: requests through their proxies have no other way. */
 export function hitsEveryNodeProxy(select: Select, { hit, inventory }: PlannedHits): boolean {
-  return selectedNodes(select, inventory).every((node) =>
-    hit.some((target) => isDaemonOn(target, node) || (target.silenced && isNodeOf(target, node))),
+  const nodes = selectedNodes(select, inventory);
+  return (
+    nodes.length > 0 &&
+    nodes.every((node) => hit.some((target) => isDaemonOn(target, node) || (target.silenced && isNodeOf(target, node))))
   );
 }
 

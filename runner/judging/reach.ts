@@ -1,0 +1,64 @@
+/** Whether anything shows that the faults reached what the SLOs are about. */
+import { linkName, maxLinkNames, type Link } from "../core/index.ts";
+import type { TargetFacts } from "./facts/targets.ts";
+import { faultBar } from "./fault-times.ts";
+import type { SloFacts } from "./judged-run.ts";
+import { isMeasured, type FaultHistory, type History } from "./run-history.ts";
+
+export interface Unreached {
+  /** What was hit, if no SLO watches any of it, and none noticed. */
+  readonly targets: readonly string[];
+  /** A probe may still depend on them, as nobody can see what serves it. */
+  readonly isOpaque: boolean;
+  /** Otherwise, the SLOs about a recovery that had nothing to recover from, as the plan knew. */
+  readonly slos: readonly string[];
+}
+
+const reached: Unreached = { targets: [], isOpaque: false, slos: [] };
+
+export function unreachedOf(history: History, slos: readonly SloFacts[], records: readonly TargetFacts[]): Unreached {
+  const faults = history.faults.filter((fault) => fault.injectedMs !== null && !isMeasured(fault));
+  const links = history.plan?.links ?? [];
+  if (history.rules < 5 || faults.length === 0 || links.length === 0) return reached;
+  const fromMs = Math.min(...faults.map((fault) => faultBar(fault).min));
+  const hasNoticed = (probe: string): boolean =>
+    history.probes.some(
+      ({ name, streams }) =>
+        name === probe &&
+        streams.some(
+          ({ outages, observations }) =>
+            outages.some(({ start }) => start.max >= fromMs) ||
+            observations.toArray().some(({ end, value }) => value === "bad" && end >= fromMs),
+        ),
+    );
+  const isShown =
+    links.some((link) => faults.some((fault) => isHitThrough(link, fault))) ||
+    links.some(({ probe }) => hasNoticed(probe)) ||
+    // These only show during the run: that requests use a dependency, that consumers met an event, and who is a broker.
+    slos.some(({ exercise }) => exercise !== undefined) ||
+    faults.some(({ noticed }) => noticed?.by.code === "got-past") ||
+    (history.events.size > 0 && records.some(isBroker));
+  if (!isShown) {
+    const names = faults.flatMap(({ targets }) => targets.map(linkName));
+    return { targets: [...new Set(names)], isOpaque: links.some(({ isOpaque }) => isOpaque), slos: [] };
+  }
+  const isMissed = ({ probe, form }: SloFacts): boolean => {
+    const own = links.filter((link) => link.probe === probe);
+    return (
+      form === "recoversWithin" && own.length > 0 && own.every(({ reach }) => reach === "no") && !hasNoticed(probe)
+    );
+  };
+  return { ...reached, slos: slos.filter(isMissed).map(({ name }) => name) };
+}
+
+/** Pods may have left a node between the plan and its drain. */
+function isHitThrough({ fault: id, reach, through = [] }: Link, { id: own, targets }: FaultHistory): boolean {
+  // The steps of a rolling fault have ids of their own.
+  if (reach !== "yes" || (own !== id && !own.startsWith(`${id}/`))) return false;
+  const isComplete = through.length <= maxLinkNames && targets.some(({ kind }) => kind === "node");
+  return !isComplete || targets.some((target) => through.includes(linkName(target)));
+}
+
+function isBroker({ before }: TargetFacts): boolean {
+  return before.some((one) => one.code === "in-sync" && !one.isIndirect);
+}

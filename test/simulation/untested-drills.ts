@@ -1,0 +1,170 @@
+// Every built-in drill, made to run in simulated time, and the two ways in which it can be made to test nothing.
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+import type { Kinds } from "../../runner/kinds/index.ts";
+import { sampleTemplate } from "../runner/faults/aws/fake-fis.ts";
+import { root, textAt } from "../scratch.ts";
+import { withoutHistories, type CatalogueDrill } from "./catalogue.ts";
+import { quickCluster, quickPlatform, type DrawnFault, type DrawnPlatform } from "./life.ts";
+import { database } from "./services.ts";
+import { workerRole } from "./workers.ts";
+
+const folder = join(root, "scenarios/catalogue");
+
+/** By their paths in the catalogue, such as `pod-kill` and `hosts/etcd-member-loss`. */
+export const builtInDrills: ReadonlyMap<string, CatalogueDrill> = new Map(
+  globSync("**/*.yaml", { cwd: folder })
+    .sort()
+    .map((file) => [file.replace(".yaml", ""), parse(textAt(folder, file)) as CatalogueDrill]),
+);
+
+const url = "http://api.bank.example.com/accounts/acc_1";
+const topic = "orders.placed";
+
+/** For the parameters that have no default. */
+const required: Readonly<Record<string, string>> = {
+  namespace: "bank",
+  workload: "deployment/api-gateway",
+  service: "api-gateway",
+  url,
+  machine: "worker-1",
+  unit: database.unit,
+  host: "payments.example.com",
+  dependency: "payments",
+  template: sampleTemplate.id,
+};
+
+/** A workload with two pods on six nodes, in a namespace that has pods on all of them. */
+export const cards: Readonly<Record<string, unknown>> = {
+  namespace: "bank",
+  workload: "deployment/cards",
+  service: "cards",
+  addresses: 1,
+};
+const nodeWithoutCards = "node-6";
+
+const own: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
+  "host-dependency-loss": { role: workerRole, machines: 6 },
+};
+
+export const roleLookups = {
+  "topic-leader": { among: { namespace: "events", owner: "statefulset/nats" }, broker: "leader", topic },
+};
+
+/** Why a drill can't run here. `test/contracts/whole-lives.test.ts` makes its kinds of fault no-ops, on fakes. */
+export const notSimulated: readonly (readonly [names: RegExp, why: string])[] = [
+  [/^broker-(cut-off|frozen|kill)$/, "the simulated brokers are pods; their drills have the same probe and SLOs"],
+  [/^(capacity-loss-under-load|traffic-surge.*)$/, "no autoscaler is simulated"],
+  [/^(ecs-task-stop|elasticache-failover|rds-failover)$/, "the simulated account has no managed services"],
+  [/^etcd-(defrag|member-add|member-replace|restore)$/, "chores need real etcd and the environment's commands"],
+  [/^mesh-/, "the simulated mesh has no sidecars, routes or control plane"],
+  [/^pods\//, "the simulated etcd runs on machines"],
+  [/^survey-machines-lost$/, "the simulated workers lack their group's tag"],
+  [/^hosts\/node-loss$/, "the simulated machines are not reached by ssh"],
+  [/^primary-/, "no database takes writes"],
+];
+
+export interface Trial {
+  readonly drill: CatalogueDrill;
+  readonly platform: DrawnPlatform;
+}
+
+/** With the settings that it has on the simulated platform, and without the probes that can't be simulated. */
+export function simulated(name: string): Trial {
+  const text = JSON.stringify(withoutHistories(builtInDrills.get(name)!)).replace("drills.events", topic);
+  const written = JSON.parse(text) as CatalogueDrill;
+  // Simulated requests only go through the load balancer, and simulated pods run no observers.
+  const ofServices = ["service", "path", "perPod", "tcpFallback", "anyStatus"];
+  const probes = mapValues(written.probes, (probe) => {
+    const isRedirected = written.lab === "none" && "service" in probe;
+    const kept = Object.entries(probe).filter(
+      ([key]) => key !== "observers" && !(isRedirected && ofServices.includes(key)),
+    );
+    return { kind: probe.kind, ...Object.fromEntries(kept), ...(isRedirected && { url }) };
+  });
+  const parameters = mapValues(written.parameters ?? {}, (one, key) => ({
+    ...one,
+    default: own[name]?.[key] ?? one.default ?? ("optional" in one ? undefined : required[key]),
+  }));
+  const hasEvents = text.includes('"kind":"events"');
+  const cluster = { ...quickCluster, hasMesh: true, hasEvents, hasVault: text.includes("vault") };
+  // These would hit the nodes in their zone too, or take long with them.
+  const isEtcdAlone = /^(zone-partition|aws-zone-loss)/.test(name);
+  const fleet = written.lab === "none" && ({ role: workerRole, keptBy: "group" } as const);
+  return {
+    drill: withoutUnused({ ...written, probes, parameters }),
+    platform: { ...quickPlatform, cluster: isEtcdAlone ? undefined : cluster, ...(fleet && { fleet }) },
+  };
+}
+
+/** Gives up on a recovery after a minute, as nothing comes back that never went away. */
+export function impatient({ drill, platform }: Trial): Trial {
+  const slos = drill.slos.map((slo) =>
+    mapValues<unknown, unknown>(slo, (value, key) =>
+      key === "recoversWithin" || key === "longestOutage" ? "30s" : value,
+    ),
+  ) as unknown as CatalogueDrill["slos"];
+  const faults = drill.faults.map((fault) => ({ ...fault, ...("for" in fault && { for: "20s" }) }));
+  const recovery = { ...(drill["recovery"] as object), timeout: "1m" };
+  return { drill: withoutUnused({ ...drill, slos, faults, recovery }), platform };
+}
+
+/** The same kinds, except that one's injection does nothing. Its plan, its checks and its undo are the real ones. */
+export function withNoOp(kinds: Kinds, kind: string): Kinds {
+  return { ...kinds, faults: { ...kinds.faults, [kind]: { ...kinds.faults[kind]!, inject: async () => {} } } };
+}
+
+/** What they hit doesn't follow from their `select`, or is all that a zone has. */
+const cannotBeAimed = ["edge-rule", "event-poison", "fis-experiment", "zone-partition", "zone-power-loss"];
+
+/** The drill with its faults aimed at something that its SLOs are not about; undefined if one has no other target. */
+export function atBystander({ drill, platform }: Trial, kinds: Kinds): Trial | undefined {
+  const text = JSON.stringify(drill);
+  // It watches all groups, and every simulated machine is in one.
+  if (drill["name"] === "instance-loss") return undefined;
+  const isInShop = text.includes('"shop"');
+  const isOnNode = String(drill["name"]).startsWith("node-");
+  const pods = (inBank: string, inShop: string) => {
+    const [namespace, owner] = (isInShop ? inBank : inShop).split(" ");
+    return { namespace, owner, pick: 1 };
+  };
+
+  function aimed({ kind, select = {} }: DrawnFault): object | undefined {
+    const can = (key: string): boolean => kinds.faults[kind]!.selects.includes(key);
+    const { namespace, role } = select as Readonly<Record<string, unknown>>;
+    if (cannotBeAimed.includes(kind) || drill["respond"]) return undefined;
+    if (isOnNode) return { node: nodeWithoutCards };
+    if (kind.startsWith("daemon-") || kind === "mesh-latency")
+      return pods("mesh daemonset/linkerd", "shop daemonset/agent");
+    if (can("namespace") && (namespace !== undefined || (role !== undefined && text.includes("topic-leader"))))
+      return pods("bank deployment/accounts", "shop deployment/web");
+    // These machines are no nodes, and are behind no load balancer.
+    return can("role")
+      ? { role: text.includes("vault") ? "etcd" : "vault", ...(can("pick") ? { pick: 1 } : { zone: "any" }) }
+      : undefined;
+  }
+
+  const faults = drill.faults.map((fault) => ({ ...fault, select: aimed(fault) }));
+  if (faults.some(({ select }) => select === undefined)) return undefined;
+  const parameters = mapValues(drill.parameters ?? {}, (one, key) =>
+    isOnNode && key in cards ? { ...one, default: cards[key] } : one,
+  );
+  return {
+    drill: withoutUnused({ ...drill, faults, parameters, limits: { podsOfWorkload: "all" } }),
+    platform: { ...platform, cluster: { ...platform.cluster!, hasVault: true } },
+  };
+}
+
+/** A drill with a parameter that nothing uses doesn't load. */
+function withoutUnused(drill: CatalogueDrill): CatalogueDrill {
+  const text = JSON.stringify({ ...drill, parameters: undefined });
+  const used = Object.entries(drill.parameters ?? {}).filter(([key]) =>
+    new RegExp(`\\$\\{?${key}(?![\\w-])`).test(text),
+  );
+  return { ...drill, parameters: Object.fromEntries(used) };
+}
+
+function mapValues<T, U>(all: Readonly<Record<string, T>>, change: (one: T, key: string) => U): Record<string, U> {
+  return Object.fromEntries(Object.entries(all).map(([key, one]) => [key, change(one, key)]));
+}
