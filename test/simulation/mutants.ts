@@ -335,8 +335,8 @@ export const mutants: readonly Mutant[] = [
     name: "a drain evicts pods that nothing makes anew",
     seed: 106,
     file: "runner/faults/kubernetes/node-drain/node-drain.ts",
-    code: "movable.filter(({ workload }) => spec.force || workload !== undefined)",
-    instead: "movable",
+    code: "spec.force || alone.length === 0",
+    instead: "true",
   },
   {
     name: "the pods of a Job make up for those that a Deployment lacks",

@@ -109,20 +109,20 @@ export default definePlatformFault<Spec>({
     const cluster = clusterOf(inventory, spec.id);
     const { workloads, kill } = spec;
     const movable = matchPods(cluster, {}).filter((pod) => !pod.mirror && !isDaemon(pod) && isAmong(pod, workloads));
-    const evictable = movable.filter(({ workload }) => spec.force || workload !== undefined);
+    const evictable = movable.filter(({ workload }) => !kill || spec.force || workload !== undefined);
     // Draining an empty node would prove nothing.
     const matched = matchNodes(cluster, select);
     const occupied = matched.filter(({ name }) => evictable.some(({ node }) => node === name));
     const { pick = "all" } = select;
     const drawn = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
-    const byNode = Map.groupBy(movable, ({ node }) => node);
+    const byNode = Map.groupBy(evictable, ({ node }) => node);
     const isDrainable = ({ name }: Node): boolean => mayEvict(byNode.get(name) ?? [], spec, cluster, context);
     const better = typeof pick === "number" && !drawn.every(isDrainable) ? occupied.filter(isDrainable) : [];
     const picked = better.length >= Math.max(1, drawn.length) ? pickFrom(better, pick, rng) : drawn;
     requireTargets(picked, spec.select, spec.id, "node with a pod to evict", cluster.nodes);
     const isThere = ({ node }: Pod): boolean => picked.some(({ name }) => name === node);
     const pods = evictable.filter(isThere);
-    const alone = movable.filter((pod) => isThere(pod) && pod.workload === undefined);
+    const alone = pods.filter(({ workload }) => workload === undefined);
     const [losing, budgets] = await Promise.all([withEmptyDir(pods, world), askBudgets(kill ? [] : pods, world)]);
     const cordons = picked.filter(({ unschedulable }) => !unschedulable);
     const removal = kill
@@ -147,7 +147,7 @@ export default definePlatformFault<Spec>({
       },
       objections: [
         ...budgets.objections,
-        ...(spec.force || kill || alone.length === 0
+        ...(spec.force || alone.length === 0
           ? []
           : [
               `no controller would recreate ${podNames(alone)}, which also stops kubectl drain; select another node, or set force to true`,
