@@ -87,6 +87,7 @@ export const otherChoices = {
 
 /** Sections that version 0.2 doesn't have. New ones go here: the hashes of those above are pinned. */
 export const newerSections = {
+  requireRequests: true,
   credentials: {
     "shop.example.com": { headers: { "x-tenant": "canary-tenant" }, username: "drills", password: "canary-basic", tls },
     "api.example.com": {

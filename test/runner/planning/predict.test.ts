@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Cluster, Expectation, Inventory } from "../../../runner/core/index.ts";
+import { ExpectedError, type Cluster, type Expectation, type Inventory } from "../../../runner/core/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { predict } from "../../../runner/planning/predict.ts";
@@ -57,6 +57,7 @@ describe("what follows from a plan", () => {
     const world = {
       environment: sampleEnvironment(),
       ec2: async () => ({ isProtected: async () => false }),
+      kubernetes: () => Promise.reject(new ExpectedError("the Leases can't be read")),
     } as unknown as World;
     const plan = await makePlan({ scenario, world, kinds, inventory, seed: 7 });
     return told(predict(scenario, kinds, { plan, inventory }));

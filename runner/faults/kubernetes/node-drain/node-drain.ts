@@ -149,9 +149,7 @@ export default definePlatformFault<Spec>({
         ...budgets.objections,
         ...(spec.force || alone.length === 0
           ? []
-          : [
-              `no controller would recreate ${podNames(alone)}, which also stops kubectl drain; select another node, or set force to true`,
-            ]),
+          : [`no controller would recreate ${podNames(alone)}; select another node, or set force to true`]),
         ...(spec.deleteEmptyDirData || losing.length === 0
           ? []
           : [`the emptyDir volumes of ${podNames(losing)} would be lost, which deleteEmptyDirData: false forbids`]),

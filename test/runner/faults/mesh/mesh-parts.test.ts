@@ -43,7 +43,13 @@ function inMesh(kind: MeshKind, fault: AnyFault, settings: object = {}) {
     async refusals(spec: Record<string, unknown>, limits: object): Promise<string> {
       const inventory = aws.inventory();
       return refusalsFor({
-        scenario: { name: "d", parameters: {}, faults: [{ id: "f", ...spec }], limits } as unknown as Scenario,
+        scenario: {
+          name: "d",
+          parameters: {},
+          probes: {},
+          faults: [{ id: "f", ...spec }],
+          limits,
+        } as unknown as Scenario,
         environment: { ...world.environment, aws: undefined, etcd: undefined },
         inventory,
         before: inventory,
