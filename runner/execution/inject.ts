@@ -350,8 +350,9 @@ export class Injector {
         world,
       );
       refusals.push(...droppedSincePlan(spec, planned?.targets ?? [], [...this.hit(), ...fault.targets], inventory));
+      if (reduced && refusals.length === 0)
+        noteFact(this.#input, { code: "reduced", fault: spec.id, says: fault.says });
       if (refusals.length === 0) {
-        if (reduced) noteFact(this.#input, { code: "reduced", fault: spec.id, says: fault.says });
         if (!this.#stalls?.since(lookedMs)) return { fault, inventory, lookedMs };
         if (attempt >= replan.tries) throw new StalePlan(spec.id);
       }
