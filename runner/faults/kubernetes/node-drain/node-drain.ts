@@ -232,11 +232,14 @@ export default definePlatformFault<Spec>({
     if (nodes.length === 0) return "nothing to uncordon: all were already cordoned";
     const client = await context.world.kubernetes();
     const refs = nodes.map(({ name, uid }) => ({ resource: resources.nodes, name, uid }));
-    const own = await ownAmong<V1Node>(client, refs, fault, context, ({ spec }) => spec?.unschedulable === true);
+    // Autoscalers remove empty nodes. Whether one that is gone is missed is for its target record to say.
+    const { notAsBefore: _, ...allowingRemoval } = context;
+    const isCordoned = ({ spec }: V1Node): boolean => spec?.unschedulable === true;
+    const own = await ownAmong(client, refs, fault, allowingRemoval, isCordoned);
     if (own.length === 0) return "nothing to uncordon: no node has the annotations of this run";
     const said: string[] = [];
     for (const { ref, object } of own) {
-      const cordoned = object.spec?.unschedulable === true;
+      const cordoned = isCordoned(object);
       const others = `${ref.name} was uncordoned by someone else`;
       if (!cordoned) context.hadEnded?.(others);
       const { uid, resourceVersion } = object.metadata!;

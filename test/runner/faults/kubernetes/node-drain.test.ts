@@ -49,6 +49,15 @@ describe("node-drain", () => {
     assert.equal(one.kubernetes.get("nodes", "node-2").spec.unschedulable, true);
   });
 
+  it("has nothing to restore on a node that was removed once it was empty", async () => {
+    const one = underTest(nodeDrain);
+    const plan = await one.plan(node2);
+    await one.inject(plan);
+    one.kubernetes.drop("nodes", one.kubernetes.get("nodes", "node-2"));
+    assert.match(await one.undo(plan), /^nothing to uncordon/);
+    assert.deepEqual(one.missed, []);
+  });
+
   it("fails if a budget keeps a pod, names that budget, and still uncordons", async () => {
     const one = underTest(nodeDrain);
     one.kubernetes.budgetRefusals.set("web-2", 1_000);
