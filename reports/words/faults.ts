@@ -166,7 +166,9 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
           ({ stream, why }) =>
             `${isAlert(stream, run) ? "the alert had not cleared" : "checks were still failing"} (probe ${stream}${because(why)})`,
         ),
-        ...(doubt.unsteady ?? []).map((stream) => `there was no lasting recovery (probe ${stream})`),
+        ...(doubt.unsteady ?? []).map(
+          (stream) => `there was no lasting recovery (probe ${stream}${because(lastTroubleOf(stream, run))})`,
+        ),
         ...(doubt.unsteady ? run.notes : []).flatMap(({ fact }) =>
           fact.code === "stalls" ? `firedrill itself stalled ${count(fact.times, "time")}, which may be why` : [],
         ),
@@ -180,6 +182,11 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): string {
     case "return-unknown":
       return `nobody could check whether everything was back: ${doubt.why}`;
   }
+}
+
+/** What a probe's stream reported when the run gave up, such as why it had no answer. */
+function lastTroubleOf(stream: string, { run: { ending } }: RunFacts): string | undefined {
+  return ending?.code === "recovery-timeout" ? ending.troubles.find((one) => one.stream === stream)?.why : undefined;
 }
 
 /** A node takes its pods with it, so a fault's subject is the first of these kinds that it hit. */

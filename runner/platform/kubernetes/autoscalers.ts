@@ -58,7 +58,9 @@ function whyInactive({ type, reason, message = "" }: V2HorizontalPodAutoscalerCo
   if (reason === "AmbiguousSelector") return { code: "ambiguous-selector", detail: message };
   const request = /missing (?:pod-level )?request for \S+(?: in container \S+)?/.exec(message)?.[0];
   if (request) return { code: "no-resource-request", detail: request };
-  return { code: "no-metric", detail: message.replace(/^(?:[^:]*(?:unable|failed) to (?:compute|get)[^:]*: )+/, "") };
+  // The controller prints a metric's selector as a Go struct.
+  const plain = message.replace(/\/&LabelSelector\{.*?\}(?=: )/, "");
+  return { code: "no-metric", detail: plain.replace(/^(?:[^:]*(?:unable|failed) to (?:compute|get)[^:]*: )+/, "") };
 }
 
 function metricOf(spec: V2MetricSpec, status: V2MetricStatus | undefined): AutoscalerMetric | undefined {

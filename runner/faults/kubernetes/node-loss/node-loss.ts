@@ -71,7 +71,9 @@ export default definePlatformFault({
     return targets.flatMap(({ kind, id, name, node }) => {
       const machine = machines.find((seen) => (kind === "instance" ? seen.id === id : nodeOf.get(seen.id) === node));
       if (!machine) return [];
-      return [kind === "instance" ? machine : { id, took: machine.took, says: `${name} was on ${machine.says}` }];
+      return [
+        kind === "instance" ? machine : { id, took: machine.took, says: `${name} was on ${node}, and ${machine.says}` },
+      ];
     });
   },
 });

@@ -75,6 +75,11 @@ describe("autoscaler", () => {
       code: "no-metric",
       detail: "no metrics returned",
     });
+    const selector =
+      "&LabelSelector{MatchLabels:map[string]string{scaledobject.keda.sh/name: web,},MatchExpressions:[]LabelSelectorRequirement{},}";
+    const cause =
+      "unable to fetch metrics from external metrics API: the server is currently unable to handle the request";
+    assert.equal(failed(`unable to get external metric shop/s0-rate/${selector}: ${cause}`)?.detail, cause);
     assert.equal(inactive("ScalingDisabled").obstacle, undefined);
   });
 
