@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { settlesAt } from "../eventually.ts";
+import { zoneKey } from "../kwok/cloud.ts";
 import { useMoto, zones } from "../moto/moto.ts";
 import type { Raw } from "../raw.ts";
-import { claimsPath, zoneIdKey, zoneKey } from "./platform/cloud.ts";
-import { poolPath, startCluster, type Cluster } from "./platform/cluster.ts";
+import { claimsPath, poolPath, startCluster, zoneIdKey, type Cluster } from "./platform.ts";
 
 const [zone] = zones;
 const strictly = (topologyKey: string) => ({ topologyKey, whenUnsatisfiable: "DoNotSchedule" });

@@ -10,7 +10,8 @@ interface Line {
   readonly fields: readonly string[];
 }
 
-async function watch(kubectl: typeof kubectlCommand, what: string[], paths: string[]): Promise<Line[]> {
+/** The given fields of each event of `kubectl get --watch`, until the test ends. */
+export async function watch(kubectl: typeof kubectlCommand, what: string[], paths: string[]): Promise<Line[]> {
   const output = `--output=jsonpath=${paths.map((path) => `{${path}}`).join("|")}{"\\n"}`;
   const [program, ...args] = kubectl("get", ...what, "--watch", output);
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });

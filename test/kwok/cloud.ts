@@ -1,35 +1,16 @@
-// What Karpenter's AWS provider does and its kwok provider doesn't: each node has an instance, here in moto, and the
-// claim of one that has stopped is deleted.
+// What AWS does and the kwok providers don't: each node has an instance, here in moto.
 import { once } from "node:events";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LocalApiServer } from "../../e2e/local-api-server.ts";
-import { tagsFor, zones, type Moto } from "../../moto/moto.ts";
-import type { Raw } from "../../raw.ts";
-import { afterTest } from "../../scratch.ts";
+import type { LocalApiServer } from "../e2e/local-api-server.ts";
+import { tagsFor, type Moto } from "../moto/moto.ts";
+import type { Raw } from "../raw.ts";
+import { afterTest } from "../scratch.ts";
 
 export const zoneKey = "topology.kubernetes.io/zone";
-export const zoneIdKey = "topology.k8s.aws/zone-id";
-export const zoneIds = zones.map((_, index) => `euw1-az${index + 1}`);
-export const claimsPath = "/apis/karpenter.sh/v1/nodeclaims";
-
-/** As on AWS, each offering has its zone's name and id. The first zone is the cheapest. */
-export const instanceType = {
-  name: "m5.large",
-  architecture: "amd64",
-  operatingSystems: ["linux"],
-  resources: { cpu: "2", memory: "8Gi" },
-  offerings: zones.map((zone, index) => ({
-    Price: 1 + index,
-    Requirements: Object.entries({
-      "karpenter.sh/capacity-type": "on-demand",
-      [zoneKey]: zone,
-      [zoneIdKey]: zoneIds[index],
-    }).map(([key, value]) => ({ key, operator: "In", values: [value] })),
-  })),
-};
+export const instanceTypeName = "m5.large";
 
 /** Serves JSON to the API server until the test ends. */
 export async function serve(api: LocalApiServer, answer: (url: string, body: Raw) => Promise<object> | object) {
@@ -46,15 +27,19 @@ export async function serve(api: LocalApiServer, answer: (url: string, body: Raw
   return (server.address() as AddressInfo).port;
 }
 
-export async function startCloud(api: LocalApiServer, { boto3 }: Moto) {
+/** What a cloud provider's controller does every 2 s, given the ids of the instances. */
+export type Reconcile = (api: LocalApiServer, instances: { running: string[]; lost: string[] }) => Promise<void>;
+
+export async function startCloud(api: LocalApiServer, { boto3 }: Moto, reconcile: Reconcile) {
   /** No machine there ever joins the cluster. */
   const deadZones = new Set<string>();
   const instances = new Map<string, Promise<string>>();
   const launch = async (labels: Raw): Promise<string> => {
-    const Tags = [...tagsFor("app"), { Key: "karpenter.sh/nodepool", Value: labels["karpenter.sh/nodepool"] }];
+    const pool = labels["karpenter.sh/nodepool"];
+    const Tags = [...tagsFor("app"), ...(pool ? [{ Key: "karpenter.sh/nodepool", Value: pool }] : [])];
     const { Instances } = await boto3<Raw>("ec2", "run_instances", {
       ImageId: "ami-12345678",
-      InstanceType: instanceType.name,
+      InstanceType: instanceTypeName,
       MinCount: 1,
       MaxCount: 1,
       Placement: { AvailabilityZone: labels[zoneKey] },
@@ -101,20 +86,16 @@ export async function startCloud(api: LocalApiServer, { boto3 }: Moto) {
   });
 
   let isOver = false;
-  const interruptions = async (): Promise<void> => {
+  const control = async (): Promise<void> => {
     for (; ; await sleep(2_000)) {
       if (isOver) return;
-      const Filters = [{ Name: "instance-state-name", Values: ["stopped", "terminated"] }];
-      const { Reservations } = await boto3<Raw>("ec2", "describe_instances", { Filters });
-      const lost = Reservations.map(({ Instances }: Raw) => Instances[0].InstanceId);
-      if (lost.length === 0) continue;
-      const claims: Raw = await api.call("GET", claimsPath);
-      for (const { metadata, status } of claims.items)
-        if (!metadata.deletionTimestamp && lost.includes(status?.providerID?.split("/").at(-1)))
-          await api.call("DELETE", `${claimsPath}/${metadata.name}`);
+      const { Reservations } = await boto3<Raw>("ec2", "describe_instances");
+      const idsIn = (...states: string[]): string[] =>
+        Reservations.flatMap(({ Instances: [one] }: Raw) => (states.includes(one.State.Name) ? one.InstanceId : []));
+      await reconcile(api, { running: idsIn("running"), lost: idsIn("stopped", "terminated") });
     }
   };
-  const running = interruptions();
+  const running = control();
   afterTest(() => ((isOver = true), running));
   return { deadZones };
 }

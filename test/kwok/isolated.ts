@@ -1,4 +1,4 @@
-// Karpenter serves metrics and health checks on all addresses, so it gets a network of its own. This runs in there, and
+// Node autoscalers serve metrics on all addresses, so each gets a network of its own. This runs in there, and
 // passes the API server's port on to a socket file. Arguments: port, socket file, command.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
