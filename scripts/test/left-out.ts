@@ -4,6 +4,8 @@ import { shards } from "./shards.ts";
 
 export const shardsLeftOut: Readonly<Record<string, string>> = {
   karpenter: "it needs a build of Karpenter's kwok provider in FIREDRILL_KARPENTER",
+  keda: "it needs KEDA's programs and manifests in FIREDRILL_KEDA",
+  "node-autoscaler": "it needs Cluster Autoscaler and kwok in FIREDRILL_CLUSTER_AUTOSCALER",
 };
 
 export const leftOut: readonly string[] = [

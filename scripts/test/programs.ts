@@ -23,7 +23,8 @@ export const programsFor = {
   ci: [...basic, "ci"],
   moto: [...basic, "aws", "moto", "opentofu"],
   toxiproxy: ["clients", "toxiproxy"],
-  karpenter: [...basic, "kubernetes", "newer", "moto"],
+  keda: [...kubelets, "nats"],
+  kwok: [...basic, "kubernetes", "newer", "moto"],
   kafka: [...machines, "kafka"],
   benchmarks: [...endToEnd, "venv"],
 };

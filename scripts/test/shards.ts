@@ -78,7 +78,9 @@ const oneStep = (description: string, files: string[], jobs = 1): ShardTests => 
 
 const unit = restOf(
   "**",
-  testFiles("{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,moto,hosts,kafka,karpenter,ci,toxiproxy}/*"),
+  testFiles(
+    "{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,toxiproxy}/*",
+  ),
 );
 
 const kafkaEvents = inFolder("kafka", "events settings settings-nats");
@@ -367,8 +369,15 @@ export const shards: Readonly<Record<string, Shard>> = {
   ...needing(programsFor.kubeadm, {
     kubeadm: oneStep("the loss of a node and of etcd's quorum, on real kubelets reached by ssh", restOf("kubeadm")),
   }),
-  ...needing(programsFor.karpenter, {
+  ...needing(programsFor.kwok, {
     karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),
+    "node-autoscaler": oneStep(
+      "surges, drains and lost nodes, on real Cluster Autoscaler with kwok",
+      restOf("cluster-autoscaler"),
+    ),
+  }),
+  ...needing(programsFor.keda, {
+    keda: oneStep("the autoscaling drills and a backlog, on real KEDA", restOf("keda")),
   }),
   ...needing(programsFor.hosts, {
     "hosts-database": oneStep("PostgreSQL with Patroni, on hosts reached by ssh", hostsDatabase),
