@@ -35,5 +35,5 @@ undoEarly: true
 abort:
   - { probe: api, badFor: 60s }
 
-limits: { zones: 1, instances: 1, etcdMembersDown: 1, nodes: 1, podsOfWorkload: all, bystanders: [pods] }
+limits: { zones: 1, instances: 1, etcdMembersDown: 1, nodes: 1, podsOfWorkload: 50%, podsOfOtherWorkloads: all, bystanders: [pods] }
 recovery: { timeout: 10m, stableFor: 3s }
