@@ -3,6 +3,7 @@ import type { Note } from "../../test/notes.ts";
 import { shards } from "./shards.ts";
 
 export const shardsLeftOut: Readonly<Record<string, string>> = {
+  cnpg: "it needs CloudNativePG's program and manifest in FIREDRILL_CNPG",
   karpenter: "it needs a build of Karpenter's kwok provider in FIREDRILL_KARPENTER",
   keda: "it needs KEDA's programs and manifests in FIREDRILL_KEDA",
   "node-autoscaler": "it needs Cluster Autoscaler and kwok in FIREDRILL_CLUSTER_AUTOSCALER",

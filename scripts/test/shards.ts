@@ -79,7 +79,7 @@ const oneStep = (description: string, files: string[], jobs = 1): ShardTests => 
 const unit = restOf(
   "**",
   testFiles(
-    "{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,toxiproxy}/*",
+    "{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,cnpg,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,toxiproxy}/*",
   ),
 );
 
@@ -368,6 +368,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
   ...needing(programsFor.kubeadm, {
     kubeadm: oneStep("the loss of a node and of etcd's quorum, on real kubelets reached by ssh", restOf("kubeadm")),
+  }),
+  ...needing(programsFor.kubelets, {
+    cnpg: oneStep("the drills for a primary's pod, on real CloudNativePG", restOf("cnpg")),
   }),
   ...needing(programsFor.kwok, {
     karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),

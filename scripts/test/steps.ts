@@ -26,6 +26,7 @@ const timeoutSeconds: Readonly<Record<string, number>> = {
   "test/keda": 400,
   "test/karpenter": 400,
   "test/cluster-autoscaler": 400,
+  "test/cnpg": 600,
   "test/kubeadm": 600,
   "test/hosts": 600,
   "test/kafka": 600,

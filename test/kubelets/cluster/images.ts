@@ -35,7 +35,13 @@ export interface Image {
   readonly files?: Readonly<Record<string, string>>;
   readonly entrypoint?: readonly string[];
   /** More of its configuration, as the OCI names it. */
-  readonly config?: { Cmd?: readonly string[]; User?: string; WorkingDir?: string; StopSignal?: string };
+  readonly config?: {
+    Cmd?: readonly string[];
+    Env?: readonly string[];
+    User?: string;
+    WorkingDir?: string;
+    StopSignal?: string;
+  };
 }
 
 export const pauseImage: Image = {
