@@ -68,7 +68,7 @@ export function partialOutagesInWords(run: RunFacts): string[] {
   if (partial.totalMs !== undefined)
     return [
       sentence(
-        `nobody was served for ${roughTime(partial.totalMs)} of that outage${label}, and ${share} failed during it`,
+        `nobody was served for ${roughTime(partial.totalMs)} of the longest outage${label}, and ${share} failed during it`,
       ),
     ];
   if (partial.byKey) return [sentence(`only ${keysInWords(partial)} were affected${label}`)];

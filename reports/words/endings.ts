@@ -95,7 +95,7 @@ export function waitingInWords(troubles: readonly Trouble[], leftMs: number): st
 
 /** Such as `etcd writes failed for 60 s (probe writes: connection refused)`. */
 function troubleInWords(
-  { stream, kind, wording, isWall, isAlert, value, why }: Trouble,
+  { stream, kind, wording, isWall, isAlert, inProgress, value, why }: Trouble,
   tense: "failed" | "still",
   lasted = "",
 ): string {
@@ -103,9 +103,10 @@ function troubleInWords(
   if (value === "bad" && isAlert)
     return `the alert ${tense === "still" ? "had not cleared" : "was active"}${lasted} (${label}${because(why)})`;
   if (value !== "bad") return `there was no ${value === "unknown" ? "data" : "answer"} from ${label}${aside(why)}`;
-  const what = wordingOf({ kind, wording })[tense];
+  // The kind's own words describe a failure.
+  if (inProgress) return `${label} ${tense === "still" ? "was still" : "was"} waiting${aside(why)}`;
   const said = tense === "still" && why ? ` reported “${why}”` : because(why);
-  return `${what}${lasted} (${label}${said})`;
+  return `${wordingOf({ kind, wording })[tense]}${lasted} (${label}${said})`;
 }
 
 const share = ({ has, of }: { readonly has: number; readonly of: number }, noun: string): string =>

@@ -1,5 +1,6 @@
 import { listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
+import { faultTraits } from "../../runner/core/recorded-traits.ts";
 import type { Target } from "../../runner/core/index.ts";
 import type { RunFacts } from "../../runner/judging/index.ts";
 
@@ -62,7 +63,13 @@ export function missedFailoverInWords({ fault, role }: { fault: string; role: st
   const what = found.to
     ? `the role ${role} only moved from ${found.from} to ${found.to} after fault “${fault}” was undone`
     : `nobody took over from ${found.from} as the ${role} during fault “${fault}”`;
-  return `${what}, so no failover was shown. Check that one can happen in that time, or give the fault failover: optional`;
+  const cause = run.faults.find(({ id }) => id === fault);
+  const isByPolicy =
+    cause && faultTraits(cause.kind, run).cutsOffPeers && cause.targets.some(({ kind }) => kind === "pod");
+  const besides = isByPolicy
+    ? "and that the network plugin also cuts open connections"
+    : "or give the fault failover: optional";
+  return `${what}, so no failover was shown. Check that one can happen in that time, ${besides}`;
 }
 
 function totalMsOf(segments: readonly { readonly fromMs: number; readonly toMs: number }[]): number {

@@ -230,6 +230,7 @@ export class StreamState {
   readonly #kind: string;
   readonly #wording: ProbeWording | undefined;
   readonly #isAlert: boolean;
+  #inProgress = false;
   /** How long an observer's answers take to get here; zero for our own. */
   readonly #handoverMs: number;
   #restartedMs = -Infinity;
@@ -282,6 +283,7 @@ export class StreamState {
       this.endedBad = { fromMs: this.badSince, toMs: endMs, why: this.why };
     this.value = value;
     this.why = why;
+    this.#inProgress = false;
     // The requests of one interval take all of it, and a moment more even if each is answered at once.
     this.#isSlow = endMs - startMs > 1.1 * this.#everyMs && !this.#indirect && !this.#hasLongChecks;
     const knewNothing = startMs - this.#knownMs > this.#toleratedMs;
@@ -321,6 +323,7 @@ export class StreamState {
   markInProgress(): void {
     this.goodSince = undefined;
     this.value = "bad";
+    this.#inProgress = true;
   }
 
   /** As in the judge, a streak lasts from the arrival of its first answer to the arrival of its last. */
@@ -355,7 +358,8 @@ export class StreamState {
   }
 
   trouble(): Trouble | undefined {
-    return this.value === "good" ? undefined : this.troubleWith(this.value ?? "unanswered", this.why);
+    if (this.value === "good") return undefined;
+    return { ...this.troubleWith(this.value ?? "unanswered", this.why), ...(this.#inProgress && { inProgress: true }) };
   }
 
   troubleWith(value: Trouble["value"], why: string): Trouble {

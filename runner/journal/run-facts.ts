@@ -11,6 +11,7 @@ const trouble = z
     wording: probeWordingSchema.optional(),
     isWall: flag,
     isAlert: flag,
+    inProgress: flag.describe("Its last answer was no failure, but a change had not finished"),
     value: z.enum(["bad", "unknown", "unanswered"]),
     why: text,
   })

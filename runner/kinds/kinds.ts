@@ -63,12 +63,14 @@ export function needsOf(
     probes?: Readonly<Record<string, { kind: string }>>;
   },
   kinds: Kinds,
+  /** It may decide what a probe watches, such as the candidates for a role. */
+  environment?: Environment,
 ): Needs {
   const used = [
     ...(specs.faults ?? []).map(({ kind, select }) => requirementsOf(kinds.faults[kind], select).needs),
     ...Object.values(specs.probes ?? {}).flatMap((spec) => [
       kinds.probes[spec.kind]?.needs?.filter((part) => part !== "commands"),
-      kinds.probes[spec.kind]?.requirements?.(spec).needs,
+      kinds.probes[spec.kind]?.requirements?.(spec, environment).needs,
     ]),
   ];
   // A fault's command may hit pods.

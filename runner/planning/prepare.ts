@@ -143,7 +143,7 @@ export async function prepare(input: {
   const { scenario: written, world, kinds, seed, clock, allowProtected, approval, unverified = [] } = input;
   requireWalls(written, world.environment);
   const needs = {
-    kubernetes: needsOf(written, kinds).kubernetes || mayStandIn(world.ownPlace, world.environment),
+    kubernetes: needsOf(written, kinds, world.environment).kubernetes || mayStandIn(world.ownPlace, world.environment),
     namespaces: namespacesHit(written, kinds, world.environment),
     wholeRegion: needsWholeRegion(written.faults, kinds),
   };

@@ -48,7 +48,10 @@ describe("an outage of some users", () => {
       fails: (one) => isBetween(one, 0, 14_000) || (isBetween(one, 0, 22_000) && one.chance < 0.5),
     });
     assertOneOutage(run, 22_000);
-    assert.match(run.verdict.summary, /Nobody was served for 14 s of that outage, and 8\d% of the requests failed/);
+    assert.match(
+      run.verdict.summary,
+      /Nobody was served for 14 s of the longest outage, and 8\d% of the requests failed/,
+    );
   });
 
   it("holds if it is within the limit", async () => {

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import page from "../../../../reports/html.ts";
+import { environmentSchema } from "../../../../runner/environment/environment.ts";
+import { loadKinds, needsOf } from "../../../../runner/kinds/kinds.ts";
 import { cut, drill } from "../../three-members.ts";
 
 describe("role-holders", () => {
@@ -24,8 +26,26 @@ describe("role-holders", () => {
       assert.match((await drill({ [atMs]: "nyn" }, [cut], { latenciesMs: [5, 900, 5] })).headline, /^Held/);
   });
 
+  it("has the cluster read if its candidates are pods, so that during can follow one that is removed", async () => {
+    const [kinds, probes] = [await loadKinds(), { p: { kind: "role-holders", role: "primary" } }];
+    const kubernetes = { kubeconfig: "/etc/kubeconfig", context: "staging" };
+    const reads = [{ namespace: "bank", owner: "cluster/db" }, { role: "db" }].map((among) => {
+      const roleLookups = { primary: { among, url: "http://{address}:8008/" } };
+      const environment = environmentSchema.parse({
+        name: "here",
+        kubernetes,
+        roles: { db: { team: "db" } },
+        roleLookups,
+      });
+      return needsOf({ probes }, kinds, environment).kubernetes;
+    });
+    assert.deepEqual(reads, [true, false]);
+  });
+
   it("never holds if the role is left without a holder", async () => {
-    assert.match((await drill({ 2_000: "nnn" })).headline, /^Inconclusive.*nobody holds the role primary/);
+    const { headline, run } = await drill({ 2_000: "nnn" });
+    assert.match(headline, /^Inconclusive.*nobody holds the role primary/);
+    assert.match(run.run.outcomeReason, /ran out: probe p was still waiting \(nobody holds the role primary\)/);
   });
 
   it("waits for the old primary, which may come back as a second one", async () => {
