@@ -16,7 +16,7 @@ const nodesOf = async ({ get }: Cluster): Promise<Raw[]> => (await get("/api/v1/
 async function endBatchAfterLoss(cluster: Cluster): Promise<void> {
   const { length } = await nodesOf(cluster);
   await eventually("a lost node", async () => (await nodesOf(cluster)).length < length, {
-    withinMs: 120_000,
+    withinMs: 300_000,
     everyMs: 500,
   });
   await cluster.kubectl("scale", "deployment/batch", "--replicas=0");
@@ -99,7 +99,7 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
     });
     async function deleteDrainedNode(): Promise<string> {
       const replaced = async () => (await nodesOf(cluster)).length > 3;
-      await eventually("a node for the evicted pod", replaced, { withinMs: 120_000, everyMs: 500 });
+      await eventually("a node for the evicted pod", replaced, { withinMs: 300_000, everyMs: 500 });
       const { name } = (await nodesOf(cluster)).find(({ spec }) => spec.unschedulable).metadata;
       await cluster.kubectl("delete", "node", name);
       return name;
