@@ -182,22 +182,11 @@ describe("drills under Linkerd's policies", function () {
     await shop.apply(...onlyFront);
     await shop.deploy("web");
     const user = await userOf(shop);
-    const survey = [
-      "survey",
-      "--yes",
-      "--only",
-      "evicted",
-      "--set",
-      "web.path=/cart",
-      "--set",
-      "web.rate=10/s",
-      "--json",
-    ];
-    const [, log] = /doesn't allow GET \/cart.*in full in ([^\s)]+)/.exec(
-      (await user.expectExit(3, ...survey)).stdout,
-    )!;
-    await user.shell(`grep '| kubectl ' ${log} | sh -e`);
-    const { cells } = JSON.parse((await user.expectExit(0, ...survey)).stdout) as SurveyResult;
+    const survey = ["survey", "--yes", "--only", "evicted", "--set", "web.path=/cart", "--set", "web.rate=10/s"];
+    const { stdout } = await user.expectExit(3, ...survey);
+    assert.match(stdout, /doesn't allow GET \/cart/);
+    await user.shell(commandsIn(stdout).join(" && "));
+    const { cells } = JSON.parse((await user.expectExit(0, ...survey, "--json")).stdout) as SurveyResult;
     assert.ok(cells[0]!.requests!.sent > 0);
   });
 
