@@ -171,8 +171,9 @@ const rows: Row[] = [
     when: "the application has no readiness probe",
     kinds: ["linkerd"],
     set: { "frozen-for": "15s", "served-again-within": "7s", path: "/" },
-    // Its balancer avoids a pod that hangs at once, unless the others are slow too.
-    workload: { readinessProbe: false, args: ["--answer-ms=500"] },
+    // Its balancer weighs latency by open requests. It avoids a pod that hangs, unless the other one costs more than a
+    // timeout of 5 s, also at the witness's 10 requests a second.
+    workload: { readinessProbe: false, args: ["--answer-ms=1000"] },
     exitCode: 1,
     check: lostRequests,
     remedy: {
