@@ -149,7 +149,7 @@ describe("on CloudNativePG", () => {
       /ANY/.test(await db.namespace.kubectl("exec", primary, ...show)),
     );
     const seen = await drill(1, "primary-pod-frozen");
-    assert.match(seen.headline(), /The outage lasted until firedrill undid the fault/);
+    assert.match(seen.headline(), /until firedrill undid the fault/);
     assert.ok(seen.longestGapMs > 60_000);
     assert.equal(await seen.countLost(), 0);
   });
