@@ -121,7 +121,7 @@ describe("node-drain", () => {
     const one = underTest(nodeDrain);
     one.kubernetes.pod("by-hand", {}, 2);
     const plan = await one.plan(node2);
-    assert.match(plan.objections.join(), /^no controller would recreate by-hand in shop, .* or set force to true$/);
+    assert.match(plan.objections.join(), /^no controller would recreate by-hand in shop; .* or set force to true$/);
     const forced = await one.plan({ ...node2, force: true });
     assert.deepEqual([names(forced), forced.objections], [["node-2", "by-hand", "web-2"], []]);
     assert.match(forced.says, /; nothing replaces by-hand in shop$/);
