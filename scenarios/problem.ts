@@ -112,6 +112,10 @@ function accepted(issue: z.core.$ZodRawIssue): string | undefined {
         ? suggest(issue.input, values, "accepted")
         : `give one of ${values.join(", ")}`;
     }
+    case "invalid_union":
+      return (
+        [...new Set(issue.errors.flatMap(([first]) => (first ? alternative(first) : [])))].join("; or ") || undefined
+      );
     case "too_small":
       if (issue.origin === "string") return "give a non-empty string";
       if (issue.origin === "array") return `give at least ${issue.minimum}`;
@@ -126,6 +130,12 @@ function accepted(issue: z.core.$ZodRawIssue): string | undefined {
     default:
       return undefined;
   }
+}
+
+/** What one of a value's possible forms would need. */
+function alternative({ code, path, message }: z.core.$ZodIssue): string {
+  const needed = code === "unrecognized_keys" ? `use only the keys ${message.replaceAll(" ", ", ")}` : message;
+  return path.length === 0 ? needed : `for ${pathText(path)}, ${needed}`;
 }
 
 const typeNames: Readonly<Record<string, string>> = {
