@@ -7,7 +7,8 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Note } from "../test/notes.ts";
-import { root, shards, shardsNamed, stagesOf, type Step } from "./test/shards.ts";
+import { root, shards, shardsNamed, stagesOf } from "./test/shards.ts";
+import type { Step } from "./test/shard-types.ts";
 import { runStep, succeeds } from "./test/steps.ts";
 import { heading, summary, type FinishedStep } from "./test/summary.ts";
 import { lockMachine } from "./test/machine-lock.ts";

@@ -5,7 +5,8 @@ import { dirname, join } from "node:path";
 import { fetchKubeAssets } from "../../lab/host/fetch-kube-assets.ts";
 import { kubePrograms } from "../../lab/kubernetes/assets/programs.ts";
 import type { Result } from "./reporter.ts";
-import { root, type ScriptStep, type Step, type TestStep } from "./shards.ts";
+import type { ScriptStep, Step, TestStep } from "./shard-types.ts";
+import { root } from "./shards.ts";
 
 export interface StepOptions {
   readonly output: number | "inherit";
