@@ -297,6 +297,7 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", () => {
     };
     const { stdout } = await expectExit(0, "run", file, "--yes", "--json", ...environment(sections));
     for (const probe of Object.keys(drill.probes)) assert.ok(stdout.includes(`"stream":"${probe}/m1"`), probe);
+    assert.match(stdout, /the observers of probe etcd-write fail over; only via: each sees a member that hangs/);
     const refused = await expectExit(
       3,
       "run",

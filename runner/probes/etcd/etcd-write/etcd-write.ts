@@ -18,7 +18,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
     "Clients stay with a member that accepts connections but hangs or rejects writes. That is an outage for its clients once it has lasted for `timeout`, unless the drill hit that member and it hasn't served since.",
-    "With `hedge` or `readBack`, or if a fault may have hit it, such a member is listed as not checked instead. Observers always fail over.",
+    "With `hedge` or `readBack`, or if a fault may have hit it, such a member is listed as not checked instead. Observers always fail over, so with them every member is listed.",
   ],
   example: { every: "20ms" },
   schema: z.strictObject({
@@ -81,6 +81,12 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
     const fleet = await context.world.etcd();
     await fleet.warm(dialTimeoutMs);
     const keys = await ownKeys(fleet, context);
+    if (spec.via === "any" && "observers" in spec && spec.observers !== undefined)
+      context.recordUntested?.({
+        service: "etcd",
+        names: fleet.members.map(({ name }) => name),
+        why: `the observers of probe ${context.name} fail over; only via: each sees a member that hangs`,
+      });
     const streams =
       spec.via === "each"
         ? eachMember(fleet, keys, context)
