@@ -125,11 +125,20 @@ export async function betterCandidates(
 
 /**
  * Refuses a drill that waits for a recovery, although it is certain that nothing it watches is hit. One that only
- * requires things to stay up is meant to show that they are unaffected.
+ * requires things to stay up is meant to show that they are unaffected. So is one whose probe selects other machines
+ * than its fault: that is the author's choice, not an accident of placement.
  */
-export function missRefusals({ slos }: Pick<Scenario, "slos">, { links = [], faults }: Plan): string[] {
+export function missRefusals(
+  { slos, probes }: Pick<Scenario, "slos" | "probes">,
+  { links = [], faults }: Plan,
+): string[] {
+  const selectsMachines = (probe: string): boolean => {
+    const select = probes[probe]?.select;
+    return select !== undefined && select.namespace === undefined;
+  };
   const waiting = slos.find(
-    ({ probe, recoversWithin }) => recoversWithin !== undefined && links.some((link) => link.probe === probe),
+    ({ probe, recoversWithin }) =>
+      recoversWithin !== undefined && !selectsMachines(probe) && links.some((link) => link.probe === probe),
   );
   if (!waiting || links.some(({ reach }) => reach !== "no")) return [];
   const hit = namesOf(faults.flatMap(({ targets }) => targets.filter(({ kind }) => kind !== "pod")));

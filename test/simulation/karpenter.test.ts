@@ -19,14 +19,13 @@ const kill = { kind: "instance-terminate", for: undefined };
 
 interface Setup extends Partial<Pick<DrawnLife, "policy" | "accidents" | "hasRealClients">> {
   readonly fault?: object;
-  readonly slo?: object;
   readonly platform?: Partial<DrawnPlatform>;
   before?(karpenter: SimulatedKarpenter, scene: Scene): unknown;
   /** Well after the replacements were launched. */
   meanwhile?(karpenter: SimulatedKarpenter, scene: Scene): unknown;
 }
 
-async function drill({ fault, slo = { recoversWithin: "20s" }, platform, before, meanwhile, ...rest }: Setup = {}) {
+async function drill({ fault, platform, before, meanwhile, ...rest }: Setup = {}) {
   const life: DrawnLife = {
     seed: 1,
     weather: fair,
@@ -46,7 +45,7 @@ async function drill({ fault, slo = { recoversWithin: "20s" }, platform, before,
       probes: { machines: { kind: "instances-running", select: { role: "worker" } } },
       baseline: { for: "2s" },
       faults: [{ id: "f", kind: "zone-power-loss", for: "30s", select: { role: "worker", zone }, ...fault }],
-      slos: [{ name: "machines are back", probe: "machines", ...slo }],
+      slos: [{ name: "machines are back", probe: "machines", recoversWithin: "20s" }],
       recovery: { timeout: "40s", stableFor: "2s", undoTimeout: "40s" },
     },
     ...rest,
@@ -157,7 +156,6 @@ describe("a zone of Karpenter's nodes that loses power", () => {
   it("is not held if only a node outside the pools is hit, and Karpenter launches there for its pods", async () => {
     const { said, assertRestored } = await drill({
       fault: { select: { role: "etcd", zone } },
-      slo: { always: true },
       before: (_, { platform }) =>
         Object.assign(platform.aws.instances.get("i-1")!.tags, { "eks:eks-cluster-name": "staging" }),
       meanwhile: (one) => [(one.needed += 1), one.react()],
