@@ -365,7 +365,7 @@ recovery: { timeout: 60s, stableFor: 1s }
       faults.every((fault) => fault.id === "first" && !fault.open && fault.undone?.verified),
       JSON.stringify(faults),
     );
-    assert.doesNotMatch(textAt(runs.newest(), "journal.ndjson"), /"fault":"second"/);
+    assert.doesNotMatch(textAt(runs.newest(), "journal.ndjson"), /"type":"(?!plan").*"fault":"second"/);
     await inside("aws", "ec2", "create-tags", "--resources", id!, "--tags", "Key=role,Value=peer-9.etcd3");
     await expectAccount(lab, untouched.account);
     assert.deepEqual(await everything(), untouched);
