@@ -3,7 +3,7 @@ import { linkName, maxLinkNames, type Link } from "../core/index.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { faultBar } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
-import { isMeasured, type FaultHistory, type History } from "./run-history.ts";
+import { isMeasured, type FaultHistory, type History, type StreamHistory } from "./run-history.ts";
 
 export interface Unreached {
   /** What was hit, if no SLO watches any of it, and none noticed. */
@@ -27,8 +27,7 @@ export function unreachedOf(history: History, slos: readonly SloFacts[], records
         name === probe &&
         streams.some(
           ({ outages, observations }) =>
-            outages.some(({ start }) => start.max >= fromMs) ||
-            observations.toArray().some(({ end, value }) => value === "bad" && end >= fromMs),
+            outages.some(({ start }) => start.max >= fromMs) || hasFailedSince(fromMs, observations),
         ),
     );
   const isShown =
@@ -49,6 +48,14 @@ export function unreachedOf(history: History, slos: readonly SloFacts[], records
     );
   };
   return { ...reached, slos: slos.filter(isMissed).map(({ name }) => name) };
+}
+
+function hasFailedSince(fromMs: number, observations: StreamHistory["observations"]): boolean {
+  let hasFailed = false;
+  observations.each((_start, end, value) => {
+    hasFailed ||= value === "bad" && end >= fromMs;
+  });
+  return hasFailed;
 }
 
 /** Pods may have left a node between the plan and its drain. */

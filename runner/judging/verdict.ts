@@ -81,8 +81,8 @@ export function verdictOf(
   const notDrained = failedDrain(history);
   const value =
     breach?.afterFault || lostProxy || notDrained ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
-  const unreached = unreachedOf(history, slos, records);
-  const qualifications = value === "held" ? qualificationsOf(history, callers, unreached) : [];
+  const unreached = value === "held" ? unreachedOf(history, slos, records) : undefined;
+  const qualifications = unreached ? qualificationsOf(history, callers, unreached) : [];
   const keySlo = keySloOf(slos, value);
   const remedies = value === "broken" ? remediesOf(history, slos, callers) : [];
   return {
@@ -99,7 +99,7 @@ export function verdictOf(
     ...(breach && { breach }),
     ...(keySlo && { keySlo: keySlo.name }),
     ...(remedies.length > 0 && { remedies }),
-    ...uncheckedOf(history, slos, records, callers, value === "held" ? unreached : undefined),
+    ...uncheckedOf(history, slos, records, callers, unreached),
   };
 }
 

@@ -51,7 +51,7 @@ export function keyedPeriod(keys: FollowedKeys, period: Window): KeyedPeriod | u
   const followed = keys.downtimes.filter((key) => overlaps(key, period));
   const down = followed.filter(({ failed }) => failed > 1);
   if (down.length === 0) return undefined;
-  const windows = keys.windows.filter(({ fromMs, toMs }) => toMs > period.fromMs && fromMs <= period.toMs);
+  const windows = keys.windows.filter((window) => reachesInto(window, period));
   const inside = countIn(windows, (window) => down.some((key) => overlaps(key, window)));
   // A key's own outage may end at any time up to its next follow-up, and the next key is chosen after that.
   const outside = countIn(windows, ({ fromMs, toMs }) =>
@@ -160,7 +160,11 @@ function downtimesOfKeys(windows: readonly RequestWindow[]): KeyDowntime[] {
 }
 
 function countBetween(windows: readonly RequestWindow[], fromMs: number, toMs: number) {
-  return countIn(windows, (window) => window.toMs > fromMs && window.fromMs <= toMs);
+  return countIn(windows, (window) => reachesInto(window, { fromMs, toMs }));
+}
+
+function reachesInto(window: RequestWindow, { fromMs, toMs }: Window): boolean {
+  return window.toMs > fromMs && window.fromMs <= toMs;
 }
 
 function countIn(windows: readonly RequestWindow[], counts: (window: RequestWindow) => boolean) {
