@@ -10,7 +10,7 @@ import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
 import { failedDrainInWords } from "./drains.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
-import { causeInWords } from "./findings.ts";
+import { causeInWords } from "./causes.ts";
 import { allFailedRequests, longestImpactMs, outageBehindShare, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 import { amongInWords, routeHint, whoSawWhat } from "./observers.ts";
