@@ -1,140 +1,20 @@
-import type { JudgedConsistency } from "../consistency/index.ts";
-import { faultTraits, isOwnedBy, keptByFinalizer, shortName, type Bar, type Target } from "../core/index.ts";
+import { faultTraits } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
+import { podWaits } from "./causes/kubernetes.ts";
+import { launchRefused, machineGone, volumeGone } from "./causes/machines.ts";
+import {
+  eachHeldUp,
+  isOfMachines,
+  troubleOf,
+  type CauseInput,
+  type FindCause,
+  type Missed,
+  type Trouble,
+} from "./causes/trouble.ts";
 import type { Cause } from "./facts/slo.ts";
-import { faultBar } from "./fault-times.ts";
-import type { Outage, RecoveryFacts, SloFacts } from "./judged-run.ts";
-import { wasRefused, waitIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
+import type { Outage, SloFacts } from "./judged-run.ts";
+import { wasRefused, type FaultHistory } from "./run-history.ts";
 import { outagesIn } from "./slo/finding.ts";
-import { newsOf } from "./waterfall/steps.ts";
-
-interface CauseInput {
-  readonly history: History;
-  readonly recoveries: readonly RecoveryFacts[];
-  readonly consistency: readonly JudgedConsistency[];
-}
-
-/** An SLO that didn't hold, with the evidence. Times count from the first fault. */
-interface Trouble extends CauseInput {
-  readonly slo: SloFacts;
-  readonly probe: ProbeHistory;
-  /** From the first answer that wasn't good to the last; infinite if it never became good again. */
-  readonly fromMs: number;
-  readonly toMs: number;
-  /** The targets that this probe may depend on. */
-  readonly missed: readonly Missed[];
-}
-
-interface Missed {
-  readonly target: Target;
-  readonly fault: FaultHistory;
-  readonly begun: Bar;
-  readonly news: readonly Milestone[];
-}
-
-type FindCause = (trouble: Trouble) => Cause | undefined;
-
-interface Holdup<What> {
-  /** Plain data; several targets may share it. */
-  readonly what: What;
-  /** Left out if it never ended. */
-  readonly overMs?: number | undefined;
-}
-
-function troubleOf(slo: SloFacts, probe: ProbeHistory, input: CauseInput): Trouble {
-  const { history } = input;
-  const { fromMs: beginMs, toMs: endMs } = slo.part ?? { fromMs: 0, toMs: history.endMs };
-  let fromMs = Infinity;
-  let toMs = -Infinity;
-  for (const { observations } of probe.streams) {
-    let overMs = -Infinity;
-    observations.each((start, end, value) => {
-      if (start < beginMs || start > endMs) return;
-      if (value === "good") {
-        if (overMs === Infinity) overMs = end;
-        return;
-      }
-      fromMs = Math.min(fromMs, start);
-      overMs = Infinity;
-    });
-    toMs = Math.max(toMs, overMs);
-  }
-  const missed = history.faults.flatMap((fault) =>
-    fault.targets
-      .filter((target) => concerns(probe, target, history))
-      .map((target): Missed => {
-        const begun = faultBar(fault);
-        return {
-          target,
-          fault,
-          begun,
-          news: newsOf(target, history.milestones).filter(({ seen }) => seen >= begun.min),
-        };
-      }),
-  );
-  return { ...input, slo, probe, fromMs, toMs, missed };
-}
-
-/** Whether a probe of that kind may be bad because that target is down. */
-export function concerns({ name, traits }: ProbeHistory, target: Target, { started }: History): boolean {
-  const { role, owner, namespace } = started.scenario.probes[name]?.select ?? {};
-  if (role !== undefined && !target.roles.includes(role)) return false;
-  if (target.kind === "pod" && (!isOwnedBy(target, owner) || (namespace ?? target.namespace) !== target.namespace))
-    return false;
-  if (isOfMachines({ traits })) return target.kind === "instance";
-  if (traits.layer === "etcd" || traits.layer === "api-server") return target.etcdMember !== undefined;
-  return target.node !== undefined || (target.kind !== "instance" && target.kind !== "member");
-}
-
-/** Probes that only ask AWS: they don't see what runs on the machines. */
-function isOfMachines({ traits: { layer } }: Pick<ProbeHistory, "traits">): boolean {
-  return layer === "machines" || layer === "volumes";
-}
-
-/**
- * The largest group of missing targets with the same holdup. A holdup only counts if it ended when the trouble did, or
- * neither ended. For a probe that needs a majority, the holdups must have cost the quorum.
- */
-function eachHeldUp<What>(
-  trouble: Trouble,
-  holdupOf: (missed: Missed) => Holdup<What> | undefined,
-): { what: What; missed: Missed[]; who: { targets: string[]; others: number } } | undefined {
-  const found = trouble.missed.flatMap((missed) => {
-    const holdup = holdupOf(missed);
-    const overMs = holdup?.overMs ?? Infinity;
-    const fits = overMs === Infinity ? trouble.toMs === Infinity : overMs > trouble.fromMs && overMs <= trouble.toMs;
-    return holdup && fits ? [{ missed, what: holdup.what }] : [];
-  });
-  const quorum = trouble.history.plan?.quorum;
-  if (quorum && trouble.probe.traits.needsMajority && quorum.voters - quorum.down - found.length >= quorum.needed)
-    return undefined;
-  const [alike] = [...Map.groupBy(found, ({ what }) => JSON.stringify(what)).values()].sort(
-    (a, b) => b.length - a.length,
-  );
-  if (!alike) return undefined;
-  const missed = alike.map((one) => one.missed);
-  return {
-    what: alike[0]!.what,
-    missed,
-    who: { targets: [...new Set(missed.map(({ target }) => calledOf(target)))], others: found.length - alike.length },
-  };
-}
-
-function calledOf({ kind, name }: Target): string {
-  return kind === "node" ? shortName(name) : name;
-}
-
-/** The first informative sentences of the platform's message; the rest is advice, and varies. */
-function gistOf(message: string): string {
-  const enough = 40;
-  const most = 220;
-  let said = "";
-  for (const sentence of message.trim().split(/(?<=[.!?])\s+/)) {
-    if (said.length >= enough) break;
-    said = `${said} ${sentence}`.trim();
-  }
-  return said.length > most ? `${said.slice(0, most)}…` : said.replace(/\.$/, "");
-}
 
 /** etcd's errors for writes during an alarm, which only a human can disarm. */
 const alarms = [
@@ -187,94 +67,6 @@ const memberLied: FindCause = ({ slo, consistency }) => {
   const blamed = findings.find(({ verdict, counterexample }) => verdict === "broken" && counterexample?.blamed)
     ?.counterexample?.blamed;
   return blamed && { code: "wrong-member", ...blamed };
-};
-
-/** A controller normally removes its finalizer within this time. */
-const finalizesWithinMs = 1_000;
-
-interface Held {
-  readonly name: string;
-  readonly workload: string;
-  /** What several pods share: their messages name the pod or its image. */
-  readonly reason: string;
-  readonly why: string;
-  readonly finalizers: readonly string[];
-}
-
-const namesOf = (pods: readonly Held[]): string[] => [...new Set(pods.map(({ name }) => name))];
-
-function heldUp({ history, fromMs, toMs }: Trouble): Held[] {
-  const pods = Map.groupBy(
-    history.milestones.filter(({ facet, seen }) => facet === "pod" && seen >= 0),
-    ({ detail }) => detail?.["uid"],
-  );
-  return [...pods.values()].flatMap((life) => {
-    const last = life.findLast(({ state }) => state === "waiting");
-    if (!last) return [];
-    const why = String(last.detail?.["why"]);
-    const { reason, finalizers } = waitIn(last.detail);
-    const over = life.find(({ state, seen }) => (state === "ready" || state === "gone") && seen >= last.seen);
-    const fits = over ? over.seen > fromMs && over.seen <= toMs && toMs < Infinity : toMs === Infinity;
-    const isPassing = reason === keptByFinalizer && over !== undefined && over.seen - last.seen < finalizesWithinMs;
-    return fits && !isPassing
-      ? [{ name: last.subject, workload: String(last.detail?.["workload"]), reason, why, finalizers }]
-      : [];
-  });
-}
-
-/** A pod can't be deleted, started or scheduled: its finalizers, the kubelet or the scheduler say why. */
-const podWaits: FindCause = (trouble) => {
-  const { layer, waitsForDeletion } = trouble.probe.traits;
-  // An API server may itself run in pods.
-  if (layer !== undefined && layer !== "api-server") return undefined;
-  const { kept = [], waiting = [] } = Object.groupBy(heldUp(trouble), ({ reason }) =>
-    reason === keptByFinalizer ? "kept" : "waiting",
-  );
-  // Only a StatefulSet waits for a pod to be gone before replacing it.
-  const inTheWay = kept.filter(({ workload }) => waitsForDeletion || workload.startsWith("statefulset/"));
-  if (inTheWay.length > 0)
-    return {
-      code: "pod-kept",
-      targets: namesOf(inTheWay),
-      finalizers: [...new Set(inTheWay.flatMap(({ finalizers }) => finalizers))],
-    };
-  if (waitsForDeletion) return undefined;
-  const [most] = [...Map.groupBy(waiting, ({ reason }) => reason).values()].sort((a, b) => b.length - a.length);
-  return most && { code: "pod-waits", targets: namesOf(most), why: gistOf(most[0]!.why) };
-};
-
-/** A group could not launch a machine: its activity has EC2's reason. */
-const launchRefused: FindCause = (trouble) => {
-  const found = eachHeldUp(trouble, ({ target, news }) => {
-    const last = news.findLast(
-      ({ facet, state, detail }) =>
-        facet === "group" && /^activity: (Failed|Cancelled)$/.test(state) && detail?.["message"] !== undefined,
-    );
-    if (!last) return undefined;
-    const launched = news.find(
-      ({ facet, state, detail, seen }) =>
-        facet === "instance" && state === "running" && detail?.["id"] !== target.id && seen >= last.seen,
-    );
-    return { what: gistOf(String(last.detail!["message"])), overMs: launched?.seen };
-  });
-  return found && { code: "launch-refused", ...found.who, why: found.what };
-};
-
-const machineGone: FindCause = (trouble) => {
-  const found = eachHeldUp(trouble, ({ news }) => {
-    const last = news.findLast(({ facet }) => facet === "instance");
-    return last && last.state !== "running" ? { what: last.state } : undefined;
-  });
-  return found && { code: "machine-gone", ...found.who, state: found.what };
-};
-
-const volumeGone: FindCause = (trouble) => {
-  if (trouble.probe.traits.layer === "machines") return undefined;
-  const found = eachHeldUp(trouble, ({ news }) => {
-    const last = news.findLast(({ facet }) => facet === "volume");
-    return last && last.state !== "attached" ? { what: last.state } : undefined;
-  });
-  return found && { code: "volume-gone", ...found.who, state: found.what };
 };
 
 /** Targets that stay unreachable after a verified undo: AWS shows the original rules, but doesn't apply them. */

@@ -1,6 +1,6 @@
 import { sloForms, type Slo, type SloForm } from "../../../scenarios/schema.ts";
 import { faultTraits, isKill, type Bar, type Expectation, type Target } from "../../core/index.ts";
-import { concerns } from "../causes.ts";
+import { concerns } from "../causes/trouble.ts";
 import type { SloBasis, Surprise } from "../facts/slo.ts";
 import { faultBar, plannedAs } from "../fault-times.ts";
 import type { RecoveryFacts, SloFacts } from "../judged-run.ts";
