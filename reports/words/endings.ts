@@ -13,6 +13,7 @@ import { commandLines } from "../../runner/core/command-lines.ts";
 import { wordingOf } from "./probes.ts";
 import { aside, because, clauses, firstClauses } from "./sentences.ts";
 import { failedLoginInWords } from "./logins.ts";
+import { etcdAbsenceInWords } from "./etcd.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 
 /** From the facts, or the recorded text if the journal has only that. */
@@ -119,15 +120,11 @@ export function absenceInWords(absence: Absence): string {
     case "member-apart":
       return `etcd member ${absence.name} answers, but does not follow the leader`;
     case "etcd-split":
-      return `etcd has split: ${listedInProse(absence.endpoints)} ${absence.endpoints.length === 1 ? "no longer belongs" : "no longer belong"} to the cluster`;
     case "etcd-voters":
-      return `etcd has ${count(absence.has, "voter")} instead of ${absence.of}${absence.silent > 0 ? `, and only ${absence.has - absence.silent} of them answered` : ""}`;
+    case "etcd-replaced":
     case "etcd-leaders":
-      return absence.leaders === 0
-        ? "etcd has no leader"
-        : `etcd's members follow ${absence.leaders} different leaders`;
     case "etcd-alarm":
-      return `etcd has raised the alarm ${absence.name}`;
+      return etcdAbsenceInWords(absence);
     case "host":
       return `machine ${absence.name} does not answer${aside(absence.why)}`;
     case "container":
@@ -255,6 +252,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `the age of the nodes' reports is unknown: these credentials may not watch leases in ${note.namespace}`;
     case "no-proxy":
       return lostProxiesInWords(note);
+    case "voter-removed":
+      return `etcd voter ${note.name} (${note.id}) was replaced or removed`;
     case "pod-killed":
       return `pod ${note.name} in ${note.namespace} was killed at the end of its grace period`;
     case "proxies-unchecked":

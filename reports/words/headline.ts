@@ -9,6 +9,7 @@ import { whatWasChecked } from "./checks.ts";
 import { earlyUndoInWords, returnAfterAbort } from "./cut-short.ts";
 import { failedDrainInWords } from "./drains.ts";
 import { noteInWords, partsOfEnding, reasonOfEnd } from "./endings.ts";
+import { removedVoters } from "./etcd.ts";
 import { actsOf, caveatsOf, doubtInWords, whatWasHit } from "./faults.ts";
 import { causeInWords } from "./causes.ts";
 import { allFailedRequests, longestImpactMs, outageBehindShare, whatBrokeWrites, whatUsersNoticed } from "./impact.ts";
@@ -52,7 +53,7 @@ export function headlineOf(run: RunFacts): Pick<JudgedRun["verdict"], "headline"
     ...callersInHeadline(run).filter((one) => !story.includes(one)),
     // Lost data is named however the run ended.
     ...writesInHeadline(run).filter((one) => !story.includes(one)),
-    ...[...failoversInWords(run), ...electionsInWords(run), ...killedPods(run)]
+    ...[...failoversInWords(run), ...electionsInWords(run), ...killedPods(run), ...removedVoters(run)]
       .map(sentence)
       .filter((one) => !story.includes(one)),
     // A failed undo names the pods itself.

@@ -1,8 +1,8 @@
 // Which of etcd's endpoints a run must not expect to serve, because it has taken their members away.
-import type { EtcdMember, Inventory, Pod, Target } from "../core/index.ts";
+import type { EtcdMember, Inventory, Target } from "../core/index.ts";
 import type { EtcdAbsence, ProbeContext } from "../kinds/index.ts";
 import { isHealthy } from "../planning/index.ts";
-import { membersByPod } from "../platform/index.ts";
+import { isPod, mayHost, podsOfMembers } from "../targets/index.ts";
 import type { Injection } from "./injection.ts";
 
 type BegunFault = Pick<Injection, "spec" | "plan" | "beganMs"> & {
@@ -16,9 +16,7 @@ export function followEtcdAbsences(
 ): ProbeContext["etcdAbsences"] {
   if (!inventory.etcd) return undefined;
   const { members } = inventory.etcd;
-  const inPods = membersByPod(inventory);
-  const podOf = ({ id }: EtcdMember) => inventory.kubernetes?.pods.find(({ uid }) => inPods.get(uid) === id);
-  const pods = new Map(members.map((member) => [member, podOf(member)]));
+  const pods = podsOfMembers(inventory);
 
   const isHit = (member: EtcdMember, targets: readonly Target[]): boolean =>
     targets.some((target) => target.etcdMember === member.id || isPod(target, pods.get(member)));
@@ -41,21 +39,4 @@ export function followEtcdAbsences(
     });
     return { wasHealthy, absences };
   };
-}
-
-/** By name, which a StatefulSet's pod keeps when it is replaced. */
-function isPod({ kind, namespace, name }: Target, pod: Pod | undefined): boolean {
-  return kind === "pod" && pod !== undefined && namespace === pod.namespace && name === pod.name;
-}
-
-/** Whether a target that isn't known to be this member may still take it down. */
-function mayHost(target: Target, member: EtcdMember, pod: Pod | undefined, members: readonly EtcdMember[]): boolean {
-  const { kind, id, etcdMember, machine = id } = target;
-  // It has joined since the start, perhaps at this member's endpoint.
-  if (etcdMember !== undefined && !members.some((one) => one.id === etcdMember)) return true;
-  if (etcdMember !== undefined && kind !== "instance") return false;
-  if (kind === "external" || machine === member.instanceId) return true;
-  if (!pod) return member.instanceId === undefined && etcdMember === undefined;
-  if (kind === "workload") return target.namespace === pod.namespace && target.workload === pod.workload;
-  return kind !== "pod" && target.node !== undefined && target.node === pod.node;
 }

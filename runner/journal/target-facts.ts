@@ -11,6 +11,9 @@ export const requirementSchema = oneOf("requirement", "What a target was before 
   fact("etcd", "etcd was one cluster with one leader and no alarm; `name` is its id", {
     name: text,
     voters: number.optional().describe("How many voters it had, unless the drill says that one may stay away"),
+    members: list(z.object({ id: text, name: text }))
+      .optional()
+      .describe("Its voters"),
     strangers: list(text).describe("The endpoints that already answered for another cluster"),
   }),
   fact("machine", "A machine was running", { id: text, name: text, isReplaceable: flag }),

@@ -21,6 +21,8 @@ export interface Snapshot {
   readonly shrunkPools?: ReadonlySet<string>;
   /** The uids of the nodes that an autoscaler has chosen to remove while they worked. */
   readonly scaledIn?: ReadonlySet<string>;
+  /** Whether the etcd member with this id needn't keep it. */
+  readonly mayBeReplaced?: (id: string) => boolean;
   /** What was found by other means than counting, by {@link keyOf}. */
   readonly found: ReadonlyMap<string, readonly Absence[] | undefined>;
   /** Other people removed the targets, and may well remove their owners or change their containers. */
@@ -82,7 +84,7 @@ function check(requirement: Requirement, snapshot: Snapshot, missing: readonly M
     case "member":
       return { absent: member(requirement, snapshot.inventory), evidence: "answered" };
     case "etcd":
-      return { absent: etcdAbsences(requirement, snapshot.inventory) };
+      return { absent: etcdAbsences(requirement, snapshot.inventory, snapshot.mayBeReplaced) };
     case "machine":
       return { absent: machine(requirement, snapshot.inventory), evidence: "reported" };
     case "node":

@@ -1,5 +1,6 @@
 /** One record for each target: what it was before its fault, and the evidence that it is back. */
 export { BrokerChecks } from "./broker-checks.ts";
+export { isPod, mayHost, podsOfMembers } from "./etcd-cluster.ts";
 export { failureThreshold, HealthChecker, type CheckedPod, type CheckResult } from "./health-checker.ts";
 export { endsItsTasks } from "./machine-services.ts";
 export { followsPods, isRetired } from "./target-groups.ts";

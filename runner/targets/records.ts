@@ -24,7 +24,7 @@ import { scaledInNodes } from "../kubernetes-model/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
 import { keyOf, podOwnerOf, recordChecker, type Finding } from "./check-record.ts";
-import { etcdRequirements } from "./etcd-cluster.ts";
+import { etcdRequirements, formerVoters, replaceableMembers } from "./etcd-cluster.ts";
 import type { HealthChecker } from "./health-checker.ts";
 import { HostChecks } from "./host-checks.ts";
 import { LeaseChecks } from "./lease-checks.ts";
@@ -106,6 +106,8 @@ export class TargetRecords {
   readonly #sinceMs: number;
   readonly #faults: { readonly source: RecordedFault; readonly byId: ReadonlyMap<string, Tracked> }[] = [];
   readonly #noted = new Set<string>();
+  /** The ids of the etcd members that a fault so far may have got replaced. */
+  readonly #replaceable = new Set<string>();
   #baseline: Inventory | undefined;
   /** Read before the first fault, for a drill that hits nodes as machines and so reads no pods itself. */
   #cluster: Cluster | undefined;
@@ -173,6 +175,7 @@ export class TargetRecords {
     const live = this.#withCluster(now);
     this.#baseline ??= { ...live, kubernetes: live.kubernetes ?? this.#input.inventory.kubernetes };
     this.#lookupChecks.restart();
+    for (const id of replaceableMembers(plan, spec, live)) this.#replaceable.add(id);
     const canBeMet = (one: Requirement): boolean => one.code !== "host" || this.#hosts.reachesHost(one.id);
     const records = this.leases.addTo(this.#open(plan, spec, live), plan, live).map((one) => ({
       ...one,
@@ -303,7 +306,9 @@ export class TargetRecords {
       Promise.all(sources.map((source) => source.missing(signal))),
     ]);
     signal.throwIfAborted();
-    const checkRecord = recordChecker({ ...snapshot, scaledIn: this.#scaledIn });
+    const mayBeReplaced = (id: string): boolean => this.#isMeasured || this.#replaceable.has(id);
+    const checkRecord = recordChecker({ ...snapshot, scaledIn: this.#scaledIn, mayBeReplaced });
+    this.#noteReplaced(due, snapshot.inventory);
     // Once a later step has hit the same owner, that step's record answers for it.
     const taken = new Set(due.flatMap(({ tracked }) => (tracked.isSettled ? [] : tracked.record.requires.map(keyOf))));
     const isOwn = (one: Requirement): boolean => keyOf(one) === undefined || !taken.has(keyOf(one));
@@ -334,6 +339,14 @@ export class TargetRecords {
       }
       return finding;
     });
+  }
+
+  /** After a command that doesn't say what it hits, nothing else tells that a voter is gone. */
+  #noteReplaced(due: readonly Hit[], inventory: Inventory): void {
+    const untargeted = due.filter(({ tracked }) => tracked.record.id === tracked.fault);
+    for (const was of untargeted.flatMap(({ tracked }) => tracked.record.requires))
+      for (const { id, name } of was.code === "etcd" ? formerVoters(was, inventory) : [])
+        if (this.#replaceable.has(id)) this.#noteOnce({ code: "voter-removed", id, name });
   }
 
   /** The platform couldn't be read, so what has not settled is not proven. */

@@ -46,10 +46,10 @@ async function setUp(probe: string) {
     put(cwd, "e.yaml", JSON.stringify(environment)),
   ];
   const start = () => startFiredrill(["run", ...files, "--yes"], { cwd });
-  async function runWhile(act: () => Promise<unknown> | string) {
-    const { ended, says } = start();
-    await says(/phase: inject/);
-    await eventually("the fault", () => existsSync(join(cwd, "begun")));
+  const during = ["during", ...files.slice(1), "--probe", probe, "--", ...environment.commands.wait.run];
+  async function runWhile(act: () => Promise<unknown> | string, command = "run") {
+    const { ended } = command === "run" ? start() : startFiredrill(during, { cwd });
+    await eventually("the fault", () => existsSync(join(cwd, "begun")), patiently);
     await act();
     writeFileSync(join(cwd, "done"), "");
     return ended;
@@ -99,6 +99,35 @@ describe("an etcd that answers after a fault", function () {
     expectEnded(4, ["run"], ended);
     assert.match(ended.stdout, /etcd has 2 voters instead of 3/);
   });
+
+  for (const [command, exitCode, says] of [
+    ["run", 4, /etcd no longer has the same voters: m\d was replaced/],
+    ["during", 0, /etcd voter m\d was replaced/i],
+  ] as const)
+    it(`exits with ${exitCode} from ${command} if a voter was replaced by a new member`, async () => {
+      const { etcd, flags, runWhile } = await setUp("etcd-quorum");
+      const member = etcd.endpoints.findIndex((one) => fieldOf(one, "Leader") !== fieldOf(one, "MemberID"));
+      const other = etcd.endpoints[(member + 1) % 3]!;
+      const listed = (): string[] =>
+        etcdctl(other, "member", "list")
+          .split("\n")
+          .find((line) => line.includes(`, m${member},`))!
+          .split(", ");
+      const [id, , name, peerUrl] = listed();
+      const retry = (...args: string[]) =>
+        eventually(args.join(" "), () => etcdctl(other, ...args), { ...patiently, retryErrors: true });
+      const ended = await runWhile(async () => {
+        await retry("member", "remove", id!);
+        await etcd.wipe(member);
+        await retry("member", "add", name!, "--peer-urls", peerUrl!);
+        flags.push("--initial-cluster-state", "existing");
+        etcd.start(member);
+        await eventually("the new member", listed, { ...patiently, retryErrors: true });
+      }, command);
+      assert.notEqual(listed()[0], id);
+      expectEnded(exitCode, [command], ended);
+      assert.match(`${ended.stdout}${ended.stderr}`, says);
+    });
 
   it("has not recovered if it is corrupt, and refuses the next drill", async () => {
     const { etcd, start, runWhile } = await setUp("etcd-quorum");

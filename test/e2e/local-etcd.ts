@@ -18,6 +18,8 @@ export interface LocalEtcd {
   resume(member: number): void;
   /** Starts a killed member again, with its data. */
   start(member: number): void;
+  /** Kills a member, and deletes its data. */
+  wipe(member: number): Promise<void>;
   isRunning(member: number): boolean;
   close(): Promise<void>;
 }
@@ -88,6 +90,7 @@ export async function startLocalEtcd(
     endpoints: members.map(clientUrl),
     kill,
     start,
+    wipe: (member) => kill(member).then(() => rm(join(folder, `m${member}`), { recursive: true })),
     isRunning,
     close,
     pause: (member) => pauseProcess(processes[member]!.pid!),
