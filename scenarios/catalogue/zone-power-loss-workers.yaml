@@ -10,6 +10,8 @@ parameters:
   namespace: { names: namespace, default: shop, description: the service's namespace }
   workload: { names: workload, default: deployment/web, description: a workload that is spread over the zones }
   service: { names: service, default: web, description: the Service whose addresses are counted }
+  port: { optional: true, description: the Service's port to request }
+  path: { optional: true, description: the path to request; by default that of its readiness probe }
   power-is-back-after: { default: 10s, description: how long launches are suspended }
   recovers-within: { default: 5m, description: how long pods and nodes may take to recover, formerly: whole-again-within }
 
@@ -18,6 +20,7 @@ probes:
   workload: { kind: workload-available, every: 250ms, timeout: 2s, select: { namespace: $namespace, owner: $workload } }
   served: { kind: endpoints, every: 250ms, timeout: 2s, select: { namespace: $namespace, names: [$service] } }
   nodes: { kind: nodes-ready, every: 250ms, timeout: 2s }
+  requests: { kind: http, optional: true, service: { namespace: $namespace, workload: $workload, name: $service, port: $port }, path: $path, rate: 20/s, every: 250ms, timeout: 2s }
 
 baseline: { for: 3s }
 
@@ -32,6 +35,7 @@ slos:
   - { name: every pod is ready again, probe: pods, recoversWithin: $recovers-within }
   - { name: all replicas are available, formerly: the workload has all that it wants, probe: workload, recoversWithin: $recovers-within }
   - { name: every node is ready again, probe: nodes, recoversWithin: $recovers-within }
+  - { name: requests succeed again, probe: requests, recoversWithin: $recovers-within }
 
 undoEarly: true
 abort:

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { readSabotage } from "../../lab/sabotage.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/kinds.ts";
+import { judgesRequests } from "../../runner/planning/required-requests.ts";
 import { catalogue, findDrill, variants } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import { actsOf, faultSchema, probeSchema, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
@@ -50,6 +51,13 @@ describe("the catalogue", () => {
           `undoEarly in ${file}`,
         );
       }
+  });
+
+  it("can measure requests in every drill for a workload, as the environment that init writes requires", async () => {
+    for (const name of drills.keys()) {
+      const { text } = await findDrill(name);
+      if (/names: workload\b/.test(text)) assert.ok(judgesRequests(parse(text) as Scenario, kinds), name);
+    }
   });
 
   it("has no placeholder as a default", async () => {
