@@ -7,7 +7,16 @@ import type { Forecast } from "../../runner/forecast/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, textAt } from "../scratch.ts";
 import { autoscalerOf, baseRate, deployAutoscaled, useAutoscaling } from "./autoscaling/index.ts";
-import { api, createNamespace, kubectl, newUser, until, type Namespace, type User } from "./cluster/index.ts";
+import {
+  api,
+  createNamespace,
+  kubectl,
+  newUser,
+  requireNoRequests,
+  until,
+  type Namespace,
+  type User,
+} from "./cluster/index.ts";
 
 const set = (...settings: string[]): string[] => settings.flatMap((one) => ["--set", one]);
 
@@ -67,6 +76,7 @@ describe("Kubernetes' own autoscaler:", function () {
   it("restoring the replicas that a drill took counts as recovery", async () => {
     await deployAutoscaled(shop, "checkout", { replicas: 2 });
     const user = await initUser();
+    requireNoRequests(user);
     const select = { namespace: shop.name, owner: "deployment/checkout" };
     const drill = user.write("scaled-down.yaml", {
       name: "scaled-down",

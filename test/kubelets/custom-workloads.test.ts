@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { api, createNamespace, newUser, until, useCluster } from "./cluster/index.ts";
+import { api, createNamespace, newUser, requireNoRequests, until, useCluster } from "./cluster/index.ts";
 import type { Namespace } from "./cluster/namespace.ts";
 import { canaryRollout, databaseCluster, searchIndex, type Custom } from "./operators.ts";
 
@@ -78,6 +78,7 @@ describe("workloads that custom resources own", function () {
     await user.expectExit(0, ...run("rollout-under-load", "canary"));
     assert.equal(new Set([...before, ...(await uids())]).size, 4);
 
+    requireNoRequests(user);
     const select = { namespace: team.name, owner: "rollout/canary" };
     const drill = user.write("scale.yaml", {
       ...{ name: "scale", title: "Scale down", why: "To miss a replica.", baseline: { for: "1s" } },

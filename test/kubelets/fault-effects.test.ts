@@ -1,7 +1,14 @@
-import { usualEnvironmentFile } from "../../cli/options.ts";
-import { textAt } from "../scratch.ts";
 import { changes, injectAndUndo, type Effect } from "../e2e/inject-and-undo.ts";
-import { createNamespace, newUser, onNode, run, useCluster, type Namespace, type User } from "./cluster/index.ts";
+import {
+  createNamespace,
+  newUser,
+  requireNoRequests,
+  onNode,
+  run,
+  useCluster,
+  type Namespace,
+  type User,
+} from "./cluster/index.ts";
 import { installMesh, meshedClient } from "./mesh/index.ts";
 
 describe("the effects of faults on real pods:", function () {
@@ -16,9 +23,7 @@ describe("the effects of faults on real pods:", function () {
     await shop.deploy("web", { replicas: mesh ? 1 : 2, args: ["--drain-ms=0"] });
     user = newUser();
     await user.expectExit(0, "init", "--namespace", shop.name, "--name", shop.name);
-    // These drills only look at what the fault does.
-    const environment = textAt(user.folder, usualEnvironmentFile);
-    user.write(usualEnvironmentFile, environment.replace(/^requireRequests: \w+/m, "requireRequests: false"));
+    requireNoRequests(user);
   }
 
   function expectEffect(fault: object, effect: Effect): Promise<void> {

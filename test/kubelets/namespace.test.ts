@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { V1Deployment } from "@kubernetes/client-node";
 import { parse } from "yaml";
 import { textAt } from "../scratch.ts";
-import { api, createNamespace, kubectl, newUser, until, useCluster } from "./cluster/index.ts";
+import { api, createNamespace, kubectl, newUser, requireNoRequests, until, useCluster } from "./cluster/index.ts";
 import { installMesh } from "./mesh/index.ts";
 
 const file = "environments/default.yaml";
@@ -74,6 +74,7 @@ describe("a team with the admin role in one namespace, and only the API server i
     team.write(file, { ...written, lock: { lease: { namespace: namespace.name } } });
     const admin = newUser();
     await admin.expectExit(0, "init", "--namespace", namespace.name, "--name", namespace.name);
+    for (const user of [team, admin]) requireNoRequests(user);
     await kubectl("label", "namespace", namespace.name, "drills=allowed");
     const select = { namespace: namespace.name, owner: "deployment/checkout" };
     const drill = team.write("shrink.yaml", {

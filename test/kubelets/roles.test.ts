@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { createNamespace, newUser, until, useCluster } from "./cluster/index.ts";
+import { createNamespace, newUser, requireNoRequests, until, useCluster } from "./cluster/index.ts";
 
 describe("a killed pod that was the primary", () => {
   useCluster();
@@ -27,6 +27,7 @@ describe("a killed pod that was the primary", () => {
       join(user.folder, "environments/default.yaml"),
       stringify(lookups, { aliasDuplicateObjects: false }),
     );
+    requireNoRequests(user);
     const drill = user.write("drill.yaml", {
       name: "kill",
       title: "Kill the primary",

@@ -10,7 +10,7 @@ export { clusterAdmin, nodes } from "./layout.ts";
 export { workload, type WorkloadOptions } from "./manifests.ts";
 export { createNamespace, type Namespace } from "./namespace.ts";
 export { from, onNode, run } from "./processes.ts";
-export { newUser, type User } from "./user.ts";
+export { newUser, requireNoRequests, type User } from "./user.ts";
 
 /** Call it first in a `describe`. It uses the cluster that is up, or starts one that lasts until the tests end. */
 export function useCluster({ isStacked = false } = {}): void {

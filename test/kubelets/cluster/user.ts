@@ -1,9 +1,11 @@
 import { spawn } from "node:child_process";
 import { dirname, join } from "node:path";
+import { parse } from "yaml";
+import { usualEnvironmentFile } from "../../../cli/options.ts";
 import { ownFolder } from "../../../runner/core/own-folder.js";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { collect, expectEnded, main, RunsFolder, type Ended, type Running } from "../../e2e/firedrill.ts";
-import { afterTest, put, tempFolder } from "../../scratch.ts";
+import { afterTest, put, tempFolder, textAt } from "../../scratch.ts";
 import { clusterAdmin, programPath } from "./layout.ts";
 import { from, run, type Place } from "./processes.ts";
 
@@ -20,6 +22,12 @@ export interface User {
   shell(line: string): Promise<string>;
   /** Of the newest run. */
   report(): JudgedRun;
+}
+
+/** For drills that only read a state: the environment that `init` writes would refuse them. */
+export function requireNoRequests(user: User): void {
+  const environment = parse(textAt(user.folder, usualEnvironmentFile)) as object;
+  user.write(usualEnvironmentFile, { ...environment, requireRequests: false });
 }
 
 export function newUser({
