@@ -231,7 +231,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "by-address":
       return `failed requests of probe ${note.probe}, by address: ${firstClauses(note.addresses.map(({ address, failed, of }) => `${failed} of ${of} at ${address}`))}`;
     case "request-error":
-      return `the first “${note.kind}” of ${note.of} ${note.name}: ${note.error}`;
+      return `the first “${note.kind}” of ${note.of} ${note.name}: ${note.error}${note.commonest ? `; the most frequent: ${note.commonest.message}` : ""}`;
     case "resent":
       return `${note.of} ${note.name} resent ${count(note.requests, "request")} on a new connection, as the server was closing the old one; only the last attempt counts`;
     case "load-step":

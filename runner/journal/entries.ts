@@ -159,6 +159,8 @@ const requests = z.object({
   replaced: number.optional(),
   /** The stream's first error of each kind, in the words of the server, TLS or the system. */
   errors: z.record(text, text).optional(),
+  /** By kind of failure: how many had each message. At a high rate, only some are counted. */
+  messages: z.record(text, counts).optional(),
   /** The longest that firedrill was late in sending one. */
   late: number.optional(),
   /** Latencies of those that were ok: an HdrHistogram of microseconds (V2, compressed, base64). */

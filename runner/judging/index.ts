@@ -53,6 +53,7 @@ export { isSpoiledByStall } from "./stalls.ts";
 export { Latencies, encodeLatencies } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
+export type { ProbeError } from "./facts/run.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";
 export type { ScalingFacts } from "./facts/scaling.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";

@@ -1,6 +1,7 @@
 import { mostObserversApart, quantilesInPlace, rounded, type Bar } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn, failingAddress, sumByAddress, whyFailed } from "../platform/index.ts";
+import { errorsOf } from "./errors.ts";
 import type { JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
 import { ObservationColumns, type Observation } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
@@ -11,12 +12,11 @@ import { countedRequests } from "./traffic/latencies.ts";
 /** A chart can't show more than this, and the report would only grow. */
 const maxSlices = 300;
 
-export function judgedProbe(
-  { name, kind, everyMs, streams, stands, destination, expectsAlert, traits, pods }: ProbeHistory,
-  { rules, faults }: Pick<History, "rules" | "faults">,
-): JudgedProbe {
+export function judgedProbe(probe: ProbeHistory, { rules, faults }: Pick<History, "rules" | "faults">): JudgedProbe {
+  const { name, kind, everyMs, streams, stands, destination, expectsAlert, traits, pods } = probe;
   if (expectsAlert)
     return { name, kind, everyMs, expectsAlert, streams: streams.map((one) => judgedAlert(one, everyMs)) };
+  const errors = faults.length > 0 ? errorsOf(probe) : [];
   return {
     name,
     kind,
@@ -33,6 +33,7 @@ export function judgedProbe(
     }),
     ...(stands === undefined ? {} : { stands }),
     ...destination,
+    ...(errors.length > 0 && { errors }),
   };
 }
 

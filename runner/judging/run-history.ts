@@ -59,6 +59,8 @@ export interface StreamHistory extends Outages {
   readonly loneSkips?: ReadonlySet<number>;
   /** By the reason of a bad answer: how its connection failed, if it did. */
   readonly failures?: ReadonlyMap<string, ConnectionFailure>;
+  /** By the start of a failed check: the last line that its command printed. */
+  readonly printed?: ReadonlyMap<number, string>;
   /** The checks that named their `client`. */
   readonly attempts?: readonly Attempt[];
   /** The outages that any good answer ends. Only set if partial ones were looked for. */

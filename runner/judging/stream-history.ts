@@ -36,6 +36,8 @@ export interface StreamRead {
   loneSkips?: Set<number>;
   /** See {@link StreamHistory.failures}. */
   failures?: Map<string, ConnectionFailure>;
+  /** See {@link StreamHistory.printed}. */
+  printed?: Map<number, string>;
   by?: AskedBy;
   attempts?: Attempt[];
 }
@@ -88,6 +90,7 @@ export function readObservation(
   if (failure && why && value === "bad") (stream.failures ??= new Map()).set(why, failure);
   // A bad window is bad from its first failure on: it may have begun before the fault.
   const startMs = (value === "bad" ? window?.bad?.firstMs : undefined) ?? start - zeroMs;
+  if (typeof detail?.["printed"] === "string") (stream.printed ??= new Map()).set(startMs, detail["printed"]);
   if (detail?.["loneSkip"] === true) (stream.loneSkips ??= new Set()).add(startMs);
   const inProgress = detail?.["inProgress"] === true;
   if (inProgress) stream.settled ??= ObservationColumns.of(observations.toArray());
@@ -139,6 +142,7 @@ export function probesOf(
             observations,
             ...(loneSkips && { loneSkips }),
             ...(failures && { failures }),
+            ...(read.printed && { printed: read.printed }),
             ...(read.attempts && { attempts: read.attempts }),
             ...(isLost ? { isLost } : {}),
             ...(indirect ? { indirect } : {}),

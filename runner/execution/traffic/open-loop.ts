@@ -218,10 +218,12 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     if (request.window !== current) closeIfSettled(request.window);
   }
 
-  function addDetails({ details }: OpenWindow, outcome: Outcome, { why, explain, wasResent }: RequestDetails): void {
+  function addDetails(window: OpenWindow, outcome: Outcome, { why, explain, wasResent }: RequestDetails): void {
+    const { details } = window;
     if (wasResent) details.resent = (details.resent ?? 0) + 1;
     if (outcome === "ok") return;
     if (outcome === "unknown" && why !== undefined) details.whyUnknown = why;
+    if (outcome !== "unknown" && explain) window.countMessage(outcome, explain);
     const kind = outcome === "unknown" ? why : outcome;
     if (kind === undefined || !explain || explained.has(kind)) return;
     explained.add(kind);

@@ -112,6 +112,25 @@ const stream = z.object({
   reasons: list(z.object({ why: recorded, count: number })).describe("Of bad and unknown answers, most frequent first"),
 });
 
+const probeError = z.object({
+  kind: z
+    .enum(["status", "rejected", "refused", "closed", "timeout", "unreachable", "other"])
+    .describe(
+      "`status` and `rejected` are answers; `refused`, `closed`, `timeout` and `unreachable` are what the client saw",
+    ),
+  status: number.optional().describe("The HTTP status"),
+  count: number,
+  commonest: z
+    .object({
+      message: text.describe("Ids, addresses and numbers that differed are replaced by `…`"),
+      count: number,
+      atLeast: z.literal(true).optional().describe("Not every message was counted"),
+    })
+    .optional()
+    .describe("Their most frequent message"),
+});
+export type ProbeError = z.output<typeof probeError>;
+
 export const probeSchema = z.object({
   name: text,
   kind: text,
@@ -126,6 +145,9 @@ export const probeSchema = z.object({
     .optional()
     .describe("The host that it asks from here, if that may only be reachable inside the cluster"),
   streams: list(stream),
+  errors: list(probeError)
+    .optional()
+    .describe("How its requests or checks failed since the first fault, most frequent first"),
 });
 
 const asked = { probe: text, target: text.describe("The probe's stream, such as one member of etcd") };
@@ -360,6 +382,10 @@ export const noteSchema = oneOf("note", "What the reader of a report should know
     name: text,
     kind: text,
     error: text,
+    commonest: z
+      .object({ message: text, count: number })
+      .optional()
+      .describe("The most frequent error of that kind, if it is another one, and how often it was counted"),
   }),
   fact("resent", "Requests were sent again, because the server closed their connection as they were on their way", {
     of: z.enum(["probe", "load", "shadow"]),

@@ -11,10 +11,15 @@ import {
 } from "../../platform/index.ts";
 import type { Outage } from "../judged-run.ts";
 import { shortestIntervals, type Outages, type Silence } from "../outages.ts";
+import { ErrorTally } from "./error-tally.ts";
 import { latenciesIn, encodeLatencies } from "./latencies.ts";
 
 /** A shorter wait is ordinary latency. */
 const shortestWaitMs = 10;
+/** Working out a message takes longer than sending a request. */
+const maxMessagesPerSecond = 500;
+/** Of each kind of failure in a window. */
+const maxDistinctMessages = 4;
 
 /** A window with requests in flight. */
 export class OpenWindow {
@@ -29,6 +34,8 @@ export class OpenWindow {
   readonly #sentMs: number[] = [];
   readonly #addresses = new Map<number, string>();
   readonly #statuses: Record<string, number> = {};
+  #messages: Map<string, ErrorTally> | undefined;
+  #messagesRead = 0;
   #pending = 0;
   #lateMs = 0;
 
@@ -57,6 +64,14 @@ export class OpenWindow {
 
   countStatus(status: number): void {
     this.#statuses[status] = (this.#statuses[status] ?? 0) + 1;
+  }
+
+  countMessage(kind: string, explain: () => string): void {
+    if (this.#messagesRead >= (maxMessagesPerSecond * (this.toMs - this.fromMs)) / 1_000) return;
+    this.#messagesRead += 1;
+    this.#messages ??= new Map();
+    if (!this.#messages.has(kind)) this.#messages.set(kind, new ErrorTally(maxDistinctMessages));
+    this.#messages.get(kind)!.add(explain());
   }
 
   /** @param sentMs the last send that left enough time to read earlier answers */
@@ -96,6 +111,7 @@ export class OpenWindow {
       ...(!isUsual && { statuses: this.#statuses }),
       ...(this.#addresses.size > 0 && { byAddress: this.#byAddress() }),
       ...this.details,
+      ...(this.#messages && { messages: messagesIn(this.#messages) }),
       lateMs: this.#lateMs,
       ...(encoded === undefined ? {} : { latencies: encoded }),
       ...(good && { good }),
@@ -147,6 +163,12 @@ export class OpenWindow {
   }
 }
 
+function messagesIn(byKind: ReadonlyMap<string, ErrorTally>): NonNullable<RequestWindow["messages"]> {
+  return Object.fromEntries(
+    [...byKind].map(([kind, { counts }]) => [kind, Object.fromEntries(counts.map((one) => [one.message, one.count]))]),
+  );
+}
+
 /** The journal's format, from which every figure can be recomputed. `at` converts clock time to journal time. */
 export function rawWindow(window: RequestWindow, at: (ms: number) => number): RawRequests {
   const { toMs, ok, failed, unknown, lateMs, latencies, good, bad, unsure, byAddress, resent, errors } = window;
@@ -161,6 +183,7 @@ export function rawWindow(window: RequestWindow, at: (ms: number) => number): Ra
     ...(window.replaced ? { replaced: window.replaced } : {}),
     ...(resent ? { resent } : {}),
     ...(errors && { errors }),
+    ...(window.messages && { messages: window.messages }),
     ...(lateMs > 0 ? { late: rounded(lateMs, 2) } : {}),
     ...(latencies === undefined ? {} : { hdr: latencies }),
     ...(good && { good: [at(good.firstMs), at(good.lastMs), at(good.answeredMs), ...rawSent(good, at)] }),
@@ -184,6 +207,7 @@ export function readWindow(start: number, end: number, raw: RawRequests, at: (ms
     ...(byAddress && { byAddress }),
     ...(resent ? { resent } : {}),
     ...(errors && { errors }),
+    ...(raw.messages && { messages: raw.messages }),
     ...(raw.followUps && { followUps: raw.followUps.map((one) => readAttempt(one, at(to))) }),
     ...(raw.replaced ? { replaced: raw.replaced } : {}),
     lateMs: late,

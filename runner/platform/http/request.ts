@@ -219,6 +219,8 @@ export interface RequestWindow {
   readonly resent?: number;
   /** The original error of each kind of failure that its stream had not seen before. */
   readonly errors?: Readonly<Record<string, string>>;
+  /** By kind of failure: how many had each message. At a high rate, only some are counted. */
+  readonly messages?: Readonly<Record<string, FailureCounts>>;
   /** Only while the name has several addresses. With {@link PerPod}, by the pods' names. */
   readonly byAddress?: Readonly<Record<string, [ok: number, failed: number]>>;
   /** Of keys that failed in this window or earlier. They are in none of the counts. */

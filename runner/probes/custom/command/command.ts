@@ -4,7 +4,7 @@ import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { runsOnce } from "../../../../scenarios/once.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, messageOf, timedOut } from "../../../core/index.ts";
+import { ExpectedError, messageOf, timedOut, truncated } from "../../../core/index.ts";
 import {
   commandFor,
   snapshotOf,
@@ -32,6 +32,7 @@ type Settings = z.output<typeof schema>;
 const minEveryMs = 100;
 const defaultMaxConcurrent = 8;
 /** Output is kept for the first failure with each of this many reasons. */
+const maxPrinted = 120;
 const maxReasons = 5;
 /** What shells exit with for a program that isn't executable, or isn't found. */
 const notStartedCodes = [126, 127];
@@ -109,9 +110,11 @@ export default defineProbe<Settings>({
             if (isTimeout) outputs.add(startMs, { ...result, value: "bad", why: timedOut(timeoutMs) });
             else if (!signal.aborted) outputs.add(startMs, result);
             const { output, ...answer } = result;
+            const said = output.at(-1);
+            if (!answer.why || !said) return answer;
             // A plan has no report to show the output in.
-            const said = context.recordOutput ? undefined : output.at(-1);
-            return answer.why && said ? { ...answer, why: `${answer.why}: ${said}` } : answer;
+            if (!context.recordOutput) return { ...answer, why: `${answer.why}: ${said}` };
+            return answer.value === "bad" ? { ...answer, detail: { printed: truncated(said, maxPrinted) } } : answer;
           },
         },
       ],

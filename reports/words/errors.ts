@@ -1,0 +1,42 @@
+import { count, truncated } from "../../runner/core/counts.ts";
+import type { ProbeError, RunFacts } from "../../runner/judging/index.ts";
+import { traitsOf } from "./probes.ts";
+import { was } from "./sentences.ts";
+
+const maxQuoted = 100;
+
+/** The most frequent error of a probe since the first fault, as a clause: `70 connections were refused`. */
+export function commonErrorInWords(run: RunFacts, probe: string): string | undefined {
+  const { errors: [error] = [], streams = [] } = run.probes.find(({ name }) => name === probe) ?? {};
+  if (!error) return undefined;
+  const { recordsWrites, measuresEtcdWrites } = traitsOf(probe, run);
+  const noun =
+    recordsWrites || measuresEtcdWrites ? "write" : streams.some((one) => one.requests) ? "request" : "check";
+  const { kind, status, count: n, commonest } = error;
+  const all = count(n, noun);
+  switch (kind) {
+    case "refused":
+      return `${count(n, "connection")} ${was(n)} refused`;
+    case "closed":
+      return `${all} lost ${n === 1 ? "its" : "their"} connection`;
+    case "timeout":
+      return `${all} timed out`;
+    case "unreachable":
+      return `${all} could not reach the server`;
+    case "status":
+      // An error page says no more than its status.
+      return `the server answered HTTP ${status ?? "5xx"} to ${all}${commonest?.message.startsWith("<") ? "" : quote(error)}`;
+    case "rejected":
+      // A plugin may refuse a write without having asked the server.
+      return `${recordsWrites ? `${all} ${was(n)} refused` : `the server refused ${all}`}${quote(error)}`;
+    case "other":
+      return `${all} failed${quote(error)}`;
+  }
+}
+
+function quote({ count: all, commonest }: ProbeError): string {
+  if (!commonest) return "";
+  const { message, count: n, atLeast } = commonest;
+  const quoted = `“${truncated(message, maxQuoted)}”`;
+  return n === all ? `: ${quoted}` : `, ${atLeast ? "at least " : ""}${n} of them with ${quoted}`;
+}
