@@ -48,9 +48,9 @@ const groups: readonly { readonly title: string; readonly first: readonly Line[]
   {
     title: "When something is wrong",
     first: [
-      ["status", "status", "show what is running, and whether anything is still broken"],
+      ["status", "status", "show what is running, and whether a fault is still in force"],
       ["stop", "stop", "end a run from another terminal, and undo its faults"],
-      ["recover", "recover", "undo what a crashed run left broken"],
+      ["recover", "recover", "undo the faults that a crashed run left"],
     ],
     more: [],
   },

@@ -48,14 +48,14 @@ ${alarm(run)}
 <p class="when"><code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}</p></header>
 <main>
 ${hero(run)}
-${counterexampleSection(run)}${surprises(run)}${section("objectives", "Objectives", objectives(run))}${callersSection(run)}${outputs(run)}
+${counterexampleSection(run)}${surprises(run)}${section("objectives", "SLOs", objectives(run))}${callersSection(run)}${outputs(run)}
 ${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${writesSection(run)}${
       run.waterfall.length > 0 &&
       section("recovery", "Recovery of each target", [html`<p class="faint">${plainWords.bars}</p>`, waterfalls(run)])
     }
 ${capacitySection(run)}${section("events", "Events", eventTable(run))}
-${run.measured ? section("work", "What was measured", workSection(run, run.measured)) : section("faults", "What was broken", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
+${run.measured ? section("work", "What was measured", workSection(run, run.measured)) : section("faults", "Faults", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
 ${section("probes", "What the probes saw", probeTable(run))}
 ${consistencySection(run)}${run.loads && run.loads.length > 0 && section("loads", "Background load", loadTable(run))}${run.changes && run.changes.length > 0 && section("changes", "Calls that changed something", changeTable(run.changes))}
 ${notesBesides(run).length > 0 && section("notes", "Notes", notes(run))}

@@ -131,7 +131,7 @@ function sloCase(run: JudgedRun, slo: JudgedSlo): TestCase {
   const base = { name: trackedName(slo), className: run.run.drill, tookMs: tookMs(times[0]) };
   if (verdict === "held") return base;
   const text = [
-    `objective: ${objective}`,
+    `limit: ${objective}`,
     `measured: ${measured}`,
     ...(margin === "" ? [] : [`margin: ${margin}`]),
     `why: ${reasonOf(slo)}`,
@@ -201,7 +201,7 @@ function endCase(run: JudgedRun): TestCase[] {
     run.slos.some((slo) => slo.verdict === verdict.value);
   if (told) return [];
   const text = openFaults(run)
-    .map((fault) => `still broken: ${fault.id} (${fault.kind}): ${fault.says}`)
+    .map((fault) => `not undone: ${fault.id} (${fault.kind}): ${fault.says}`)
     .join("\n");
   const outcome = { kind: "error", type: about.outcome ?? "no end", message: verdict.summary, text } as const;
   return [{ name: "the run comes to its end, and everything is undone", className: about.drill, tookMs: 0, outcome }];

@@ -32,6 +32,7 @@ import {
   recoveryTime,
   unseenWay,
   worthInWords,
+  stepName,
 } from "./words/recoveries.ts";
 import {
   alarmWords,
@@ -109,10 +110,10 @@ function sections(run: JudgedRun): string[] {
     ...counterexample(run),
     ...surprises(run),
     about(run),
-    "## Objectives",
+    "## SLOs",
     objectives(run),
     ...callers(run),
-    ...(run.measured ? ["## What was measured", work(run, run.measured)] : ["## What was broken", faults(run)]),
+    ...(run.measured ? ["## What was measured", work(run, run.measured)] : ["## Faults", faults(run)]),
     ...(run.responses ? ["## What was done about it", responses(run, run.responses)] : []),
     ...(run.waterfall.length > 0 ? ["## Recovery of each target", overview(run), ...waterfalls(run)] : []),
     ...capacity(run),
@@ -219,7 +220,7 @@ function objectives(run: JudgedRun): string {
     escaped(slo.margin === "" ? nothing : slo.margin),
     [escaped(slo.reason), ...(slo.cause === undefined ? [] : [escaped(slo.cause, 2 * mostCharacters.cell)])].join("; "),
   ]);
-  return `${tally(run)}\n\n${table(["", "SLO", "probe", "objective", "measured", "margin", "why"], rows, mostBytes.objectives)}`;
+  return `${tally(run)}\n\n${table(["", "SLO", "probe", "limit", "measured", "margin", "why"], rows, mostBytes.objectives)}`;
 }
 
 function work(run: JudgedRun, measured: MeasuredWork): string {
@@ -237,7 +238,7 @@ function work(run: JudgedRun, measured: MeasuredWork): string {
 }
 
 function faults(run: JudgedRun): string {
-  if (run.faults.length === 0) return plainWords.nothingBroken;
+  if (run.faults.length === 0) return plainWords.noFaults;
   const rows = run.faults.map((fault) => [
     fault.injectedMs === null ? "not injected" : moment(fault.injectedMs),
     code(fault.id),
@@ -296,7 +297,7 @@ function overview(run: JudgedRun): string {
 function waterfalls(run: JudgedRun): readonly string[] {
   const parts = run.waterfall.map((recovery) => {
     const rows = recovery.steps.map((step) => [
-      step.step === recovery.slowest ? `**${escaped(step.step)}** (slowest)` : escaped(step.step),
+      step.step === recovery.slowest ? `**${escaped(stepName(step.step))}** (slowest)` : escaped(stepName(step.step)),
       step.at === null ? "not seen" : momentWithError(step.at),
       step.tookMs === null ? nothing : time(step.tookMs),
       escaped(step.source),

@@ -22,7 +22,7 @@ export const faultBase = z.strictObject({
     .literal(true)
     .optional()
     .describe(
-      "Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not come back within `recovery.timeout`, nothing more is broken. Only for faults without an undo, which `command` and `container-signal` can be too",
+      "Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not recover within `recovery.timeout`, no more targets are hit. Only for faults without an undo, which `command` and `container-signal` can be too",
     ),
   overlaps: z
     .literal(true)
@@ -40,7 +40,7 @@ export const faultBase = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "With `false`, its targets needn't come back, but a node's pods still must, except those of DaemonSets and etcd. By default all must, unless the plan says that the run won't wait for them, or they are scaled away meanwhile",
+      "With `false`, its targets needn't recover, but a node's pods still must, except those of DaemonSets and etcd. By default all must, unless the plan says that the run won't wait for them, or they are scaled away meanwhile",
     ),
   failover: z
     .enum(["required", "optional"])

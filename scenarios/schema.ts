@@ -26,8 +26,8 @@ const latencyObjective = z
   .refine((value) => Object.keys(value).length > 0, { error: "give at least one of p50, p99, p99.9, max" });
 
 const errorBudget = z.strictObject({
-  slo: percentage.describe("The objective over the window, such as 99.95%"),
-  window: positiveDuration.describe("The window of the objective, such as 30d"),
+  slo: percentage.describe("The SLO over the window, such as 99.95%"),
+  window: positiveDuration.describe("The window of the SLO, such as 30d"),
   spend: percentage.describe("The share of the window's error budget that this drill may use up"),
 });
 
@@ -92,7 +92,7 @@ export const sloSchema = z
       .enum(sloWindows)
       .optional()
       .describe(
-        "fault: from the first injection until everything is undone or, for a kill, its targets are back; recovery: from then on; all: both (the default)",
+        "fault: from the first injection until everything is undone or, for a kill, its targets have recovered; recovery: from then on; all: both (the default)",
       ),
     observers: z
       .union([z.enum(["all", "any"]), share], { error: "give all, any, or a percentage such as 90%" })
@@ -246,10 +246,10 @@ export const scenarioSchema = z.strictObject({
       },
       mappingLike("{ for: 3s }"),
     )
-    .describe("What must hold before anything is broken"),
+    .describe("What must hold before the first fault"),
   faults: z
     .array(faultBase.loose())
-    .describe("What is broken; `[]` to measure what others change, for as long as `observe` says"),
+    .describe("The faults to inject; `[]` to measure what others change, for as long as `observe` says"),
   respond: z
     .array(responseBase.loose())
     .optional()

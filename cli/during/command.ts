@@ -39,7 +39,7 @@ export const during = command({
       repeats: true,
       default: [],
     },
-    drill: { value: "<drill>", help: "use the probes and objectives of a drill, without its faults" },
+    drill: { value: "<drill>", help: "use the probes and SLOs of a drill, without its faults" },
     set,
     name: {
       value: "<name>",

@@ -138,7 +138,7 @@ const optInsOf = (drill: FittingDrill): string[] => [...new Set(drill.fits ? [] 
 
 /** The keys that are written, in order, each with a comment unless it is obvious. */
 const reasons: { readonly [K in keyof WrittenEnvironment]?: string | null } = {
-  name: "You type this before anything is broken.",
+  name: "You type this before a fault is injected.",
   aws: "Drills are refused in any other account.",
   etcd: "All members. Drills are refused on any other cluster.",
   kubernetes: "Drills are refused on any other cluster, and hit pods only in these namespaces.",

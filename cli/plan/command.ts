@@ -27,7 +27,7 @@ export const plan = command({
     set,
     undoEarly,
     withoutResponses,
-    out: { ...out, help: "where runs are kept; a run there that left something broken must be recovered first" },
+    out: { ...out, help: "where runs are kept; a run there that left a fault in force must be recovered first" },
     json,
     skipProbes: { help: "don't try the read-only probes" },
     allowProtected,

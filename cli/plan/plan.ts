@@ -300,7 +300,7 @@ export function planText(
     "",
     ...(scenario.observe === undefined
       ? plan.faults.flatMap((fault) => faultLines(fault, columns))
-      : [`nothing is broken: it measures what others do for ${formatDuration(scenario.observe)}`]),
+      : [`no fault is injected: it measures what others do for ${formatDuration(scenario.observe)}`]),
     ...(plan.responses
       ? ["", "what is done about it:", ...plan.responses.flatMap((response) => faultLines(response, columns))]
       : []),

@@ -3,7 +3,7 @@ import { command, env, envFrom, jsonLines, lab, out, yes } from "../options.ts";
 export const recover = command({
   withoutPlugins: true,
   takes: "[run]",
-  help: "undo what a dead run left broken, given its name or folder; by default the newest run that left something",
+  help: "undo the faults that a dead run left, given its name or folder; by default the newest run that left something",
   options: {
     env: { ...env, help: "the run's platform; by default the one that its command named" },
     envFrom,

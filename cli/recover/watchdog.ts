@@ -138,7 +138,7 @@ function lifetimeIn({ name }: Environment, isAbandoned = (): boolean => false): 
     clock: realClock,
     isAbandoned,
     requirePlatform() {
-      if (hasEnded()) throw new ExpectedError(`${name} has ended, and what was broken on it is gone with it`);
+      if (hasEnded()) throw new ExpectedError(`${name} has ended, and its faults are gone with it`);
     },
   };
 }

@@ -1,7 +1,7 @@
 import { command, configFrom, env, errorFile, json, lab, out } from "../options.ts";
 
 export const status = command({
-  help: "show what is running, the last verdicts, and whether anything is broken right now; or the platform's health, or its locks",
+  help: "show what is running, the last verdicts, and whether a fault is in force; or the platform's health, or its locks",
   options: {
     health: {
       help: "check that the platform is healthy: etcd members healthy, groups as large as they should be, nodes and workloads ready",

@@ -215,7 +215,7 @@ export function statusText(
     "last verdicts": or(last.map(statusWords.last), "no runs yet"),
     "under way": [...campaigns.map(statusWords.campaign), ...underWay.map((run) => `run ${run}`)],
     waiting: waiting.map(statusWords.waiting),
-    "broken now": or(
+    "active faults": or(
       [
         ...broken.flatMap((one) => [statusWords.broken(one), ...(one.checked ?? [])]),
         ...breaking.map(statusWords.breaking),

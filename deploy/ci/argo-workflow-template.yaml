@@ -37,7 +37,7 @@ spec:
     - { name: tmp, emptyDir: {} }
   templates:
     - name: gate
-      # A drill that is terminated undoes what it broke: give it time for that.
+      # A drill that is terminated undoes its faults: give it time for that.
       podSpecPatch: '{"terminationGracePeriodSeconds": 600}'
       container:
         image: '{{workflow.parameters.image}}'

@@ -13,7 +13,7 @@ spec:
       annotations: { cluster-autoscaler.kubernetes.io/safe-to-evict: 'false', karpenter.sh/do-not-disrupt: 'true', linkerd.io/inject: disabled }
     spec:
       serviceAccountName: firedrill
-      # On termination it undoes what is broken.
+      # On termination it undoes its faults.
       terminationGracePeriodSeconds: 1800
       securityContext: { runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
       containers:

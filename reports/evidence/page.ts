@@ -126,7 +126,7 @@ ${cell([badge(lookOfRow(last)), " ", day(last.at)])}${cell(answered ? day(answer
 
 function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
   return plainTable(
-    [["result"], ["test"], ["what was broken"], ["run by"], ["approved by"]],
+    [["result"], ["test"], ["faults"], ["run by"], ["approved by"]],
     runs.map(
       (run) => html`<tr role="row">
 ${cell([badge(lookOfRow(run)), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}

@@ -104,7 +104,7 @@ function objectives(drill: DayDrill): Markup | null {
   return section(`drill-${drill.number}`, `${drill.number}. ${drill.planned.title}`, [
     html`<p>${figures(drillSays(drill))} ${link(drill)}</p>`,
     plainTable(
-      [["verdict"], ["objective"], ["measured"], ["margin"], ["why"]],
+      [["verdict"], ["SLO"], ["measured"], ["margin"], ["why"]],
       slos.map(
         ({ verdict, name: called, objective, measured, margin, reason }) => html`<tr role="row">
 ${cell(badge(verdict))}

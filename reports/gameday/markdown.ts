@@ -122,7 +122,7 @@ function objectives(drill: DayDrill): string[] {
   ]);
   return [
     `## ${drill.number}. ${escaped(drill.planned.title)}`,
-    table(["", "SLO", "objective", "measured", "margin", "why"], rows, mostBytes.objectives),
+    table(["", "SLO", "limit", "measured", "margin", "why"], rows, mostBytes.objectives),
   ];
 }
 

@@ -90,7 +90,7 @@ function keyFigures(margin: Margin): (readonly [called: string, value: string, d
     ["holds up to", text(holdsUpTo), ofPeak(holdsUpTo)],
     ["breaks from", text(breaksFrom), ofPeak(breaksFrom)],
     ["stays down at", text(down?.value ?? null), down ? "after the fault" : "not found"],
-    ...(backAt ? [["comes back at", backAt, "with less load"] as const] : []),
+    ...(backAt ? [["recovers at", backAt, "with less load"] as const] : []),
     ...(proposal ? [["forecast", text(proposal.breaksFrom), missOf(margin) ?? "not settled"] as const] : []),
     ["runs", String(trials.length), `${held} held · ${roughTime(margin.tookMs)}`],
   ];

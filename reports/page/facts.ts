@@ -71,7 +71,7 @@ export function faultCards(run: JudgedRun): Markup {
   return html`${blastRadius(run)}
 ${
   run.faults.length === 0
-    ? html`<p>${plainWords.nothingBroken}</p>`
+    ? html`<p>${plainWords.noFaults}</p>`
     : html`<div class="cards">${run.faults.map(faultCard)}</div>`
 }`;
 }

@@ -24,7 +24,7 @@ import { percent } from "./lanes.ts";
 import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
 import { lookOf, type Look } from "../words/looks.ts";
 
-/** The warning that something may still be broken, which goes above everything else. */
+/** The warning that a fault may still be in force, which goes above everything else. */
 export function alarm(run: JudgedRun): Markup | null {
   const open = openFaults(run);
   if (open.length === 0) return null;
@@ -80,7 +80,7 @@ function keyFigures(run: JudgedRun): Figure[] {
 function held(run: JudgedRun): Figure {
   const count = run.slos.filter((slo) => slo.verdict === "held").length;
   const detail = count > 0 && count === run.slos.length ? "every one of them" : tally(run);
-  return { name: "objectives held", value: `${count} of ${run.slos.length}`, detail };
+  return { name: "SLOs held", value: `${count} of ${run.slos.length}`, detail };
 }
 
 function hit(run: JudgedRun): Figure {
@@ -128,7 +128,7 @@ function lastBack(run: JudgedRun): Figure | null {
       : { name: "lost for a time", value: "none", detail: plainWords.noTargetDown };
   const { figure: value, error } = measuredParts(last.whole!);
   return {
-    name: "slowest to come back",
+    name: "slowest to recover",
     value,
     detail: html`${error !== undefined && html`${figures(error)} · `}${name(recoveryName(last))}`,
   };
@@ -158,7 +158,7 @@ export function surprises(run: JudgedRun): Markup | null {
 export function objectives(run: JudgedRun): Markup {
   if (run.slos.length === 0) return html`<p>${plainWords.noSlo}</p>`;
   return html`<table class="slos" role="table">
-${tableHead([["verdict"], ["objective"], ["measured"], ["share of the limit", "chart"]])}
+${tableHead([["verdict"], ["SLO"], ["measured"], ["share of the limit", "chart"]])}
 <tbody role="rowgroup">${run.slos.map(sloRow)}</tbody></table>`;
 }
 

@@ -3,7 +3,7 @@ import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedRun, Recovery, RecoveryStep } from "../../runner/judging/index.ts";
 import { tickName } from "../words/lengths.ts";
 import { eventsOf, type RunEvent } from "../words/events.ts";
-import { criticalPath, recoveryName, recoveryTime, unseenWay } from "../words/recoveries.ts";
+import { criticalPath, recoveryName, recoveryTime, unseenWay, stepName } from "../words/recoveries.ts";
 import { because, cut } from "../words/sentences.ts";
 import { clock, middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
 import { timeLink } from "./browser/time.ts";
@@ -66,7 +66,7 @@ function stepRow(run: JudgedRun, recovery: Recovery, step: RecoveryStep, beforeM
   const slowest = step.step === recovery.slowest;
   const look = step.at === null ? "unseen" : slowest ? "slowest" : "";
   return html`<tr role="row" class="${look}">
-${rowHead(html`${step.step}<small>${name(step.source)}${step.note !== "" && step.at !== null && html`, ${name(step.note)}`}</small>`)}
+${rowHead(html`${stepName(step.step)}<small>${name(step.source)}${step.note !== "" && step.at !== null && html`, ${name(step.note)}`}</small>`)}
 ${
   step.at === null
     ? html`<td role="cell" class="why" colspan="3">${notSeen(step)}</td>`
@@ -89,7 +89,7 @@ function spread(bar: Bar): string {
 function gantt(step: RecoveryStep, at: Bar, beforeMs: number | null, axis: Axis, slowest: boolean): Markup {
   const from = axis.at(beforeMs ?? middle(at));
   const to = axis.at(middle(at));
-  const label = `${step.step} at ${momentWithError(at)}${step.tookMs === null ? "" : `, took ${time(step.tookMs)}`}`;
+  const label = `${stepName(step.step)} at ${momentWithError(at)}${step.tookMs === null ? "" : `, took ${time(step.tookMs)}`}`;
   return html`<svg width="100%" height="20" role="img" aria-label="${label}"><title>${label}</title>${axis.ticks.map(
     (tick) => upright(axis, tick, "0", "100%", "tick"),
   )}
@@ -126,8 +126,8 @@ ${tableHead([["step"], ["not before"], ["not after"], ["UTC, about"], ["took", "
 <tbody role="rowgroup">${shown.map(({ step, at, tookMs, source, note }) => {
     const head =
       at === null || !Number.isFinite(middle(at))
-        ? name(step)
-        : html`<a href="${timeLink(middle(at))}">${name(step)}</a>`;
+        ? name(stepName(step))
+        : html`<a href="${timeLink(middle(at))}">${name(stepName(step))}</a>`;
     return html`<tr role="row">${rowHead(head)}${cell(at === null ? nothing : moment(at.min), "num left")}${cell(at === null ? nothing : moment(at.max), "num left")}
 ${cell(at === null ? nothing : clock(run, middle(at)), "num left")}${cell(tookMs === null ? nothing : time(tookMs), "num")}${cell(name([source, note].filter(Boolean).join(", ")))}</tr>`;
   })}</tbody></table></div>

@@ -17,7 +17,7 @@ const spare = [
   [2, "in"],
   [4, "exit"],
   [5, "took"],
-  [6, "back after"],
+  [6, "recovered after"],
   [7, "score"],
 ] as const;
 
@@ -33,7 +33,7 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
   ]);
   const [head, ...lines] = tableLines(
     {
-      heads: ["began (UTC)", "drill", "in", "verdict", "exit", "took", "back after", "score", "against", "run"],
+      heads: ["began (UTC)", "drill", "in", "verdict", "exit", "took", "recovered after", "score", "against", "run"],
       rows,
       spare,
     },

@@ -93,7 +93,7 @@ function campaignTable(campaigns: readonly ListedCampaign[]): Markup {
 
 function runTable(runs: Listing["runs"], trends: ReadonlyMap<string, string>): Markup {
   return plainTable(
-    [["verdict"], ["drill and service"], ["began"], ["took"], ["back after"], ["score"], ["outcome"], ["report"]],
+    [["verdict"], ["drill and service"], ["began"], ["took"], ["recovered after"], ["score"], ["outcome"], ["report"]],
     runs.map((run) => runRow(run, trends.get(run.summary.drill))),
     "runs",
   );

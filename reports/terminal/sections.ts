@@ -15,6 +15,7 @@ import {
   recoveryTime,
   unseenWay,
   worthInWords,
+  stepName,
 } from "../words/recoveries.ts";
 import {
   alarmWords,
@@ -142,7 +143,7 @@ function recoveries(run: JudgedRun, style: Style, max: number): string[] {
     const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
     const missing = recovery.steps
       .filter((step) => step.at === null && step !== check && step.step !== "SLO met")
-      .map((step) => step.step);
+      .map(({ step }) => stepName(step));
     return [
       visible(recoveryName(recovery)),
       visible(recovery.zone),

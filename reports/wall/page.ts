@@ -30,7 +30,7 @@ ${patterns}
 <p class="wall-lost" id="lost" role="alert" hidden=""></p>
 <p class="wall-ended" id="headline" role="status"></p>
 <div class="wall-now" id="now"></div>
-<section class="part wall-slos" aria-labelledby="slos-title"><h2 id="slos-title">Objectives</h2><div id="slos"></div></section>
+<section class="part wall-slos" aria-labelledby="slos-title"><h2 id="slos-title">SLOs</h2><div id="slos"></div></section>
 <section class="part wall-charts" aria-labelledby="charts-title"><h2 id="charts-title">What happened so far</h2><div id="charts"></div></section>
 <form class="stop" id="stop" autocomplete="off"><label for="token">token from the terminal</label>
 <input id="token" type="password" autocomplete="off" required=""/>

@@ -7,6 +7,7 @@ import { sign, usedBar } from "../page/verdict.ts";
 import { faultsOver } from "../words/live.ts";
 import { cut } from "../words/sentences.ts";
 import { wallWords } from "../words/status.ts";
+import { stepName } from "../words/recoveries.ts";
 
 /** Times are on the run's clock, in milliseconds. */
 export interface WallState {
@@ -34,9 +35,9 @@ export interface WallState {
 
 const phaseWords: Readonly<Record<PhaseName, string>> = {
   baseline: "baseline",
-  inject: "breaking",
+  inject: "injecting",
   recover: "recovering",
-  undo: "restoring",
+  undo: "undoing",
   done: "done",
 };
 
@@ -53,16 +54,16 @@ export function nowMarkup(state: WallState): Markup {
   const broken = state.faults.filter((fault) => !isOver(fault, state.missing.length > 0));
   const over = state.faults.length - broken.length;
   const { shown, more } = cut(state.missing, mostLines);
-  return html`<div class="now-part"><h2>${state.measures ? "Measured now" : "Broken now"}</h2>
+  return html`<div class="now-part"><h2>${state.measures ? "Measured now" : "Active faults"}</h2>
 ${broken.length === 0 ? html`<p class="quiet">${state.faults.length === 0 ? "nothing yet" : "nothing any more"}</p>` : html`<ul class="hits">${broken.slice(0, mostLines).map((fault) => faultLine(fault, state.measures))}</ul>`}
 ${over > 0 && html`<p class="faint">${faultsOver(over)}</p>`}</div>
-<div class="now-part"><h2>Not back yet</h2>
+<div class="now-part"><h2>Not recovered yet</h2>
 ${
   state.missing.length === 0
     ? html`<p class="quiet">${wallWords.noneDown(state.faults.length)}</p>`
     : html`<ul class="hits">${shown.map(
         ({ name: who, last, waitsFor }) =>
-          html`<li><b>${name(who)}</b> <span>${waitsFor === undefined ? name(last) : html`next: ${name(waitsFor)}`}</span></li>`,
+          html`<li><b>${name(who)}</b> <span>${waitsFor === undefined ? name(last) : html`next: ${name(stepName(waitsFor))}`}</span></li>`,
       )}${more > 0 && html`<li>and ${more} more</li>`}</ul>`
 }</div>
 <div class="now-part"><h2>Probes</h2>

@@ -72,9 +72,9 @@ const lateTags = (lateMs: number): string => `AWS may report tags up to ${roughT
 export function sweepNoteInWords(note: SweepNote): string {
   switch (note.code) {
     case "searched-only":
-      return `Kubernetes was searched in namespace${note.namespaces.length === 1 ? "" : "s"} ${listed(note.namespaces, 10)} only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials`;
+      return `Kubernetes was searched in namespace${note.namespaces.length === 1 ? "" : "s"} ${listed(note.namespaces, 10)} only: these credentials may not list any other namespace; if someone else injected a fault elsewhere, sweep with their credentials`;
     case "tags-awaited":
-      return `nothing found yet of what run ${note.runs.join(", ")} broke: ${lateTags(note.lateMs)}, so the search continues until ${utc(note.untilMs)}`;
+      return `no fault of run ${note.runs.join(", ")} was found yet: ${lateTags(note.lateMs)}, so the search continues until ${utc(note.untilMs)}`;
     case "no-lock":
       return `${note.where} can't be used (${note.why}); whatever is overdue is undone without it`;
     case "recorded":
@@ -108,7 +108,7 @@ export const watchdogWords = {
   killing: (pid: number, silentForMs: number) =>
     `the harness (process ${pid}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`,
   secretGone: (secret: string) => `${secret} is gone: nothing is left to do`,
-  brokeNothing: "the harness is gone, and had broken nothing",
+  brokeNothing: "the harness is gone, and had injected no fault",
   watching: (run: string) => `watching run ${run}`,
   undoing: (run: string, ids: readonly string[]) => `the harness of run ${run} is gone; undoing ${ids.join(", ")}`,
 };
@@ -186,7 +186,7 @@ export const sweepWords = {
     `${lateTags(lateMs)}: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`,
   dryRun: "dry run: nothing was changed",
   get runIsAlive() {
-    return `what a live run has broken is not swept; stop it first, and it will undo everything itself: ${advice("stop")}`;
+    return `the faults of a live run are not swept; stop it first, and it will undo everything itself: ${advice("stop")}`;
   },
   notDue: ({ run, fault }: Record<"run" | "fault", string>, expiresMs: number) =>
     `left alone: fault ${fault} of run ${run} is not overdue before ${utc(expiresMs)}`,

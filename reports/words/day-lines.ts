@@ -99,8 +99,8 @@ export const dayWords = (plan: DayWords["plan"], recoverCommand: (run: string | 
   approved: (by) => `Approved by ${by}`,
   skipped: drillLines.skipped,
   ended: drillEndLine,
-  mayBeLeft: (run) => `Something may still be broken. Undo it, and check by hand: ${recoverCommand(run)}`,
-  restored: (run) => `Everything that run ${run} had left broken is restored`,
+  mayBeLeft: (run) => `A fault may still be in force. Undo it, and check by hand: ${recoverCommand(run)}`,
+  restored: (run) => `All faults that run ${run} had left are undone`,
   stopped: (stop) => stopInWords(stop, "game day"),
   finished: whyFinished,
 });
@@ -120,7 +120,7 @@ export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
         `  ${drill.run && drill.state === "run" ? drillLook(drill).sign : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
     ),
     ...leftBroken(day).map(
-      ({ planned, runId }) => `Something may still be broken by “${planned.title}”: ${recoverDrill(runId)}`,
+      ({ planned, runId }) => `A fault of “${planned.title}” may still be in force: ${recoverDrill(runId)}`,
     ),
     ...(end === null ? [] : [end]),
     `${dayHeadline(day)} Exit code ${day.exitCode}: ${dayExit(day)}`,

@@ -260,7 +260,7 @@ function minuteOf({ entry, step, noGo, tMs }: MomentFacts): DayMoment[] {
         `${title} ended: ${entry.run && entry.code !== null ? entry.run.verdict.headline : endOf(entry)}`,
       );
     case "drill.restored":
-      return minute("drill", `everything that ${title} had left broken is restored`);
+      return minute("drill", `all faults that ${title} had left are undone`);
     case "step.skipped":
       return minute("skipped", `${title} was not run: ${whySkipped(entry, noGo)}`);
     case "note":

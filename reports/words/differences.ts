@@ -12,6 +12,7 @@ import { time } from "../../runner/core/durations.ts";
 import { aside } from "./sentences.ts";
 import { nothing } from "./times.ts";
 import { visible } from "./untrusted.ts";
+import { stepName } from "./recoveries.ts";
 
 /**
  * `slower by 800 ms (500 ms to 1.1 s)`, for gates, comparisons, baselines and trends alike.
@@ -42,13 +43,13 @@ function moreInWords({ now, before }: NonNullable<Difference["more"]>): string {
 }
 
 export function grownInWords({ fault, step, byMs }: GrownStep): string {
-  return `the step that grew most: ${visible(step)} after ${visible(fault)}, by ${time(byMs)}`;
+  return `the step that grew most: ${visible(stepName(step))} after ${visible(fault)}, by ${time(byMs)}`;
 }
 
 export function comparisonNote(note: ComparisonNote): string {
   if (note.code === "other-measure") return "their faults, probes or SLOs differ: their times are not comparable";
   return note.code === "incomplete"
-    ? `${note.run} ended early, or broke nothing: its figures are left out`
+    ? `${note.run} ended early, or injected no fault: its figures are left out`
     : `they are from different environments: ${note.environments.join(", ")}`;
 }
 
@@ -90,7 +91,7 @@ export const onOneSide = (drills: readonly string[]): string =>
 
 export const trendWords = {
   noTimes: (drill: string) => `no run of ${drill} has measured a time`,
-  leftOut: (runs: number) => `${count(runs, "run")} left out: cut short, or nothing broken`,
+  leftOut: (runs: number) => `${count(runs, "run")} left out: cut short, or no fault injected`,
   dottedLimit: (limitMs: number) => `The dotted line is the limit, ${time(limitMs)} in the newest run. `,
   limit: (limitMs: number, isOnChart: boolean) =>
     isOnChart ? `; │ is the limit, ${time(limitMs)} now` : `; the limit, ${time(limitMs)} now, is off the chart`,

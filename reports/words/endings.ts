@@ -162,7 +162,7 @@ export function absenceInWords(absence: Absence): string {
     case "peers":
       return `${absence.name} has not reconnected to its peers on port ${absence.ports.join(" or ")} (healthChecks in the environment would replace this check)`;
     case "unsteady":
-      return `${absence.name} came back, but did not stay`;
+      return `${absence.name} recovered, and failed again`;
     case "managed":
       return `${absence.kind} ${absence.name} is ${absence.status ?? "gone"}`;
     case "managed-members":
@@ -176,7 +176,7 @@ export function absenceInWords(absence: Absence): string {
     case "ecs-service":
       return `service ${absence.name} has ${share(absence, "task")} serving`;
     case "unprovable":
-      return `nothing can show whether ${absence.name} is back (add reach to the environment, or comesBack: false to the fault)`;
+      return `nothing can show whether ${absence.name} has recovered (add reach to the environment, or comesBack: false to the fault)`;
     case "machine":
       return `machine ${absence.name} is ${absence.state ?? "gone"}`;
     case "node":
@@ -225,9 +225,9 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
         ? `too many calls from pod ${note.caller.pod} to Service ${note.caller.service} are failing, so the faults end now`
         : `“${note.slo}” is already broken, so the faults end now`;
     case "watching":
-      return "watching for the service to come back; once the faults are undone, Ctrl-C or firedrill stop ends the run at once";
+      return "waiting for the service to recover; once the faults are undone, Ctrl-C or firedrill stop ends the run at once";
     case "waiting":
-      return `the probes are good, but not everything that was hit is back: ${firstClauses(note.absent.map(absenceInWords))}`;
+      return `the probes are good, but not everything that was hit has recovered: ${firstClauses(note.absent.map(absenceInWords))}`;
     case "by-address":
       return `failed requests of probe ${note.probe}, by address: ${firstClauses(note.addresses.map(({ address, failed, of }) => `${failed} of ${of} at ${address}`))}`;
     case "request-error":
@@ -330,7 +330,7 @@ export const journalWords: JournalWords = {
   absence: absenceInWords,
   note: (fact) => noteInWords(fact),
   notInjected: "nothing to undo: it was not injected",
-  measuring: (forMs) => `nothing is broken by firedrill: it measures for ${time(forMs)} while others work`,
+  measuring: (forMs) => `firedrill injects no fault: it measures for ${time(forMs)} while others work`,
   noEffect: ({ target = "it", saw = `nothing was seen of ${target}`, failure }) =>
     failure ? `${saw}, and then it could not be checked: ${failure}` : saw,
   difference(found) {
@@ -356,7 +356,7 @@ export function obstacleInWords(obstacle: Obstacle): string {
   const { run, pid, host, since, environment, folder } = held;
   const recover = `firedrill recover ${quoted(folder)}`;
   const inProgress = `run ${run} (process ${pid} on ${host}, since ${since}) is in progress in environment ${environment}`;
-  const broken = `what run ${run} broke in environment ${environment}`;
+  const faults = `the faults of run ${run} in environment ${environment}`;
   const lock = `holding the lock of environment ${environment} (${where})`;
   switch (obstacle.code) {
     case "in-progress":
@@ -370,16 +370,16 @@ export function obstacleInWords(obstacle: Obstacle): string {
     case "clocks-apart":
       return `${inProgress}, and its clock and this one are ${roughTime(obstacle.byMs)} apart (${where})`;
     case "left":
-      return `${broken} has not been undone (${where}); undo it: ${recover}`;
+      return `${faults} have not been undone (${where}); undo them: ${recover}`;
     case "undoing":
-      return `${broken} is being undone by process ${pid} on ${host} (${where}); check progress: ${advice("status")}`;
+      return `${faults} are being undone by process ${pid} on ${host} (${where}); check progress: ${advice("status")}`;
     case "no-journal":
       return `run ${run} died on ${host} ${lock}, and there is no way to tell from here what it left behind without its journal in ${folder}; undo it there: ${recover}; if the journal is gone, use the tags: ${advice("recover --sweep")}; if you know that nothing is left: ${advice("status --break-lock", run)}`;
     case "died": {
       const died = `run ${run} died ${lock}, which expires at ${new Date(obstacle.expiresMs).toISOString()}`;
       if (obstacle.hasFolder) return `${died}; undo what it may have left: ${recover}`;
-      if (held.leavesNothing) return `${died}; it had not started, so it broke nothing`;
-      return `${died}; ${folder} is missing: either the run had not started and broke nothing, or its journal was deleted; undo what it may have left: ${recover}; if that finds no copy of the journal: ${advice("recover --sweep")}`;
+      if (held.leavesNothing) return `${died}; it had not started, so it injected no fault`;
+      return `${died}; ${folder} is missing: either the run had not started, or its journal was deleted; undo what it may have left: ${recover}; if that finds no copy of the journal: ${advice("recover --sweep")}`;
     }
   }
 }

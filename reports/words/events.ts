@@ -170,7 +170,7 @@ export function notesBesides(run: JudgedRun): JudgedRun["notes"] {
 }
 
 const judgedAsThen =
-  "judged by the rules in force when it was recorded: control planes were believed, and nobody checked that everything came back";
+  "judged by the rules in force when it was recorded: control planes were believed, and nobody checked that everything recovered";
 
 /** How the work ended: `failed with exit code 3`. */
 export function outcomeOfWork({ exitCode, toMs }: MeasuredWork): string {
@@ -231,7 +231,7 @@ export function purposeOf({ fault, during }: JudgedChange): string {
 
 /** @param called the work's description, in the markup of a format */
 export function workInWords<T>(work: MeasuredWork, called: T): [T, string] {
-  return [called, `${work.of === "command" ? "" : "; it"} ${endOfWork(work)}. firedrill itself broke nothing.`];
+  return [called, `${work.of === "command" ? "" : "; it"} ${endOfWork(work)}. firedrill itself injected no fault.`];
 }
 
 export function failureOfWork({ exitCode }: MeasuredWork): string {

@@ -49,8 +49,8 @@ export function subjectText({ services, parameters }: WeaknessFound["subject"]):
 
 export const evidenceWords = {
   none: "No test was run in this period.",
-  held: "every objective was met",
-  broken: "an objective was missed",
+  held: "every SLO was met",
+  broken: "an SLO was broken",
   addressed: "The same drill, with the same parameters and on the same platform, held when it was run again.",
   changed: "Its record was changed: this proves nothing",
 };

@@ -152,17 +152,17 @@ export function errorOf({ error, cutShortAfterMs }: EndedRun): string {
 export function stopInWords(stop: StopReason, of = "gate"): string {
   switch (stop.code) {
     case "unhealthy":
-      return `${stop.after === null ? `the environment was not healthy before ${stop.before ?? "anything was broken"}` : `${stop.after} left the environment unhealthy`}: ${clauses(...stop.found.map(unhealthyInWords))}`;
+      return `${stop.after === null ? `the environment was not healthy before ${stop.before ?? "the first fault"}` : `${stop.after} left the environment unhealthy`}: ${clauses(...stop.found.map(unhealthyInWords))}`;
     case "unapproved":
       return stop.why;
     case "not-undone":
       return `${stop.run} left something that could not be undone`;
     case "left-broken":
-      return `${stop.run} left something broken`;
+      return `${stop.run} left a fault in force`;
     case "fail-fast":
       return `${stop.drill} ended with exit code ${stop.exitCode}, and --fail-fast was given`;
     case "entry-url":
-      return `entry URL ${stop.name} fails before anything is broken (${stop.why}); fix it, or correct survey.entryUrls.${stop.name} in the environment file`;
+      return `entry URL ${stop.name} fails before any fault (${stop.why}); fix it, or correct survey.entryUrls.${stop.name} in the environment file`;
     case "out-of-time":
       return `the ${of}'s time limit of ${time(stop.withinMs)} ran out`;
     case "no-lock":
@@ -174,7 +174,7 @@ export function stopInWords(stop: StopReason, of = "gate"): string {
 
 export function unhealthyInWords(found: Unhealthy): string {
   if (found.code === "unchecked")
-    return `${found.of === "health" ? "its health" : "whether something was left broken"} could not be checked: ${found.why}`;
+    return `${found.of === "health" ? "its health" : "whether a fault was left in force"} could not be checked: ${found.why}`;
   return found.code === "lack" ? lackText(found.lack) : found.text;
 }
 

@@ -106,13 +106,13 @@ export function turnLine(turn: Turn): string {
     return "why" in turn ? `alert fired: ${turn.stream}${because(turn.why)}` : `alert cleared: ${turn.stream}`;
   return "why" in turn
     ? `DOWN: ${turn.stream}${because(turn.why)}`
-    : `back: ${turn.stream}, after about ${roughTime(turn.downMs)}`;
+    : `recovered: ${turn.stream}, after about ${roughTime(turn.downMs)}`;
 }
 
 /** A target's last state change; null if none was seen. */
 export type LastSeen = Pick<Milestone, "facet" | "state"> | null;
 
-export const allBack = "everything that was hit is back";
+export const allBack = "everything that was hit has recovered";
 
 export function lastSeenInWords(last: LastSeen): string {
   if (last === null) return "hit";
@@ -124,9 +124,9 @@ export function phaseInWords(phase: PhaseName | undefined, measures: boolean): s
   return phase
     ? {
         baseline: "baseline",
-        inject: measures ? "measuring" : "breaking",
+        inject: measures ? "measuring" : "injecting",
         recover: "recovering",
-        undo: "restoring",
+        undo: "undoing",
         done: "done",
       }[phase]
     : "connecting";
@@ -159,7 +159,7 @@ export function nextInWords(next: NonNullable<Outlook["next"]>): string {
   if (next.does === "recover") return "wait for recovery";
   if ("inMs" in next) return `${next.does} ${next.fault}${next.inMs > 0 ? ` in ${clockTime(next.inMs)}` : ""}`;
   const good = `every probe has been good for ${roughTime(next.goodForMs)}`;
-  if (next.does === "judge") return `the verdict, once everything is back and ${good}`;
+  if (next.does === "judge") return `the verdict, once everything has recovered and ${good}`;
   return `${next.fault === undefined ? "start measuring" : `inject ${next.fault}`}, once ${good}`;
 }
 
@@ -177,7 +177,7 @@ export const boardLabels = {
   probes: "probes, last minute",
   hit: "hit",
   measured: "measured",
-  missing: "not back yet",
+  missing: "not recovered yet",
   next: "next",
   more: (count: number): string => `and ${count} more`,
 } as const;
@@ -193,7 +193,7 @@ export function phaseLine(phase: PhaseName, measures: boolean, outlook: Outlook)
  * @param sinceMs since the first fault; null before it
  */
 export function stateInWords(sinceMs: number | null, inPlace: readonly string[], missing: readonly string[]): string {
-  if (sinceMs === null) return "nothing is broken yet";
+  if (sinceMs === null) return "no fault has been injected yet";
   if (inPlace.length > 0)
     return `fault active for ${clockTime(sinceMs)}: ${listed(missing.length > 0 ? missing : inPlace, 3)}`;
   return missing.length > 0 ? `still missing after ${clockTime(sinceMs)}: ${listed(missing, 3)}` : allBack;
@@ -222,10 +222,10 @@ export const noticeWords: NoticeWords = {
     });
     const what =
       hits === undefined
-        ? `Nothing will be broken until all has been steady for ${first}.`
+        ? `No fault will be injected until the probes have been good for ${first}.`
         : hits.length === 0
-          ? "It breaks nothing."
-          : `Once all has been steady for ${first}: ${hits.join("; ")}.`;
+          ? "It injects no fault."
+          : `Once the probes have been good for ${first}: ${hits.join("; ")}.`;
     return `A drill is starting in ${environment.name}: ${scenario.title}. ${what} ${howToStop(run, environment, by?.host)}`;
   },
   abort(entry) {
@@ -233,10 +233,10 @@ export const noticeWords: NoticeWords = {
       entry.type === "fault.failed"
         ? `fault ${entry.fault} could not be injected: ${entry.error}`
         : (entry.reason ?? "it was interrupted, or could not go on");
-    return `The drill is ending early, and what it broke is being restored: ${why}`;
+    return `The drill is ending early, and its faults are being undone: ${why}`;
   },
   broken({ environment, run }, broken) {
-    if (broken.length === 0) return `Undone in ${environment.name}: everything that the run had left broken.`;
+    if (broken.length === 0) return `Undone in ${environment.name}: all faults that the run had left.`;
     const each = broken.map(
       ({ fault, says, since, tried }) =>
         `fault ${fault} (${says}), since ${since}${tried === null ? "" : `: ${tried}`}`,

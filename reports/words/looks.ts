@@ -54,7 +54,7 @@ function wordsOf(one: Qualification): { readonly label: string; readonly clause:
     case "command-failed":
       return { label: "command failed", clause: `the command failed with exit code ${one.exitCode}` };
     case "no-objective":
-      return { label: "no objective", clause: "no --objective was given, so any outage of up to 10 minutes passes" };
+      return { label: "no SLO", clause: "no --objective was given, so any outage of up to 10 minutes passes" };
     case "reduced":
       return {
         label: "reduced fault",

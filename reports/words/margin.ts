@@ -94,7 +94,7 @@ function endingOf(facts: MarginFacts): string | null {
       return `A human is needed: ${stopped.run} left something that could not be undone. ${trials.at(-1)?.says ?? ""}`;
     case "unhealthy":
       return sentence(
-        `${stopped.isOurs ? "a human is needed: the platform is not healthy after the last run" : "the platform was not healthy before anything was broken"}: ${clauses(...stopped.found.map(unhealthyInWords))}`,
+        `${stopped.isOurs ? "a human is needed: the platform is not healthy after the last run" : "the platform was not healthy before any fault"}: ${clauses(...stopped.found.map(unhealthyInWords))}`,
       );
     case "no-run":
       return `The run at ${text(stopped.value)} could not start: ${stopped.why}. The same command continues from here.`;
@@ -125,9 +125,9 @@ export function backAtText({ backAt, value, answered }: Trial, question: Questio
 
 function comebackOf(trial: Trial, question: Question): string {
   const load = backAtText(trial, question);
-  if (load !== undefined) return `comes back ${trial.backAt === 0 ? "only without any load" : `at ${load}`}`;
-  if (trial.backAt !== null) return "comes back only after the recovery timeout";
-  return trial.isStuck ? "does not come back, even without any load" : "was not seen to come back";
+  if (load !== undefined) return `recovers ${trial.backAt === 0 ? "only without any load" : `at ${load}`}`;
+  if (trial.backAt !== null) return "recovers only after the recovery timeout";
+  return trial.isStuck ? "does not recover, even without any load" : "was not seen to recover";
 }
 
 /** How a run went, without its value. */
@@ -202,7 +202,7 @@ function gaveOutOf(facts: MarginFacts): string | null {
 }
 
 export const marginWords = {
-  stillBroken: "Something is still broken",
+  stillBroken: "A fault is still in force",
   noneBroke: "No run broke.",
   waiting: "waiting for the watchdog to undo the run that was killed",
 };

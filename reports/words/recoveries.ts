@@ -62,6 +62,9 @@ function remarkInWords(remark: Remark): string {
   }
 }
 
+/** `report.json` keeps the released name of the last step. */
+export const stepName = (step: string): string => (step === "proven back" ? "recovered" : step);
+
 export function recoveryName({ target, zone, node }: Recovery): string {
   return calledOf({ name: target, zone, ...(node === undefined ? {} : { kind: "instance", node }) });
 }
@@ -79,7 +82,7 @@ export function recoveryTime({ whole, forGood, steps, until }: Recovery): string
   // Only the undo checked it: the software on it may have taken longer.
   if (steps.findLast(({ step }) => step === "restored" || step === "proven back")?.step === "restored")
     return `restored after ${measuredTime(whole)}`;
-  return `back after ${measuredTime(whole)}`;
+  return `recovered after ${measuredTime(whole)}`;
 }
 
 /** From the fault to its undo, for a target of which nothing else was seen. It may have been down all that time. */
@@ -94,7 +97,7 @@ export function unseenWay({ forGood, until }: Recovery): string {
   return forGood === undefined ? notBack : `not seen to disappear, and it has no replacement: ${forGood}`;
 }
 
-export const notBack = "not seen to come back";
+export const notBack = "not seen to recover";
 
 /**
  * The slowest step: `new instance running (2.65 s, 59% of the total)`. The share is of the time from the fault to the
@@ -110,7 +113,7 @@ export function criticalPath({ steps, slowest }: Recovery): string | null {
     Number.isFinite(step.tookMs) && Number.isFinite(allMs) && allMs > 0
       ? `, ${Math.round((step.tookMs / allMs) * 100)}% of the total`
       : "";
-  return `${step.step} (${time(step.tookMs)}${share})`;
+  return `${stepName(step.step)} (${time(step.tookMs)}${share})`;
 }
 
 export function inForceInWords({ to, inForce, effect, error, injectedMs }: JudgedResponse): string {

@@ -296,11 +296,11 @@ function basisOf(slo: SloFacts): string {
     case "alert-unknown":
       return `the alert may have fired unseen, as there was ${gapInWords(basis.gap)}${aside(basis.why)}`;
     case "slower-target":
-      return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to come back`;
+      return `probe ${slo.probe} measured ${basis.reported.max === 0 ? "no outage" : measuredTime(basis.reported)}, but ${basis.target} took ${measuredTime(basis.took)} to recover`;
     case "no-leader":
       return `${basis.workload} has only recovered once a pod renews Lease ${basis.lease}`;
     case "not-at-rest":
-      return "not everything that was hit came back, so the data may still change";
+      return "not everything that was hit recovered, so the data may still change";
     case "silent-agent":
       return `only the agent that answers the lookup was hit, so ${basis.name} may have gone on as a second ${basis.role}; let roleLookups.${basis.role} ask the server itself`;
     case "no-leases":

@@ -33,7 +33,7 @@ export function sparedByZone({ spared = [] }: Pick<Plan, "spared">, maxNames = 5
     });
 }
 
-/** One sentence for each zone; none if nothing was broken. */
+/** One sentence for each zone; none if no fault was injected. */
 export function sparedInWords(
   { plan, faults }: Pick<RunFacts | JudgedRun, "plan" | "faults">,
   maxNames?: number,

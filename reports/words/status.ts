@@ -33,7 +33,7 @@ export const statusWords = {
   diedWithLock: ({ run, environment }: LockRecord, where: string) =>
     `run ${run} has died holding the lock of environment ${environment} (${where})`,
   nothingKnown: (isRunning: boolean) =>
-    `nothing known${isRunning ? " here; a run's faults are only shown on its own machine" : ""}`,
+    `none known${isRunning ? " here; a run's faults are only shown on its own machine" : ""}`,
   lost: ({ run, host, renewed }: LockRecord) =>
     `run ${run} on ${host} was last heard of at ${renewed}, and its faults may still be in force`,
   observersLeft: ({ run, namespace, until }: { run: string; namespace: string; until: string }): string =>
@@ -94,13 +94,13 @@ export const lockWords = {
     ].join("\n");
   },
   broken: ({ run, folder }: LockRecord, where: string) =>
-    `broken: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(folder)}`,
+    `lock removed: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(folder)}`,
 };
 
 const andNext = (next: string | null | undefined): string => (next == null ? "" : `; next: ${next}`);
 
 export const wallWords = {
-  noneDown: (faults: number) => (faults === 0 ? "nothing was hit" : "nothing: all are back"),
+  noneDown: (faults: number) => (faults === 0 ? "nothing was hit" : "nothing: all have recovered"),
   notBegun: "not stopped: no run has begun",
   silent: (quietMs: number) =>
     `Nothing new in the journal for ${roughTime(quietMs)}: the run has stalled, or its process is gone.`,
@@ -161,7 +161,7 @@ export const slotWords = {
   entryRemoved: (file: string, entry: string) => `${file} no longer has the schedule entry ${entry}`,
   willBeLeftOut: (why: string) => `will be left out: ${why}`,
   noRun: (begun: OpenSlot["begun"]) =>
-    `${!begun ? "none of its drills was running" : begun.run ? "it had not broken anything yet" : "its run was not recorded"}; to be sure that nothing is left broken: ${advice("recover --sweep")}`,
+    `${!begun ? "none of its drills was running" : begun.run ? "it had not injected a fault yet" : "its run was not recorded"}; to be sure that no fault is left: ${advice("recover --sweep")}`,
   stillRuns: (run: string, out: string) =>
     `run ${run} is ending, and undoes its faults; afterwards: ${recoverIn(run, out)}`,
   leftNothing: (run: string, out: string) =>

@@ -79,6 +79,6 @@ export const stopWords = {
     `warning: ${run} on ${host} is waiting for the lock, and will start when it is free; to stop that too, leave out --run`,
   waitersUnseen: () =>
     `warning: the environment's store was not read, so a job that waits for its lock will start next; to cancel those: ${advice("stop", "--env", "<file>")}`,
-  labEnded: "interrupted: the temporary lab has ended, and what was broken in it is gone with it",
+  labEnded: "interrupted: the temporary lab has ended, and its faults are gone with it",
   endedMeanwhile: "it had just ended by itself",
 };

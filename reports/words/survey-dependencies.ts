@@ -89,7 +89,7 @@ const unknownReasons: Readonly<Record<UnknownReason, string>> = {
   "not-run": "its cell didn't run",
   "not-away": "the run doesn't prove that it was away",
   "unobserved-requests": "too many of the requests went unobserved to tell whether 99% succeeded",
-  "too-short": "it was back before a request could time out",
+  "too-short": "it recovered before a request could time out",
   "use-unknown": "the run doesn't show whether the requests used it",
   "no-readiness-probe": "only a readiness probe would show that",
   "one-replica": "that would take the only pod down; add --include-outages to try it",

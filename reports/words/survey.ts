@@ -224,7 +224,7 @@ export function unexplainedWords(
   if (lost?.recovered === "no")
     return {
       label: "no recovery",
-      summary: `${service.id} doesn't recover once ${lost.name} is back: ${noCauseFound}.`,
+      summary: `${service.id} doesn't recover after ${lost.name} has recovered: ${noCauseFound}.`,
     };
   if (lost?.restarted.length)
     return { label: "restarts", summary: `${service.id} restarts without ${lost.name}: ${noCauseFound}.` };
@@ -306,7 +306,7 @@ export function surveyWarnings(result: SurveyResult): string[] {
     ...(unfinished ? ["The survey has not finished: it is still running, or it was killed."] : []),
     ...(stopped === undefined ? [] : [sentence(`ended early: ${stopped}`)]),
     ...planWarnings(result),
-    ...[...ways].map((way) => `Not checked: ${way}.`),
+    ...[...ways].map((way) => `Not tested: ${way}.`),
     ...(retried.length > 0
       ? [`${retryWords.total(retried.length)}: ${listed([...new Set(retried.map(({ cell }) => cell))])}.`]
       : []),

@@ -71,7 +71,7 @@ function isoOf(run: Timed, atMs: number): string | null {
 /** When it began, and what times count from. */
 export function clockOf(judged: JudgedRun): string {
   const { startedAt, firstFaultAt } = judged.run;
-  if (firstFaultAt === null) return `nothing was broken; started ${utcOf(startedAt)}`;
+  if (firstFaultAt === null) return `no fault was injected; started ${utcOf(startedAt)}`;
   return judged.measured
     ? `t counts from ${zeroOf(judged)}`
     : `first fault ${utcOf(firstFaultAt)}, which t counts from`;

@@ -206,7 +206,7 @@ function approvedBy(
 
 /** What a report says about faults without a verified undo. A format passes names with its own markup around them. */
 export const alarmWords = {
-  title: "Something may still be broken",
+  title: "A fault may still be in force",
   faults: (open: number) => `${count(open, "fault")} with no verified undo`,
   fault: ({ id, kind }: Pick<JudgedFault, "id" | "kind">) => `${id} (${kind}) has no verified undo`,
   undoSaid: (atMs: number) => `the undo at ${moment(atMs)} said`,
@@ -216,10 +216,10 @@ export const alarmWords = {
 /** What the formats say where there is nothing to show, and their captions. */
 export const plainWords = {
   noFault: "no fault was injected",
-  nothingBroken: "Nothing: no fault was injected.",
+  noFaults: "No fault was injected.",
   onlyStalls: "only late answers",
   noTargetDown: "no target was seen to be down",
-  noSlo: "No objective was judged.",
+  noSlo: "No SLO was judged.",
   noPlan: "There is no plan in the journal.",
   noAnswer: "No probe answered.",
   noEnd: "none: the run did not end",

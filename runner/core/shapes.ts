@@ -142,7 +142,7 @@ export const expectationSchema = z
     held: number.optional().describe("In how many of those it held"),
     says: text.describe("Why, such as: held in all 6 runs here"),
   })
-  .describe("The expected result of an SLO, as far as it is known before anything is broken");
+  .describe("The expected result of an SLO, as far as it is known before the first fault");
 
 export type Expectation = Readonly<z.output<typeof expectationSchema>>;
 export type ExpectedTime = Readonly<z.output<typeof expectedTime>>;

@@ -36,7 +36,7 @@ export interface Armed {
   readonly closeJournal: () => Promise<void>;
   /** Nothing is left to undo. */
   dismissWatchdog(): Promise<void>;
-  /** Something may still be broken: the teardown passes the lock to the watchdog, instead of releasing both. */
+  /** A fault may still be in force: the teardown passes the lock to the watchdog, instead of releasing both. */
   handOver(): void;
 }
 

@@ -12,7 +12,7 @@ const maxExtraMs = 120_000;
 type PreflightInput = InjectionInput & { readonly plan: Plan };
 
 /**
- * Runs the preflight of every fault and response, while nothing is broken yet.
+ * Runs the preflight of every fault and response, while no fault has been injected yet.
  *
  * @throws Stop if any is refused, with the reasons of all; or what the platform answered
  */

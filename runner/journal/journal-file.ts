@@ -171,7 +171,7 @@ export async function openJournal({
 /** Masked, the undo would restore three asterisks; unmasked, the record would leak the secret. */
 function cannotBeUndone(holder: string): Error {
   return new Error(
-    `the undo record of ${holder} holds a secret of this environment, or a name that has it in it; nothing is broken without its undo on disk`,
+    `the undo record of ${holder} holds a secret of this environment, or a name that has it in it; no fault is injected without its undo on disk`,
   );
 }
 

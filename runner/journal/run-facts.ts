@@ -19,7 +19,7 @@ const trouble = z
 
 const share = { has: number, of: number };
 
-export const absenceSchema = oneOf("absence", "Something that was hit and isn't back", [
+export const absenceSchema = oneOf("absence", "Something that was hit and hasn't recovered", [
   fact("member", "An etcd member is gone or, with `why`, doesn't answer", { name: text, why: text.optional() }),
   fact("member-apart", "An etcd member answers, but doesn't follow the leader", { name: text }),
   fact("etcd-split", "These endpoints of etcd answer for another cluster", { endpoints: list(text) }),
@@ -89,8 +89,8 @@ export const absenceSchema = oneOf("absence", "Something that was hit and isn't 
     name: text,
     ports: list(number),
   }),
-  fact("unsteady", "It came back, but didn't stay", { name: text }),
-  fact("unprovable", "Nothing can show whether it is back", { name: text }),
+  fact("unsteady", "It recovered, and failed again", { name: text }),
+  fact("unprovable", "Nothing can show whether it has recovered", { name: text }),
   fact("job", "A Job lost a pod and gave up", { namespace: text, name: text, why: text.optional() }),
   fact("refresh", "A group's instance refresh failed during the run", {
     id: text,
@@ -130,7 +130,7 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
     recovered: z
       .boolean()
       .optional()
-      .describe("Whether everything came back; left out unless that was watched to the end"),
+      .describe("Whether everything recovered; left out unless that was watched to the end"),
   }),
   fact("slo-broken", "An earlier version of firedrill margin aborted the run, because this SLO was already broken", {
     slo: text,
@@ -141,8 +141,8 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
     troubles,
     absent,
   }),
-  fact("no-observers", "Observers couldn't be started, so nothing was broken", { why: text }),
-  fact("refused", "The preflight of a fault failed, so nothing was broken", { why: text }),
+  fact("no-observers", "Observers couldn't be started, so no fault was injected", { why: text }),
+  fact("refused", "The preflight of a fault failed, so no fault was injected", { why: text }),
   fact("no-single-holder", "A fault was refused, as its role had no holder, or may have had several", { why: text }),
   fact("not-injected", "A fault couldn't be injected", { fault: text, why: text, isStall }),
   fact("response-failed", "A response couldn't be carried out", { response: text, why: text }),
@@ -185,7 +185,7 @@ export const runNotes = [
   }),
   fact("voter-removed", "A voter left etcd after a command that may remove one", { id: text, name: text }),
   fact("proxies-unchecked", "Nobody could check whether new pods have their mesh's proxy", { why: text }),
-  fact("protected", "A protected environment was broken, by --allow-protected", { environment: text }),
+  fact("protected", "Faults were allowed in a protected environment, by --allow-protected", { environment: text }),
   fact("partial-baseline", "Some streams had no steady baseline, and the others were measured", unsteady),
   fact("lagging", "A stream's answers lag, so the run waits longer: by `waitMs`, if that is more", {
     stream: text,

@@ -128,7 +128,7 @@ const ofMachines = new Set([
   "machine running again",
 ]);
 
-/** Everything came back, but too late: gives the limit and the slowest step. */
+/** Everything recovered, but too late: gives the limit and the slowest step. */
 const tooLate: FindCause = ({ slo, probe, missed, recoveries, toMs }) => {
   const limitMs = slo.slo.recoversWithin;
   if (limitMs === undefined || slo.verdict !== "broken" || toMs === Infinity) return undefined;

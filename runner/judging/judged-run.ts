@@ -147,8 +147,8 @@ const fault = part({
     intentMs: instant,
     injectedMs: instant.nullable().describe("Null if it was never reached, or failed"),
     error: recorded.nullable(),
-    undone: undoneSchema.extend({ atMs: instant }).nullable().describe("Null for a kill, and for what is still broken"),
-    open: z.boolean().describe("An undo was due and none was verified: something may still be broken"),
+    undone: undoneSchema.extend({ atMs: instant }).nullable().describe("Null for a kill, and until it is undone"),
+    open: z.boolean().describe("An undo was due and none was verified: a fault may still be in force"),
   },
   facts: {
     spared: sparedSchema.describe("The targets that weren't hit after all"),
@@ -278,7 +278,7 @@ const run = z.object({
   unverified: list(text).optional().describe("Connections on which TLS was left out or not verified"),
   startedAt: text.describe("UTC"),
   endedAt: text,
-  firstFaultAt: text.nullable().describe("The time that all instants count from; null if nothing was broken"),
+  firstFaultAt: text.nullable().describe("The time that all instants count from; null if no fault was injected"),
   startMs: instant,
   endMs: instant,
   outcome: outcomeSchema
@@ -319,7 +319,7 @@ const whole = z.object({
     ),
   targets: added(
     list(targetFactsSchema).describe(
-      "The record of each target: what it was, when it went down, and whether it is proven back",
+      "The record of each target: what it was, when it went down, and whether it recovered",
     ),
   ),
   probes: list(probeSchema).describe("What each probe saw: counts, outages, latency"),
@@ -368,7 +368,7 @@ export const reportSchema = whole.extend({
     .optional()
     .describe("What was done about the faults, if the drill has responses"),
   waterfall: list(recovery.report.extend({ steps: list(step.report) })).describe(
-    "How each target came back, step by step",
+    "How each target recovered, step by step",
   ),
   notes: list(note.report).describe("What the reader should know: stalls, throttling, an early end"),
   consistency: list(consistency).optional().describe("What the checks of recorded histories found"),

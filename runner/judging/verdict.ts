@@ -127,7 +127,7 @@ function keySloOf(slos: readonly SloFacts[], value: VerdictValue): SloFacts | un
   return slos.find(({ verdict }) => verdict === value && value !== "held") ?? closest;
 }
 
-/** Whether an undo record was written and no undo was verified: something may still be broken. */
+/** Whether an undo record was written and no undo was verified: a fault may still be in force. */
 export function isOpen(fault: FaultHistory): boolean {
   return fault.undoRecord !== null && fault.undone?.verified !== true;
 }

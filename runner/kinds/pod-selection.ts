@@ -101,7 +101,7 @@ export function requireOnCluster<T>(
       );
     if (namespace.terminating)
       throw new ExpectedError(
-        `fault ${id}: namespace ${asked} is terminating: no ${what} in it can be hit, and nothing would come back`,
+        `fault ${id}: namespace ${asked} is terminating: no ${what} in it can be hit, and nothing would recover`,
       );
   }
   const all = (among === "pods" ? kubernetes?.pods.filter((pod) => !isOwnPod(pod)) : kubernetes?.workloads) ?? [];

@@ -147,7 +147,7 @@ export async function requireHealthy(
     if (failing.length === 0) return;
     if (attempt === retry.attempts)
       throw new Refused([
-        `health check ${name} fails before anything is broken: ${describeAnswers(failing)}; check the service, and healthChecks.${name} in the environment file`,
+        `health check ${name} fails before any fault: ${describeAnswers(failing)}; check the service, and healthChecks.${name} in the environment file`,
       ]);
     await context.clock.sleep(retry.pauseMs, context.signal);
   }

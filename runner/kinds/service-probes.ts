@@ -74,7 +74,7 @@ const waysIn = z
   .boolean()
   .optional()
   .describe(
-    "With `service`: `false` asks only the Service's name, and lists its other ways in, such as its pods' own names, as not checked",
+    "With `service`: `false` asks only the Service's name, and lists its other ways in, such as its pods' own names, as not tested",
   );
 
 /** Adds `service`, `mesh` and `waysIn` to a kind. If it has a `service` of its own, that applies whenever an address is given. */

@@ -224,7 +224,7 @@ export async function endOfSession(world: World, { wallMs, takesMs }: Span): Pro
       ],
       warnings: [],
     };
-  const warning = `the AWS credentials${whose} are a session with no known expiry, and ${until}: if it expires earlier, what is broken stays broken; for credentials in variables, set AWS_CREDENTIAL_EXPIRATION`;
+  const warning = `the AWS credentials${whose} are a session with no known expiry, and ${until}: if it expires earlier, the faults can't be undone; for credentials in variables, set AWS_CREDENTIAL_EXPIRATION`;
   return { shortcomings: [], warnings: [warning] };
 }
 
@@ -247,7 +247,7 @@ async function endOfWritten(
       mayBeRenewed ? [] : [`${says}: renew it, or shorten recovery.timeout`],
     ),
     warnings: told.flatMap(({ says, mayBeRenewed }) =>
-      mayBeRenewed ? [`${says}: unless the file is renewed by then, what is broken stays broken`] : [],
+      mayBeRenewed ? [`${says}: unless the file is renewed by then, the faults can't be undone`] : [],
     ),
   };
 }

@@ -418,7 +418,7 @@ function namespaceTerminating({ inventory, faults }: GuardInput): string[] {
   const hit = new Set(targetsOf(faults).flatMap(({ namespace }) => namespace ?? []));
   return ending
     .filter((name) => hit.has(name))
-    .map((name) => `namespace ${name} is terminating: nothing that is broken there would come back; select another`);
+    .map((name) => `namespace ${name} is terminating: nothing that is hit there would recover; select another`);
 }
 
 function trafficNotAllowed({ traffic = [], environment, span }: GuardInput): string[] {

@@ -12,7 +12,7 @@ const reasons: Readonly<Record<NotReplaced, string>> = {
   drill: "comesBack: false",
 };
 
-/** Says beforehand which targets needn't come back; all others must. */
+/** Says beforehand which targets needn't recover; all others must. */
 export function notReplacedWarnings({ faults: specs }: Scenario, { faults }: Plan, baseline: Inventory): string[] {
   return faults.flatMap((plan) => {
     const spec = specs.find(({ id }) => id === plan.id)!;

@@ -14,7 +14,7 @@ import { isOwnAlarm, membersByPod } from "../platform/index.ts";
 
 type EtcdRequirement = Extract<Requirement, { code: "etcd" }>;
 
-/** @param mayShrink whether the drill says that a member needn't come back */
+/** @param mayShrink whether the drill says that a member needn't recover */
 export function etcdRequirements({ etcd }: Inventory, mayShrink: boolean): Requirement[] {
   if (!etcd) return [];
   const members = etcd.members.filter(({ learner }) => !learner).map(({ id, name }) => ({ id, name: name || id }));

@@ -1,4 +1,4 @@
-/** One record for each target: what it was before its fault, and the evidence that it is back. */
+/** One record for each target: what it was before its fault, and the evidence that it has recovered. */
 export { BrokerChecks } from "./broker-checks.ts";
 export { isPod, mayHost, podsOfMembers } from "./etcd-cluster.ts";
 export { failureThreshold, HealthChecker, type CheckedPod, type CheckResult } from "./health-checker.ts";

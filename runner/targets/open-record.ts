@@ -43,7 +43,7 @@ export interface OpenInput {
   readonly lookups?: (target: Target) => readonly Requirement[];
 }
 
-/** Why a target needn't come back; undefined if it must. The plan says so before the run. */
+/** Why a target needn't recover; undefined if it must. The plan says so before the run. */
 export function whyNotReplaced(
   target: Target,
   input: Pick<OpenInput, "plan" | "spec" | "baseline">,

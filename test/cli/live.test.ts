@@ -75,10 +75,10 @@ describe("the live view", () => {
 
   it("shows the phase, time since the first fault, each probe, what was hit and what is missing", () => {
     const view = board(story);
-    assert.match(view, /^A drill {2}drill · seed 7\nbreaking {2}0:01 since the first fault/);
+    assert.match(view, /^A drill {2}drill · seed 7\ninjecting {2}0:01 since the first fault/);
     assert.match(view, /writes .*▁.*█.* bad {2}no leader/);
     assert.match(view, /● member {2}kill peer-3/);
-    assert.match(view, /not back yet {2}peer-3 \(instance terminated\)/);
+    assert.match(view, /not recovered yet {2}peer-3 \(instance terminated\)/);
   });
 
   it("says when nothing is missing any more", () => {
@@ -90,7 +90,7 @@ describe("the live view", () => {
       seen: 4_000,
       source: "etcd",
     });
-    assert.match(board([...story, back]), /everything that was hit is back/);
+    assert.match(board([...story, back]), /everything that was hit has recovered/);
   });
 
   const stopped = (undo: Record<string, unknown> | null) => {
@@ -126,22 +126,25 @@ describe("the live view", () => {
   ];
   for (const [once, entries] of returns)
     it(`says that a process is back once ${once}`, () =>
-      assert.match(board(entries), /everything that was hit is back/));
+      assert.match(board(entries), /everything that was hit has recovered/));
 
   it("says that a process is missing while its member is silent", () => {
-    assert.match(board([...stopped({}), member("down", 3_000), undone]), /not back yet {2}etcd on m3 \(member down\)/);
+    assert.match(
+      board([...stopped({}), member("down", 3_000), undone]),
+      /not recovered yet {2}etcd on m3 \(member down\)/,
+    );
   });
 
   it("recognizes replacements of lost pods and machines, whatever their names", () => {
     const entries = saved("node-loss");
-    assert.match(board(entries), /everything that was hit is back/);
+    assert.match(board(entries), /everything that was hit has recovered/);
     const before = entries.slice(
       0,
       entries.findIndex(
         (one) => one.type === "milestone" && one.facet === "pod" && one.state === "ready" && one.seen > 12_000,
       ),
     );
-    assert.match(board(before, 200), /not back yet {2}agent-4wdls .* web-69bc4ccb7c-9vjfx/);
+    assert.match(board(before, 200), /not recovered yet {2}agent-4wdls .* web-69bc4ccb7c-9vjfx/);
   });
 
   const journals = {
@@ -164,7 +167,7 @@ describe("the live view", () => {
           lines.length <= rows && lines.every((line) => stripVTControlCharacters(line).length <= columns),
           lines.join("\n"),
         );
-        assert.match(lines[1]!, /^(connecting|baseline|breaking|recovering|restoring|done)/);
+        assert.match(lines[1]!, /^(connecting|baseline|injecting|recovering|undoing|done)/);
       }
   });
 
@@ -217,7 +220,7 @@ describe("the live view", () => {
   it("logs only the main events in a terminal, and redraws nothing for a screen reader", async () => {
     const text = await printed(true, false);
     assert.equal(text, stripVTControlCharacters(text));
-    assert.match(text, /baseline, at most .* left; next: inject .*fault .*DOWN: .*back: .*ended \(finished\)/s);
+    assert.match(text, /baseline, at most .* left; next: inject .*fault .*DOWN: .*recovered: .*ended \(finished\)/s);
     assert.doesNotMatch(text, /instance terminated/);
     assert.ok(text.split("\n").length < 40, text);
   });
@@ -295,6 +298,6 @@ describe("the live view", () => {
       "DOWN: writes: no leader",
     ]);
     assert.deepEqual(say([300, 310, "g"], [400, 410, "b", "timeout"], [2_100, 2_110, "g"]), []);
-    assert.deepEqual(say([3_200, 3_210, "g"]), ["back: writes, after about 2 s"]);
+    assert.deepEqual(say([3_200, 3_210, "g"]), ["recovered: writes, after about 2 s"]);
   });
 });

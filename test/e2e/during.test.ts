@@ -56,21 +56,21 @@ describe("firedrill during", function () {
     assert.match(faults[0]!.effect!.says, /^it ended with 3 after [2-9]/);
   });
 
-  it("exits with 1 if an objective was missed, even if the command succeeded", async () => {
+  it("exits with 1 if an SLO was broken, even if the command succeeded", async () => {
     const { code, stderr } = await during(upgrade(2, 0), "--objective", "longestOutage: 500ms");
     assert.equal(code, 1, stderr);
   });
 
   it("observes without a command, reports an outage at once, and writes a report on Ctrl-C", async () => {
     const running = startFiredrill(["during", "--for", "1h", "--env", "environment.yaml", "--out", runs.path], { cwd });
-    await running.says(/nothing is broken by firedrill/);
+    await running.says(/firedrill injects no fault/);
     await etcd.pause(0);
     await etcd.pause(1);
     // A hiccup of the disk can cause the same lines in the baseline.
     await running.says(/phase: inject[^]*DOWN: writes/);
     etcd.resume(0);
     etcd.resume(1);
-    await running.says(/phase: inject[^]*back: writes, after about/);
+    await running.says(/phase: inject[^]*recovered: writes, after about/);
     running.child.kill("SIGINT");
     const { code, stdout, stderr } = await running.ended;
     assert.equal(code, 0, `${stdout}\n${stderr}`);

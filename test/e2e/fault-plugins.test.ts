@@ -124,7 +124,7 @@ describe("a fault from a plugin", function () {
     const running = await healed.inForce();
     put(healed.outside, "a", "on-a");
     assert.equal((await running.ended).code, 0);
-    assert.match(await project(kill).exits(4, ...run), /a east not seen to come back/);
+    assert.match(await project(kill).exits(4, ...run), /a east not seen to recover/);
   });
 
   for (const [what, id, isDead, exitCode] of [

@@ -147,19 +147,19 @@ describe("an etcd of three plain processes", function () {
     try {
       assert.match(
         (await expect(0, "status")).stdout,
-        /^broken now {5}fault pause of run \S+, which is under way: .*etcd m\d/m,
+        /^active faults {2}fault pause of run \S+, which is under way: .*etcd m\d/m,
       );
       const { stdout } = expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
       assert.match(
         stdout,
-        /^broken now {5}nothing known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m,
+        /^active faults {2}none known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m,
       );
       running.child.kill("SIGKILL");
       await running.ended;
       assert.match((await expect(0, "history")).stdout, /etcd-leader-paused +my-etcd +\? inconclusive/);
       assert.match(
         (await expect(6, "status")).stdout,
-        /^last verdicts {2}\? etcd-leader-paused: died before its end, .*[^]*^broken now {5}run \S+ has left fault pause /m,
+        /^last verdicts {2}\? etcd-leader-paused: died before its end, .*[^]*^active faults {2}run \S+ has left fault pause /m,
       );
       expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
       await expect(0, "recover");

@@ -73,6 +73,6 @@ describe("stopping and recovering", function () {
     lock({ pid: 2, left: true });
     const { code, stdout, stderr } = await stop.ended;
     assert.equal(code, 6, stdout);
-    assert.match(stderr, /has not been undone/);
+    assert.match(stderr, /have not been undone/);
   });
 });

@@ -180,10 +180,10 @@ describe("the HTML report in a real browser", () => {
     assert.equal(await page.getByRole("heading", { level: 1 }).count(), 1);
     for (const title of [
       "Verdict: held",
-      "Objectives",
+      "SLOs",
       "What happened",
       "Recovery of each target",
-      "What was broken",
+      "Faults",
       "Run it again",
     ]) {
       assert.equal(await page.getByRole("heading", { name: title, exact: true }).count(), 1, title);

@@ -40,7 +40,7 @@ describe("firedrill status without --env", function () {
     await service.expect(0, "status", "--break-lock", service.runs()[0]!);
     for (const folder of ["runs", "state/firedrill"]) rmSync(at(folder), { recursive: true });
     await service.expect(0, "trust", "--yes");
-    assert.match(await status(6), /^broken now +fault away of run \S+ has left its ownership tags/m);
+    assert.match(await status(6), /^active faults +fault away of run \S+ has left its ownership tags/m);
   });
 
   it("asks a dead run's own check whether its fault is in force, whatever the file says now", async () => {

@@ -34,7 +34,7 @@ describe("firedrill status and gameday schedule", () => {
     const { stdout } = await answers(6, "status", "--out", at("runs"));
     assert.match(
       stdout,
-      /^broken now {5}run 20260702T080000Z-drill-aaaa has left fault f \(suspend Launch\) not undone, since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m,
+      /^active faults {2}run 20260702T080000Z-drill-aaaa has left fault f \(suspend Launch\) not undone, since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m,
     );
   });
 
@@ -43,7 +43,7 @@ describe("firedrill status and gameday schedule", () => {
     const state = await openStateFile(at("state"), realClock);
     await state.append({ type: "finished", slot: "weekly", drill: "drill", exit: 6, run: at(`my runs/${run}`) });
     await state.close();
-    assert.match((await answers(6, "status", "--state", at("state"))).stdout, /^broken now .* --out '\S+my runs'$/m);
+    assert.match((await answers(6, "status", "--state", at("state"))).stdout, /^active faults .* --out '\S+my runs'$/m);
   });
 
   it("shows the next slots and the last verdicts, and exits with 0 when nothing is broken", async () => {
@@ -72,7 +72,7 @@ describe("firedrill status and gameday schedule", () => {
       /^next slots {5}weekly: \d{4}-\d\d-\d\d 10:30 Asia\/Tokyo \(\d{4}-\d\d-\d\dT01:30:00\.000Z\)$/m,
     );
     assert.match(stdout, /^last verdicts {2}\? drill: died before its end, .*, run 20260702T080000Z-drill-aaaa$/m);
-    assert.match(stdout, /^broken now {5}nothing known$/m);
+    assert.match(stdout, /^active faults {2}none known$/m);
     const json = JSON.parse(
       (await answers(0, "status", "--out", at("runs"), "--state", at("state"), "--json")).stdout,
     ) as { schedule: { next: object[] }; broken: object[]; last: { exitCode: number }[] };

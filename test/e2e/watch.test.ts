@@ -60,7 +60,7 @@ describe("firedrill watch --serve in a real browser", function () {
     const word = page.locator("#word");
     await page.locator(".hits em").first().waitFor({ timeout: 60_000 });
     await page.locator(".lanes").waitFor({ timeout: 60_000 });
-    assert.match(await word.innerText(), /^(breaking|recovering)$/);
+    assert.match(await word.innerText(), /^(injecting|recovering)$/);
     assert.match(await page.locator("#time").innerText(), /^\d+:\d\d$/);
     assert.equal(await page.locator("#since").innerText(), "since the first fault");
     await page.locator(".standing").first().waitFor({ timeout: 60_000 });
@@ -170,7 +170,7 @@ describe("firedrill watch --serve in a real browser", function () {
         one.on("pageerror", (error) => complaints.push(error.message));
         await one.goto(url);
         await one.locator(".hits em").first().waitFor({ timeout: 60_000 });
-        assert.match(await one.locator("#word").innerText(), /^(breaking|recovering)$/);
+        assert.match(await one.locator("#word").innerText(), /^(injecting|recovering)$/);
       }
       await page.getByLabel("token from the terminal").fill(token);
       await page.getByRole("button", { name: "Stop and undo" }).click();

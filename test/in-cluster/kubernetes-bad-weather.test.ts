@@ -88,7 +88,7 @@ describe("drills of Kubernetes in bad weather, in the lab", () => {
     const { stderr } = await cluster.run(2, "pod-kill", "--set", "namespace=leaving");
     assert.match(
       stderr,
-      /fault pod: namespace leaving is terminating: no pod in it can be hit, and nothing would come back/,
+      /fault pod: namespace leaving is terminating: no pod in it can be hit, and nothing would recover/,
     );
     await cluster.kubectl(
       "-n",

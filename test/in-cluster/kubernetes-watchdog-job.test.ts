@@ -118,7 +118,7 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
     );
     assert.match(
       stderr,
-      /the watchdog did not come up within 90 s; nothing was broken; look at:\s+kubectl --kubeconfig \S+ --context \S+ -n ops describe pods -l job-name=firedrill-watchdog-/,
+      /the watchdog did not come up within 90 s; no fault was injected; look at:\s+kubectl --kubeconfig \S+ --context \S+ -n ops describe pods -l job-name=firedrill-watchdog-/,
     );
     await expectCluster(cluster.lab, before);
     assert.doesNotMatch(await own(), /firedrill/);

@@ -96,7 +96,7 @@ describe("a fault on nodes that are only reachable through Kubernetes", function
     );
     const args = ["run", cut, "--env", environment, "--out", runs.path, "--yes"];
     const refused = await expectExit(3, ...args);
-    assert.match(refused.stdout + refused.stderr, /health check synced fails before anything is broken/);
+    assert.match(refused.stdout + refused.stderr, /health check synced fails before any fault/);
 
     await expectInside(lab, "kubectl", "label", "pod", "idle", "synced=yes");
     const running = startFiredrill(args);

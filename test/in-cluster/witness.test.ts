@@ -12,7 +12,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
     const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
     const { ended } = await witnessed(await labWitness(cluster.lab, "pod-kill"), cluster.runs, async () => {
       const running = startFiredrill(args);
-      await running.says(/phase: measure|nothing is broken by firedrill/);
+      await running.says(/phase: measure|firedrill injects no fault/);
       const frozen = await cluster.inside("pgrep", "-f", "^perl /srv/web");
       await cluster.inside("kill", "-STOP", ...frozen.split("\n"));
       await running.says(/DOWN: pods/);
@@ -47,7 +47,7 @@ describe("beside a witness, in the lab with Kubernetes", function () {
     const args = ["observe", "20s", "--drill", "pod-kill", "--lab", cluster.lab, "--out", cluster.runs.path];
     const { ended } = await witnessed(await labWitness(cluster.lab, "pod-kill"), cluster.runs, async () => {
       const running = startFiredrill(args);
-      await running.says(/phase: measure|nothing is broken by firedrill/);
+      await running.says(/phase: measure|firedrill injects no fault/);
       await onNode(cut);
       return running.ended;
     });

@@ -146,11 +146,11 @@ describe("a game day, in the lab", () => {
 
     const { folder } = await day();
     const report = (): string => textAt(folder, "report.md");
-    assert.match(report(), /Something may still be broken/);
+    assert.match(report(), /A fault may still be in force/);
     await expectExit(4, "gameday", "report", folder);
-    assert.doesNotMatch(report(), /Something may still be broken/);
+    assert.doesNotMatch(report(), /A fault may still be in force/);
     await expectExit(4, "gameday", "run", "--resume", folder, "--yes");
-    assert.doesNotMatch(report(), /Something may still be broken/);
+    assert.doesNotMatch(report(), /A fault may still be in force/);
     const { judged } = await day();
     assert.deepEqual(
       judged.drills.map(({ state, run: one }) => [state, one?.verdict.value]),

@@ -135,7 +135,7 @@ describe("a lab's life", () => {
     const log = join(runs.newest(), "watchdog.log");
     await eventually(
       "the watchdog to notice the lab's end",
-      () => /has ended, and what was broken on it is gone with it/.test(readFileSync(log, "utf8")),
+      () => /has ended, and its faults are gone with it/.test(readFileSync(log, "utf8")),
       patiently,
     );
     await assertGone(first, traces, killedAt);

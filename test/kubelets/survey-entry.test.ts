@@ -98,7 +98,7 @@ describe("what a survey asks", function () {
 
     nameEntryUrl("token-of-a-stranger");
     const { result, ran } = await survey(4, "--only", "ledger/evicted", "--only", "ledger/pod-killed");
-    assert.match(result.stopped!, /^entry URL pay fails before anything is broken \(.*401/);
+    assert.match(result.stopped!, /^entry URL pay fails before any fault \(.*401/);
     assert.equal(ran.length, 1);
   });
 });

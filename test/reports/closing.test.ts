@@ -57,7 +57,7 @@ describe("a run's closing summary", () => {
     const fact = { code: "job-denied", name: "sync", namespace: "shop" } as const;
     const shown = closing({ ...crowded, faults, notes: [{ atMs: 0, text: "check job/sync", fact }] });
     const expected = [
-      ...faults.map(({ id }) => `still be broken: ${id} `),
+      ...faults.map(({ id }) => `still be in force: ${id} `),
       faults[0]!.undone!.said,
       "Warning: check job/sync",
       `Run: firedrill recover ${crowded.run.id}`,

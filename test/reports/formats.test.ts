@@ -209,11 +209,11 @@ describe("the text on the terminal", () => {
     }
   });
 
-  it("opens its verdict with what may still be broken, and what to type", () => {
+  it("opens its verdict with what may still be in force, and what to type", () => {
     const text = render("text", abortedRun);
-    assert.match(text, /Something may still be broken: cut \(zone-partition\)/);
+    assert.match(text, /A fault may still be in force: cut \(zone-partition\)/);
     assert.match(text, /firedrill recover 20261123T123000Z-zone-partition-91ee/);
-    assert.doesNotMatch(render("text", heldRun), /still be broken/);
+    assert.doesNotMatch(render("text", heldRun), /still be in force/);
   });
 });
 
@@ -244,13 +244,13 @@ describe("the HTML report", () => {
     }
   });
 
-  it("puts what may still be broken before everything else", () => {
+  it("puts what may still be in force before everything else", () => {
     for (const run of [abortedRun, unfinishedRun]) {
       const page = render("html", run);
-      const alarm = page.indexOf("Something may still be broken");
+      const alarm = page.indexOf("A fault may still be in force");
       assert.ok(alarm > 0 && alarm < page.indexOf("<h1>"));
     }
-    assert.doesNotMatch(render("html", heldRun), /Something may still be broken/);
+    assert.doesNotMatch(render("html", heldRun), /A fault may still be in force/);
   });
 
   it("says why a step was not seen", () => {

@@ -52,7 +52,7 @@ describe("reports on many runs", () => {
     );
     assert.match(
       text,
-      /^began \(UTC\) +drill +in +verdict +exit +took +back after +score +against +run\n2026-11-03 10:00 +etcd-zone-plus-one +lab +✗ broken +1 .*−25%.*\n2026-11-02 10:00 .*✓ held +0 /,
+      /^began \(UTC\) +drill +in +verdict +exit +took +recovered after +score +against +run\n2026-11-03 10:00 +etcd-zone-plus-one +lab +✗ broken +1 .*−25%.*\n2026-11-02 10:00 .*✓ held +0 /,
     );
     assert.match(text, /^score: the unused share of the tightest SLO's limit; negative/m);
     assert.match(text, /Score by area.*\n +etcd +−25%/);

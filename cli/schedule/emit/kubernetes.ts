@@ -130,7 +130,7 @@ function podOf(input: KubernetesInput): object {
   return {
     serviceAccountName: accountName,
     restartPolicy: "Never",
-    // On termination it undoes what is broken.
+    // On termination it undoes its faults.
     terminationGracePeriodSeconds: 1_800,
     ...(zonesHit.length > 0 ? { affinity: awayFrom(zonesHit) } : {}),
     securityContext: {

@@ -30,7 +30,7 @@ EnvironmentFile=-${config}/secrets.env
 User=firedrill
 StateDirectory=${unit}
 StateDirectoryMode=0700
-# When stopped, it undoes what is broken, which can take a while.
+# When stopped, it undoes its faults, which can take a while.
 TimeoutStartSec=infinity
 TimeoutStopSec=30min
 # Only firedrill itself is signalled, and it stops its drill; its watchdog outlives it and undoes anything left over.

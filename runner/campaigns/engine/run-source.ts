@@ -190,7 +190,7 @@ export async function runSource<Item>(
   } catch (error) {
     if (running.size > 0 && stops.some(({ exitCode }) => exitCode === exitCodes.notUndone))
       throw new ExpectedError(
-        `a human is needed, as a drill has left something broken or unhealthy; also: ${messageOf(error)}`,
+        `a human is needed, as a drill has left a fault in force or the platform unhealthy; also: ${messageOf(error)}`,
         exitCodes.notUndone,
         { cause: error },
       );

@@ -16,7 +16,7 @@ export interface DayRun {
   readonly id: string;
   readonly startedAt: string;
   readonly endedAt: string;
-  /** UTC, the drill's time zero; null if nothing was broken. */
+  /** UTC, the drill's time zero; null if no fault was injected. */
   readonly firstFaultAt: string | null;
   readonly verdict: Pick<JudgedRun["verdict"], "value" | "qualifications" | "exitCode" | "headline" | "figure">;
   readonly slos: readonly Pick<JudgedSlo, "name" | "verdict" | "objective" | "measured" | "margin" | "reason">[];

@@ -89,7 +89,7 @@ export interface DayMoment {
     | "skipped";
   readonly text: string;
   readonly who: string | null;
-  /** Milliseconds since the current drill's first fault; null if nothing was broken then. */
+  /** Milliseconds since the current drill's first fault; null if no fault was injected then. */
   readonly tMs: number | null;
 }
 

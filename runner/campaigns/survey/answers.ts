@@ -39,7 +39,7 @@ export function entryAnswersOf(names: readonly string[], run: JudgedRun): NonNul
     .filter(({ sent }) => sent > 0);
 }
 
-/** An entry URL that fails before anything is broken would cost every further cell its baseline too. */
+/** An entry URL that fails before any fault would cost every further cell its baseline too. */
 export function stopForEntryUrl({ entryUrls = [] }: SurveyPlan, run: JudgedRun | null): Stop | undefined {
   const ending = run?.run.ending;
   if (!run || ending?.code !== "no-baseline" || ending.stalled) return undefined;

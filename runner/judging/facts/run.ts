@@ -10,7 +10,7 @@ import {
 } from "../../journal/index.ts";
 
 export const instant = number.describe(
-  "Milliseconds from the first fault, or from the start of the run if nothing was broken",
+  "Milliseconds from the first fault, or from the start of the run if no fault was injected",
 );
 /** JSON has no infinity, and writes null for it. */
 export const endless = number.nullable().transform((value) => value ?? Infinity);
@@ -227,14 +227,14 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
     pods: list(blockerSchema.extend({ target: targetSchema, why: recorded.describe("The API's reason, if any") })),
   }),
   fact("unfinished", "The journal stops before the run ended"),
-  fact("not-undone", "Something may still be broken"),
+  fact("not-undone", "A fault may still be in force"),
   fact("undone-later", "The run couldn't undo everything, but it has been undone since"),
   fact("no-baseline", "There was no steady baseline, so this never began", {
     of: z.enum(["faults", "command", "measurement"]),
   }),
   fact(
     "ended-early",
-    "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't come back",
+    "The run was aborted or interrupted, or failed; `notBack` names the targets that hadn't recovered",
     {
       of: z.enum(["command", "measurement"]).optional().describe("What it had in place of faults"),
       wasUndone: z.boolean(),
@@ -260,7 +260,7 @@ const noRequests = fact("no-requests", "No SLO is about requests, writes or even
 
 export const qualificationSchema = oneOf("qualification", "What a run that held doesn't prove", [
   fact("command-failed", "The command of `firedrill during` failed", { exitCode: number }),
-  fact("no-objective", "`firedrill during` was given no objective"),
+  fact("no-objective", "`firedrill during` was given no SLO"),
   fact("reduced", "A fault left more than the drill says, because its target had grown", { fault: text }),
   fact("not-reached", "No SLO watches what the faults hit, and none noticed them", { targets: list(text) }),
   noRequests,
@@ -281,7 +281,7 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
     plannedMs: number,
     togetherMs: number,
   }),
-  fact("back-too-soon", "A killed or replaced target may have been back before another, late fault took effect", {
+  fact("back-too-soon", "A killed or replaced target may have recovered before another, late fault took effect", {
     fault: text,
     other: text,
     lateMs: number,
@@ -306,7 +306,7 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
   fact("idle-responses", "Responses had nothing to fix", { responses: list(text), probes: list(text) }),
   fact(
     "left-missing",
-    "When the run ended, something was missing, targets were not seen to come back, or streams were still bad or not yet steady",
+    "When the run ended, something was missing, targets were not seen to recover, or streams were still bad or not yet steady",
     {
       afterMs: number,
       missing: list(recorded),
@@ -320,7 +320,7 @@ export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill 
     fault: text,
     role: text,
   }),
-  fact("return-unknown", "Nobody could check whether everything was back", { why: recorded }),
+  fact("return-unknown", "Nobody could check whether everything had recovered", { why: recorded }),
 ]);
 
 export const breachSchema = z
@@ -345,7 +345,7 @@ export const remarkSchema = oneOf("remark", "What there is to know about a step 
     "It hadn't happened when the run ended; `detail` is the last reason given, or the SLO that wasn't met",
     { detail: recorded.optional() },
   ),
-  fact("absent", "Why the target is not proven back", { absent: list(absenceSchema) }),
+  fact("absent", "Why the target was not seen to recover", { absent: list(absenceSchema) }),
   fact("detail", "A name, or the platform's own words", { detail: recorded }),
   fact("instance", "The new instance", { id: text }),
   fact("was-leader", "The target was the leader"),

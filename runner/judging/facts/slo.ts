@@ -171,7 +171,7 @@ export const sloBasisSchema = oneOf("sloBasis", "Why an SLO has its verdict", [
     workload: text,
     lease: text,
   }),
-  fact("slower-target", "A target took longer to come back than the probe reports", {
+  fact("slower-target", "A target took longer to recover than the probe reports", {
     target: text,
     took: bar,
     reported: bar,
@@ -280,7 +280,7 @@ export const causeSchema = oneOf("cause", "What was behind a verdict", [
     keepsCrashing: z.boolean(),
   }),
   fact("stuck", "A recovery stopped between two steps", { ...heldUp, after: text, before: text }),
-  fact("too-late", "Everything came back, but too late", {
+  fact("too-late", "Everything recovered, but too late", {
     limitMs: number,
     slowest: z.object({ step: text, target: text, tookMs: number }).optional(),
   }),

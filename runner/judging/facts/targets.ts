@@ -21,13 +21,13 @@ export const targetFactsSchema = z.object({
   state: z
     .enum(["back", "gone-for-good", "not-proven"])
     .describe(
-      "gone-for-good: the drill or the plan said beforehand that it needn't come back, or its owner was scaled down",
+      "gone-for-good: the drill or the plan said beforehand that it needn't recover, or its owner was scaled down",
     ),
   down: bar.nullable().describe("When it went down; null if it wasn't seen to"),
-  back: bar.nullable().describe("When it, or its replacement, was back; null if it isn't, or was never away"),
+  back: bar.nullable().describe("When it, or its replacement, recovered; null if it didn't, or was never down"),
   evidence: evidenceSchema.optional(),
-  absent: list(absenceSchema).optional().describe("Why it is not proven back"),
-  notReplaced: notReplaced.optional().describe("Why it needn't come back"),
+  absent: list(absenceSchema).optional().describe("Why it was not seen to recover"),
+  notReplaced: notReplaced.optional().describe("Why it needn't recover"),
   resized: list(resizeSchema).optional(),
 });
 
@@ -121,7 +121,7 @@ export const recovery = part({
     whole: bar
       .nullable()
       .describe(
-        "From its fault until it was healthy; zero if it was never seen down; null if it wasn't seen to come back",
+        "From its fault until it was healthy; zero if it was never seen down; null if it wasn't seen to recover",
       ),
   },
   facts: {

@@ -110,7 +110,7 @@ export async function startWatchdogJob(
       if (now?.ready && now.sign !== before) return;
       if (clock.now() > untilMs) {
         throw new ExpectedError(
-          `the watchdog did not come up within ${time(comesUpWithinMs)}; ${isFirst ? "nothing was broken; " : ""}look at:${commandLines(kubectl(environment, "-n", secret.namespace, "describe", "pods", "-l", `job-name=${job.name}`))}`,
+          `the watchdog did not come up within ${time(comesUpWithinMs)}; ${isFirst ? "no fault was injected; " : ""}look at:${commandLines(kubectl(environment, "-n", secret.namespace, "describe", "pods", "-l", `job-name=${job.name}`))}`,
           exitCodes.inconclusive,
         );
       }

@@ -173,7 +173,7 @@ describe("a game day", () => {
     });
     const judged = await day.run(`onBroken: go-on\n${two}`, ...go);
     assert.deepEqual([judged.day.outcome, judged.exitCode], ["stopped", 6]);
-    assert.match(day.text(), /Something may still be broken\. Undo it, and check by hand: firedrill recover run-1/);
+    assert.match(day.text(), /A fault may still be in force\. Undo it, and check by hand: firedrill recover run-1/);
   });
 
   it("stops warning that something may be broken once the run’s journal shows it restored", async () => {
@@ -194,7 +194,7 @@ describe("a game day", () => {
       ],
     );
     assert.deepEqual(
-      judged.timeline.filter(({ text }) => text === "everything that “Lose one” had left broken is restored").length,
+      judged.timeline.filter(({ text }) => text === "all faults that “Lose one” had left are undone").length,
       1,
     );
   });

@@ -254,8 +254,8 @@ describe("a game day", () => {
           ["run", "run-2"],
         ],
       );
-      assert.match(day.text(), /Everything that run run-1 had left broken is restored/);
-      assert.doesNotMatch(day.text(), /may still be broken/);
+      assert.match(day.text(), /All faults that run run-1 had left are undone/);
+      assert.doesNotMatch(day.text(), /may still be in force/);
       assert.equal(judged.exitCode, 4);
       assert.equal(
         judged.day.outcomeReason,

@@ -162,7 +162,7 @@ describe("a survey with entry URLs", () => {
   it("ends if one of them fails before a fault, but not if a service does", () => {
     const noBaseline = { code: "no-baseline", forMs: 2_000, withinMs: 30_000, troubles: [] } as const;
     const stop = stopForEntryUrl(plan, runWith("entry-pay", 0, 300, noBaseline));
-    assert.match(stopInWords(stop!), /^entry URL pay fails before anything is broken \(401/);
+    assert.match(stopInWords(stop!), /^entry URL pay fails before any fault \(401/);
     assert.equal(stopForEntryUrl(plan, runWith("requests", 0, 300, noBaseline)), undefined);
     assert.equal(stopForEntryUrl(plan, runWith("entry-pay", 10, 300)), undefined);
   });

@@ -33,7 +33,7 @@ describe("what the live page shows", () => {
   it("is the phase, what is broken, what is not back, and which probes are bad, escaped", () => {
     const { now } = wallOf(builder().entries);
     const seen = now();
-    assert.equal(seen.phase, "breaking");
+    assert.equal(seen.phase, "injecting");
     assert.equal(seen.place, "etcd-zone-plus-one · in lab · 20261123T102133Z-etcd-zone-plus-one-7f3a");
     assert.match(seen.now, /<b><bdi>zone<\/bdi><\/b> <em>for <i data-since="\d+"><\/i><\/em>/);
     assert.match(seen.now, /<bdi>peer-3<\/bdi><\/b> <span><bdi>hit<\/bdi>/);
@@ -52,13 +52,13 @@ describe("what the live page shows", () => {
     } as const;
     const { now } = wallOf(builder().milestone(back).entries);
     assert.match(now().now, /nothing any more<\/p>\n<p class="faint">1 fault over or restored/);
-    assert.match(now().now, /nothing: all are back/);
+    assert.match(now().now, /nothing: all have recovered/);
   });
 
   it("shows the verdict and its key figure full screen, but only at the end", () => {
     const before = wallOf(builder().entries);
     before.picture();
-    assert.deepEqual([before.now().phase, before.now().headline, before.now().figure], ["breaking", "", null]);
+    assert.deepEqual([before.now().phase, before.now().headline, before.now().figure], ["injecting", "", null]);
     const { now, picture } = wallOf(builder().end(4_000, 5_000).entries);
     assert.equal(now().phase, "ended");
     picture();

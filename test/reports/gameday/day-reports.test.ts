@@ -38,10 +38,10 @@ describe("the report of a game day", () => {
         assert.match(text, /A pause of 15 min began/);
       });
 
-      it("says if the day was killed, and that something may still be broken", () => {
+      it("says if the day was killed, and that a fault may still be in force", () => {
         const text = render(killed);
         assert.match(text, /The day did not end: it was killed, or is still going on/);
-        assert.match(text, /Something may still be broken/);
+        assert.match(text, /A fault may still be in force/);
         assert.match(text, /firedrill recover 20261124T100501Z-four-0004/);
         assert.match(text, /(?:Exit code |exit code <b>)1/);
       });

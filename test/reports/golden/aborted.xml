@@ -15,20 +15,20 @@
       <property name="measured: every group is whole again" value="the run was aborted before"/>
     </properties>
     <testcase name="writes are back within 5 s" classname="zone-partition" time="0.000">
-      <failure message="longest outage at most 5 s: at least 60.0 s (over by 55 s at least)" type="broken">objective: longest outage at most 5 s
+      <failure message="longest outage at most 5 s: at least 60.0 s (over by 55 s at least)" type="broken">limit: longest outage at most 5 s
 measured: at least 60.0 s
 margin: over by 55 s at least
 why: the outage had not ended when the run did
 run: 20261123T123000Z-zone-partition-91ee, seed 4207849484</failure>
     </testcase>
     <testcase name="every group is whole again" classname="zone-partition" time="0.000">
-      <error message="good again within 60 s: the run was aborted before" type="inconclusive">objective: good again within 60 s
+      <error message="good again within 60 s: the run was aborted before" type="inconclusive">limit: good again within 60 s
 measured: the run was aborted before
 why: aborted at t+60.4 s
 run: 20261123T123000Z-zone-partition-91ee, seed 4207849484</error>
     </testcase>
     <testcase name="the run comes to its end, and everything is undone" classname="zone-partition" time="0.000">
-      <error message="Broken and not undone: writes were down for at least 60 s, and the network ACL of subnet-0b1c2d is still the deny-all one." type="not-undone">still broken: cut (zone-partition): swap a deny-all network ACL in for 2 subnets of eu-west-1b</error>
+      <error message="Broken and not undone: writes were down for at least 60 s, and the network ACL of subnet-0b1c2d is still the deny-all one." type="not-undone">not undone: cut (zone-partition): swap a deny-all network ACL in for 2 subnets of eu-west-1b</error>
     </testcase>
     <system-out/>
     <system-err/>

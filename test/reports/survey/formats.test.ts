@@ -152,7 +152,7 @@ describe("a survey in every format", () => {
 
   it("says what was left broken or unread, even if every cell held", () => {
     const cases: [Partial<SurveyResult>, RegExp][] = [
-      [{ exitCode: 6 }, /may still be broken/],
+      [{ exitCode: 6 }, /may still be in force/],
       [{ unhealthy: ["web has 2 of 3 pods"] }, /web has 2 of 3 pods/],
       [{ unread: [{ part: "StatefulSets", detail: "forbidden" }] }, /Services may be missing/],
       [{ unfinished: true }, /has not finished/],

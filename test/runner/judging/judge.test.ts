@@ -213,7 +213,7 @@ describe("a truncated journal", () => {
     assert.equal(notes.at(-1)?.text, "the journal stops here: the run did not end");
   });
 
-  it("says what may still be broken, and how to fix it", () => {
+  it("says what may still be in force, and how to fix it", () => {
     const { entries } = started({}, { acl: "acl-1" }).end(1_000, endMs);
     const { verdict } = judge(entries.slice(0, -1));
     assert.equal(verdict.exitCode, 6);

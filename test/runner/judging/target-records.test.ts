@@ -139,7 +139,7 @@ describe("the record of a target", () => {
       undoneAfterMs: 15_000,
       check: { seen: 15_400 },
     });
-    assert.equal(recoveryTime(run.waterfall[0]!), "back after 15.2 s ± 0.2 s");
+    assert.equal(recoveryTime(run.waterfall[0]!), "recovered after 15.2 s ± 0.2 s");
     assert.deepEqual(
       run.lives[0]!.segments.map(({ state }) => state),
       ["ready", "down", "ready"],

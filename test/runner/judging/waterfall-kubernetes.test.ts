@@ -379,7 +379,7 @@ describe("the waterfall of a node", () => {
   it("leaves its daemon pod as not seen to come back if nothing replaced it", () => {
     const milestones = [...before, ...lost(1, 600), ...daemonComes("agent-7", 2_000, "node-3")];
     const [, found] = recoveries(milestones, killed(worker(1), daemon("agent-1", "node-1")));
-    assert.deepEqual([recoveryTime(found!), unseenWay(found!)], [null, "not seen to come back"]);
+    assert.deepEqual([recoveryTime(found!), unseenWay(found!)], [null, "not seen to recover"]);
   });
 
   it("is permanently gone with its daemons, but not its other pods, if no group replaces it", () => {
@@ -395,7 +395,7 @@ describe("the waterfall of a node", () => {
     assert.deepEqual(found.map(recoveryTime), [
       "gone for good after 3.6 s ± 0.01 s: its machine is in no Auto Scaling Group",
       "gone for good after 3.99 s ± 0.02 s: its node went with a machine that nothing replaces",
-      "back after 4.35 s ± 0.01 s",
+      "recovered after 4.35 s ± 0.01 s",
     ]);
   });
 

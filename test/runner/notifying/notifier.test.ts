@@ -115,7 +115,7 @@ describe("notifications", () => {
     );
     assert.equal(
       heard[1]!["says"],
-      "The drill is ending early, and what it broke is being restored: writes was bad for 5 s: *** refused",
+      "The drill is ending early, and its faults are being undone: writes was bad for 5 s: *** refused",
     );
     assert.ok(!JSON.stringify(sent).includes("hunter2"));
   });
@@ -140,7 +140,7 @@ describe("notifications", () => {
     const { sent } = await told([started!, { ...started!, type: "plan", plan } as unknown as Entry, ...rest], fine);
     assert.equal(
       bodies(sent, "ops.example.com")[0]!["says"],
-      "A drill is starting in lab: Lose a whole zone and one more etcd member. Once all has been steady for 5 s: terminate zone; terminate extra (after zone). To stop it, on its machine: firedrill stop --run 20261123T102133Z-etcd-zone-plus-one-7f3a",
+      "A drill is starting in lab: Lose a whole zone and one more etcd member. Once the probes have been good for 5 s: terminate zone; terminate extra (after zone). To stop it, on its machine: firedrill stop --run 20261123T102133Z-etcd-zone-plus-one-7f3a",
     );
   });
 
@@ -153,7 +153,7 @@ describe("notifications", () => {
       bodies(sent, "ops.example.com").map(({ about, says }) => [about, about === "abort" && says]),
       [
         ["start", false],
-        ["abort", "The drill is ending early, and what it broke is being restored: SIGINT"],
+        ["abort", "The drill is ending early, and its faults are being undone: SIGINT"],
         ["verdict", false],
       ],
     );

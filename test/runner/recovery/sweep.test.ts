@@ -88,7 +88,7 @@ describe("a sweep", () => {
     ]);
     assert.match(
       notes.join(),
-      /^nothing found yet of what run run-1 broke: AWS may report tags up to 5 min late, so the search continues until \d\d:\d\d:\d\d UTC$/,
+      /^no fault of run run-1 was found yet: AWS may report tags up to 5 min late, so the search continues until \d\d:\d\d:\d\d UTC$/,
     );
     const startMs = clock.now();
     assert.deepEqual((await swept(faults, [{ run: "run-0", renewed: "2020-01-01T00:00:00Z" }])).undone, []);
@@ -105,7 +105,7 @@ describe("a sweep", () => {
     );
     assert.deepEqual(aws.state(), before);
     assert.deepEqual(notes, [
-      "Kubernetes was searched in namespace shop only: these credentials may not list any other namespace; if someone else broke something elsewhere, sweep with their credentials",
+      "Kubernetes was searched in namespace shop only: these credentials may not list any other namespace; if someone else injected a fault elsewhere, sweep with their credentials",
     ]);
   });
 

@@ -299,6 +299,6 @@ describe("a target that survives its fault", () => {
 
   it("is never back by default", () => {
     const unknown: Target = { kind: "load-balancer", name: "edge", id: "edge", zone: "", roles: [], survives: true };
-    assert.match(check(unknown, nothing, nothing).missing.join(), /^nothing can show whether edge is back/);
+    assert.match(check(unknown, nothing, nothing).missing.join(), /^nothing can show whether edge has recovered/);
   });
 });

@@ -27,7 +27,7 @@ export default definePlatformFault({
   notes: [
     optInNote,
     `AWS allows ${maxShardsPerDay} shards in 24 hours. It takes one shard of a replication group at a time: use \`rolling\` for several.`,
-    "A shard is back when its node has been replaced, which can take over 10 minutes. Set `recovery.timeout` accordingly.",
+    "A shard has recovered when its node has been replaced, which can take over 10 minutes. Set `recovery.timeout` accordingly.",
   ],
   example: { select: { tags: { team: "shop" }, pick: 1 } },
   schema: z.strictObject({}),

@@ -16,7 +16,7 @@ export const portSchema = z
   .max(65_535)
   .optional()
   .describe(
-    "A TCP port that the machines listen on, to verify that they stop answering and come back. It is not checked if etcd members or, for a reboot, boot ids can show the effect",
+    "A TCP port that the machines listen on, to verify that they stop answering and recover. It is not checked if etcd members or, for a reboot, boot ids can show the effect",
   );
 
 /** Without these, the health checks of load balancers are no evidence. */

@@ -21,7 +21,7 @@ export default faultKind(
       "A Multi-AZ instance is rebooted with a failover. An Aurora or Multi-AZ cluster promotes a reader in another zone. With `select.zone`, it hits the databases whose primary is there. They are not failed back.",
     notes: [
       optInNote,
-      "A database is back when RDS reports it working, with as many available members as before. Add a probe that writes to it, to see whether its clients reconnect.",
+      "A database has recovered when RDS reports it working, with as many available members as before. Add a probe that writes to it, to see whether its clients reconnect.",
     ],
     example: { select: { tags: { team: "shop" }, pick: 1 } },
     schema: z.strictObject({}),

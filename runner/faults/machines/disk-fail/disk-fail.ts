@@ -14,7 +14,7 @@ export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
     error: z
       .enum(errors)
       .default("EIO")
-      .describe("The error: a broken disk, a full one, a full quota, or one that became read-only"),
+      .describe("The error: a failing disk, a full one, a full quota, or one that became read-only"),
     ...callsShape,
   }),
   sparesZone: true,

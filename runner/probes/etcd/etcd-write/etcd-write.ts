@@ -18,7 +18,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
     "Clients stay with a member that accepts connections but hangs or rejects writes. That is an outage for its clients once it has lasted for `timeout`, unless the drill hit that member and it hasn't served since.",
-    "With `hedge` or `readBack`, or if a fault may have hit it, such a member is listed as not checked instead. Observers always fail over, so with them every member is listed.",
+    "With `hedge` or `readBack`, or if a fault may have hit it, such a member is listed as not tested instead. Observers always fail over, so with them every member is listed.",
   ],
   example: { every: "20ms" },
   schema: z.strictObject({

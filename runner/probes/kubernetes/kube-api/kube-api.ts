@@ -32,7 +32,7 @@ export default defineProbe<{ namespace?: string }>({
   notes: [
     "If there are several API servers, a third stream, `<name>/servers`, writes through each of them in turn, so that an outage of one counts. They are the addresses of the kubeconfig's host name, and the endpoints of the Service `default/kubernetes`, which takes the right to get `endpointslices` there.",
     "A server that is no longer listed there, or whose port is closed, is skipped, because clients then connect to another.",
-    "A server is only used if it has a valid certificate for the kubeconfig's host. Those that can't be reached at the start are listed as not checked.",
+    "A server is only used if it has a valid certificate for the kubeconfig's host. Those that can't be reached at the start are listed as not tested.",
   ],
   example: { every: "250ms" },
   schema: z.strictObject({

@@ -218,7 +218,7 @@ describe("a survey", () => {
     const judged = { ...heldRun, verdict: { ...heldRun.verdict, unchecked } };
     const cells = planOf().cells.map((cell) => cellOfRun(cell, endedRun(gateDrill("a"), 0, { judged })));
     assert.deepEqual(surveyWarnings(surveyOf([], { cells })), [
-      "Not checked: Service shop/web via node-a:30080 (out of reach).",
+      "Not tested: Service shop/web via node-a:30080 (out of reach).",
     ]);
   });
 

@@ -48,7 +48,7 @@ describe("pod-kill", () => {
     one.kubernetes.objects.get("namespaces /shop").status.phase = "Terminating";
     await assert.rejects(
       one.plan({ select: { namespace: "shop" } }),
-      /namespace shop is terminating: no pod in it can be hit, and nothing would come back$/,
+      /namespace shop is terminating: no pod in it can be hit, and nothing would recover$/,
     );
   });
 

@@ -227,7 +227,7 @@ describe("the credentials of a profile", () => {
   it("get a warning if they are a session with an unknown expiry", async () => {
     const warning = (whose = "") =>
       new RegExp(
-        `^the AWS credentials${whose} are a session with no known expiry, and this may take until [-\\d]+ [\\d:]+ UTC: if it expires earlier, what is broken stays broken`,
+        `^the AWS credentials${whose} are a session with no known expiry, and this may take until [-\\d]+ [\\d:]+ UTC: if it expires earlier, the faults can't be undone`,
       );
     const warned = async (own: object): Promise<string> => {
       const { shortcomings, warnings } = await end(own);

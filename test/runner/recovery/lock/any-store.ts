@@ -136,10 +136,13 @@ export function describeHolders(current: () => LockStore): void {
       await leftBy({ folder: "/runs/run-1" });
       await assert.rejects(
         take("run-2"),
-        /died holding .*; \/runs\/run-1 is missing: either the run had not started and broke nothing, or its journal was deleted; undo what it may have left: firedrill recover \/runs\/run-1; if that finds no copy of the journal: firedrill recover --sweep --env <file>$/,
+        /died holding .*; \/runs\/run-1 is missing: either the run had not started, or its journal was deleted; undo what it may have left: firedrill recover \/runs\/run-1; if that finds no copy of the journal: firedrill recover --sweep --env <file>$/,
       );
       await leftBy({ folder: "/runs/run-1", leavesNothing: true });
-      await assert.rejects(take("run-2"), /died holding .* expires at \S+; it had not started, so it broke nothing$/);
+      await assert.rejects(
+        take("run-2"),
+        /died holding .* expires at \S+; it had not started, so it injected no fault$/,
+      );
       await (await take("run-2", { clock: shifted(61_000) })).release();
     });
 

@@ -87,10 +87,10 @@ describe("the lock of an environment", () => {
     await (await takeIn(store, "broken")).leave();
     await assert.rejects(
       takeIn(store, "other"),
-      /refused: what run broken broke in environment staging has not been undone \(lock x\); undo it: firedrill recover \/runs\/broken/,
+      /refused: the faults of run broken in environment staging have not been undone \(lock x\); undo them: firedrill recover \/runs\/broken/,
     );
     const undoing = await undo();
-    await assert.rejects(takeIn(store, "other"), /what run broken broke .* is being undone by process \d+ on /);
+    await assert.rejects(takeIn(store, "other"), /the faults of run broken .* are being undone by process \d+ on /);
     await undoing.leave();
     assert.equal((await store.read())!.undoing, undefined);
     await (await undo()).release();
