@@ -182,7 +182,7 @@ function commandCase({ measured, run }: JudgedRun): TestCase[] {
 function qualifiedCase({ verdict, run }: JudgedRun): TestCase[] {
   const told = (verdict.qualifications ?? []).filter(({ code }) => code !== "command-failed");
   if (told.length === 0) return [];
-  const message = told.map((one) => sentence(qualificationInWords(one))).join(" ");
+  const message = told.map((one) => sentence(qualificationInWords(one).says)).join(" ");
   const outcome = { kind: "skipped", type: lookOf(verdict).label, message, text: "" } as const;
   return [{ name: "the pass is unqualified", className: run.drill, tookMs: 0, outcome }];
 }

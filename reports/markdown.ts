@@ -11,7 +11,7 @@ import type {
 import { defineFormat } from "./format.ts";
 import { workInWords, callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
-import { remediesInWords } from "./words/remedies.ts";
+import { fieldsOf } from "./words/verdict/fields.ts";
 import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
 import {
   code,
@@ -101,12 +101,8 @@ function sections(run: JudgedRun): string[] {
     warning(run),
     `# ${sign} ${label.toUpperCase()}: ${escaped(run.run.title)}`,
     headline(run),
+    fieldList(run.verdict.fields),
     ...scalingLines(run).map((line) => escaped(line, 2 * mostCharacters.sentence)),
-    ...remediesInWords(run).flatMap(({ text, commands }) => [
-      escaped(text, 2 * mostCharacters.sentence),
-      ...(commands.length === 0 ? [] : [commandBlock(commands)]),
-    ]),
-    ...(run.verdict.notChecked ? [escaped(run.verdict.notChecked, 2 * mostCharacters.sentence)] : []),
     ...counterexample(run),
     ...surprises(run),
     about(run),
@@ -133,6 +129,21 @@ function sections(run: JudgedRun): string[] {
 function headline({ verdict: { summary, exitCode } }: JudgedRun): string {
   const text = paragraphs(summary, 2 * mostCharacters.sentence, "", (first) => `**${first}**`);
   return `${text}${text.includes("\n") ? "\n\n" : " "}Exit code ${exitCode} (${exitMeaning(exitCode)}).`;
+}
+
+/** A list item for each field, with a nested list if it has several lines. */
+function fieldList(fields: JudgedRun["verdict"]["fields"]): string {
+  const items = fieldsOf(fields, 8).map(({ label, items: parts }) => {
+    const isNested = parts.length > 1;
+    const indent = isNested ? "    " : "  ";
+    const lines = parts.map(({ text, commands }) =>
+      [escaped(text, mostCharacters.sentence), ...(commands.length > 0 ? commandBlock(commands).split("\n") : [])].join(
+        `\n${indent}`,
+      ),
+    );
+    return `- **${label}:**${lines.map((line) => `${isNested ? "\n  - " : " "}${line}`).join("")}`;
+  });
+  return items.join("\n");
 }
 
 function writes(run: JudgedRun): string[] {

@@ -1,5 +1,5 @@
 import { defineFormat, plainStyle } from "./format.ts";
-import { details, paragraphs, provenance, slos, stillBroken, title, verdict } from "./terminal/sections.ts";
+import { details, paragraphs, provenance, slos, title, verdict } from "./terminal/sections.ts";
 
 /** The other formats have the rest. */
 const most = { rows: 12, slos: 40 };
@@ -11,7 +11,6 @@ export default defineFormat({
     paragraphs([
       [...title(run, style), ...provenance(run, style)],
       ...Object.values(details).map((section) => section(run, style, most.rows)),
-      stillBroken(run, style),
       slos(run, style, most.slos),
       verdict(run, style),
     ]),

@@ -1,9 +1,12 @@
-// Prints a headline for each kind of verdict and fault, all made from journals: `npm run headlines`. Read it aloud
+// Prints the verdict for each kind of outcome and fault, all made from journals: `npm run headlines`. Read it aloud
 // after changing reports/words.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { reportOf } from "../cli/results/judged-run.ts";
+import { plainStyle } from "../reports/format.ts";
+import { verdict } from "../reports/terminal/sections.ts";
+import { briefLines } from "../reports/words/verdict/fields.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { loadKinds } from "../runner/kinds/index.ts";
 import { someTargets } from "../test/contracts/some-targets.ts";
@@ -17,7 +20,8 @@ import { drills, impatient, judged } from "../test/simulation/catalogue-runs.ts"
 import { liveFleet } from "../test/simulation/observers.ts";
 
 const chapter = (title: string): void => console.log(`\n── ${title}\n`);
-const show = (name: string, { verdict }: JudgedRun): void => console.log(`${name}\n    ${verdict.headline}`);
+const show = (name: string, run: JudgedRun): void =>
+  console.log([name, ...verdict(run, plainStyle, briefLines), ""].join("\n"));
 
 chapter("Each kind of verdict");
 for (const [name, entries] of Object.entries(verdictJournals)) show(name, judge(entries));

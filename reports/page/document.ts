@@ -94,6 +94,10 @@ b.bad { font-weight: 650; }
 .hero .sign { width: 60px; height: 60px; flex: none; }
 .hero .headline { font-size: 19px; line-height: 1.4; font-weight: 500; text-wrap: pretty; }
 .hero .odd, .hero .unchecked { margin-top: 6px; }
+.fields { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 3px 18px; margin: 12px 0; }
+.fields dt { grid-column: 1; font-weight: 650; }
+.fields dd { grid-column: 2; margin: 0; overflow-wrap: anywhere; }
+.fields .command { margin: 4px 0; }
 .hero .command { background: #0002; border: 0; padding: 8px 12px; }
 .hero .exit { margin-top: 8px; font-size: 14px; }
 .hero .exit span::before { content: '· '; }
@@ -322,6 +326,7 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .part { padding: 16px 14px; }
   h1 { font-size: 22px; }
   .hero { padding: 18px 16px; } .hero h2 { font-size: min(42px, 9.6vw); } .hero .word { gap: 8px; } .hero .sign { width: 38px; height: 38px; } .hero .headline { font-size: 17px; }
+  .fields { display: block; } .fields dt { margin-top: 8px; }
   .figures { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 8px; } .figures > div { padding: 10px 12px; } .figures > :last-child:nth-child(odd) { grid-column: 1 / -1; } .figures b { font-size: 18px; }
   .lane, .lane-group { grid-template-columns: minmax(0, 1fr); }
   .lane { margin-top: 6px; }

@@ -1,11 +1,11 @@
 import { count, listed, measuredParts } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
+import type { JudgedRun, JudgedSlo, VerdictFields, VerdictValue } from "../../runner/judging/index.ts";
 import { outcomeOfWork } from "../words/events.ts";
 import { wholeZones } from "../words/spared.ts";
 import { notBack, recoveryName, restoredAfter } from "../words/recoveries.ts";
 import { scalingLines, unitOf } from "../words/scaling.ts";
-import { remediesInWords } from "../words/remedies.ts";
+import { fieldsOf } from "../words/verdict/fields.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
 import {
   alarmWords,
@@ -42,20 +42,29 @@ export function alarm(run: JudgedRun): Markup | null {
 }
 
 export function hero(run: JudgedRun): Markup {
-  const { exitCode, notChecked } = run.verdict;
-  const remedies = remediesInWords(run).map(
-    ({ text, commands }) =>
-      html`<p class="unchecked">${text}</p>${commands.map((command) => html`<pre class="command unchecked">${command}</pre>`)}`,
-  );
+  const { exitCode } = run.verdict;
   const stages = scalingLines(run).map((line) => html`<p class="unchecked">${figures(line)}</p>`);
   const look = lookOf(run.verdict);
   return html`<section class="hero ${look.tone}" aria-labelledby="verdict">
 ${verdictWord(look)}
-<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${stages}${remedies}${notChecked !== undefined && html`<p class="unchecked">${figures(notChecked)}</p>`}
+<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${fieldList(run.verdict.fields)}${stages}
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
 <dl class="figures">${keyFigures(run).map(
     (figure) => html`<div><dt>${figure.name}</dt><dd><b>${figure.value}</b><small>${figure.detail}</small></dd></div>`,
+  )}</dl>`;
+}
+
+/** @param maxLines of each field */
+export function fieldList(fields: VerdictFields | undefined, maxLines?: number): Markup | null {
+  const all = fieldsOf(fields, maxLines);
+  if (all.length === 0) return null;
+  return html`<dl class="fields">${all.map(
+    ({ label, items }) =>
+      html`<dt>${label}</dt>${items.map(
+        ({ text, commands }) =>
+          html`<dd>${figures(text)}${commands.map((command) => html`<pre class="command">${command}</pre>`)}</dd>`,
+      )}`,
   )}</dl>`;
 }
 

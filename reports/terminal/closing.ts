@@ -3,8 +3,9 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { visible } from "../words/untrusted.ts";
-import { alarmWords, openFaults } from "../words/verdicts.ts";
-import { details, paragraphs, sentences, slos, stillBroken, title, verdict } from "./sections.ts";
+import { briefLines } from "../words/verdict/fields.ts";
+import { openFaults } from "../words/verdicts.ts";
+import { details, paragraphs, sentences, slos, title, verdict } from "./sections.ts";
 
 /** Of 24 rows, one is for the prompt, and one for the command's last line. */
 const maxRows = 22;
@@ -36,8 +37,14 @@ const needAttention: ReadonlySet<string | undefined> = new Set([
  */
 export function closingSummary(run: JudgedRun, folder: string, style: Style = plainStyle): string {
   const notes = run.notes.filter(({ fact }) => fact?.code !== "calls" && !needAttention.has(fact?.code));
-  const ending = [...verdict(run, style), ...leftToDo(run, style)];
-  const hasNotes = notes.some(({ fact }) => fact?.code !== "output");
+  const warnings = run.notes.filter(({ fact }) => needAttention.has(fact?.code)).map(({ text }) => `Warning: ${text}`);
+  const command = `firedrill report ${quoted(folder)}`;
+  const { value, fields } = run.verdict;
+  const next = [...(fields?.next ?? []), ...(value === "held" ? [] : [command])];
+  const ending = [
+    ...verdict({ ...run, verdict: { ...run.verdict, fields: { ...fields, next } } }, style, briefLines),
+    ...sentences([...new Set(warnings)], style, 0),
+  ];
   const render = (sizes: Sizes): string =>
     paragraphs([
       title(run, style),
@@ -47,9 +54,7 @@ export function closingSummary(run: JudgedRun, folder: string, style: Style = pl
       }),
       ending,
       [
-        style.faint(
-          `${hasNotes && !sizes.notes ? "Notes and details" : "Details"}: firedrill report ${visible(quoted(folder))}`,
-        ),
+        ...(value === "held" ? [style.faint(`Details: ${visible(command)}`)] : []),
         `Report: ${visible(folder)}/report.html`,
       ],
     ]);
@@ -70,36 +75,13 @@ function priorities(run: JudgedRun): (readonly [Section, number])[] {
   const evidence: Section[] = openFaults(run).length > 0 ? ["notes", "outputs"] : ["outputs"];
   if (notHeld.some(({ slo }) => slo.consistent)) evidence.push("consistency");
   if (notHeld.some(({ probe }) => run.writes?.some((one) => one.probe === probe))) evidence.push("writes");
-  const others: Section[] = [
-    "surprises",
-    "responses",
-    "notes",
-    "recoveries",
-    "requests",
-    "capacity",
-    "writes",
-    "consistency",
-  ];
   return [
     ["slos", notHeld.length],
     ["work", 3],
     ...evidence.map((name) => [name, 8] as const),
-    ["faults", 2],
     ["slos", judged.length],
-    ...others.map((name) => [name, 2] as const),
-    ...(["work", "faults", ...others] as const).map((name) => [name, 6] as const),
+    ...(["surprises", "responses", "notes", "work"] as const).map((name) => [name, 6] as const),
   ];
-}
-
-function leftToDo(run: JudgedRun, style: Style): string[] {
-  const warnings = run.notes.filter(({ fact }) => needAttention.has(fact?.code)).map(({ text }) => `Warning: ${text}`);
-  // A failed undo says how to do it by hand.
-  const failures = openFaults(run).flatMap(({ id, undone }) =>
-    undone && !run.verdict.summary.includes(undone.said)
-      ? `Fault ${id}: ${alarmWords.undoSaid(undone.atMs)}: ${undone.said}`
-      : [],
-  );
-  return [...sentences([...new Set(warnings), ...failures], style, 0), ...stillBroken(run, style)];
 }
 
 function rowsOf(text: string, { columns = defaultColumns }: Style): number {

@@ -5,7 +5,6 @@ import type { Style } from "../format.ts";
 import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "../words/columns.ts";
 import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
 import { alsoHitInWords, targetsInWords } from "../words/faults.ts";
-import { remediesInWords } from "../words/remedies.ts";
 import { cut } from "../words/sentences.ts";
 import { loadRows, requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
 import {
@@ -17,17 +16,7 @@ import {
   worthInWords,
   stepName,
 } from "../words/recoveries.ts";
-import {
-  alarmWords,
-  effectInWords,
-  openFaults,
-  noOutageSeen,
-  plainWords,
-  reasonOf,
-  recoverCommand,
-  responsibility,
-  tally,
-} from "../words/verdicts.ts";
+import { effectInWords, noOutageSeen, plainWords, reasonOf, responsibility, tally } from "../words/verdicts.ts";
 import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
 import { scalingLines } from "../words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
@@ -36,6 +25,7 @@ import { clockOf, moment, nothing } from "../words/times.ts";
 import { visible, visibleMessage } from "../words/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
+import { fieldsOf, type Field } from "../words/verdict/fields.ts";
 import { lookOf, signs } from "../words/looks.ts";
 
 const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
@@ -155,7 +145,12 @@ function recoveries(run: JudgedRun, style: Style, max: number): string[] {
           : `slowest: ${visible(slowest)}`,
     ];
   });
-  return [style.strong("Recovery"), ...indented(rows, style, [[3, ""]]), ...rest(more, "target")];
+  return [
+    style.strong("Recovery"),
+    ...indented(rows, style, [[3, ""]]),
+    ...rest(more, "target"),
+    ...sentences(scalingLines(run), style),
+  ];
 }
 
 function writes(run: JudgedRun, style: Style): string[] {
@@ -266,18 +261,6 @@ function surprises(run: JudgedRun, style: Style): string[] {
   return rows.length === 0 ? [] : [style.strong("Surprises"), ...indented(rows, style)];
 }
 
-export function stillBroken(run: JudgedRun, style: Style): string[] {
-  const open = openFaults(run);
-  return [
-    ...open.flatMap((fault) =>
-      sentenceLines(`${alarmWords.title}: ${visibleMessage(alarmWords.fault(fault))}.`, style.columns).map(
-        style.broken,
-      ),
-    ),
-    ...(open.length > 0 ? [style.broken(`Run: ${visible(recoverCommand(run))}`)] : []),
-  ];
-}
-
 /** In the drill's order. Those that held are the first to be left out. */
 export function slos(run: JudgedRun, style: Style, max: number): string[] {
   const worstFirst = ["broken", "inconclusive", "held"].flatMap((value) =>
@@ -306,28 +289,36 @@ export function slos(run: JudgedRun, style: Style, max: number): string[] {
   ];
 }
 
-export function verdict(run: JudgedRun, style: Style): string[] {
-  const { value, exitCode, notChecked } = run.verdict;
-  const { sign, colour } = lookOf(run.verdict);
-  const word = `${sign} ${value.toUpperCase()}`;
-  const exit = `(exit ${exitCode})`;
-  const [first, ...more] = sentenceLines(`${word} ${visibleMessage(run.verdict.summary)}`, style.columns);
+const labelWidth = 12;
+
+/** @param maxLines of each field */
+export function verdict({ verdict: own }: JudgedRun, style: Style, maxLines = Infinity): string[] {
+  const { sign, colour } = lookOf(own);
+  const word = `${sign} ${own.value.toUpperCase()}`;
+  const exit = `(exit ${own.exitCode})`;
+  const [first, ...more] = sentenceLines(`${word} ${visibleMessage(own.summary)}`, style.columns);
   const lines = [`${style[colour](word)} ${style.strong(first!.slice(word.length + 1))}`, ...more.map(style.strong)];
-  const last = more.at(-1) ?? first!;
-  const below = [
-    ...scalingLines(run)
-      .flatMap((line) => sentenceLines(visibleMessage(line), style.columns && style.columns - 2))
-      .map((line) => `  ${line}`),
-    ...remediesInWords(run).flatMap(({ text, commands }) => [
-      ...sentenceLines(visibleMessage(text), style.columns),
-      ...commands.map((command) => `  ${visible(command)}`),
-    ]),
-    ...(notChecked ? sentenceLines(visibleMessage(notChecked), style.columns) : []),
+  const endsInCommand = messageParts(own.summary).at(-1)!.commands.length > 0;
+  const fits = !endsInCommand && (more.at(-1) ?? first!).length + 1 + exit.length <= (style.columns ?? Infinity);
+  return [
+    ...(fits ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`] : [...lines, style.faint(exit)]),
+    ...fieldLines(fieldsOf(own.fields, maxLines), style),
   ];
-  const endsInCommand = messageParts(run.verdict.summary).at(-1)!.commands.length > 0;
-  return !endsInCommand && last.length + 1 + exit.length <= (style.columns ?? Infinity)
-    ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`, ...below]
-    : [...lines, style.faint(exit), ...below];
+}
+
+/** The fields of a verdict in two columns. A command is never wrapped. */
+export function fieldLines(fields: readonly Field[], { columns, faint }: Style): string[] {
+  const width = columns && columns - labelWidth - 4;
+  return fields.flatMap(({ label, items }) =>
+    items
+      .flatMap(({ text, commands }) => [
+        ...(text === ""
+          ? []
+          : sentenceLines(visibleMessage(text), width).map((line, index) => (index > 0 ? `  ${line}` : line))),
+        ...commands.map((command) => `${text === "" ? "" : "  "}${visible(command)}`),
+      ])
+      .map((line, index) => `  ${index === 0 ? faint(label.padEnd(labelWidth)) : " ".repeat(labelWidth)}${line}`),
+  );
 }
 
 /** What held needs no explanation here; the other formats have it. */

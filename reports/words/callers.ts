@@ -1,54 +1,19 @@
 /** What the proxies of real callers counted. */
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import type { CallerFacts, CallersFacts, RunFacts } from "../../runner/judging/index.ts";
-import { sentence } from "./sentences.ts";
 
 type Tally = CallerFacts["before"];
 
 export const callersTitle = "Real callers";
 export const callersHeads = ["caller", "Service", "failed before", "failed since", "with", "result"] as const;
 
-const failuresIn = ({ failed }: Tally): number => Object.values(failed).reduce((all, n) => all + n, 0);
+export const failuresIn = ({ failed }: Tally): number => Object.values(failed).reduce((all, n) => all + n, 0);
 const shareOf = (tally: Tally): string => `${failuresIn(tally)} of ${tally.sent}`;
 
 /** `403`, or `503 (40) and no response (2)`. */
-function kindsOf({ failed }: Tally): string {
+export function kindsOf({ failed }: Tally): string {
   const kinds = Object.entries(failed).sort(([, a], [, b]) => b - a);
   return kinds.length > 1 ? listedInProse(kinds.map(([kind, n]) => `${kind} (${n})`)) : (kinds[0]?.[0] ?? "");
-}
-
-function findingInWords({ pod, service, verdict }: CallerFacts, finding: NonNullable<CallerFacts["finding"]>): string {
-  const calls = `${failuresIn(finding)} of ${count(finding.sent, "call")} from pod ${pod} to Service ${service} failed with ${kindsOf(finding)}`;
-  const doubt = verdict === "broken" ? "" : ", though that may be chance";
-  switch (finding.code) {
-    case "unexpected":
-      return `${calls}, which the drill didn't ask for${doubt}`;
-    case "over-limit":
-      return `${calls}, more than “${finding.slo}” allows${doubt}`;
-    case "still-failing":
-      return `a caller had not recovered: in the last seconds of the run, ${calls}`;
-    case "failing-before":
-      return `a caller was already failing: during the baseline, ${calls}`;
-  }
-}
-
-/** The worst caller that rules out held. For a held run, the sum of all. */
-export function callersInHeadline({ callers, verdict }: RunFacts): string[] {
-  const calls = callers?.calls ?? [];
-  const [worst, ...others] = calls.filter((one) => one.verdict !== "held");
-  if (worst?.finding) {
-    const more = new Set(others.map(({ pod }) => pod).filter((pod) => pod !== worst.pod)).size;
-    return [
-      findingInWords(worst, worst.finding),
-      ...(more > 0 ? [`calls from ${count(more, "more pod")} failed too`] : []),
-    ].map(sentence);
-  }
-  const judged = calls.filter(({ finding }) => !finding);
-  if (verdict.value !== "held" || judged.length === 0) return [];
-  const failed = judged.reduce((all, one) => all + failuresIn(one), 0);
-  const sent = judged.reduce((all, one) => all + one.sent, 0);
-  const of = `Of ${count(sent, "counted call")} from ${count(new Set(judged.map(({ pod }) => pod)).size, "real caller")}`;
-  return [failed === 0 ? `${of}, none failed.` : `${of}, ${failed} failed, which the drill tolerates.`];
 }
 
 function resultOf(caller: CallerFacts): string {

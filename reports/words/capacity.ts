@@ -15,17 +15,6 @@ const outcomes: Readonly<Record<Capacity["state"], (group: Capacity) => string>>
   full: () => "at full capacity again",
 };
 
-/** A sentence for the headline, if a group refilled but was left unbalanced. */
-export function unevenGroups({ capacity = [] }: Pick<JudgedRun, "capacity">): string[] {
-  const [first, ...others] = capacity.filter(
-    ({ state }) => state === "not-rebalanced" || state === "rebalancing-suspended",
-  );
-  if (!first) return [];
-  return others.length === 0
-    ? [`Group ${first.group} had not spread over its zones again.`]
-    : [`${others.length + 1} groups had not spread over their zones again.`];
-}
-
 interface CapacityTable {
   readonly caption: string;
   readonly zones: readonly string[];

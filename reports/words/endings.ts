@@ -1,6 +1,6 @@
 // How a run ended, what it noted on the way, and why what it left is in the way of others.
 import { advice } from "../../runner/core/advice.ts";
-import { observerRemoved } from "./checks.ts";
+import { observerRemoved } from "./observers.ts";
 import { markFindingInWords } from "./marks.ts";
 import { basename, dirname } from "node:path";
 import { count, listedInProse } from "../../runner/core/counts.ts";
@@ -12,7 +12,6 @@ import { quoted } from "../../scenarios/shell.ts";
 import { commandLines } from "../../runner/core/command-lines.ts";
 import { wordingOf } from "./probes.ts";
 import { aside, because, clauses, firstClauses } from "./sentences.ts";
-import { failedLoginInWords } from "./logins.ts";
 import { etcdAbsenceInWords } from "./etcd.ts";
 import { lostProxiesInWords } from "./lost-proxies.ts";
 
@@ -95,7 +94,7 @@ export function waitingInWords(troubles: readonly Trouble[], leftMs: number): st
 }
 
 /** Such as `etcd writes failed for 60 s (probe writes: connection refused)`. */
-function troubleInWords(
+export function troubleInWords(
   { stream, kind, wording, isWall, isAlert, inProgress, value, why }: Trouble,
   tense: "failed" | "still",
   lasted = "",
@@ -281,7 +280,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "observer-back":
       return `observer ${note.name} can be reached again`;
     case "login-failed":
-      return failedLoginInWords(note);
+      return `the login to ${note.origin} failed: ${note.why}; check ${note.setting}`;
     case "observer-replaced":
       return `observer ${note.name} was replaced; what it hadn't handed over is unknown`;
     case "observers-left":

@@ -22,11 +22,10 @@ export function whyTimeLost(
   { verdict, slo, noun = "event" }: SloFacts,
 ): string {
   if (verdict === "broken") return `${events} of ${countOf(of, `acknowledged ${noun}`)} ${was(events)} lost`;
-  if (length.max === Infinity)
-    return `the loss may reach back to before the first ${noun}; give a baseline of more than ${time(slo.rpo!)}`;
+  if (length.max === Infinity) return `the loss may reach back to before the first ${noun}`;
   return events === 0
     ? `no ${noun} was sent for ${time(length.max, "up")}, so a loss of ${time(slo.rpo!)} may not show`
-    : `too close to call: ${measuredTime(length, bestMs)} against ${time(slo.rpo!)}; raise the rate`;
+    : `too close to call: ${measuredTime(length, bestMs)} against ${time(slo.rpo!)}`;
 }
 
 type OfEvents = "no-events" | "event" | "arrived" | "still-due" | "no-pairs" | "reading-cut";
@@ -63,7 +62,7 @@ export function fatesBasis(
       if (noun) return notFound(basis.events, noun);
       return `${count(basis.events, "acknowledged event")} had not arrived when the run ended, and may still have come`;
     case "no-pairs":
-      return "no two events with the same key were published one after the other; use fewer keys, or a higher rate";
+      return "no two events with the same key were published one after the other";
     case "reading-cut":
       return "reading was cut short";
     case "write":
@@ -71,7 +70,7 @@ export function fatesBasis(
     case "not-read-back":
       return `${basis.unread > 0 ? `${countOf(basis.unread, one)} ${was(basis.unread)} not read back` : "the read-back is incomplete"}${because(basis.why)}`;
     case "copies-unseen":
-      return `probe ${probe} can't tell one copy from two; it needs a read that returns every copy`;
+      return `probe ${probe} can't tell one copy from two`;
     case "no-writes-at-fault":
       return `no ${one} was acknowledged ${basis.side === "before" ? "just before" : "after"} the fault`;
   }

@@ -211,7 +211,7 @@ export function wordOf(exitCode: number): string {
 export function whyOf(ended: EndedRun): string {
   const { exitCode, judged } = ended;
   if (exitCode === 0)
-    return (judged?.verdict.qualifications ?? []).map((one) => sentence(qualificationInWords(one))).join(" ");
+    return (judged?.verdict.qualifications ?? []).map((one) => sentence(qualificationInWords(one).says)).join(" ");
   if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
   return errorOf(ended) || exitMeaning(exitCode);
 }

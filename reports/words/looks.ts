@@ -28,7 +28,7 @@ export const signs = { held: "✓", qualified: "○", broken: "✗", inconclusiv
 export function lookOf({ value, qualifications = [] }: Verdict): Look {
   if (value !== "held" || qualifications.length === 0)
     return { value, tone: value, sign: signs[value], label: value, caveat: "", colour: value };
-  const caveat = [...new Set(qualifications.map((one) => wordsOf(one).label))].join(", ");
+  const caveat = [...new Set(qualifications.map((one) => qualificationInWords(one).label))].join(", ");
   return { value, tone: "qualified", sign: signs.qualified, label: `held (${caveat})`, caveat, colour: "strong" };
 }
 
@@ -37,41 +37,62 @@ export function lookOfRow({ verdict, qualifications }: Omit<Verdict, "value"> & 
   return lookOf({ value: verdict, qualifications });
 }
 
-export function qualificationInWords(one: Qualification): string {
-  return wordsOf(one).clause;
-}
-
 /** For the headline of many runs: `no requests: pod-kill, node-drain`, and so on for each qualification. */
 export function qualifiedRuns(runs: readonly (Omit<Verdict, "value"> & { readonly name: string })[]): string[] {
-  const all = runs.flatMap(({ name, qualifications = [] }) => qualifications.map((one) => ({ name, ...wordsOf(one) })));
+  const all = runs.flatMap(({ name, qualifications = [] }) =>
+    qualifications.map((one) => ({ name, ...qualificationInWords(one) })),
+  );
   return [...Map.groupBy(all, ({ label }) => label)].map(
     ([label, some]) => `${label} in ${listed([...new Set(some.map(({ name }) => name))], 4)}`,
   );
 }
 
-function wordsOf(one: Qualification): { readonly label: string; readonly clause: string } {
+interface QualificationWords {
+  /** Beside the word “held”. */
+  readonly label: string;
+  /** The verdict's sentence. */
+  readonly says: string;
+  readonly why?: string;
+  /** For the field Not tested. */
+  readonly notTested?: string;
+}
+
+export function qualificationInWords(one: Qualification): QualificationWords {
   switch (one.code) {
     case "command-failed":
-      return { label: "command failed", clause: `the command failed with exit code ${one.exitCode}` };
+      return {
+        label: "command failed",
+        says: `your command failed with exit code ${one.exitCode}, although the SLOs held`,
+      };
     case "no-objective":
-      return { label: "no SLO", clause: "no --objective was given, so any outage of up to 10 minutes passes" };
+      return {
+        label: "no SLO",
+        says: "no --objective was given, so any outage of up to 10 minutes passes",
+        notTested: "the length of outages; set a limit with --objective",
+      };
     case "reduced":
       return {
         label: "reduced fault",
-        clause: `the workload had grown since the plan, so fault “${one.fault}” only removed as many replicas as were planned`,
+        says: "the fault was smaller than the drill says",
+        notTested: `the whole of fault “${one.fault}”: the workload had grown since the plan, and only the planned number of replicas was removed`,
       };
     case "not-reached":
       return {
         label: "not affected",
-        clause: `no SLO watches ${listed(one.targets, 3)} or noticed the fault, so this only shows that the rest is unaffected`,
+        says: "the fault hit nothing that an SLO watches",
+        notTested: `${listed(one.targets, 3)}, as no SLO watches that or noticed the fault`,
       };
-    case "no-requests":
+    case "no-requests": {
+      const why = one.why ?? "the drill has no SLO on them";
       return {
         label: "no requests",
-        clause: `no requests were measured, because ${one.why ?? "the drill has no SLO on them"}`,
+        says: "no requests were measured, so the effect on users is unknown",
+        why,
+        notTested: `requests, because ${why}`,
       };
+    }
     default:
       // From the store, where a newer version may have written it.
-      return { label: "qualified", clause: "it proves less than a plain pass" };
+      return { label: "qualified", says: "it proves less than a plain pass" };
   }
 }

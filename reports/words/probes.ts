@@ -25,10 +25,10 @@ export function watchedBy(
   const { wording: known, countsRequests } = traitsOf(name, run);
   const isAlone = probes.every((one) => one === probe || one.kind !== probe?.kind) && !(countsRequests && loads);
   const words = known ?? defaultWording;
-  const label = known && isAlone ? "" : ` (probe ${name})`;
+  const label = known && isAlone ? "" : `probe ${name}`;
   if (!probe || total(probe, "bad") > 0) return { ...words, label, probe };
   return words.stalled === undefined
-    ? { ...words, failed: "checks stalled", label: ` (probe ${name})`, probe }
+    ? { ...words, failed: "checks stalled", label: `probe ${name}`, probe }
     : { ...words, failed: words.stalled, label, probe };
 }
 

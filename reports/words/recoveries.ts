@@ -11,8 +11,17 @@ import type {
 } from "../../runner/judging/index.ts";
 import { absenceInWords } from "./endings.ts";
 import { because, calledOf, firstClauses } from "./sentences.ts";
-import { whyNotReplaced } from "./targets.ts";
 import { middle } from "./times.ts";
+
+export const whyNotReplaced: Readonly<Record<NonNullable<RecoveryFacts["notReplaced"]>, string>> = {
+  "no-group": "its machine is in no Auto Scaling Group",
+  "no-workload": "no workload replaces it",
+  "node-without-group": "its node went with a machine that nothing replaces",
+  "launch-suspended": "its Auto Scaling Group may not launch",
+  "not-serving": "it was not serving before the fault",
+  "scaled-down": "its owner was scaled down meanwhile",
+  drill: "the drill does not require it to recover",
+};
 
 export function recoveryInWords(recovery: RecoveryFacts): Recovery {
   const { steps, notReplaced } = recovery;

@@ -1,10 +1,9 @@
 import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
-import { uncheckedInWords } from "./checks.ts";
 import { noteInWords, reasonOfEnd } from "./endings.ts";
 import { faultInWords } from "./faults.ts";
 import { findingInWords } from "./findings.ts";
-import { headlineOf } from "./headline.ts";
 import { recoveryInWords } from "./recoveries.ts";
+import { verdictInWords } from "./verdict/verdict.ts";
 import { scoreInWords } from "./verdicts.ts";
 import { sloInWords } from "./slos.ts";
 
@@ -26,14 +25,12 @@ export function inWords(facts: RunFacts): JudgedRun {
   } = facts;
   const worded = slos.map(sloInWords);
   const key = worded.find(({ name }) => name === verdict.keySlo);
-  const notChecked = uncheckedInWords(facts);
   return {
     schemaVersion,
     run: { ...run, outcomeReason: run.outcome === null ? "the journal stops before the run ended" : reasonOfEnd(run) },
     verdict: {
       ...verdict,
-      ...headlineOf(facts),
-      ...(notChecked && { notChecked }),
+      ...verdictInWords(facts),
       ...(key && { figure: { of: key.name, measured: key.measured } }),
     },
     score: { ...score, says: scoreInWords(score) },

@@ -1,11 +1,9 @@
 /** What an autoscaler did, and what stopped it. */
 import type { ScalingObstacle } from "../../runner/core/index.ts";
 import { count } from "../../runner/core/counts.ts";
-import { roughTime, time } from "../../runner/core/durations.ts";
-import type { RunFacts, ScalingFacts, SloFacts } from "../../runner/judging/index.ts";
-import { aside, sentence } from "./sentences.ts";
-import { againstLimit } from "./slos.ts";
-import { above } from "./times.ts";
+import { roughTime } from "../../runner/core/durations.ts";
+import type { RunFacts, ScalingFacts } from "../../runner/judging/index.ts";
+import { aside } from "./sentences.ts";
 
 /** A clause that can follow `because`. */
 export function obstacleText(
@@ -58,93 +56,48 @@ export function metricValue(value: number, unit = ""): string {
   return value.toLocaleString("en", { notation: "compact", maximumSignificantDigits: 3 }) + unit;
 }
 
-/** The sentence for a surge that was carried too late, or never, if this SLO is about its requests. */
-export function lateSurge(
-  { probe }: SloFacts,
-  run: RunFacts,
-): { readonly slo: SloFacts; readonly text: string } | undefined {
-  const fault = run.faults.find(({ surge }) => surge?.probe === probe);
-  const slo = run.slos.find(
-    (one) =>
-      one.probe === probe &&
-      one.form === "recoversWithin" &&
-      one.verdict === "broken" &&
-      (run.faults.length === 1 || one.slo.from === fault?.id),
-  );
-  if (!fault?.surge || !slo) return undefined;
-  const factor = Number((fault.surge.peakRate / fault.surge.baseRate).toFixed(1));
-  const load = `${["twice", "three times", "four times", "five times"][factor - 2] ?? `${factor} times`} its load`;
-  const [timed, limitMs] = [againstLimit(slo), slo.slo.recoversWithin!];
-  const deed =
-    slo.measure.code === "no-recovery"
-      ? `still didn't carry ${load} after ${roughTime(slo.measure.afterMs, "down")}`
-      : timed && `needed ${above(timed.length, limitMs)} to carry ${load}`;
-  if (!deed) return undefined;
-  const streams = run.probes.find(({ name }) => name === probe)?.streams ?? [];
-  const failed = streams.reduce((sum, { bad, badBefore = 0 }) => sum + bad - badBefore, 0);
-  const who = run.scaling?.length === 1 ? nameOf(run.scaling[0]!) : "The service";
-  return {
-    slo,
-    text: `${who} ${deed} (limit ${time(limitMs)})${failed > 0 ? `, and ${count(failed, "request")} failed` : ""}.`,
-  };
+/** A clause for each field of a verdict that an autoscaler has something to add to. */
+interface ScalingClauses {
+  readonly did?: string;
+  readonly why?: string | undefined;
+  readonly notTested?: string;
+  readonly next?: string | undefined;
 }
 
-/** For a held run whose only fault is a surge: when that was undone says nothing about the service. */
-export function carriedWithin({ faults, slos }: RunFacts): string[] | undefined {
-  const surge = faults.length === 1 ? faults[0]!.surge : undefined;
-  if (!surge) return undefined;
-  const slo = slos.find(({ probe, form }) => probe === surge.probe && form === "recoversWithin");
-  const withinMs = (slo && againstLimit(slo))?.length.max ?? 0;
-  return withinMs > 0 ? [`The load was carried within ${roughTime(withinMs, "up")}.`] : [];
-}
-
-/** Sentences for the headline of a run that finished. */
-export function scalingInHeadline({ scaling = [], verdict, run }: RunFacts): string[] {
-  if (run.outcome !== "finished" || verdict.doubts.some(({ code }) => code === "load-not-sent")) return [];
-  return scaling.flatMap((one) => outcomeOf(one, verdict.value === "held")).map(sentence);
-}
-
-function outcomeOf(scaling: ScalingFacts, isHeld: boolean): string[] {
-  const { outcome, before, peakDesired, peakReady, peakMetric: peak, stoppedBy, delayedBy } = scaling;
+export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts): ScalingClauses {
+  if (run.outcome !== "finished" || verdict.doubts.some(({ code }) => code === "load-not-sent")) return {};
+  const { outcome, before, peakDesired, peakReady, peakMetric: peak, stoppedBy, delayedBy, intervention } = scaling;
   const [name, size] = [nameOf(scaling), (n: number) => count(n, unitOf(scaling))];
   const metric = aside(
     peak &&
       `${peak.name} reached ${metricValue(peak.value, peak.unit)}, and its target is ${metricValue(peak.target, peak.unit)}`,
   );
-  const obstacle = stoppedBy && obstacleText(stoppedBy, scaling);
-  const remedy = stoppedBy ? [remedies[stoppedBy.code](scaling)] : [];
-  const delay = delayedBy ? [`it was held up for a time: ${obstacleText(delayedBy, scaling)}`] : [];
-  const unable = obstacle ? [`it could not have scaled: ${obstacle}`, ...remedy] : [];
-  if (outcome === "scaled-by-others") {
-    const { raised, to, by = "someone else" } = scaling.intervention!;
-    return [`autoscaling wasn't tested on its own, as ${by} raised the ${raised} of ${name} to ${to}`, ...unable];
-  }
-  if (outcome === "not-needed" || (isHeld && peakDesired === before))
-    return [`autoscaling wasn't tested, as ${name} needed no more than its ${size(before)}${metric}`, ...unable];
-  const grown = `from ${before} to ${size(peakReady)}`;
-  switch (outcome) {
-    case "minimum-restored":
-      return [`only the autoscaler's minimum took ${name} ${grown}, so scaling on load wasn't tested`, ...unable];
-    case "scaled":
-      return [`the autoscaler took ${name} ${grown}${scaling.scaledBack ? " and back" : ""}`, ...delay];
-    case "stopped":
-      return [
-        stoppedBy?.code === "kept-connections"
-          ? `scaling ${name} ${grown} didn't help: ${obstacle}`
-          : `scaling ${name} stopped at ${size(peakReady)}${peakDesired > peakReady ? ` of ${peakDesired}` : ""}: ${obstacle}`,
-        ...remedy,
-      ];
-    case "not-ready":
-      return [
-        `the autoscaler of ${name} asked for ${size(peakDesired)}, but no new one became ready in time`,
-        ...delay,
-      ];
-    case "no-reaction":
-      return [`the autoscaler left ${name} at ${size(before)}${metric}`, ...delay];
-  }
+  const obstacle = {
+    why: stoppedBy ? obstacleText(stoppedBy, scaling) : delayedBy && `for a time, ${obstacleText(delayedBy, scaling)}`,
+    next: stoppedBy && remedies[stoppedBy.code](scaling),
+  };
+  const untested = (why: string): ScalingClauses => ({
+    ...(stoppedBy && obstacle),
+    notTested: `autoscaling, as ${why}`,
+  });
+  if (intervention && outcome === "scaled-by-others")
+    return untested(
+      `${intervention.by ?? "somebody else"} raised the ${intervention.raised} of ${name} to ${intervention.to}`,
+    );
+  if (outcome === "not-needed" || (verdict.value === "held" && peakDesired === before))
+    return untested(`${name} needed no more than its ${size(before)}${metric}`);
+  if (outcome === "minimum-restored") return untested(`the autoscaler only restored its minimum of ${size(peakReady)}`);
+  if (outcome === "no-reaction") return { ...obstacle, did: `the autoscaler left ${name} at ${size(before)}${metric}` };
+  const did =
+    peakDesired > peakReady
+      ? `the autoscaler asked for ${size(peakDesired)} of ${name}, but only ${peakReady} became ready`
+      : peakReady > before
+        ? `the autoscaler scaled ${name} from ${before} to ${size(peakReady)}${scaling.scaledBack ? ", and back" : ""}`
+        : `the autoscaler left ${name} at ${size(peakReady)}`;
+  return { ...obstacle, did };
 }
 
-/** Where the time went, below the headline: `metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
+/** Where the time went, below the verdict: `metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
 export function scalingLines({ scaling = [] }: Pick<RunFacts, "scaling">): string[] {
   return scaling.flatMap((one) => {
     const line = one.stages.map(({ stage, tookMs }) => `${stage} ${roughTime(tookMs)}`).join(" · ");

@@ -3,7 +3,7 @@ import { listed } from "../../runner/core/counts.ts";
 
 /** Don't begin the clause with a name: it would be capitalized. */
 export function sentence(clause: string): string {
-  const begun = /^etcd\b/.test(clause) ? clause : `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}`;
+  const begun = /^(etcd|firedrill)\b/.test(clause) ? clause : `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}`;
   return /[.!?…\n]$/.test(begun) ? begun : `${begun}.`;
 }
 
@@ -20,8 +20,16 @@ export function was(n: number): string {
   return n === 1 ? "was" : "were";
 }
 
-export function clauses(...all: readonly (string | false | undefined)[]): string {
-  return all.filter(Boolean).join("; ");
+export function clauses(...all: readonly Maybe[]): string {
+  return said(...all).join("; ");
+}
+
+/** A clause that only applies sometimes. */
+export type Maybe = string | false | null | undefined;
+
+/** The clauses that apply. */
+export function said(...all: readonly Maybe[]): string[] {
+  return all.flatMap((one) => one || []);
 }
 
 /** The first three, and how many more. */

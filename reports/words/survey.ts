@@ -12,7 +12,7 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { listed, count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
-import { untestedWaysInWords } from "./checks.ts";
+import { untestedWaysInWords } from "./observers.ts";
 import { aside, clauses, sentence, was } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
 import { noCauseFound } from "./survey-causes.ts";

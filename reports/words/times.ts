@@ -77,15 +77,19 @@ export function clockOf(judged: JudgedRun): string {
     : `first fault ${utcOf(firstFaultAt)}, which t counts from`;
 }
 
-/** An error bar wider than a tenth is too wide for a plain figure. */
-export function atMost({ min, max }: Bar): string {
-  return `${roughTime(max, "up")}${max - min > max / 10 ? " at most" : ""}`;
-}
-
-/** A time over its limit, with enough digits to show that. For a wide error bar, only the lower end is certain. */
-export function above({ min, max }: Bar, limitMs: number): string {
-  const isWide = max - min > min / 10;
-  return `${isWide ? "at least " : ""}${min < 1.1 * limitMs ? time(min, "down") : isWide ? roughTime(min, "down") : roughTime((min + max) / 2)}`;
+/**
+ * A measured length for a verdict: `21 s`, `about 4.9 s`, or `2 s to 4 s`, as its error bar gets wider.
+ *
+ * @param limitMs near it, more digits show which side the length is on
+ */
+export function lengthInWords({ min, max }: Bar, limitMs = -1): string {
+  const show = (ms: number, rounding: "near" | "up" | "down"): string =>
+    Math.abs(ms - limitMs) < limitMs / 10 ? time(ms, rounding) : roughTime(ms, rounding);
+  if (max === Infinity) return `at least ${show(Math.max(0, min), "down")}`;
+  if (min < max / 10 && !(min > limitMs && limitMs >= 0)) return `at most ${show(max, "up")}`;
+  const isUndecided = min <= limitMs && limitMs < max;
+  if (isUndecided || max - min > Math.max(max / 3, 1_000)) return `${show(min, "down")} to ${show(max, "up")}`;
+  return `${max - min > max / 10 ? "about " : ""}${show((min + max) / 2, "near")}`;
 }
 
 export function offset(ms: number): string {

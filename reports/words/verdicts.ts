@@ -11,7 +11,7 @@ import type {
 } from "../../runner/judging/index.ts";
 import { because } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
-import { countOutages } from "./slos.ts";
+import { countOutages } from "./slo-results.ts";
 import { moment, outageLength, utcOf } from "./times.ts";
 
 export function exitMeaning(code: number): string {

@@ -44,6 +44,7 @@ export {
   type Score,
   type ScoreFacts,
   type SloFacts,
+  type VerdictFields,
   type VerdictValue,
 } from "./judged-run.ts";
 export { breaksNothing, workOfOthers } from "./run-history.ts";

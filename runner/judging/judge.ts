@@ -229,8 +229,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     undone,
     open: isOpen(fault),
     ...(lastsMs !== undefined && { lastsMs }),
-    ...((lastsMs === undefined || lastsMs !== fault.lastsMs || undoneEarlyIn(history)) &&
-      fault.undoingMs !== undefined &&
+    ...(fault.undoingMs !== undefined &&
       injectedMs !== null && { lastedMs: Math.max(0, fault.undoingMs - injectedMs) }),
     ...(faultTraits(kind, history.started).isChore &&
       injectedMs !== null &&

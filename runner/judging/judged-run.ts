@@ -153,11 +153,7 @@ const fault = part({
   facts: {
     spared: sparedSchema.describe("The targets that weren't hit after all"),
     lastsMs: number.optional().describe("How long it was meant to last"),
-    lastedMs: number
-      .optional()
-      .describe(
-        "For a fault without `for`, one that was kept longer to overlap with others, or in a run that was undone early: how long it was in force",
-      ),
+    lastedMs: number.optional().describe("How long it was in force: from its injection until its undo began"),
     healedWithinMs: number.optional().describe("The platform ended it by itself, at most this long after it began"),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),
     surge: sentSurgeSchema.optional(),
@@ -189,6 +185,17 @@ const responses = z.object({
   ),
 });
 
+const verdictFields = z
+  .object({
+    fault: list(text).describe("What was done to which targets, when, and for how long"),
+    impact: list(text).describe("What users saw, and what became of their data"),
+    recovery: list(text).describe("Whether it is over, and how the platform recovered"),
+    cause: list(text).describe("Why it has this verdict, in the platform's own words where it gave any"),
+    notTested: list(text).describe("What the verdict says nothing about"),
+    next: list(text).describe("What to do. A command has a line of its own, which starts with a tab"),
+  })
+  .partial();
+
 const verdict = part({
   keys: { value: verdictValue, exitCode: z.literal(Object.values(exitCodes)) },
   facts: {
@@ -204,9 +211,10 @@ const verdict = part({
     remedies: list(remedySchema).optional().describe("For a broken run: the settings that would help"),
   },
   words: {
-    headline: text.describe("What happened, beginning with the verdict or with how the run ended"),
-    summary: added(text.describe("The same without the verdict's word")),
-    notChecked: text.optional().describe("`unchecked` as the line below the headline"),
+    headline: text.describe("The verdict's word, and then `summary`"),
+    summary: added(text.describe("What decided the verdict, in one sentence")),
+    fields: verdictFields.optional().describe("The lines below that sentence; a field with nothing to say is left out"),
+    notChecked: text.optional().describe("`unchecked` in words; `fields.notTested` includes it"),
     figure: z.object({ of: text, measured: text }).optional().describe("What `keySlo` measured"),
   },
 });
@@ -403,6 +411,7 @@ export interface RunFacts extends z.output<typeof whole>, Observed {
   readonly consistency?: readonly JudgedConsistency[];
 }
 export type VerdictFacts = z.output<typeof verdict.facts>;
+export type VerdictFields = z.output<typeof verdictFields>;
 export type ScoreFacts = z.output<typeof score.facts>;
 export type SloFacts = z.output<typeof slo.facts>;
 export type FaultFacts = z.output<typeof faultFacts>;

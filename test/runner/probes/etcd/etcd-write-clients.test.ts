@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { untestedWaysInWords } from "../../../../reports/words/checks.ts";
+import { untestedWaysInWords } from "../../../../reports/words/observers.ts";
 import type { JudgedRun } from "../../../../runner/judging/index.ts";
 import { defineProbe, type EtcdAbsence, type ProbeContext } from "../../../../runner/kinds/index.ts";
 import { EtcdFailure, type EtcdFleet, type EtcdMemberClient } from "../../../../runner/platform/index.ts";

@@ -1,0 +1,60 @@
+// The field Cause: why the run has its verdict, in the platform's own words where it gave any.
+import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
+import { causeInWords } from "../causes.ts";
+import { reasonOfEnd } from "../endings.ts";
+import { commonErrorInWords } from "../errors.ts";
+import { actsOf } from "../faults.ts";
+import { scalingInWords } from "../scaling.ts";
+import { said, type Maybe } from "../sentences.ts";
+import type { Result } from "./result.ts";
+
+export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): string[] {
+  const { value, basis } = run.verdict;
+  // Where the fault or the load failed, what the probes saw explains nothing.
+  const isTested =
+    basis.code !== "unfinished" && (basis.code !== "doubts" || run.verdict.doubts[0]?.code === "left-missing");
+  const slos = isTested
+    ? [decisive ?? [], run.slos.filter(({ verdict }) => verdict === "broken"), run.slos].flat()
+    : [];
+  const [cause] = slos.flatMap(({ causedBy }) => causedBy ?? []);
+  const [error] =
+    value === "broken" && cause?.code !== "etcd-alarm"
+      ? said(...slos.filter(isAboutFailures).map(({ probe }) => commonErrorInWords(run, probe)))
+      : [];
+  return said(
+    ...failedUndos(run),
+    ...why,
+    ...(run.scaling ?? []).map((one) => scalingInWords(one, run).why),
+    cause && causeInWords(cause),
+    error,
+    ...baselineErrors(run),
+    ...(run.verdict.remedies ?? []).map((remedy) => `firedrill's guess: ${remedy.cause}`),
+  );
+}
+
+function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {
+  const counted = ["answers", "check", "share", "outage", "recovery", "no-recovery", "budget"];
+  return verdict === "broken" && form !== "never" && counted.includes(measure.code);
+}
+
+/** A failed undo says how to do it by hand. */
+function failedUndos(run: RunFacts): Maybe[] {
+  const lines = actsOf(run).map(
+    ({ open, undone, id }) => open && undone && `the undo of “${id}” failed: ${undone.said}`,
+  );
+  const isUnexplained = run.verdict.basis.code === "not-undone" && !lines.some(Boolean);
+  return isUnexplained ? [reasonOfEnd(run.run)] : lines;
+}
+
+/** The original errors of the first probes that found no baseline. */
+function baselineErrors({ run: { ending }, notes, verdict }: RunFacts): string[] {
+  if (ending?.code !== "no-baseline" || ending.denied || verdict.doubts.some(({ code }) => code === "login-failed"))
+    return [];
+  return notes
+    .flatMap(({ fact }) => (fact.code === "request-error" && fact.of === "probe" ? fact : []))
+    .filter(({ name, kind }) =>
+      ending.troubles.some(({ stream, why }) => stream.split("/")[0] === name && why?.startsWith(kind)),
+    )
+    .slice(0, 2)
+    .map(({ name, error }) => `probe ${name}: ${error}`);
+}

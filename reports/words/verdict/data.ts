@@ -1,0 +1,64 @@
+// What became of the writes and events that the platform acknowledged.
+import { count } from "../../../runner/core/counts.ts";
+import { roughTime } from "../../../runner/core/durations.ts";
+import type { RunFacts, WriteFacts } from "../../../runner/judging/index.ts";
+import { countOf, stored } from "../nouns.ts";
+import { traitsOf } from "../probes.ts";
+import { said, was } from "../sentences.ts";
+import { partOf } from "../slos.ts";
+
+interface DataClause {
+  readonly text: string;
+  readonly isHarm: boolean;
+}
+
+export function dataOf(run: RunFacts): DataClause[] {
+  const isDurable = run.slos.some((slo) =>
+    slo.verdict === "held" && slo.form === "consistent"
+      ? run.consistency?.some(
+          (one) => one.probe === slo.probe && one.findings.some(({ check }) => check === "durability"),
+        )
+      : slo.verdict === "held" && slo.form === "always" && !partOf(slo) && traitsOf(slo.probe, run).provesDurability,
+  );
+  const events = run.slos.flatMap((slo) =>
+    slo.verdict === "held" && !slo.noun && (slo.measure.code === "lost" || slo.measure.code === "time-lost")
+      ? `${slo.measure.events || "none"} of ${count(slo.measure.of, "event")} ${was(slo.measure.events || 1)} lost${partOf(slo)}`
+      : [],
+  );
+  return [
+    ...(run.writes ?? []).flatMap((writes) => writesOf(writes, run)),
+    ...said(...events, isDurable && "no acknowledged etcd write was lost").map((text) => ({ text, isHarm: false })),
+  ];
+}
+
+/** Harm is always stated. That there was none is only stated if every write was read back from a platform at rest. */
+function writesOf(writes: WriteFacts, { writes: all = [], slos, verdict }: RunFacts): DataClause[] {
+  const { probe, noun, acknowledged, readBack, lost, missing, duplicated, refusedButFound: refused } = writes;
+  const whose = all.length > 1 ? `probe ${probe}: ` : "";
+  const isComplete = readBack === "complete" && missing.count === 0;
+  const ofAll = countOf(acknowledged, `acknowledged ${noun}`);
+  const harm = said(
+    lost.count > 0 &&
+      `${isComplete ? "" : "at least "}${lost.count} of ${ofAll} ${was(lost.count)} lost${whenSent(writes)}`,
+    duplicated.count > 0 && `${countOf(duplicated.count, noun)} ${was(duplicated.count)} ${stored(noun)} twice`,
+    refused.count > 0 && `${countOf(refused.count, `refused ${noun}`)} ${was(refused.count)} ${stored(noun)} anyway`,
+  );
+  const isSure =
+    (verdict.basis.code === "held" || verdict.basis.code === "slo") &&
+    isComplete &&
+    acknowledged > 0 &&
+    !slos.some((slo) => slo.probe === probe && slo.noun && slo.verdict === "inconclusive" && slo.form !== "duplicates");
+  const twice = writes.countsCopies && duplicated.count === 0 ? ` or ${stored(noun)} twice` : "";
+  return [
+    ...harm.map((text) => ({ text: whose + text, isHarm: true })),
+    ...(isSure && lost.count === 0 ? [{ text: `${whose}none of ${ofAll} was lost${twice}`, isHarm: false }] : []),
+  ];
+}
+
+function whenSent({ stretches, lost }: WriteFacts): string {
+  const [first, last] = [stretches[0], stretches.at(-1)];
+  if (!first?.fault || !last) return "";
+  const offset = (ms: number): string => `${roughTime(Math.abs(ms))} ${ms < 0 ? "before" : "after"}`;
+  const [from, to] = [first.fromMs, last.toMs].map((ms) => offset(ms - first.fault!.at.min));
+  return lost.count === 1 ? `; it was sent ${from} the fault` : `; they were sent from ${from} to ${to} the fault`;
+}

@@ -1,0 +1,177 @@
+// The field Fault: what was done to which targets, when, and for how long.
+import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { roughTime } from "../../../runner/core/durations.ts";
+import type { Target } from "../../../runner/core/index.ts";
+import { faultTraits } from "../../../runner/core/recorded-traits.ts";
+import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
+import { countOf, plural } from "../nouns.ts";
+import { aside, calledOf, said, was } from "../sentences.ts";
+import { clock } from "../times.ts";
+
+export function faultField(run: RunFacts): string[] {
+  if (run.measured) return workInWords(run.measured, run);
+  if (run.faults.length === 0) return ["no fault was injected"];
+  // The steps of a rolling fault are one line.
+  const groups = Map.groupBy([...run.faults, ...(run.responses?.given ?? [])], ({ id }) => id.split("/")[0]!);
+  return [...groups].flatMap(([id, steps]) => {
+    const prefix = "to" in steps[0]! ? "in response, " : "";
+    const done = steps.filter(({ injectedMs }) => injectedMs !== null);
+    const failed = steps.find(({ injectedMs }) => injectedMs === null);
+    return said(
+      done.length > 0 && prefix + deedOf(id, done, run),
+      failed &&
+        `${prefix}fault “${failed.id}” ${failed.error === null ? "was being injected when the run ended" : "could not be injected"}`,
+    );
+  });
+}
+
+const timeOf = (run: RunFacts, atMs: number): string => `${clock(run, Math.max(0, atMs)).slice(0, 8)} UTC`;
+
+function workInWords({ of, fromMs, toMs, exitCode }: NonNullable<RunFacts["measured"]>, run: RunFacts): string[] {
+  const lasted = `${toMs === null ? "" : `for ${roughTime(toMs - fromMs)} `}from ${timeOf(run, fromMs)}`;
+  const ended =
+    exitCode === undefined ? "" : exitCode === 0 ? ", and succeeded" : `, and failed with exit code ${exitCode}`;
+  const removed = run.faults.flatMap(({ targets }) => targets.map(calledOf));
+  return said(
+    `none was injected; ${of === "command" ? `your command ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
+    removed.length > 0 && `${listedInProse(removed)} ${was(removed.length)} removed meanwhile`,
+  );
+}
+
+function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string {
+  const [first] = steps as [FaultFacts];
+  const targets = mainTargets(steps);
+  const { who, isOne } = subjectOf(targets, first, run);
+  const at = timeOf(run, first.intentMs);
+  const generic = `fault “${id}” (${first.kind})`;
+  if (steps.every(({ effect }) => effect?.value === "hit-nothing")) return `${generic} found nothing to hit at ${at}`;
+  if (steps.some(({ effect }) => effect?.value === "not-seen"))
+    return `${generic} was attempted${who && ` on ${who}`} at ${at}, but its effect was not seen`;
+  if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at)}`;
+
+  const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
+  const verb =
+    run.plan?.faults.find((fault) => fault.id === id)?.participle ??
+    (first.undone === null && !first.open ? participle : lastingParticiple);
+  const deed =
+    verb !== undefined && who
+      ? `${who} ${was(isOne ? 1 : 2)} ${verb}`
+      : (clause
+          ?.replaceAll(/\{([^{|}]*)\|([^{|}]*)\}/g, isOne ? "$1" : "$2")
+          .replaceAll("{targets}", () => who || "the platform") ?? `${generic} was injected${who && ` on ${who}`}`);
+  const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
+  const where =
+    ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
+  return `${deed}${where}${steps.length > 1 ? " one at a time," : ""} ${whenOf(steps, at)}`;
+}
+
+/** The time for which it was in force ends with whatever ended it first. */
+function whenOf(steps: readonly FaultFacts[], at: string): string {
+  const longest = (of: (step: FaultFacts) => number | undefined): number | undefined => {
+    const all = steps.flatMap((step) => of(step) ?? []);
+    return all.length > 0 ? Math.max(...all) : undefined;
+  };
+  const start = `${steps.length > 1 ? "starting " : ""}at ${at}`;
+  const each = steps.length > 1 ? "each " : "";
+  const tookMs = longest((step) => step.tookMs);
+  const healedMs = longest((step) => step.healedWithinMs);
+  const overMs = longest((step) => step.effect?.over?.lastedMs);
+  const lastedMs = longest((step) => step.lastedMs);
+  if (steps.some(({ open }) => open)) return `${start}; this has not been undone`;
+  if (tookMs !== undefined) return `${start}; ${each || "it "}took ${roughTime(tookMs, "up")}`;
+  if (healedMs !== undefined)
+    return `${start}; the platform reversed that by itself within ${roughTime(healedMs, "up")}`;
+  if (overMs !== undefined) return `${start}; something else ended that within ${roughTime(overMs, "up")}`;
+  if (steps.some(({ undone }) => undone?.hadEnded?.length)) return `${start}; something else ended that early`;
+  if (lastedMs !== undefined) return `${each}for ${roughTime(lastedMs)}, starting at ${at}`;
+  // Older journals, and those that a recovery completed, only say when the undo was done.
+  const undoneMs = longest(({ undone, intentMs }) => (undone ? undone.atMs - Math.max(0, intentMs) : undefined));
+  return undoneMs === undefined ? start : `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
+}
+
+/** The planned rate is only stated if it was reached, and its requests were really sent. */
+function surgeInWords({ surge, lastedMs = 0 }: FaultFacts): string {
+  const { baseRate, peakRate, rampMs, sent, scheduled } = surge!;
+  const rate = (value: number): number => Number(value.toFixed(2));
+  return lastedMs >= rampMs && sent >= 0.95 * scheduled
+    ? `the load was raised from ${rate(baseRate)} to ${rate(peakRate)} requests a second`
+    : `the load was raised, with ${count(sent, "request")} sent,`;
+}
+
+/** A node takes its pods with it, so a fault's subject is the first of these kinds that it hit. */
+const nouns: Readonly<Record<Target["kind"], string>> = {
+  instance: "machine",
+  node: "node",
+  member: "etcd member",
+  process: "process",
+  workload: "workload",
+  "load-balancer": "load balancer",
+  group: "group",
+  "eks-cluster": "EKS cluster",
+  pod: "pod",
+  database: "database",
+  cache: "cache",
+  task: "task",
+  external: "target",
+  interface: "network interface",
+};
+
+function mainTargets(steps: readonly FaultFacts[]): Target[] {
+  // Several steps may have hit the same target.
+  const all = new Map(steps.flatMap(({ targets }) => targets).map((target) => [`${target.id} ${target.name}`, target]));
+  const kind = Object.keys(nouns).find((one) => [...all.values()].some((target) => target.kind === one));
+  return [...all.values()].filter((target) => target.kind === kind);
+}
+
+const maxNames = 3;
+
+/** `pod web-1 (1 of 6)`, `4 of 9 etcd members`, `6 machines in eu-west-1b`; empty without targets. */
+function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts): { who: string; isOne: boolean } {
+  const [first] = targets;
+  if (!first) return { who: "", isOne: true };
+  const shared = <T>(of: (target: Target) => T): T | undefined =>
+    targets.every((target) => of(target) === of(first)) ? of(first) : undefined;
+  const isMember =
+    first.kind !== "process" && targets.every(({ etcdMember, ports }) => etcdMember !== undefined && !ports);
+  const noun = isMember ? nouns.member : nounOf(targets);
+  const all = isMember ? run.plan?.quorum?.voters : (fault.among ?? shared(({ managed }) => managed?.service?.serving));
+  const n = targets.length;
+  const share = all !== undefined && all > 1 && all >= n ? `${n} of ${all}` : undefined;
+  const names = [
+    ...new Set(
+      targets.map((target) =>
+        noun === "node" ? calledOf({ ...target, kind: "node", name: target.node ?? target.name }) : target.name,
+      ),
+    ),
+  ];
+  const workload =
+    first.kind === "pod" &&
+    shared((target) => target.workload)
+      ?.split("/")
+      .at(-1);
+  const zone = shared((target) => target.zone);
+  const role = shared(({ holds }) => holds) ?? (n === 1 && wasLeader(first, fault, run) ? "leader" : undefined);
+  const container = shared((target) => target.container);
+  const who =
+    names.length === n && n <= maxNames
+      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${aside(role ? `the ${role}` : share)}`
+      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}`;
+  return container === undefined ? { who, isOne: n === 1 } : { who: `container ${container} in ${who}`, isOne: true };
+}
+
+function nounOf(targets: readonly Target[]): string {
+  const [first] = targets as [Target];
+  if (first.kind === "instance" && targets.every(({ node }) => node !== undefined)) return "node";
+  if (first.kind === "process" && targets.every(({ unit }) => unit !== undefined)) return "unit";
+  return first.external?.noun ?? nouns[first.kind];
+}
+
+function wasLeader({ name }: Target, { id }: FaultFacts, { waterfall, elections = [] }: RunFacts): boolean {
+  return (
+    elections.some(({ fault, from }) => fault === id && from === name) ||
+    waterfall.some(
+      ({ fault, target, steps }) =>
+        fault === id && target === name && steps.some(({ remark }) => remark?.code === "was-leader"),
+    )
+  );
+}

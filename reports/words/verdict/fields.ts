@@ -1,0 +1,46 @@
+// The fixed fields of a verdict, as every format shows them.
+import { messageParts, type MessagePart } from "../../../runner/core/command-lines.ts";
+import type { VerdictFields } from "../../../runner/judging/index.ts";
+
+export const fieldLabels = {
+  fault: "Fault",
+  impact: "Impact",
+  recovery: "Recovery",
+  cause: "Cause",
+  notTested: "Not tested",
+  next: "Next",
+} as const satisfies Record<keyof VerdictFields, string>;
+
+export interface Field {
+  readonly label: string;
+  /** Each is a clause, the commands that follow it, or both. */
+  readonly items: readonly MessagePart[];
+}
+
+/** How many lines of a field are shown outside of a run's own report. */
+export const briefLines = 3;
+
+/**
+ * The fields that have something to say, in their order.
+ *
+ * @param fields missing in what earlier versions stored
+ * @param maxLines for each field, except that no step of `next` and no command is ever left out
+ */
+export function fieldsOf(fields: VerdictFields | undefined, maxLines = Infinity): Field[] {
+  return Object.entries(fieldLabels).flatMap(([key, label]) => {
+    const lines = fields?.[key as keyof VerdictFields] ?? [];
+    if (lines.length === 0) return [];
+    if (key === "next") return { label, items: lines.flatMap(stepOf) };
+    const shown = lines.filter((line, index) => index < maxLines || lines.length === maxLines + 1 || hasCommand(line));
+    const more = shown.length < lines.length ? [`and ${lines.length - shown.length} more in the report`] : [];
+    return { label, items: [...shown, ...more].flatMap(messageParts) };
+  });
+}
+
+function stepOf(line: string): MessagePart[] {
+  return line.startsWith("firedrill ") ? [{ text: "", commands: [line] }] : messageParts(line);
+}
+
+function hasCommand(line: string): boolean {
+  return messageParts(line).some(({ commands }) => commands.length > 0);
+}

@@ -1,0 +1,97 @@
+// What one probe saw fail since the first fault, and who was affected.
+import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { roughTime } from "../../../runner/core/durations.ts";
+import type { JudgedProbe, Outage, RunFacts } from "../../../runner/judging/index.ts";
+import { fractionInWords } from "../affected.ts";
+import { observerName } from "../observers.ts";
+import { total, watchedBy } from "../probes.ts";
+import { was } from "../sentences.ts";
+import { lengthInWords } from "../times.ts";
+
+export interface Harm extends ReturnType<typeof watchedBy> {
+  readonly probe: JudgedProbe;
+  readonly bad: number;
+  /** The most that one of its streams had. */
+  readonly outages: number;
+  readonly longest: Outage | undefined;
+  /** Some of its failures were too short to be part of an outage. */
+  readonly isScattered: boolean;
+}
+
+/** The share of fewer requests than this says little about who was affected. */
+const minSample = 10;
+
+/** @param part of the run; by default, all from the first fault on */
+export function harmOf(name: string, run: RunFacts, part = { fromMs: 0, toMs: Infinity }): Harm {
+  const probe = run.probes.find((one) => one.name === name)!;
+  // A failure shows an outage, however short. A late answer only does if it was certainly too late.
+  const byStream = probe.streams.map(({ outages }) =>
+    outages.filter(
+      ({ start, end, length, late }) =>
+        (end?.max ?? Infinity) > part.fromMs && start.min < part.toMs && (!late || length.min > 0),
+    ),
+  );
+  const [longest] = byStream.flat().toSorted((a, b) => b.lengthMs - a.lengthMs);
+  const outages = Math.max(0, ...byStream.map(({ length }) => length));
+  const isScattered = probe.streams.some((stream) =>
+    stream.segments.some(
+      ({ value, fromMs, toMs }) =>
+        value === "bad" &&
+        toMs > 0 &&
+        !stream.outages.some(({ start, end }) => start.min <= toMs && fromMs <= (end?.max ?? Infinity)),
+    ),
+  );
+  return { ...watchedBy(name, run), probe, bad: total(probe, "bad"), outages, longest, isScattered };
+}
+
+export function isHarmed({ bad, longest }: Harm): boolean {
+  return bad > 0 || longest !== undefined;
+}
+
+/** `requests failed`, or `a third of the requests failed` if its longest outage was partial. */
+export function whoFailed({ failed, longest }: Harm): string {
+  const partial = longest?.partial;
+  // A wording with its own article, such as "the API was down", has no plural to take a share of.
+  if (!partial || partial.totalMs !== undefined || /^(the|there|an?) /.test(failed)) return failed;
+  return `${partial.of < minSample ? "some" : `${fractionInWords(partial.share)} of the`} ${failed}`;
+}
+
+/** Such as `70 of 214 requests failed`. */
+export function failuresInWords({ probe, failed, bad }: Harm): string {
+  const all = total(probe, "good") + bad;
+  return isCountable(failed) ? `${bad} of ${all} ${failed}` : `${failed} in ${bad} of ${count(all, "check")}`;
+}
+
+/** The same, with the longest outage. */
+export function harmInWords(harm: Harm): string {
+  const { failed, bad, outages, longest, isScattered } = harm;
+  if (!longest || (isScattered && longest.length.min === 0)) return failuresInWords(harm);
+  const length = `${lengthInWords(longest.length)}${longest.end ? "" : ", until the run ended"}`;
+  if (bad === 0 || !isCountable(failed))
+    return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}`;
+  const which = outages > 1 ? `the longest of ${outages} outages` : isScattered ? "the longest outage" : "the outage";
+  return `${failuresInWords(harm)}; ${which} lasted ${length}`;
+}
+
+/** Whether a number can go before a probe's wording, as in `3 writes failed`, but not `3 the API was down`. */
+export function isCountable(failed: string): boolean {
+  return /s failed$/.test(failed) && !failed.startsWith("the ");
+}
+
+/** Who had the longest outage, if others were served meanwhile. */
+export function affectedInWords({ probe, longest }: Harm, { observers }: RunFacts): string | undefined {
+  const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
+  if (totalMs !== undefined) return `nobody was served for ${roughTime(totalMs)} of that time`;
+  if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
+  if (clients) return `only ${listedInProse(clients)} ${was(clients.length)} affected`;
+  const seenBy = new Set(
+    observers?.outages.flatMap((one) => (one.probe === probe.name && one.length.min > 0 ? one.by : [])),
+  );
+  const others = (observers?.all ?? []).filter(
+    ({ name, saw }) => !seenBy.has(name) && saw.some((one) => one.probe === probe.name),
+  );
+  const isQuiet = others.every(({ saw }) => saw.every((one) => one.probe !== probe.name || one.unknownMs === 0));
+  if (seenBy.size > 0 && others.length > 0)
+    return `it was seen ${isQuiet ? "only " : ""}from ${listedInProse([...seenBy].map(observerName))}`;
+  return of >= minSample ? `during it, ${fractionInWords(share)} failed` : undefined;
+}

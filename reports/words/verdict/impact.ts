@@ -1,0 +1,188 @@
+// The field Impact: what the platform's users saw, and what became of their data.
+import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { roughTime, time } from "../../../runner/core/durations.ts";
+import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
+import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
+import { failuresIn, kindsOf } from "../callers.ts";
+import { total, traitsOf } from "../probes.ts";
+import { aside, clauses, said, was } from "../sentences.ts";
+import { partOf } from "../slos.ts";
+import { lengthInWords } from "../times.ts";
+import { dataOf } from "./data.ts";
+import {
+  affectedInWords,
+  failuresInWords,
+  harmInWords,
+  harmOf,
+  isCountable,
+  isHarmed,
+  whoFailed,
+  type Harm,
+} from "./harm.ts";
+import type { Result } from "./result.ts";
+import { sloClause } from "./slo.ts";
+
+/** The worst first: lost data, failures, the other SLOs that were broken, and then what went well. */
+export function impactField(run: RunFacts, result: Result): string[] {
+  if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !result.slo) return [];
+  const harms = usersOf(run);
+  const { bad: losses = [], good: kept = [] } = Object.groupBy(dataOf(run), ({ isHarm }) => (isHarm ? "bad" : "good"));
+  const others = run.slos.filter((slo) => slo !== result.slo && isWorthALine(slo, harms));
+  const slosThat = (verdict: SloFacts["verdict"]): string[] =>
+    others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
+  const callers = callersOf(run);
+  const haveCallersFailed = run.callers?.calls.some((one) => failuresIn(one) > 0 || one.verdict !== "held");
+  return said(
+    harms.length + callers.length === 0 && "what users saw is unknown, as no requests were measured",
+    ...losses.map(({ text }) => text),
+    ...harms.filter(isHarmed).map((harm) => labelled(harm, clauses(harmInWords(harm), affectedInWords(harm, run)))),
+    ...splitRoles(run),
+    ...(haveCallersFailed ? callers : []),
+    ...slosThat("broken"),
+    ...unharmed(harms, run),
+    ...kept.map(({ text }) => text),
+    ...callers,
+    ...slosThat("held"),
+    ...run.slos.map((slo) => blockedInWords(slo, run)),
+    killedPods(run),
+    failingBefore(run),
+  );
+}
+
+/** The sentence of a run that held: the worst that users saw. Undefined if no probe stood in for them. */
+export function userImpact(run: RunFacts): string | undefined {
+  const loss = run.slos.find(({ measure }) => measure.code === "time-lost" && measure.events > 0);
+  if (loss) return sloClause(loss, run);
+  const [worst] = usersOf(run);
+  if (!worst || !isHarmed(worst))
+    return (
+      worst && `${fineOf(worst)}${worst.probe.streams.some(({ badBefore }) => badBefore) ? " after the fault" : ""}`
+    );
+  const { longest, isScattered, probe, label } = worst;
+  if (!longest || isScattered) return `${failuresInWords(worst)}, which the SLOs allow${aside(label)}`;
+  const limitMs = run.slos.find(
+    (slo) => slo.probe === probe.name && slo.form === "longestOutage" && !partOf(slo) && !slo.among,
+  )?.slo.longestOutage;
+  const lasted = `${whoFailed(worst)} for ${lengthInWords(longest.length, limitMs)}`;
+  return limitMs === undefined || longest.length.max > limitMs
+    ? `${lasted}, which the SLOs allow${aside(label)}`
+    : `${lasted}, within the limit of ${time(limitMs)}${aside(label)}`;
+}
+
+/** The probes that ask a service as its users do, the worst first. */
+function usersOf(run: RunFacts): Harm[] {
+  const all = run.probes
+    .filter(({ name, expectsAlert }) => {
+      const traits = traitsOf(name, run);
+      const isBlocked = run.slos.some(
+        ({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts"),
+      );
+      return (
+        !expectsAlert && !isBlocked && !traits.isSecurityCheck && (measuresRequests(traits) || traits.wording?.fine)
+      );
+    })
+    .map(({ name }) => harmOf(name, run))
+    .filter((harm) => total(harm.probe, "good") + harm.bad > 0)
+    .toSorted((a, b) => (b.longest?.lengthMs ?? 0) - (a.longest?.lengthMs ?? 0) || b.bad - a.bad);
+  // A probe without words for success, such as a consistency check, adds nothing to one that has them.
+  return all.filter((harm) => harm.fine !== undefined || isHarmed(harm) || all.every(({ fine }) => fine === undefined));
+}
+
+const labelled = ({ label }: Harm, text: string): string => (label ? `${label}: ${text}` : text);
+const fineOf = ({ fine = "no check failed" }: Harm): string => fine;
+
+/** One line for all probes with the same words. It names them only if other probes saw failures. */
+function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
+  const { loads = [], writes = [] } = run;
+  const hasFailures = harms.some(isHarmed) || loads.some(({ failed }) => Object.keys(failed).length > 0);
+  const groups = Map.groupBy(
+    harms.filter((harm) => !isHarmed(harm)),
+    fineOf,
+  );
+  return [...groups].map(([fine, same]) => {
+    const names = same.flatMap(({ label, probe }) => (label && hasFailures ? probe.name : []));
+    const sent = same.reduce((sum, { probe }) => sum + total(probe, "good"), 0);
+    const whose = names.length > 0 ? `${names.length > 1 ? "probes" : "probe"} ${listedInProse(names)}: ` : "";
+    // The line about lost writes has their number.
+    const isCounted = same.every(
+      ({ probe }) =>
+        isCountable(traitsOf(probe.name, run).wording?.failed ?? "") && !writes.some((one) => one.probe === probe.name),
+    );
+    return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}`;
+  });
+}
+
+/** Failures and lost writes have lines of their own, and the field Recovery has what did not recover. */
+function isWorthALine({ verdict, probe, measure, noun, counts }: SloFacts, harms: readonly Harm[]): boolean {
+  if (measure.code === "alert" || measure.code === "latency") return verdict !== "inconclusive";
+  if (verdict !== "broken" || noun !== undefined || counts === "attempts" || measure.code === "no-recovery")
+    return false;
+  return "events" in measure || !harms.some((harm) => harm.probe.name === probe && isHarmed(harm));
+}
+
+function splitRoles({ roles = [] }: RunFacts): string[] {
+  return roles.flatMap(({ role, segments }) => {
+    const shared = segments.filter(({ holders }) => holders.length > 1);
+    const names = [...new Set(shared.flatMap(({ holders }) => holders))];
+    const totalMs = shared.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+    return shared.length > 0
+      ? `${listedInProse(names)} each acted as the ${role} for about ${roughTime(totalMs)} at once`
+      : [];
+  });
+}
+
+/** The sentence of a run that real callers decided. */
+export function callerInWords({ service, finding, verdict }: CallerFacts): string {
+  const calls = `real calls to Service ${service}`;
+  if (finding?.code === "still-failing") return `${calls} were still failing when the run ended`;
+  if (finding?.code === "failing-before") return `${calls} were already failing before the fault`;
+  const rule =
+    finding?.code === "over-limit"
+      ? `more often than the SLO “${finding.slo}” allows`
+      : "in a way that the drill did not ask for";
+  return `${calls} failed ${rule}${verdict === "broken" ? "" : ", although that may be chance"}`;
+}
+
+/** What the proxies of a mesh counted for the worst of the real callers, or for all. */
+function callersOf({ callers }: RunFacts): string[] {
+  const [worst, ...others] = callers?.calls.filter(({ verdict }) => verdict !== "held") ?? [];
+  if (worst?.finding) {
+    const { pod, finding } = worst;
+    const more = new Set(others.map((one) => one.pod).filter((one) => one !== pod)).size;
+    return [
+      clauses(
+        `${failuresIn(finding)} of ${count(finding.sent, "real call")} from pod ${pod} failed with ${kindsOf(finding)}`,
+        more > 0 && `calls from ${count(more, "more pod")} failed too`,
+      ),
+    ];
+  }
+  const judged = callers?.calls.filter(({ finding }) => !finding) ?? [];
+  const failed = judged.reduce((sum, one) => sum + failuresIn(one), 0);
+  const sent = judged.reduce((sum, one) => sum + one.sent, 0);
+  return said(sent > 0 && `${failed || "none"} of ${count(sent, "real call")} in the mesh failed`);
+}
+
+/** For an SLO that requires failures. */
+function blockedInWords(slo: SloFacts, run: RunFacts): string | undefined {
+  if (slo.verdict !== "held") return undefined;
+  if (slo.measure.code === "attempts")
+    return `all ${count(slo.measure.of, "attempt")} to reach ${slo.measure.wall} were blocked, as intended`;
+  if (slo.form !== "never") return undefined;
+  return `probe ${slo.probe}: ${harmOf(slo.probe, run).failed}${partOf(slo)}, as intended`;
+}
+
+/** For a worker without a Service, this is the only sign that it does not shut down cleanly. */
+function killedPods({ notes }: RunFacts): string | undefined {
+  const names = notes.flatMap(({ fact }) => (fact.code === "pod-killed" ? fact.name : []));
+  if (names.length === 0) return undefined;
+  return `${names.length === 1 ? `pod ${names[0]!}` : count(names.length, "pod")} did not shut down within the grace period, and ${was(names.length)} killed`;
+}
+
+function failingBefore(run: RunFacts): string | undefined {
+  if (run.measured?.of === "others") return undefined;
+  const before = ({ probe }: Harm): number => probe.streams.reduce((sum, { badBefore = 0 }) => sum + badBefore, 0);
+  const [worst] = usersOf(run).toSorted((a, b) => before(b) - before(a));
+  if (!worst || before(worst) === 0) return undefined;
+  const what = count(before(worst), worst.probe.streams.some(({ requests }) => requests) ? "request" : "check");
+  return labelled(worst, `${what} had already failed before the ${run.measured ? "command" : "fault"}`);
+}

@@ -1,0 +1,167 @@
+// The field Not tested: what the verdict says nothing about, and why.
+import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
+import { roughTime } from "../../../runner/core/durations.ts";
+import type { RunFacts, Unchecked } from "../../../runner/judging/index.ts";
+import { uncheckedCallers } from "../callers.ts";
+import { noteInWords } from "../endings.ts";
+import { actsOf, faultName, sparedInPart } from "../faults.ts";
+import { qualificationInWords } from "../looks.ts";
+import { plural } from "../nouns.ts";
+import { observerName, untestedWaysInWords } from "../observers.ts";
+import { scalingInWords } from "../scaling.ts";
+import { aside, said, type Maybe } from "../sentences.ts";
+import { sparedByZone } from "../spared.ts";
+import { longestEarlyOutage } from "../verdicts.ts";
+import { doubtInWords } from "./doubts.ts";
+import { harmOf } from "./harm.ts";
+import type { Result } from "./result.ts";
+
+/** What weakens a pass most comes first. */
+export function notTestedField(run: RunFacts, result: Result): string[] {
+  const { qualifications = [], doubts } = run.verdict;
+  const otherDoubts = doubts.filter((one) => one.code !== "left-missing" && !result.doubts?.includes(one));
+  if (run.run.firstFaultAt === null && run.verdict.value !== "held")
+    return otherDoubts.map((one) => doubtInWords(one, run).says);
+  const undecided = run.slos.filter((slo) => slo.verdict === "inconclusive" && slo !== result.slo);
+  const early = longestEarlyOutage(run);
+  return said(
+    ...qualifications.map((one) => qualificationInWords(one).notTested),
+    ...otherDoubts.map((one) => doubtInWords(one, run).says),
+    ...cutShort(run),
+    run.verdict.basis.code === "slo" &&
+      undecided.length > 0 &&
+      `${undecided.length === 1 ? "the SLO" : "the SLOs"} ${listedInProse(undecided.map(({ name }) => `“${name}”`))}, which the run could not decide`,
+    ...(run.scaling ?? []).map((one) => scalingInWords(one, run).notTested),
+    ...rolesNotTested(run),
+    ...writesNotTested(run),
+    ...faultsNotTested(run),
+    ...uncheckedInWords(run),
+    ...(run.plan && run.verdict.value !== "inconclusive" ? sparedByZone(run.plan, 2) : []).map(
+      (what) => `what was not hit ${what}`,
+    ),
+    ...blindSpots(run),
+    early && `an outage of ${roughTime(early.lengthMs)} before the measurement began (probe ${early.stream})`,
+    ...run.notes.map(
+      ({ fact }) => "isCaveat" in fact && fact.isCaveat && (fact.code === "warning" ? fact.text : noteInWords(fact)),
+    ),
+  );
+}
+
+function cutShort({ run: { undoneEarly }, faults, plan, scenario }: RunFacts): Maybe[] {
+  const skipped = (plan?.faults ?? []).filter(({ id }) => !faults.some((fault) => fault.id.split("/")[0] === id));
+  return [
+    undoneEarly &&
+      `the rest of the drill, which was ended after ${roughTime(undoneEarly.atMs)} because it was already broken${scenario.undoEarly ? "; add --no-undo-early to run all of it" : ""}`,
+    skipped.length > 0 &&
+      `${skipped.length === 1 ? "fault" : "faults"} ${listedInProse(skipped.map(({ id }) => `“${id}”`))}, which the run did not reach`,
+  ];
+}
+
+function rolesNotTested({ failovers = [], elections = [], roles = [], faults, verdict }: RunFacts): Maybe[] {
+  return [
+    ...failovers.map(
+      ({ role, to }) => to === null && verdict.value === "held" && `a failover, as the ${role} did not change`,
+    ),
+    // Most leaders have nothing to do with the loss of some node.
+    ...elections.map(
+      ({ fault, from, lease, wasHit, leaderless }) =>
+        !wasHit &&
+        !leaderless &&
+        faults.some(({ id, targets }) => id === fault && targets.every(({ kind }) => kind === "pod")) &&
+        `a leader election, as the holder of Lease ${lease}, pod ${from}, was not hit`,
+    ),
+    ...roles.map(({ role, segments }) => {
+      const blind = segments.filter(({ silent, toMs }) => silent.length > 0 && toMs > 0);
+      const names = [...new Set(blind.flatMap(({ silent }) => silent))];
+      const totalMs = blind.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+      return (
+        names.length > 0 &&
+        segments.every(({ holders }) => holders.length <= 1) &&
+        `whether ${names.join(" or ")} acted as a second ${role} during the ${roughTime(totalMs, "up")} in which it did not answer`
+      );
+    }),
+  ];
+}
+
+function writesNotTested({ writes = [] }: RunFacts): Maybe[] {
+  return writes.map(({ noun, readBack, missing, error }) => {
+    if (missing.count > 0)
+      return `whether the last ${count(missing.count, noun, plural(noun))} survived: they were not found, but the reads may lag`;
+    return (
+      readBack !== "complete" &&
+      `whether ${plural(noun)} were lost, as ${readBack === "none" ? "none was" : "not all were"} read back${aside(error)}`
+    );
+  });
+}
+
+/** Targets that were spared, and effects that could not be seen or were partial. */
+function faultsNotTested(run: RunFacts): Maybe[] {
+  return actsOf(run).flatMap((fault) => {
+    const { value, saw = [], partly: [first, ...more] = [] } = fault.effect ?? {};
+    return [
+      sparedInPart(fault),
+      value === "unobservable" &&
+        !run.verdict.doubts.some(({ code }) => code === "unnoticed") &&
+        `whether ${faultName(fault, run)} took effect: ${saw.join(", ")}`,
+      first !== undefined &&
+        `the full effect of ${faultName(fault, run)}: ${first}${aside(more.length > 0 ? `and ${more.length} more` : "")}`,
+    ];
+  });
+}
+
+/** Gaps in the data that could hide a longer outage than the one that was seen. */
+function blindSpots(run: RunFacts): Maybe[] {
+  const gaps = (run.observers?.all ?? []).flatMap(({ name, saw }) =>
+    saw.flatMap(({ unknownMs, longestUnknownMs: ms = unknownMs }) => (ms > 0 ? { name, ms } : [])),
+  );
+  if (gaps.length > 0)
+    return [
+      `outages of up to ${roughTime(Math.max(...gaps.map(({ ms }) => ms)), "up")} as seen from ${listedInProse([...new Set(gaps.map(({ name }) => observerName(name)))])}, whose data has gaps`,
+    ];
+  return run.slos.map(
+    ({ verdict, measure, probe }) =>
+      verdict === "held" &&
+      measure.code === "outage" &&
+      measure.length.max > 1.1 * (harmOf(probe, run).longest?.length.max ?? 0) &&
+      `outages of up to ${roughTime(measure.length.max, "up")}, which probe ${probe} could have missed`,
+  );
+}
+
+const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | "slos">, (names: string) => string>> = {
+  health: (names) => `the health of ${names}`,
+  pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
+  targets: (names) => `the targets of ${names}, beyond what AWS reports`,
+  role: (names) => `whether ${names} is a former primary that may still drop writes`,
+  service: (names) => `${names}, beyond what AWS reports`,
+  command: (names) => `what command ${names} hit`,
+  leader: (names) => `whether ${names} needs a leader`,
+  replicas: (names) => `whether the replicas of ${names} are in sync`,
+  controllers: (names) => `whether ${names} rejoined the controllers' quorum`,
+  reach: (names) => `whether any SLO depends on ${names}`,
+};
+
+const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
+  healthChecks: "the environment",
+  roleLookups: "the environment",
+  probes: "the drill",
+  hits: "the command",
+};
+
+/** What was hit and nothing asked. Empty if the run never got as far as a recovery. */
+export function uncheckedInWords({ verdict, run, callers }: RunFacts): string[] {
+  if (verdict.unchecked.length === 0 || run.outcome !== "finished") return [];
+  const each = verdict.unchecked.flatMap((one) => {
+    const { code, names, key } = one;
+    if (code === "callers") return [];
+    if (code === "ways") return untestedWaysInWords(one);
+    if (code === "slos") {
+      const quoted = names.map((name) => `“${name}”`);
+      return `${listed(quoted, 3)}, as no fault hit what ${names.length > 1 ? "these SLOs watch" : "this SLO watches"}`;
+    }
+    const subject = subjects[code](listed(names, 3));
+    if (code === "reach") return `${subject}, as no probe failed`;
+    if (code === "leader") return `${subject} (${one.why ?? `grant ${one.right!}`})`;
+    return `${subject} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
+  });
+  return [...each, ...(callers ? uncheckedCallers(callers) : [])];
+}

@@ -1,0 +1,204 @@
+// The field Recovery: whether it is over, and how the platform got there.
+import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { roughTime } from "../../../runner/core/durations.ts";
+import type { RunFacts } from "../../../runner/judging/index.ts";
+import { absenceInWords, troubleInWords } from "../endings.ts";
+import { actsOf, faultName } from "../faults.ts";
+import { lostProxiesInWords } from "../lost-proxies.ts";
+import { traitsOf, watchedBy } from "../probes.ts";
+import { whyNotReplaced } from "../recoveries.ts";
+import { scalingInWords } from "../scaling.ts";
+import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
+import { lengthInWords } from "../times.ts";
+
+const maxMissing = 2;
+
+/** The first line says whether it is over. */
+export function recoveryField(run: RunFacts): string[] {
+  if (run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
+  const differences = said(...notRestored(run), ...goneForGood(run));
+  return said(
+    stateOf(run, differences.length > 0),
+    ...differences,
+    ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
+    ...takeovers(run),
+    slowestStep(run),
+    ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
+    untilUndo(run),
+    ...newSizes(run),
+  );
+}
+
+function stateOf(run: RunFacts, hasDifferences: boolean): string {
+  const open = actsOf(run).filter((fault) => fault.open);
+  if (open.length > 0)
+    return `not recovered: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
+  if (run.run.outcome === null) return "unknown, as the run has not ended";
+  const missing = missingAtEnd(run);
+  if (missing.length > 0) {
+    const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
+    return `not recovered when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
+  }
+  const unseen = unconfirmed(run);
+  if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
+  if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
+    return "not confirmed, as it could not be checked";
+  const everything = hasDifferences ? "everything else" : "everything";
+  const afterMs = recoveredMs(run);
+  if (afterMs === undefined)
+    return `${run.faults.some(({ undone }) => undone) && !run.measured ? "the fault was undone, and " : ""}${hasDifferences ? "nothing else" : "nothing"} had to recover`;
+  const since = run.measured
+    ? "the start"
+    : run.faults.length > 1
+      ? "the first fault"
+      : run.faults[0]!.undone
+        ? "the fault began"
+        : "the fault";
+  return `${everything} had recovered ${roughTime(afterMs, "up")} after ${since}`;
+}
+
+/** The probes that have to pass in the end. */
+function watchedProbes({ probes, slos }: RunFacts): RunFacts["probes"] {
+  return probes.filter(
+    ({ name }) =>
+      !slos.some(({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts")),
+  );
+}
+
+/** The targets that were not seen to recover. */
+export function unconfirmed({ targets }: RunFacts): string[] {
+  return [...new Set(targets.flatMap(({ state, name }) => (state === "not-proven" ? name : [])))];
+}
+
+/** What was still down when the run ended or, failing that, which probes were still failing; a clause each. */
+export function missingAtEnd(run: RunFacts): string[] {
+  const { ending } = run.run;
+  const doubt = run.verdict.doubts.find((one) => one.code === "left-missing");
+  const absent = [
+    ...(ending && "absent" in ending ? ending.absent : []),
+    ...(doubt?.absent ?? []),
+    ...run.targets.flatMap((target) => (target.state === "not-proven" ? (target.absent ?? []) : [])),
+  ];
+  const troubles = !ending ? [] : ending.code === "recovered" ? ending.lost : "absent" in ending ? ending.troubles : [];
+  const accounts = [
+    absent.map(absenceInWords),
+    doubt?.missing ?? [],
+    troubles.map((one) => troubleInWords(one, "still")),
+    said(...failingAtEnd(run)),
+    said(
+      ...(run.callers?.calls ?? []).map(
+        ({ pod, finding }) => finding?.code === "still-failing" && `calls from pod ${pod} were still failing`,
+      ),
+      run.notes.some(({ fact }) => fact.code === "no-proxy" && fact.byHand !== undefined) &&
+        "pods were still running without their proxy",
+    ),
+  ];
+  return [...new Set(accounts.find(({ length }) => length > 0))];
+}
+
+/** For a run that did not record why it stopped waiting. */
+function failingAtEnd(run: RunFacts): Maybe[] {
+  const { verdict, run: about, slos } = run;
+  if (verdict.value === "held" || about.ending?.code === "recovered") return [];
+  const stillBad = verdict.basis.code === "ended-early" ? (verdict.basis.stillBad ?? []) : [];
+  return watchedProbes(run).map(({ name, streams }) => {
+    const { still, label } = watchedBy(name, run);
+    if (streams.some((one) => stillBad.includes(one.name) || one.outages.some(({ end, late }) => !end && !late)))
+      return `${still}${aside(label)}`;
+    const isUnsteady =
+      about.ending?.code === "recovery-timeout" ||
+      slos.some(({ probe, basis }) => probe === name && basis.code === "not-recovered" && !basis.untilSurgeEnd);
+    return isUnsteady && "the probes had not passed for long enough";
+  });
+}
+
+/** When the last target, probe and fault were back to normal; undefined if nothing was seen to go down. */
+function recoveredMs(run: RunFacts): number | undefined {
+  const harmMs = [
+    ...run.targets.flatMap(({ back }) => back?.max ?? []),
+    ...watchedProbes(run)
+      .flatMap(({ streams }) => streams)
+      .flatMap(({ outages, segments }) => [
+        ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end.max : [])),
+        ...segments.flatMap(({ value, toMs }) => (value === "bad" ? toMs : [])),
+      ]),
+    ...(run.failovers ?? []).flatMap(({ at }) => at?.max ?? []),
+  ].filter((ms) => ms > 0 && ms < Infinity);
+  if (harmMs.length === 0) return undefined;
+  // Nothing has recovered while a fault is in force. A service has to carry a surge, so its end does not count.
+  const undoMs = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
+    undone && !surge && healedWithinMs === undefined && !effect?.over ? undone.atMs : [],
+  );
+  return [...harmMs, ...undoMs].reduce((a, b) => Math.max(a, b));
+}
+
+function notRestored(run: RunFacts): string[] {
+  return actsOf(run).flatMap(({ undone }) => undone?.notAsBefore?.map((what) => `not restored: ${what}`) ?? []);
+}
+
+function goneForGood({ targets, faults, measured }: RunFacts): string[] {
+  const hit = new Map(faults.flatMap((fault) => fault.targets).map((target) => [target.id, target]));
+  const gone = targets.filter(
+    ({ notReplaced }) => notReplaced && notReplaced !== "node-without-group" && notReplaced !== "scaled-down",
+  );
+  return [...Map.groupBy(gone, ({ notReplaced }) => notReplaced!)].map(([why, some]) => {
+    const who = listedInProse(some.map(({ id, name }) => (hit.has(id) ? calledOf(hit.get(id)!) : name)));
+    return measured || why === "not-serving"
+      ? `the run did not wait for ${who} to be replaced${aside(measured ? "" : whyNotReplaced[why])}`
+      : `${who} ${some.length === 1 ? "is" : "are"} gone for good, as expected${aside(whyNotReplaced[why])}`;
+  });
+}
+
+/** Where each role and each Lease went. */
+function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): Maybe[] {
+  return [
+    ...failovers.map(({ fault, role, from, to, at, last }) => {
+      if (to === null || !at) return run.outcome === "finished" && `nobody took over from ${from} as the ${role}`;
+      const startMs = Math.max(0, faults.find(({ id }) => id === fault)?.intentMs ?? 0);
+      const after = lengthInWords({ min: at.min - startMs, max: at.max - startMs });
+      return `${to} became the ${role} after ${after}${last ? `, and ${last} did later` : ""}`;
+    }),
+    ...elections.map(({ workload, lease, leaderless }) => {
+      if (!leaderless) return undefined;
+      return leaderless.max === Infinity
+        ? `${workload} still had no leader after ${roughTime(leaderless.min, "down")} (Lease ${lease})`
+        : `${workload} had no leader for ${lengthInWords(leaderless)} (Lease ${lease})`;
+    }),
+  ];
+}
+
+/** The time since the first fault says little about a fault that hit one target after the other. */
+function slowestStep({ faults, waterfall }: RunFacts): Maybe {
+  const lengths = waterfall.flatMap(({ fault, whole }) => (fault.includes("/") ? (whole?.max ?? Infinity) : []));
+  const longestMs = Math.max(0, ...lengths);
+  return (
+    faults.length > 1 &&
+    longestMs > 0 &&
+    longestMs < Infinity &&
+    `each target recovered within ${roughTime(longestMs, "up")}`
+  );
+}
+
+function untilUndo(run: RunFacts): Maybe {
+  const { untilUndo: undo } = run.slos.find((slo) => slo.untilUndo && !traitsOf(slo.probe, run).isSecurityCheck) ?? {};
+  const fault = undo && run.faults.find(({ id }) => id === undo.fault);
+  return (
+    fault && `it did not recover until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
+  );
+}
+
+/** Groups that are whole, but not as they were. */
+function newSizes({ targets, capacity = [] }: RunFacts): Maybe[] {
+  const uneven = capacity.filter(({ state }) => state === "not-rebalanced" || state === "rebalancing-suspended");
+  return [
+    ...targets
+      .flatMap(({ resized = [] }) => resized)
+      .map(({ name, from, to, byDemand }) =>
+        byDemand
+          ? `pool ${name} now has ${count(to, "machine")} instead of ${from}, and every pod has a node`
+          : `the size of ${name} was lowered from ${from} to ${to} meanwhile`,
+      ),
+    uneven.length > 0 &&
+      `${uneven.length === 1 ? `group ${uneven[0]!.group} was` : `${uneven.length} groups were`} not yet balanced across zones`,
+  ];
+}

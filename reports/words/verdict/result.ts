@@ -1,0 +1,165 @@
+// What decided a verdict: the sentence that it begins with.
+import { count, truncated } from "../../../runner/core/counts.ts";
+import { roughTime, time } from "../../../runner/core/durations.ts";
+import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
+import { partsOfEnding, reasonOfEnd } from "../endings.ts";
+import { qualificationInWords } from "../looks.ts";
+import { wordingOf } from "../probes.ts";
+import { because, interruption, type Maybe } from "../sentences.ts";
+import { adviceFor, measuredOf, whyOf } from "../slo-results.ts";
+import { clock } from "../times.ts";
+import { doubtInWords } from "./doubts.ts";
+import { failedDrain } from "./drain.ts";
+import { callerInWords, userImpact } from "./impact.ts";
+import { sloClause } from "./slo.ts";
+
+export interface Result {
+  /** One short clause that makes sense alone. */
+  readonly says: string;
+  /** For the field Cause. */
+  readonly why?: readonly Maybe[];
+  /** For the field Next. */
+  readonly next?: readonly Maybe[];
+  /** What `says` is about, so that no field repeats it. */
+  readonly slo?: SloFacts;
+  readonly doubts?: readonly Doubt[];
+}
+
+const notBegun = {
+  faults: "no fault was injected",
+  command: "the command was not run",
+  measurement: "nothing was measured",
+} as const;
+
+export function resultOf(run: RunFacts): Result {
+  const { basis, breach, doubts, qualifications: [qualification] = [] } = run.verdict;
+  // A fault that is left in force matters even more than a breach.
+  if (breach && basis.code !== "not-undone" && basis.code !== "unfinished")
+    return {
+      says: `a forbidden connection got through ${breach.afterFault ? `${time(breach.atMs)} after the first fault` : "before any fault was injected"}`,
+      why: [`${breach.says} at ${clock(run, breach.atMs)} UTC`],
+      next: ["report the breach to whoever is responsible for security"],
+    };
+  switch (basis.code) {
+    case "held":
+      return { says: qualification ? qualificationInWords(qualification).says : (userImpact(run) ?? "every SLO held") };
+    case "slo":
+      return bySlo(
+        run.slos.find(({ name, verdict }) => name === basis.slo && verdict !== "held")!,
+        run,
+      );
+    case "doubts": {
+      const all = doubts.map((one) => doubtInWords(one, run));
+      return { says: all[0]!.says, why: all.flatMap(({ why }) => why), next: all.flatMap(({ next }) => next), doubts };
+    }
+    case "callers":
+      return { says: callerInWords(run.callers!.calls[0]!) };
+    case "no-proxy":
+      return { says: "pods started without their mesh proxy" };
+    case "not-drained":
+      return failedDrain(basis);
+    case "unfinished":
+      return { says: "the run has not ended: it was killed, or is still running" };
+    case "not-undone":
+      return { says: "a fault was not undone, and may still be in force" };
+    case "undone-later":
+      return {
+        says: "the run could not undo its faults, but they have been undone since",
+        why: [reasonOfEnd(run.run)],
+      };
+    case "no-baseline":
+      return noBaseline(notBegun[basis.of], run);
+    case "ended-early":
+      return endedEarly(run);
+    case "journal-gaps":
+      return { says: `the journal has ${count(basis.gaps, "gap")}, which may hide a failure`, next: [runAgain] };
+    case "not-as-before":
+      return { says: "not everything could be restored to how it was", next: ["restore the rest by hand"] };
+    case "no-slo":
+      return { says: "there is no SLO that could be judged" };
+  }
+}
+
+const maxExampleLength = 160;
+const runAgain = "run the drill again";
+
+function noBaseline(what: string, run: RunFacts): Result {
+  const { ending, outcomeReason } = run.run;
+  const why = [ending ? partsOfEnding(ending).details : outcomeReason];
+  if (ending?.code === "no-baseline" && ending.stalled)
+    return {
+      says: `${what}, because firedrill's own machine was too busy`,
+      why,
+      next: [`${runAgain} on a machine that is less busy`],
+    };
+  const next = routeAdvice(run) ?? [`${runAgain} once its probes pass`];
+  return { says: `${what}, because the probes were not passing beforehand`, why, next };
+}
+
+function bySlo(slo: SloFacts, run: RunFacts): Result {
+  if (slo.verdict === "broken") {
+    // The report has the whole counterexample.
+    const hasExample = ["counterexample", "event"].includes(slo.basis.code) && !slo.causedBy;
+    return { says: sloClause(slo, run), why: [hasExample && truncated(whyOf(slo), maxExampleLength)], slo };
+  }
+  const says =
+    slo.basis.code === "until-undo"
+      ? "no failover was seen: the outage lasted until firedrill undid the fault"
+      : `the run could not show whether the SLO “${slo.name}” held`;
+  const measured = slo.measure.code === "no-recovery" && measuredOf(slo);
+  return {
+    says,
+    why: slo.basis.code === "until-undo" ? [] : [measured, whyOf(slo)],
+    next: [adviceFor(slo) ?? runAgain],
+    slo,
+  };
+}
+
+function endedEarly({ run }: RunFacts): Result {
+  const { ending, outcome } = run;
+  const { gist } = ending ? partsOfEnding(ending) : { gist: run.outcomeReason };
+  if (outcome === "interrupted") return { says: `the run was ${interruption(gist)}` };
+  switch (ending?.code) {
+    case "refused":
+    case "no-observers":
+    case "no-single-holder":
+      return { says: "the run was stopped by a safety check", why: [gist] };
+    case "not-injected":
+      return { says: `the run was stopped, because fault “${ending.fault}” could not be injected`, why: [ending.why] };
+    case "halted":
+      return { says: `the run was stopped early: ${gist}` };
+    case "stop-condition":
+      if (ending.trouble.value !== "bad" || ending.trouble.isAlert || ending.trouble.inProgress)
+        return { says: "the run was aborted by a stop condition", why: [gist] };
+      return {
+        says: `the run was aborted, because ${wordingOf(ending.trouble).failed}${ending.badForMs > 1 ? ` for ${roughTime(ending.badForMs)}` : ""}`,
+        why: [`this met a stop condition on probe ${ending.trouble.stream}${because(ending.trouble.why)}`],
+      };
+    default:
+      return { says: outcome === "aborted" ? "the run was aborted" : "the run failed", why: [gist] };
+  }
+}
+
+/** What to try if there was no baseline because requests did not arrive. */
+function routeAdvice({ run: { ending }, probes }: RunFacts): string[] | undefined {
+  if (ending?.code !== "no-baseline") return undefined;
+  const denied = probes.find(({ name }) => ending.denied?.includes(name));
+  if (denied)
+    return [
+      `if a policy of the mesh denies these requests, admit the observers' service account to Service ${denied.service}; with the right to read Linkerd's policies, firedrill plan prints what to apply`,
+    ];
+  for (const { stream, why = "" } of ending.troubles) {
+    const { service, internalHost } = probes.find(({ name }) => name === stream.split("/")[0]) ?? {};
+    if (!/^dns|timeout|timed out|unreachable|no answer|no address|ENOTFOUND|UNREACH/.test(why)) continue;
+    if (service !== undefined && stream.includes("/"))
+      return [
+        `if a NetworkPolicy applies, allow pods labelled app.kubernetes.io/component=observer to reach DNS and Service ${service}`,
+      ];
+    if (internalHost === undefined) continue;
+    const [, name = "<name>", namespace = "<namespace>"] = /^([a-z][\w-]*)(?:\.([\w-]+))?/.exec(internalHost) ?? [];
+    return [
+      `if ${internalHost} can only be reached inside the cluster, replace the probe's address with “service: ${namespace}/${name}”`,
+    ];
+  }
+  return undefined;
+}
