@@ -44,7 +44,6 @@ export {
   type Score,
   type ScoreFacts,
   type SloFacts,
-  type VerdictFields,
   type VerdictValue,
 } from "./judged-run.ts";
 export { breaksNothing, workOfOthers } from "./run-history.ts";
@@ -57,6 +56,7 @@ export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { ProbeError } from "./facts/run.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";
 export type { ScalingFacts } from "./facts/scaling.ts";
+export type { VerdictFields } from "./facts/verdict-fields.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";
 export { alreadyBroken } from "./already-broken.ts";
 export { callersIn, isDown, stillFailing, type CallerRound } from "./callers/counts.ts";

@@ -57,6 +57,7 @@ import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema 
 import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
 import { scalingSchema, sentSurgeSchema } from "./facts/scaling.ts";
+import { verdictFields } from "./facts/verdict-fields.ts";
 import { writesSchema } from "./facts/writes.ts";
 import { added, part } from "./facts/part.ts";
 import { leadership, recovery, step, targetFactsSchema, uncheckedSchema } from "./facts/targets.ts";
@@ -184,17 +185,6 @@ const responses = z.object({
     "Earlier runs without the responses, newest first; for a run without them, those with",
   ),
 });
-
-const verdictFields = z
-  .object({
-    fault: list(text).describe("What was done to which targets, when, and for how long"),
-    impact: list(text).describe("What users saw, and what became of their data"),
-    recovery: list(text).describe("Whether it is over, and how the platform recovered"),
-    cause: list(text).describe("Why it has this verdict, in the platform's own words where it gave any"),
-    notTested: list(text).describe("What the verdict says nothing about"),
-    next: list(text).describe("What to do. A command has a line of its own, which starts with a tab"),
-  })
-  .partial();
 
 const verdict = part({
   keys: { value: verdictValue, exitCode: z.literal(Object.values(exitCodes)) },
@@ -411,7 +401,6 @@ export interface RunFacts extends z.output<typeof whole>, Observed {
   readonly consistency?: readonly JudgedConsistency[];
 }
 export type VerdictFacts = z.output<typeof verdict.facts>;
-export type VerdictFields = z.output<typeof verdictFields>;
 export type ScoreFacts = z.output<typeof score.facts>;
 export type SloFacts = z.output<typeof slo.facts>;
 export type FaultFacts = z.output<typeof faultFacts>;

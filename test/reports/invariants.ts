@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { JudgedRun, JudgedStream } from "../../runner/judging/index.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
+import { verdictText } from "../verdict-text.ts";
 
 export const invariants = {
   laneIsNotGoodDuringOutage,
@@ -9,19 +10,20 @@ export const invariants = {
   estimateIsWithinErrorBar,
   failedOnlyWithBadAnswer,
   noneFailedOnlyWithoutBadAnswer,
-  heldHeadlineGivesOutageLength,
+  heldVerdictGivesOutageLength,
   writesAreCalledEtcdWrites,
   quietObserverSawNoOutage,
   outageFitsIntoRecovery,
   heldSloHasNoLongerOutage,
   heldSloHasNoLongerGap,
-  sumOfGapsIsCalledTotal,
   heldRunHasOnlyHeldSlos,
   downTargetIsNotDrawnAsUp,
   tableAgreesWithRecord,
   heldRunHasEverythingBack,
-  heldHeadlineNamesLosses,
-  headlineNamesLostWrites,
+  heldVerdictNamesLosses,
+  verdictNamesLostWrites,
+  sentenceIsShort,
+  faultLastedAsLongAsSaid,
   normalOnlyAfterUndo,
   normalOnlyWithEverythingBack,
   normalOnlyAfterLastOutage,
@@ -34,7 +36,7 @@ export function contradictionsIn(run: JudgedRun): string[] {
 /** Returns the run, unless its report contradicts itself. */
 export function checked(run: JudgedRun): JudgedRun {
   const found = contradictionsIn(run);
-  assert.ok(found.length === 0, ["the report contradicts itself", run.verdict.headline, ...found].join("\n"));
+  assert.ok(found.length === 0, ["the report contradicts itself", verdictText(run.verdict), ...found].join("\n"));
   return run;
 }
 
@@ -42,20 +44,19 @@ export function checked(run: JudgedRun): JudgedRun {
 const epsilonMs = 1;
 const duration = String.raw`(?:\d[\d.]* (?:ms|s|min|h)\b ?)+`;
 
-/** The durations that follow these words in the headline. */
-function durationsAfter(words: string, { verdict }: JudgedRun): number[] {
-  return [...verdict.headline.matchAll(new RegExp(`(?:${words}) (?:up to )?(${duration})`, "g"))].map(([, text]) =>
+/** The durations that follow these words. Of a range, it is the lower end. */
+function durationsAfter(words: string, lines: readonly string[] = []): number[] {
+  const pattern = new RegExp(`(?:${words}) (?:about |at most |at least )?(${duration})`, "g");
+  return [...lines.join("\n").matchAll(pattern)].map(([, text]) =>
     parseDuration(text!.replace("min", "m").replaceAll(" ", ""))!,
   );
 }
 
-const outagesInHeadline = (run: JudgedRun): number[] =>
-  durationsAfter(
-    String.raw`outages? of|\b(?:failed|stalled|down|held up|couldn't|got errors)\b(?<!slowed down)[^.]*? for`,
-    run,
-  );
-/** Stored reports have the second wording. */
-const checksPassedMs = (run: JudgedRun): number | undefined => durationsAfter("Within|back to normal within", run)[0];
+const impactOf = ({ verdict }: JudgedRun): readonly string[] => verdict.fields?.impact ?? [];
+const outagesSaid = (run: JudgedRun): number[] =>
+  durationsAfter("outages? lasted|(?:failed|stalled|down|held up|the longest) for", impactOf(run));
+const recoveredMs = ({ verdict }: JudgedRun): number | undefined =>
+  durationsAfter("^everything (?:else )?had recovered", verdict.fields?.recovery)[0];
 const streamsOf = (probes: JudgedRun["probes"]): JudgedStream[] => probes.flatMap(({ streams }) => streams);
 const hasBadAnswer = (probes: JudgedRun["probes"]): boolean => streamsOf(probes).some(({ bad }) => bad > 0);
 const isHeld = ({ verdict }: JudgedRun): boolean => verdict.value === "held";
@@ -92,63 +93,77 @@ function estimateIsWithinErrorBar({ slos }: JudgedRun): string[] {
 }
 
 const claims = [
-  { kind: "http", failed: /(?<!\d )requests failed/i, fine: "No request failed" },
-  { kind: "etcd-write", failed: /writes failed/i, fine: "No etcd write failed" },
-  { kind: "kube-api", failed: /API was down/, fine: "The API stayed up" },
+  { kind: "http", failed: /requests failed/i, fine: "no request failed" },
+  { kind: "etcd-write", failed: /writes failed/i, fine: "no etcd write failed" },
+  { kind: "kube-api", failed: /API was down/, fine: "the API stayed up" },
 ];
 
 function failedOnlyWithBadAnswer({ probes, verdict, writes = [] }: JudgedRun): string[] {
+  const text = [verdict.summary, ...(verdict.fields?.impact ?? [])].join("\n");
   const ownWritesFailed = hasBadAnswer(probes.filter(({ name }) => writes.some(({ probe }) => probe === name)));
   return claims
     .filter(({ kind }) => !(kind === "etcd-write" && ownWritesFailed))
-    .filter(
-      ({ kind, failed }) => failed.test(verdict.headline) && !hasBadAnswer(probes.filter((one) => one.kind === kind)),
-    )
-    .map(({ kind }) => `the headline has failures, and no ${kind} probe has any`);
+    .filter(({ kind, failed }) => failed.test(text) && !hasBadAnswer(probes.filter((one) => one.kind === kind)))
+    .map(({ kind }) => `the verdict has failures, and no ${kind} probe has any`);
 }
 
-function noneFailedOnlyWithoutBadAnswer({ probes, verdict }: JudgedRun): string[] {
+function noneFailedOnlyWithoutBadAnswer(run: JudgedRun): string[] {
+  const hasFailedSince = ({ streams }: JudgedRun["probes"][number]): boolean =>
+    streams.some(({ bad, badBefore = 0 }) => bad > badBefore);
+  const isMeant = (name: string): boolean => run.slos.some(({ probe, form }) => probe === name && form === "never");
   return claims.flatMap(({ kind, fine }) =>
-    [...verdict.headline.matchAll(new RegExp(String.raw`${fine}(?: \(probe (.+?)\))?`, "g"))]
-      .filter(([, name]) => hasBadAnswer(probes.filter((one) => (name ? one.name === name : one.kind === kind))))
-      .filter(({ 0: said, index }) => !verdict.headline.startsWith(" after that", index + said.length))
-      .map(([said]) => `“${said}”, and there are bad answers`),
+    impactOf(run).flatMap((line) => {
+      const [said, names] = new RegExp(`^(?:probes? (.+): )?${fine}`).exec(line) ?? [];
+      const probes = run.probes.filter((one) =>
+        names ? names.split(/, | and /).includes(one.name) : one.kind === kind && !isMeant(one.name),
+      );
+      return said !== undefined && probes.some(hasFailedSince) ? `“${said}”, and there are bad answers` : [];
+    }),
   );
 }
 
-function heldHeadlineGivesOutageLength(run: JudgedRun): string[] {
+function heldVerdictGivesOutageLength(run: JudgedRun): string[] {
   if (!isHeld(run)) return [];
-  // The headline has two digits.
-  const saidMs = 1.05 * Math.max(0, ...outagesInHeadline(run));
+  // The verdict has two digits.
+  const saidMs = 1.1 * Math.max(0, ...outagesSaid(run));
   return run.slos
     .filter(({ probe }) => run.probes.some((one) => one.name === probe && claims.some(({ kind }) => kind === one.kind)))
     .filter(({ measure }) => measure?.code === "outage" && measure.length.min > saidMs)
-    .map(({ name, measured }) => `the headline leaves out the ${measured} of “${name}”`);
+    .map(({ name, measured }) => `the verdict leaves out the ${measured} of “${name}”`);
 }
 
 /** Names of SLOs and probes, and what a platform said, aren't our words. */
 function writesAreCalledEtcdWrites({ verdict, writes }: JudgedRun): string[] {
   // These are the service's own.
   if (writes) return [];
-  return verdict.headline
-    .replaceAll(/“.*?”|\(.*?\)|probe \S+/g, "")
-    .split(/\. /)
+  return [verdict.summary, ...(verdict.fields?.impact ?? [])]
+    .map((line) => line.replaceAll(/“.*?”|\(.*?\)|probes? [^:]+:/g, ""))
     .filter((sentence) => /\b(writes|(no|acknowledged|couldn.t) write)\b/i.test(sentence) && !sentence.includes("etcd"))
     .map((sentence) => `“${sentence}” doesn't say that it means etcd`);
 }
 
-function quietObserverSawNoOutage({ verdict, observers }: JudgedRun): string[] {
-  const sentences = verdict.summary.split(/\. /);
-  const quiet = sentences.filter((one) => one.includes("noticed nothing")).flatMap((one) => one.split(/,? /));
-  return (observers?.outages ?? []).flatMap(({ by, target }) =>
-    by.filter((name) => quiet.includes(name)).map((name) => `${name} noticed nothing, and saw an outage of ${target}`),
-  );
+function quietObserverSawNoOutage(run: JudgedRun): string[] {
+  return impactOf(run).flatMap((line) => {
+    const [, probe, names] = /^(?:probe (\S+): )?.*seen only from (?!.* more$)(.+)/.exec(line) ?? [];
+    return (run.observers?.outages ?? [])
+      .filter((one) => names !== undefined && one.length.min > 0 && (probe ?? one.probe) === one.probe)
+      .filter((one) => probe !== undefined || run.probes.length === 1)
+      .flatMap(({ by }) => by.filter((name) => name !== "here" && !names!.includes(name)))
+      .map((name) => `${name} is said to have seen nothing, and saw an outage`);
+  });
 }
 
+/** An outage that began before the fault may be longer. */
 function outageFitsIntoRecovery(run: JudgedRun): string[] {
-  const withinMs = checksPassedMs(run) ?? Infinity;
-  return outagesInHeadline(run)
-    .filter((ms) => ms > withinMs)
+  const withinMs = recoveredMs(run) ?? Infinity;
+  const earlyMs = Math.max(
+    0,
+    ...streamsOf(run.probes).flatMap(({ outages }) =>
+      outages.flatMap(({ start, end }) => ((end?.max ?? Infinity) > 0 ? -start.min : [])),
+    ),
+  );
+  return outagesSaid(run)
+    .filter((ms) => ms > 1.05 * (withinMs + earlyMs))
     .map((ms) => `an outage of ${ms} ms was over within ${withinMs}`);
 }
 
@@ -178,13 +193,6 @@ function heldSloHasNoLongerGap(run: JudgedRun): string[] {
       .filter((one) => one.probe === probe && one.longestUnknownMs! > limitMs && !untested.includes(one.name))
       .map((one) => `${probe} held a limit of ${limitMs} ms, and ${one.name} is unknown for ${one.longestUnknownMs!}`),
   );
-}
-
-function sumOfGapsIsCalledTotal(run: JudgedRun): string[] {
-  const longestMs = Math.max(0, ...seenByObservers(run).map((one) => one.longestUnknownMs!));
-  return durationsAfter("Nothing is known from .*? for", run)
-    .filter((ms) => ms > 1.1 * longestMs && !run.verdict.headline.includes("in total"))
-    .map((ms) => `nothing is known for ${ms} ms, and the longest gap is ${longestMs}`);
 }
 
 function heldRunHasOnlyHeldSlos(run: JudgedRun): string[] {
@@ -222,42 +230,63 @@ function heldRunHasEverythingBack(run: JudgedRun): string[] {
     .map(({ name }) => `the run held, and ${name} was not seen to come back`);
 }
 
-function heldHeadlineNamesLosses(run: JudgedRun): string[] {
-  const isSaid = /gone for good|did not wait for|was lowered from|machines? instead of/.test(run.verdict.headline);
+function heldVerdictNamesLosses(run: JudgedRun): string[] {
+  const isSaid = /gone for good|did not wait for|was lowered from|machines? instead of/.test(verdictText(run.verdict));
   return run.targets
     .filter(({ state }) => isHeld(run) && state === "gone-for-good" && !isSaid)
-    .map(({ name }) => `the headline leaves out that ${name} is gone for good`);
+    .map(({ name }) => `the verdict leaves out that ${name} is gone for good`);
 }
 
-function headlineNamesLostWrites({ writes = [], verdict: { headline } }: JudgedRun): string[] {
-  return writes
-    .filter(({ lost }) => lost.count > 0 && !headline.includes(`${lost.count} acknowledged`))
-    .map(({ probe, lost }) => `the headline passes over the ${lost.count} lost writes of ${probe}`);
+function verdictNamesLostWrites(run: JudgedRun): string[] {
+  return (run.writes ?? [])
+    .filter(({ lost }) => lost.count > 0)
+    .filter(({ lost, acknowledged }) => !impactOf(run).join().includes(`${lost.count} of ${acknowledged} acknowledged`))
+    .map(({ probe, lost }) => `the verdict passes over the ${lost.count} lost writes of ${probe}`);
 }
 
-/** A fault that the platform healed, as a kubelet does a frozen container, was only in force until then. */
+/** Names and quotations can be of any length. */
+function sentenceIsShort({ verdict: { summary, fields } }: JudgedRun): string[] {
+  const words = summary.replaceAll(/“.*?”/g, "").split(/\s+/).length;
+  return fields && words > 25 ? [`the verdict's sentence has ${words} words`] : [];
+}
+
+/** No fault is said to have lasted beyond the verification of the last undo. */
+function faultLastedAsLongAsSaid({ faults, responses, measured, verdict }: JudgedRun): string[] {
+  const all = [...faults, ...(responses?.given ?? [])];
+  const longestMs = Math.max(0, ...all.map(({ undone, intentMs }) => (undone ? undone.atMs - intentMs : 0)));
+  return durationsAfter(" for", measured ? [] : verdict.fields?.fault)
+    .filter((ms) => ms > 1.05 * longestMs + epsilonMs)
+    .map((ms) => `a fault lasted ${ms} ms, and was undone within ${longestMs}`);
+}
+
+/** A fault that something else ended, as a kubelet does a frozen container, was only in force until then. */
 function normalOnlyAfterUndo(run: JudgedRun): string[] {
-  const withinMs = checksPassedMs(run) ?? Infinity;
+  const withinMs = recoveredMs(run) ?? Infinity;
   return run.faults
-    .filter(
-      ({ undone, injectedMs, healedWithinMs }) =>
-        undone && injectedMs !== null && (healedWithinMs ?? undone.atMs - injectedMs) > withinMs + epsilonMs,
-    )
+    .filter(({ healedWithinMs, effect, surge }) => healedWithinMs === undefined && !effect?.over && !surge)
+    .filter(({ undone, open }) => (open && withinMs < Infinity) || (undone && undone.atMs > withinMs + epsilonMs))
     .map(({ id }) => `all was normal within ${withinMs} ms, while fault ${id} was in force`);
 }
 
 function normalOnlyWithEverythingBack(run: JudgedRun): string[] {
-  if (!/Within .* of the fault|back to normal|everything that was hit is back/.test(run.verdict.headline)) return [];
-  const withinMs = checksPassedMs(run) ?? Infinity;
+  const withinMs = recoveredMs(run);
+  if (withinMs === undefined) return [];
   return run.waterfall
-    .filter(({ whole, forGood }) => forGood !== undefined || !whole || whole.max > withinMs + epsilonMs)
-    .map(({ target }) => `the headline has everything back, and the table doesn't have ${target} back by then`);
+    .filter(
+      ({ whole, forGood, until }) => forGood === undefined && !until && (!whole || whole.min > withinMs + epsilonMs),
+    )
+    .map(
+      ({ target }) => `the verdict has everything recovered, and the table doesn't have ${target} recovered by then`,
+    );
 }
 
 function normalOnlyAfterLastOutage(run: JudgedRun): string[] {
-  const normalMs = Math.max(...run.faults.map(({ injectedMs }) => injectedMs ?? 0)) + (checksPassedMs(run) ?? Infinity);
+  const normalMs = recoveredMs(run) ?? Infinity;
   return streamsOf(
-    run.probes.filter(({ name }) => !run.slos.some(({ probe, form }) => probe === name && form === "never")),
+    run.probes.filter(
+      ({ name }) =>
+        !run.slos.some(({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts")),
+    ),
   )
     .filter(({ outages }) => outages.some(({ late, end }) => !late && end && end.min > normalMs))
     .map(({ name }) => `all was normal at ${normalMs}, before an outage of ${name} ended`);

@@ -183,7 +183,7 @@ function untilUndo(run: RunFacts): Maybe {
   const { untilUndo: undo } = run.slos.find((slo) => slo.untilUndo && !traitsOf(slo.probe, run).isSecurityCheck) ?? {};
   const fault = undo && run.faults.find(({ id }) => id === undo.fault);
   return (
-    fault && `it did not recover until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
+    fault && `the outage lasted until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
   );
 }
 

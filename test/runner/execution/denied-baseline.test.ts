@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { routeHint } from "../../../reports/words/observers.ts";
+import { resultOf } from "../../../reports/words/verdict/result.ts";
 import { waitForBaseline } from "../../../runner/execution/steady-state.ts";
 import type { Raw } from "../../raw.ts";
 
@@ -25,8 +25,12 @@ describe("a baseline that is denied", () => {
     for (const why of ["403, expected 2xx", "PERMISSION_DENIED: unauthorized request on route"]) {
       const ending = await endingOf(why, linkerd);
       assert.ok(ending.withinMs < 6_000);
-      const run = { run: { ending }, probes: [{ name: "web", service: "shop/web" }] };
-      assert.match(routeHint(run as never).join(), /authorization policy of the mesh.*shop\/web/);
+      const run = {
+        run: { ending },
+        verdict: { basis: { code: "no-baseline" } },
+        probes: [{ name: "web", service: "shop/web" }],
+      };
+      assert.match(resultOf(run as never).next!.join(), /policy of the mesh.*shop\/web/);
     }
   });
 

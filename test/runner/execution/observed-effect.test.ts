@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { whatWasHit } from "../../../reports/words/faults.ts";
+import { faultField } from "../../../reports/words/verdict/fault.ts";
 import { judge } from "../../../runner/judging/judge.ts";
 import type { EffectCheck, Fault } from "../../../runner/kinds/fault.ts";
 import { runDrill, Service, serviceKinds, type Ran } from "../engine.ts";
@@ -148,7 +148,7 @@ describe("the engine, observing a fault's effect,", () => {
       const run = judge(entries);
       assert.equal(run.faults[0]!.effect!.over, undefined);
       assert.ok(run.faults[0]!.healedWithinMs! < 5_000);
-      assert.match(whatWasHit(run).clause, /, and the platform restarted it by itself within [\d.]+ s$/);
+      assert.match(faultField(run).join(), /; the platform reversed that by itself within [\d.]+ s$/);
     });
 
     it("notices that even just before the undo", async () => {
