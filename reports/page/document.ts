@@ -265,7 +265,7 @@ td.why { color: var(--bad-text); }
 .reach { table-layout: fixed; } .reach th:first-child { width: 184px; } .reach td, .reach th { padding-right: 8px; } .reach small.bad { color: var(--bad-text); font-weight: 600; }
 .plain { font-size: 13.5px; }
 .plain td, .plain th { padding-top: 6px; padding-bottom: 6px; }
-.plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; } .runs td:nth-child(7) { width: 42%; }
+.plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; } .runs .outcome { width: 42%; }
 .differences { font-size: 13px; padding-left: 18px; }
 .row { display: block; }
 details { margin-top: 12px; }
@@ -339,6 +339,12 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .axis .odd, .axis .half .faint { display: none; }
   .axis .early text { text-anchor: start; } .axis .late text { text-anchor: end; }
   .plain { min-width: 700px; } .events, .said { min-width: 0; } .events td:nth-child(2) { display: none; } .events thead th:nth-child(2) { display: none; }
+  .plain.stacked { min-width: 0; } .stacked, .stacked tbody { display: block; } .stacked thead { display: none; }
+  .stacked tr { display: flex; flex-wrap: wrap; align-items: baseline; gap: 6px 18px; padding: 12px 0; }
+  .plain.stacked td, .plain.stacked th[scope='row'] { display: block; min-width: 0; padding: 0; white-space: normal; text-align: left; overflow-wrap: anywhere; }
+  .stacked th, .plain.stacked td.outcome { width: 100%; }
+  .stacked [data-label]::before { content: attr(data-label); display: block; font-size: 12px; color: var(--faint); }
+  .lane.trend { padding: 8px 0 10px 16px; } .trend svg { overflow: visible; } .lane.trend text { font-size: 30px; } .trend .date { translate: 0 22px; } .trend circle:not(.core) { r: 9px; }
   .hint { display: none; }
   .readout { margin: 8px -14px 0; padding: 8px 14px; max-height: 9rem; }
   .slos thead { display: none; }

@@ -75,6 +75,11 @@ export function cell(content: Content, look = ""): Markup {
   return html`<td role="cell"${look !== "" && html` class="${look}"`}>${content}</td>`;
 }
 
+/** A cell of a `stacked` table, which has no heads on a narrow page. */
+export function labelledCell(label: string, content: Content, look = "num left"): Markup {
+  return html`<td role="cell" class="${look}" data-label="${label}">${content}</td>`;
+}
+
 export function rowHead(content: Content): Markup {
   return html`<th scope="row" role="rowheader">${content}</th>`;
 }

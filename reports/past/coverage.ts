@@ -56,7 +56,7 @@ export function coveragePage(coverage: Shown, pages: Pages): string {
   const cells = services.flatMap((service) => service.cells);
   const broken = brokenCells(coverage).map(
     ({ id, proof }) =>
-      html`<tr role="row"${searchable([id, proof.drill], true)}>${rowHead(name(id))}${cell([figures(proof.headline), html`<small>${name(subjectText(proof.subject))}</small>`])}${cell(html`<code>${proof.run}</code>`)}</tr>`,
+      html`<tr role="row"${searchable([id, proof.drill], true)}>${rowHead(name(id))}${cell([figures(proof.headline), html`<small>${name(subjectText(proof.subject))}</small>`], "outcome")}${cell(html`<code>${proof.run}</code>`)}</tr>`,
   );
   const notes = [...coverageNotes(coverage), coverageWords.openCell].map((note) => html`<p>${name(note)}</p>`);
   return framedPage({
@@ -78,7 +78,7 @@ export function coveragePage(coverage: Shown, pages: Pages): string {
       broken.length > 0 && {
         id: "broken",
         title: "Broken",
-        content: plainTable([["cell"], ["outcome"], ["run"]], broken),
+        content: plainTable([["cell"], ["outcome"], ["run"]], broken, "stacked"),
         isFiltered: true,
       },
     ],

@@ -2,7 +2,7 @@ import { advice } from "../../runner/core/advice.ts";
 import type { ListedCampaign, ListedRun, Listing } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
+import { cell, figures, html, labelledCell, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
 import { badge } from "../page/verdict.ts";
 import { searchable } from "../survey/controls.ts";
 import { framedPage } from "../survey/frame.ts";
@@ -58,8 +58,9 @@ function areaTable({ areas }: Listing): Markup {
     [["area"], ["score"], ["decided by"], ["drills"]],
     areas.map(
       ({ area, value, drill, drills }) =>
-        html`<tr role="row">${rowHead(name(area))}${cell(figures(scoreText(value)), "num left")}${cell(html`<code>${drill}</code>`)}${cell(drills, "num left")}</tr>`,
+        html`<tr role="row">${rowHead(name(area))}${labelledCell("score", figures(scoreText(value)))}${labelledCell("decided by", html`<code>${drill}</code>`, "left")}${labelledCell("drills", drills)}</tr>`,
     ),
+    "stacked",
   );
 }
 
@@ -86,8 +87,9 @@ function campaignTable(campaigns: readonly ListedCampaign[]): Markup {
     [["what"], ["outcome"], ["report"]],
     campaigns.map(
       ({ kind, folder, says, page }) =>
-        html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says))}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
+        html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says), "outcome")}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
     ),
+    "stacked",
   );
 }
 
@@ -95,7 +97,7 @@ function runTable(runs: Listing["runs"], trends: ReadonlyMap<string, string>): M
   return plainTable(
     [["verdict"], ["drill and service"], ["began"], ["took"], ["recovered after"], ["score"], ["outcome"], ["report"]],
     runs.map((run) => runRow(run, trends.get(run.summary.drill))),
-    "runs",
+    "runs stacked",
   );
 }
 
@@ -106,11 +108,11 @@ function runRow(run: Listing["runs"][number], trend: string | undefined): Markup
   return html`<tr role="row" class="run is-${stateOf(run)}"${searchable([summary.run, title, environment, label, ...Object.values(summary.subject.parameters)], verdict === "broken")}>
 ${cell(isRunning ? html`<b>running</b>` : badge(lookOfRow(summary)))}
 ${rowHead(html`<code>${drill}</code><small><b>${name(label)}</b></small><small>${name(title)}, in ${name(environment)}</small>${trend !== undefined && html`<small><a href="${encodeURIComponent(trend)}">over time</a></small>`}`)}
-${cell(utcOf(startedAt).slice(0, 16), "num left")}
-${cell(figures(time(tookMs)), "num left")}
-${cell(figures(backAfter(summary)), "num left")}
-${cell(isRunning ? nothing : figures(scoreText(score.value)), "num left")}
-${cell([isRunning ? plainWords.onlyBegun : figures(headline), isStored && html`<small><code>${advice("report", folder)}</code></small>`, problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)])}
+${labelledCell("began", utcOf(startedAt).slice(0, 16))}
+${labelledCell("took", figures(time(tookMs)))}
+${labelledCell("recovered after", figures(backAfter(summary)))}
+${labelledCell("score", isRunning ? nothing : figures(scoreText(score.value)))}
+${cell([isRunning ? plainWords.onlyBegun : figures(headline), isStored && html`<small><code>${advice("report", folder)}</code></small>`, problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)], "outcome")}
 ${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : isStored ? "stored" : nothing)}
 </tr>`;
 }

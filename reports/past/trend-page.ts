@@ -5,7 +5,7 @@ import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { document, section } from "../page/document.ts";
 import { rounded } from "../page/lanes.ts";
-import { cell, figures, html, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
+import { cell, figures, html, labelledCell, name, plainTable, rowHead, type Markup } from "../page/markup.ts";
 import { badge } from "../page/verdict.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
@@ -53,8 +53,8 @@ function chart({ name: called, of, points, change }: TrendSeries): Markup {
 ${y.ticks(4).map((tick) => html`<line class="tick" x1="${box.left}" x2="${box.width - box.right}" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/><text class="faint" x="${box.left - 8}" y="${rounded(y(tick))}" dy="0.35em" text-anchor="end">${time(tick)}</text>`)}
 <g class="curves"><path class="p99" d="${path ?? ""}"/><path class="max" d="${limit ?? ""}"/></g>
 ${points.map((point, index) => mark(point, at(index), y))}
-<text class="faint" x="${at(0)}" y="${box.height - 6}" text-anchor="${points.length === 1 ? "middle" : "start"}">${utcOf(first.startedAt).slice(0, 16)}</text>
-${points.length > 1 && html`<text class="faint" x="${at(points.length - 1)}" y="${box.height - 6}" text-anchor="end">${utcOf(last.startedAt).slice(0, 16)}</text>`}
+<text class="faint date" x="${points.length === 1 ? at(0) : box.left}" y="${box.height - 6}" text-anchor="${points.length === 1 ? "middle" : "start"}">${utcOf(first.startedAt).slice(0, 16)}</text>
+${points.length > 1 && html`<text class="faint date" x="${box.width - box.right}" y="${box.height - 6}" text-anchor="end">${utcOf(last.startedAt).slice(0, 16)}</text>`}
 ${last.limitMs !== null && y(last.limitMs) < box.top && html`<text class="faint" x="${box.width - box.right}" y="${box.top}" text-anchor="end">↑ limit: ${time(last.limitMs)}</text>`}
 </svg></div><p class="faint">${last.limitMs !== null && y(last.limitMs) >= box.top && figures(trendWords.dottedLimit(last.limitMs))}</p>${change && html`<p class="faint">${trendChange(change)}</p>`}`;
 }
@@ -74,8 +74,9 @@ function tableOf({ points }: TrendSeries): Markup {
     [["verdict"], ["run"], ["began"], ["took", "num"], ["allowed", "num"]],
     points.map(
       (point) =>
-        html`<tr role="row">${cell(badge(lookOfRow(point)))}${rowHead(html`<code>${point.run}</code>`)}${cell(utcOf(point.startedAt).slice(0, 16))}${cell(figures(summedTime(point)), "num")}${cell(point.limitMs === null ? nothing : figures(time(point.limitMs)), "num")}</tr>`,
+        html`<tr role="row">${cell(badge(lookOfRow(point)))}${rowHead(html`<code>${point.run}</code>`)}${labelledCell("began", utcOf(point.startedAt).slice(0, 16))}${labelledCell("took", figures(summedTime(point)), "num")}${labelledCell("allowed", point.limitMs === null ? nothing : figures(time(point.limitMs)), "num")}</tr>`,
     ),
+    "stacked",
   );
 }
 

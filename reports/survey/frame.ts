@@ -51,7 +51,7 @@ ${verdictWord(verdict)}
 ${frame.figures.length > 0 && html`<dl class="figures">${frame.figures.map(({ label, value, detail }) => html`<div><dt>${label}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`)}</dl>`}
 <div class="toolbar"><div class="search scripted-only" role="search">
 <input type="search" id="search" aria-label="Search" aria-keyshortcuts="/" placeholder="Search ( / )"/>
-<label><input type="checkbox" id="only-broken"/> only what broke</label><output id="found"></output></div>
+<label><input type="checkbox" id="only-broken"/> only broken</label><output id="found"></output></div>
 <nav aria-label="sections">${sections.map((section) => html`<a href="#${section.id}">${section.title}</a>`)}</nav></div>
 ${sections.map(
   (section) =>

@@ -229,7 +229,8 @@ export const plainWords = {
   stillInPlace: "may still be in place",
   tooLong: "… and the rest, which is too long to show here, is in report.json.",
   bars: "Each bar runs from the step before to this one; the whiskers are the interval in which it happened.",
-  areas: "The margin left by the worst SLO of the worst drill, in the newest run of each. Unknown if any of them is.",
+  areas:
+    "An area's score is that of its worst drill, in each drill's newest run: the unused share of the tightest SLO's limit.",
   utc: "All times are UTC.",
   unhealthy: "The environment is not healthy",
 };

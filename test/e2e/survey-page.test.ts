@@ -56,10 +56,10 @@ describe("the page of a survey or a gate in a real browser", () => {
     await page.goto(pathToFileURL(put(folder, "gate/report.html", gatePage(mixedGate(60)))).href);
     assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 360);
     const names = ":is(.grid tbody th > :first-child, .times b)";
-    await page.getByLabel("only what broke").check();
+    await page.getByLabel("only broken").check();
     assert.deepEqual(await shown(names), ["ledger", "ledger"]);
     assert.equal((await shown(".times circle")).length, 20);
-    await page.getByLabel("only what broke").uncheck();
+    await page.getByLabel("only broken").uncheck();
     await page.keyboard.type("/PAYM");
     assert.deepEqual(await shown(names), ["payments", "payments"]);
     await page.getByRole("link", { name: "↻ 3" }).click();
