@@ -38,7 +38,9 @@ export function unreachedOf(history: History, slos: readonly SloFacts[], records
     faults.some(({ noticed }) => noticed?.by.code === "got-past") ||
     (history.events.size > 0 && records.some(isBroker));
   if (!isShown) {
-    const names = faults.flatMap(({ targets }) => targets.map(linkName));
+    const names = faults.flatMap(({ targets, surge }) =>
+      surge ? `the load of probe ${surge.probe}` : targets.map(linkName),
+    );
     return { targets: [...new Set(names)], isOpaque: links.some(({ isOpaque }) => isOpaque), slos: [] };
   }
   const isMissed = ({ probe, form }: SloFacts): boolean => {

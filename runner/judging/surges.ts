@@ -27,7 +27,8 @@ export function surgeOf(fault: FaultHistory, { probes, endMs }: History, sinceMs
 export function loadNotSent(history: History): Doubt[] {
   // The requests that were in flight when a run was cut short have no result.
   if (!history.phases.some(({ phase }) => phase === "recover")) return [];
-  return history.faults.flatMap((fault): Doubt[] => {
+  return history.faults.flatMap((recorded): Doubt[] => {
+    const fault = withPlannedSurge(recorded, history);
     const whole = surgeOf(fault, history);
     if (!whole) return [];
     // A long ramp would hide that the peak was out of reach.
@@ -36,6 +37,13 @@ export function loadNotSent(history: History): Doubt[] {
     );
     return short ? [{ code: "load-not-sent", fault: fault.id, scheduled: short.scheduled, sent: short.sent }] : [];
   });
+}
+
+/** The plan says what load was due, even if the journal has no record that the rate ever rose. */
+function withPlannedSurge(fault: FaultHistory, { rules, plan }: History): FaultHistory {
+  const planned = plan?.faults.find(({ id }) => id === fault.id)?.surge;
+  if (rules < 5 || fault.surge || !planned || fault.injectedMs === null) return fault;
+  return { ...fault, surge: { ...planned, fromMs: fault.injectedMs } };
 }
 
 /** Good answers on the ramp don't show that the peak is carried. */

@@ -57,6 +57,8 @@ export function linksOf(
     return [...relation].map(([probe, affects]): Link => {
       const link = { fault: fault.id, probe };
       if (fault.surge?.probe === probe) return { ...link, reach: "yes" };
+      const loaded = fault.loadedPods?.filter((pod) => affects(pod) === "yes") ?? [];
+      if (loaded.length > 0) return { ...link, reach: "yes", through: namesOf(loaded) };
       const { reach, through } = reachOf(fault, affects, namesWorkloads);
       if (reach === "yes") return { ...link, reach, through: namesOf(through) };
       if (reach === "unknown") return { ...link, reach, ...(affects.isOpaque && { isOpaque: true }) };

@@ -3,6 +3,7 @@ import { drillWithFault, loadKinds } from "../../../../runner/kinds/index.ts";
 import type { Outcome } from "../../../../runner/platform/http/request.ts";
 import { seeded } from "../../../../runner/core/index.ts";
 import { namespacesHit, targetPolicyRefusals } from "../../../../runner/planning/index.ts";
+import { linksOf, relationOf } from "../../../../runner/planning/links.ts";
 import { loadScenario } from "../../../../scenarios/load.ts";
 import { judge } from "../../../judged.ts";
 import { interruptAfter, runDrill, Service, serviceKinds } from "../../engine.ts";
@@ -146,6 +147,12 @@ describe("a surge", () => {
     assert.equal(verdict.doubts?.[0]?.code, "load-not-sent", verdict.headline);
   });
 
+  it("says so if it loads a probe that no SLO is about", async () => {
+    const { verdict } = await ran(ample, load({ probe: "other", for: "10s" }, { probes: { pay, other: pay } }));
+    assert.equal(verdict.value, "held", verdict.headline);
+    assert.deepEqual(verdict.unchecked, [{ code: "reach", names: ["the load of probe other"] }]);
+  });
+
   it("is inconclusive if it hardly reached its peak", async () => {
     const { verdict } = await ran(ample, load({ ramp: "11s", for: "12s" }));
     assert.match(verdict.headline, /^Inconclusive: .*at its peak for only 1(\.0)? s/);
@@ -175,6 +182,25 @@ describe("a surge", () => {
       assert.equal(await refusals(probe, { deny: { names: ["other"] } }), "");
     }
     assert.equal(await refusals(pay, { optIn }), "");
+  });
+
+  it("affects the probes that watch the pods that it loads", async () => {
+    const aws = new FakeAws();
+    const [inventory, world] = [aws.inventory(), aws.world()];
+    const podsOf = (owner: string) => ({ kind: "pods-ready", select: { namespace: "shop", owner } });
+    const probes = {
+      pay: { kind: "http", service: { namespace: "shop", workload: "deployment/web" } },
+      web: podsOf("deployment/web"),
+      db: podsOf("statefulset/db"),
+    };
+    const scenario = load({}, { probes });
+    const context = { ...scenario, inventory, world, rng: seeded(1), lastsMs: 60_000 };
+    const fault = { ...(await kinds.faults["surge"]!.plan(scenario.faults[0]!, context)), ...surge, when: "0s" };
+    const relation = await relationOf(scenario.probes, kinds, { inventory, world });
+    assert.deepEqual(
+      linksOf([fault], relation, { scenario, kinds, inventory }).map(({ probe, reach }) => `${probe} ${reach}`),
+      ["pay yes", "web yes", "db unknown"],
+    );
   });
 
   it("has an example that loads, and explains each mistake", async () => {
