@@ -40,7 +40,7 @@ interface Request {
 export function serviceAt(url: string): string {
   const { hostname } = new URL(url);
   if (hostname.startsWith("api.bank.")) return "api-gateway.bank";
-  return hostname.includes(".") ? hostname : `${hostname}.${meshNamespace}`;
+  return hostname.includes(".") ? hostname.replace(/\.svc$/, "") : `${hostname}.${meshNamespace}`;
 }
 
 /** @param sent whether the pod may have seen the request */

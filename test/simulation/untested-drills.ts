@@ -1,13 +1,16 @@
 // Every built-in drill, made to run in simulated time, and the two ways in which it can be made to test nothing.
+import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import type { PlannedFault } from "../../runner/core/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { sampleTemplate } from "../runner/faults/aws/fake-fis.ts";
 import { root, textAt } from "../scratch.ts";
 import { withoutHistories, type CatalogueDrill } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnFault, type DrawnPlatform } from "./life.ts";
 import { database } from "./services.ts";
+import { backdrops, topic, type Backdrop } from "./untested-backdrops.ts";
 import { workerRole } from "./workers.ts";
 
 const folder = join(root, "scenarios/catalogue");
@@ -20,7 +23,6 @@ export const builtInDrills: ReadonlyMap<string, CatalogueDrill> = new Map(
 );
 
 const url = "http://api.bank.example.com/accounts/acc_1";
-const topic = "orders.placed";
 
 /** For the parameters that have no default. */
 const required: Readonly<Record<string, string>> = {
@@ -43,6 +45,7 @@ export const cards: Readonly<Record<string, unknown>> = {
   addresses: 1,
 };
 const nodeWithoutCards = "node-6";
+const probeOfPots = { kind: "http", url: "http://pots.bank.svc/", rate: "20/s" };
 
 const own: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   "host-dependency-loss": { role: workerRole, machines: 6 },
@@ -52,40 +55,32 @@ export const roleLookups = {
   "topic-leader": { among: { namespace: "events", owner: "statefulset/nats" }, broker: "leader", topic },
 };
 
-/** Why a drill can't run here. `test/contracts/whole-lives.test.ts` makes its kinds of fault no-ops, on fakes. */
-export const notSimulated: readonly (readonly [names: RegExp, why: string])[] = [
-  [/^broker-(cut-off|frozen|kill)$/, "the simulated brokers are pods; their drills have the same probe and SLOs"],
-  [/^(capacity-loss-under-load|traffic-surge.*)$/, "no autoscaler is simulated"],
-  [/^(ecs-task-stop|elasticache-failover|rds-failover)$/, "the simulated account has no managed services"],
-  [/^etcd-(defrag|member-add|member-replace|restore)$/, "chores need real etcd and the environment's commands"],
-  [/^mesh-/, "the simulated mesh has no sidecars, routes or control plane"],
-  [/^pods\//, "the simulated etcd runs on machines"],
-  [/^survey-machines-lost$/, "the simulated workers lack their group's tag"],
-  [/^hosts\/node-loss$/, "the simulated machines are not reached by ssh"],
-  [/^primary-/, "no database takes writes"],
-];
-
 export interface Trial {
   readonly drill: CatalogueDrill;
   readonly platform: DrawnPlatform;
+  readonly backdrop?: Backdrop | undefined;
 }
 
 /** With the settings that it has on the simulated platform, and without the probes that can't be simulated. */
 export function simulated(name: string): Trial {
   const text = JSON.stringify(withoutHistories(builtInDrills.get(name)!)).replace("drills.events", topic);
   const written = JSON.parse(text) as CatalogueDrill;
+  const backdrop = backdrops.find(({ drills }) => drills.test(name));
+  // The name of its Service tells the plan what serves it.
+  const address = backdrop?.parameters?.["workload"] ? "http://web.shop.svc/" : url;
   // Simulated requests only go through the load balancer, and simulated pods run no observers.
-  const ofServices = ["service", "path", "perPod", "tcpFallback", "anyStatus"];
+  const ofServices = ["service", "path", "perPod", "tcpFallback", "anyStatus", "mesh"];
   const probes = mapValues(written.probes, (probe) => {
     const isRedirected = written.lab === "none" && "service" in probe;
     const kept = Object.entries(probe).filter(
       ([key]) => key !== "observers" && !(isRedirected && ofServices.includes(key)),
     );
-    return { kind: probe.kind, ...Object.fromEntries(kept), ...(isRedirected && { url }) };
+    return { kind: probe.kind, ...Object.fromEntries(kept), ...(isRedirected && { url: address }) };
   });
   const parameters = mapValues(written.parameters ?? {}, (one, key) => ({
     ...one,
-    default: own[name]?.[key] ?? one.default ?? ("optional" in one ? undefined : required[key]),
+    default:
+      backdrop?.parameters?.[key] ?? own[name]?.[key] ?? one.default ?? ("optional" in one ? undefined : required[key]),
   }));
   const hasEvents = text.includes('"kind":"events"');
   const cluster = { ...quickCluster, hasMesh: true, hasEvents, hasVault: text.includes("vault") };
@@ -94,12 +89,18 @@ export function simulated(name: string): Trial {
   const fleet = written.lab === "none" && ({ role: workerRole, keptBy: "group" } as const);
   return {
     drill: withoutUnused({ ...written, probes, parameters }),
-    platform: { ...quickPlatform, cluster: isEtcdAlone ? undefined : cluster, ...(fleet && { fleet }) },
+    platform: {
+      ...quickPlatform,
+      cluster: isEtcdAlone ? undefined : cluster,
+      ...(fleet && { fleet }),
+      ...backdrop?.platform,
+    },
+    backdrop,
   };
 }
 
 /** Gives up on a recovery after a minute, as nothing comes back that never went away. */
-export function impatient({ drill, platform }: Trial): Trial {
+export function impatient({ drill, ...rest }: Trial): Trial {
   const slos = drill.slos.map((slo) =>
     mapValues<unknown, unknown>(slo, (value, key) =>
       key === "recoversWithin" || key === "longestOutage" ? "30s" : value,
@@ -107,22 +108,27 @@ export function impatient({ drill, platform }: Trial): Trial {
   ) as unknown as CatalogueDrill["slos"];
   const faults = drill.faults.map((fault) => ({ ...fault, ...("for" in fault && { for: "20s" }) }));
   const recovery = { ...(drill["recovery"] as object), timeout: "1m" };
-  return { drill: withoutUnused({ ...drill, slos, faults, recovery }), platform };
+  return { drill: withoutUnused({ ...drill, slos, faults, recovery }), ...rest };
 }
 
-/** The same kinds, except that one's injection does nothing. Its plan, its checks and its undo are the real ones. */
-export function withNoOp(kinds: Kinds, kind: string): Kinds {
-  return { ...kinds, faults: { ...kinds.faults, [kind]: { ...kinds.faults[kind]!, inject: async () => {} } } };
+/** The same kinds, except that one fault's injection does nothing. Its plan, its checks and its undo are the real ones. */
+export function withNoOp(kinds: Kinds, { id, kind }: DrawnFault): { kinds: Kinds; wasReached(): boolean } {
+  const real = kinds.faults[kind]!;
+  let wasReached = false;
+  const inject: typeof real.inject = async (plan, context) => {
+    // The steps of a rolling fault have ids such as `defrag/1`.
+    if ((plan as PlannedFault).id.split("/")[0] === id) wasReached = true;
+    else await real.inject(plan, context);
+  };
+  return {
+    kinds: { ...kinds, faults: { ...kinds.faults, [kind]: { ...real, inject } } },
+    wasReached: () => wasReached,
+  };
 }
 
-/** What they hit doesn't follow from their `select`, or is all that a zone has. */
-const cannotBeAimed = ["edge-rule", "event-poison", "fis-experiment", "zone-partition", "zone-power-loss"];
-
-/** The drill with its faults aimed at something that its SLOs are not about; undefined if one has no other target. */
-export function atBystander({ drill, platform }: Trial, kinds: Kinds): Trial | undefined {
+/** The drill with its faults aimed at something that its SLOs are not about. */
+export function atBystander({ drill, platform, backdrop }: Trial, kinds: Kinds): Trial {
   const text = JSON.stringify(drill);
-  // It watches all groups, and every simulated machine is in one.
-  if (drill["name"] === "instance-loss") return undefined;
   const isInShop = text.includes('"shop"');
   const isOnNode = String(drill["name"]).startsWith("node-");
   const pods = (inBank: string, inShop: string) => {
@@ -130,29 +136,40 @@ export function atBystander({ drill, platform }: Trial, kinds: Kinds): Trial | u
     return { namespace, owner, pick: 1 };
   };
 
-  function aimed({ kind, select = {} }: DrawnFault): object | undefined {
+  function aimed({ kind, select = {} }: DrawnFault): object {
     const can = (key: string): boolean => kinds.faults[kind]!.selects.includes(key);
     const { namespace, role } = select as Readonly<Record<string, unknown>>;
-    if (cannotBeAimed.includes(kind) || drill["respond"]) return undefined;
+    if (backdrop?.bystander) return { ...(select as object), ...backdrop.bystander };
     if (isOnNode) return { node: nodeWithoutCards };
-    if (kind.startsWith("daemon-") || kind === "mesh-latency")
+    // A workload that another fault has scaled to zero can't be restarted.
+    const isSecond = kind === "rollout-restart" && text.includes('"deployment-scale"');
+    if (kind.startsWith("daemon-") || kind === "mesh-latency" || isSecond)
       return pods("mesh daemonset/linkerd", "shop daemonset/agent");
     if (can("namespace") && (namespace !== undefined || (role !== undefined && text.includes("topic-leader"))))
       return pods("bank deployment/accounts", "shop deployment/web");
+    assert.ok(can("role"), `say how ${kind} is aimed at a bystander, or in withoutBystander why it can't be`);
     // These machines are no nodes, and are behind no load balancer.
-    return can("role")
-      ? { role: text.includes("vault") ? "etcd" : "vault", ...(can("pick") ? { pick: 1 } : { zone: "any" }) }
-      : undefined;
+    return { role: text.includes("vault") ? "etcd" : "vault", ...(can("pick") ? { pick: 1 } : { zone: "any" }) };
   }
 
-  const faults = drill.faults.map((fault) => ({ ...fault, select: aimed(fault) }));
-  if (faults.some(({ select }) => select === undefined)) return undefined;
+  // A surge has no targets: it loads what its probe asks.
+  const faults = drill.faults.map((fault) =>
+    fault.kind === "surge" ? { ...fault, probe: "bystander" } : { ...fault, select: aimed(fault) },
+  );
+  const probes = { ...drill.probes, ...(text.includes('"kind":"surge"') && { bystander: probeOfPots }) };
   const parameters = mapValues(drill.parameters ?? {}, (one, key) =>
     isOnNode && key in cards ? { ...one, default: cards[key] } : one,
   );
   return {
-    drill: withoutUnused({ ...drill, faults, parameters, limits: { podsOfWorkload: "all" } }),
+    drill: withoutUnused({
+      ...drill,
+      faults,
+      probes,
+      parameters,
+      limits: { podsOfWorkload: "all", ...(isOnNode && { bystanders: ["pods"] }) },
+    }),
     platform: { ...platform, cluster: { ...platform.cluster!, hasVault: true } },
+    backdrop,
   };
 }
 

@@ -6,11 +6,11 @@ import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { catalogueSeed } from "../e2e/catalogue-drills.ts";
 import { judge } from "../judged.ts";
 import { fair, live } from "./live.ts";
+import { sceneWith } from "./untested-backdrops.ts";
 import {
   atBystander,
   builtInDrills,
   impatient,
-  notSimulated,
   roleLookups,
   simulated,
   withNoOp,
@@ -19,62 +19,76 @@ import {
 
 const kinds = await loadKinds();
 
-/** @returns the verdict, or why the drill was refused */
-async function outcomeOf({ drill, platform }: Trial, own: Kinds): Promise<JudgedRun["verdict"] | string> {
-  const policy = JSON.stringify(drill).includes("topic-leader") && { roleLookups };
-  const life = { seed: catalogueSeed, drill, platform, hasWatchdog: false, accidents: [], weather: fair };
-  const { ending, journal, changes } = await live({ ...life, ...(policy && { policy }) }, own);
-  if (ending.how === "ended") return judge(parseJournal(journal, "journal")).verdict;
+/** The drills whose faults can't be aimed at anything that their SLOs are not about. */
+const withoutBystander: readonly (readonly [names: RegExp, why: string])[] = [
+  [/^etcd-(defrag|member-add|member-replace|out-of-space|restore)$/, "it acts on the environment's only etcd"],
+  [/^(aws|broker|edge)-zone-loss$|^zone-(loss-under-load|partition|power-loss)/, "it takes all that a zone has"],
+  [/^edge-zone-shifted$/, "its response shifts traffic away from the zone that it hits"],
+  [/^(flood-turned-away|rule-under-fire)$/, "its rule is in the web ACL, whatever it selects"],
+  [/^poison-event$/, "its event goes to the topic that its probe reads"],
+  [/^fis-experiment$/, "the template chooses its targets"],
+  [/^instance-loss$/, "it watches all groups, and every simulated machine is in one"],
+];
+
+/** @returns the run, or why the drill was refused */
+async function outcomeOf({ drill, platform, backdrop }: Trial, own: Kinds): Promise<JudgedRun | string> {
+  const policy = { ...(JSON.stringify(drill).includes("topic-leader") && { roleLookups }), ...backdrop?.environment };
+  const life = { seed: catalogueSeed, drill, platform, hasWatchdog: false, accidents: [], weather: fair, policy };
+  const { ending, journal, changes } = await live(life, own, backdrop && (await sceneWith(life, backdrop)));
+  if (ending.how === "ended") return judge(parseJournal(journal, "journal"));
   assert.ok(ending.how === "refused" && changes === 0, JSON.stringify(ending));
   return ending.why;
 }
 
 describe("a built-in drill that tests nothing", () => {
-  it("is only left out for a reason", () => {
-    for (const [names, why] of notSimulated) {
-      const drills = [...builtInDrills].filter(([name]) => names.test(name));
-      assert.ok(drills.length > 0, why);
-      // No lab can run them either.
-      for (const [name, { lab }] of drills) assert.ok(lab === "none" || name.includes("/"), name);
-    }
+  it("is only spared the bystander for a reason that applies to some drill", () => {
+    for (const [names, why] of withoutBystander)
+      assert.ok(
+        [...builtInDrills.keys()].some((name) => names.test(name)),
+        why,
+      );
   });
 
   for (const name of builtInDrills.keys()) {
-    if (notSimulated.some(([names]) => names.test(name))) continue;
     const trial = simulated(name);
 
-    // The simulated account has nothing for the optional faults to hit.
-    for (const kind of new Set(
-      trial.drill.faults.flatMap((fault) =>
-        fault["optional"] && !kinds.faults[fault.kind]!.hitsZone ? [] : fault.kind,
-      ),
-    ))
-      it(`${name} is not held if ${kind} does nothing`, async () => {
-        const verdict = await outcomeOf(impatient(trial), withNoOp(kinds, kind));
-        assert.ok(typeof verdict !== "string", `it was refused: ${JSON.stringify(verdict)}`);
-        assert.notEqual(verdict.value, "held", verdict.headline);
+    for (const fault of trial.drill.faults) {
+      const id = String(fault["id"]);
+      it(`${name} is not held if its fault ${id} does nothing`, async () => {
+        const noOp = withNoOp(kinds, fault);
+        const run = await outcomeOf(impatient(trial), noOp.kinds);
+        assert.ok(typeof run !== "string", `it was refused: ${JSON.stringify(run)}`);
+        const { value, doubts = [], headline } = run.verdict;
+        assert.ok(noOp.wasReached(), headline);
+        assert.notEqual(value, "held", headline);
         // This alone rules out a pass, however patient the drill is.
         assert.ok(
-          verdict.doubts?.some(({ code }) => code === "no-effect" || code === "unnoticed"),
-          verdict.headline,
+          doubts.some(
+            (doubt) =>
+              (doubt.code === "no-effect" || doubt.code === "unnoticed" || doubt.code === "load-not-sent") &&
+              doubt.fault.split("/")[0] === id,
+          ),
+          headline,
         );
       });
+    }
 
-    const astray = atBystander(trial, kinds);
-    if (astray)
-      it(`${name} says so if it hits a bystander`, async () => {
-        const verdict = await outcomeOf(astray, kinds);
-        // Some kinds can only hit what the drill is about, such as etcd's members.
-        if (typeof verdict === "string")
-          return assert.match(
-            verdict,
-            /would test nothing|matches no (etcd member|running instance with)|there is no Service/,
-          );
-        if (verdict.value !== "held") return assert.equal(verdict.value, "inconclusive", verdict.headline);
-        assert.match(
-          `${verdict.headline} ${verdict.notChecked}`,
-          /No SLO watches .* or noticed the fault|whether any SLO depends on|no fault hit what/,
+    if (withoutBystander.some(([names]) => names.test(name))) continue;
+    it(`${name} says so if it hits a bystander`, async () => {
+      const run = await outcomeOf(atBystander(trial, kinds), kinds);
+      // Some kinds can only hit what the drill is about, such as etcd's members.
+      if (typeof run === "string")
+        return assert.match(
+          run,
+          /would test nothing|matches no (etcd member|running instance with)|there is no Service/,
         );
-      });
+      const { value, qualifications = [], unchecked = [], headline } = run.verdict;
+      assert.equal(run.run.outcome, "finished", headline);
+      if (value !== "held") return assert.equal(value, "inconclusive", headline);
+      assert.ok(
+        [...qualifications, ...unchecked].some(({ code }) => ["not-reached", "reach", "slos"].includes(code)),
+        headline,
+      );
+    });
   }
 });

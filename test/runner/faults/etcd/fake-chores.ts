@@ -6,7 +6,7 @@ import { fakeEtcd } from "../../../contracts/fake-etcd.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import type { FakeAccount } from "../aws/fake-account.ts";
 
-const commands = {
+export const choreCommands = {
   replace: { use: "etcd-member-replace", run: ["/ops/etcd.sh", "replace", "$ids"] },
   add: { use: "etcd-member-add", run: ["/ops/etcd.sh", "add"], undo: ["/ops/etcd.sh", "remove"] },
   snapshot: { use: "etcd-snapshot", run: ["/ops/etcd.sh", "snapshot"] },
@@ -34,7 +34,7 @@ export class FakeChores {
 
   addTo(world: World): World {
     const [etcd, client] = [this.#fleet(), this.#commands()];
-    const environment = { ...world.environment, commands: sampleEnvironment({ commands }).commands };
+    const environment = { ...world.environment, commands: sampleEnvironment({ commands: choreCommands }).commands };
     return { ...world, environment, etcd: async () => etcd, commands: async () => client };
   }
 

@@ -8,15 +8,24 @@ const marks = {
   "istio-ambient": { labels: {}, annotations: { "ambient.istio.io/redirection": "enabled" } },
 };
 
+export const injectorWebhook = {
+  name: "inject.example.com",
+  failurePolicy: "Ignore",
+  clientConfig: { service: { namespace: "system", name: "injector" } },
+  rules: [{ operations: ["CREATE"], apiGroups: [""], resources: ["pods"] }],
+  namespaceSelector: { matchExpressions: [{ key: "control-plane", operator: "DoesNotExist" }] },
+};
+
+/** Gives a pod the marks of a mesh, and its sidecar. */
+export function enrol({ metadata, spec }: Raw, kind: MeshKind): void {
+  const { labels, annotations } = marks[kind];
+  Object.assign(metadata, { labels: { ...metadata.labels, ...labels }, annotations: { ...annotations } });
+  if (kind !== "istio-ambient") spec.containers.unshift({ name: `${kind}-proxy` });
+}
+
 /** Puts web and db into a mesh whose control plane is in the namespace `system`, and plays their controllers. */
 export class FakeMesh {
-  readonly webhook: Raw = {
-    name: "inject.example.com",
-    failurePolicy: "Ignore",
-    clientConfig: { service: { namespace: "system", name: "injector" } },
-    rules: [{ operations: ["CREATE"], apiGroups: [""], resources: ["pods"] }],
-    namespaceSelector: { matchExpressions: [{ key: "control-plane", operator: "DoesNotExist" }] },
-  };
+  readonly webhook: Raw = structuredClone(injectorWebhook);
   /** Whether the injector does its job while it runs. */
   injects = true;
   /** Whether the pods of the control plane follow its replica counts. */
@@ -35,7 +44,7 @@ export class FakeMesh {
     cluster.get("namespaces", "shop", "").metadata.annotations = { "linkerd.io/inject": "enabled" };
     for (const pod of cluster.all("pods")) {
       pod.metadata.creationTimestamp = this.#now();
-      if (pod.metadata.labels.app !== "agent") this.#enrol(pod);
+      if (pod.metadata.labels.app !== "agent") enrol(pod, this.#kind);
     }
     cluster.put("services", {
       metadata: { name: "injector", namespace: "system" },
@@ -65,18 +74,12 @@ export class FakeMesh {
     return new Date((this.#events += 1) * 60_000).toISOString();
   }
 
-  #enrol({ metadata, spec }: Raw): void {
-    const { labels, annotations } = marks[this.#kind];
-    Object.assign(metadata, { labels: { ...metadata.labels, ...labels }, annotations: { ...annotations } });
-    if (this.#kind !== "istio-ambient") spec.containers.unshift({ name: `${this.#kind}-proxy` });
-  }
-
   #replace({ metadata: { name, labels, ownerReferences } }: Raw): void {
     const isUp = this.#cluster.get("pods", this.#injector, "system") !== undefined;
     if (!isUp && this.webhook.failurePolicy === "Fail") return;
     const metadata = { creationTimestamp: this.#now() };
     const pod = this.#cluster.pod(`${name}-next`, labels, 1, ownerReferences[0], { metadata });
-    if (isUp && this.injects) this.#enrol(pod);
+    if (isUp && this.injects) enrol(pod, this.#kind);
   }
 
   #scale({ metadata: { name, namespace }, spec }: Raw): void {

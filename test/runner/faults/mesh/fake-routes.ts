@@ -50,7 +50,7 @@ export class FakeRoutes {
 
   /** A Job's pod is not stored, so it is gone with its Job. */
   podsOf(job: string): Raw[] {
-    const { metadata } = this.#cluster.get("jobs", job)?.spec.template ?? {};
+    const { metadata } = this.#cluster.all("jobs").find((one) => one.metadata.name === job)?.spec.template ?? {};
     if (!metadata) return [];
     const asked = { ...metadata.labels, ...metadata.annotations };
     const proxy =
