@@ -37,7 +37,7 @@ export async function kubernetesPart(file: string | true, options: OptionsOf<typ
     allows: [
       hasControlPlane
         ? `up to ${maxPods} pods that you opt in, even all of a workload, as drills on the mesh's control plane need; no nodes`
-        : `up to ${maxPods} pods that you opt in, and at most half of a workload; no nodes`,
+        : `up to ${maxPods} pods that you opt in, and at most half of a workload other than a Job; no nodes`,
       ...(first === undefined
         ? []
         : [
@@ -53,7 +53,11 @@ export async function kubernetesPart(file: string | true, options: OptionsOf<typ
         ...(extraNamespaces.length > 0 && { extraNamespaces }),
       },
       optIn: { labels: mark },
-      limits: { pods: maxPods, nodes: 0, podsOfWorkload: hasControlPlane ? "all" : "50%" },
+      limits: {
+        pods: maxPods,
+        nodes: 0,
+        ...(hasControlPlane ? { podsOfWorkload: "all" } : { podsOfWorkload: "50%", podsOfOtherWorkloads: "all" }),
+      },
       ...(first !== undefined && {
         traffic: { hosts: namespaces.map((name) => `*.${name}.svc`), maxRate, maxRequests: 5_000_000 },
         observers: {},

@@ -73,6 +73,8 @@ export interface FaultPlan {
   readonly participle?: string;
   /** It doesn't hold its targets down: they are meant to start elsewhere, and then it has done its work. */
   readonly movesTargets?: true;
+  /** It evicts whatever runs on its nodes, as disruption budgets allow, and so is aimed at no workload. */
+  readonly isMaintenance?: true;
   /** The names of the Auto Scaling Groups that it changes, besides those of its targets. */
   readonly groups?: readonly string[];
   /** The names of the groups that have other zones, and so are meant to refill while it is in force. */

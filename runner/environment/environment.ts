@@ -212,6 +212,9 @@ export const environmentSchema = z
     limits: limitsSchema
       .omit({ bystanders: true, namespaces: true })
       .extend({
+        podsOfOtherWorkloads: limitsSchema.shape.podsOfOtherWorkloads.describe(
+          "Exempts from `podsOfWorkload` here: Jobs, and the workloads that a drill doesn't name and only evicts by draining their node",
+        ),
         quorumLoss: z
           .literal("never", { error: "give never, or leave it out" })
           .optional()

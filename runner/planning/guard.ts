@@ -117,7 +117,7 @@ const refusals: readonly Refusal[] = [
   namespaceTerminating,
   tooMany("pod"),
   tooMany("node"),
-  (input) => tooManyPodsOfWorkload(input, input.faults.flatMap(takenAtOnce)),
+  (input) => tooManyPodsOfWorkload(input, takenAtOnce),
   ...managedKinds.map(tooMany),
   tooManyTasksOfService,
   (input) => tooManyExternal(input, blastRadius(input)),

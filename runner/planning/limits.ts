@@ -1,6 +1,6 @@
 import { howToSet } from "../../scenarios/given-by.ts";
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
-import { count, type BlastRadius, type Inventory, type Target } from "../core/index.ts";
+import { count, type BlastRadius, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { matchPods } from "../kinds/index.ts";
 import { ownerKey, ownerKeyOf, type Unproven } from "../targets/index.ts";
@@ -51,10 +51,12 @@ export function tooManyPodsOfWorkload(
   input: Parameters<typeof passedLimits>[0] & {
     readonly inventory: Inventory;
     readonly unproven?: Unproven | undefined;
+    readonly faults: readonly PlannedFault[];
   },
-  targets: readonly Target[],
+  takenBy: (fault: PlannedFault) => readonly Target[],
 ): string[] {
   const { scenario, environment, inventory, unproven } = input;
+  const targets = input.faults.flatMap(takenBy);
   const cluster = inventory.kubernetes;
   if (!cluster) return [];
   const named = new Set(
@@ -63,19 +65,36 @@ export function tooManyPodsOfWorkload(
     ),
   );
   const takesNodes = targets.some(({ kind }) => kind === "node" || kind === "instance");
+  const aimedAt = workloadSums(
+    input.faults.flatMap((fault) => (fault.isMaintenance ? [] : takenBy(fault))),
+    cluster,
+  );
   return workloadSums(targets, cluster, unproven).flatMap(({ namespace, ref, desired, down, taken }) => {
     if (taken === 0) return [];
     const total = down + taken;
     const [isJob, isNamed] = [ref.startsWith("job/"), named.has(ownerKey({ namespace, name: ref }))];
     const isLifted = scenario.limits.podsOfOtherWorkloads !== undefined && (isJob || !isNamed);
     const limits = isLifted ? { ...scenario.limits, podsOfWorkload: "all" as const } : scenario.limits;
+    // A drill decides what it names, so that alone must not lift the environment's limit.
+    const isExempt = isJob || !(isNamed || aimedAt.some((one) => one.namespace === namespace && one.ref === ref));
+    const ofEnvironment =
+      isExempt && environment.limits.podsOfOtherWorkloads
+        ? { ...environment, limits: { podsOfWorkload: "all" as const } }
+        : environment;
     const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down (${down} not ready now + ${taken} to be taken)`;
     const needsReplica = desired === 1 && !isJob && (isNamed || !takesNodes);
+    const needsExemption = isExempt && total <= mostDown(limits.podsOfWorkload, desired);
     const passed = passedLimits(
-      { scenario: { ...scenario, limits }, environment },
+      { scenario: { ...scenario, limits }, environment: ofEnvironment },
       "podsOfWorkload",
       (limit) => total > mostDown(limit, desired),
-      needsReplica ? "give it a second replica" : takesNodes ? "select another node" : undefined,
+      needsExemption
+        ? `add podsOfOtherWorkloads: all to the environment's limits, which exempts only Jobs and the other workloads on a drained node`
+        : needsReplica
+          ? "give it a second replica"
+          : takesNodes
+            ? "select another node"
+            : undefined,
     );
     if (passed !== undefined) return [`${sum}, ${passed}`];
     const noneStays = limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
@@ -101,7 +120,7 @@ export function tooManyExternal(
  */
 export function limitsInForce(
   { limits: own }: Pick<Scenario, "limits">,
-  { limits: { quorumLoss, ...its } }: Pick<Environment, "limits">,
+  { limits: { quorumLoss, podsOfOtherWorkloads: _, ...its } }: Pick<Environment, "limits">,
 ): Readonly<Record<string, unknown>> {
   const allowed = Object.entries(its).filter(([, limit]) => limit !== undefined);
   const both = allowed.map(([key, limit]) => [key, tighter(own[key as Shared], limit)]);
@@ -124,7 +143,7 @@ export function missingBounds({
   optIn,
 }: Pick<Environment, "enter" | "limits" | "optIn">): readonly Bound[] {
   if (enter) return [];
-  const { quorumLoss: _, ...caps } = limits;
+  const { quorumLoss: _, podsOfOtherWorkloads: _exemption, ...caps } = limits;
   const missing: [Bound, boolean][] = [
     ["limits", Object.keys(caps).length === 0],
     ["optIn", optIn === undefined],

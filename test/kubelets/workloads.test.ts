@@ -99,8 +99,6 @@ describe("pod-kill on a running Job", function () {
   ] as const)
     it(what, async () => {
       const [team, user] = await teamIn("job");
-      // The environment that init writes lets no workload lose its only pod.
-      await user.shell("sed -i 's/podsOfWorkload: .*%\"*/podsOfWorkload: all/' $(grep -rl podsOfWorkload .)");
       // The first pod works until it is killed. Each pod reads the setting when it starts.
       await team.kubectl("create", "configmap", "work", "--from-literal=SECONDS_LEFT=600");
       const container = {

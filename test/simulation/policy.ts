@@ -26,6 +26,7 @@ export interface DrawnLimits {
   readonly etcdMembersDown?: number;
   readonly pods?: number;
   readonly podsOfWorkload?: number | string;
+  readonly podsOfOtherWorkloads?: "all";
   readonly nodes?: number;
 }
 

@@ -7,6 +7,7 @@ import { judge } from "../judged.ts";
 import { catalogue } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
 import { fair, live } from "./live.ts";
+import type { DrawnPolicy } from "./policy.ts";
 import { Scene } from "./scene.ts";
 import { cards } from "./untested-drills.ts";
 
@@ -23,8 +24,8 @@ function builtIn(name: string, values: Readonly<Record<string, unknown>>): Drawn
   return { ...drill, parameters: Object.fromEntries(parameters) };
 }
 
-async function tried(drill: DrawnDrill, seed = 1, prepare?: (scene: Scene) => void) {
-  const life = { seed, drill, platform, hasWatchdog: false, accidents: [], weather: fair };
+async function tried(drill: DrawnDrill, seed = 1, prepare?: (scene: Scene) => void, policy?: DrawnPolicy) {
+  const life = { seed, drill, platform, hasWatchdog: false, accidents: [], weather: fair, ...(policy && { policy }) };
   const scene = new Scene(life);
   prepare?.(scene);
   const lived = await live(life, kinds, scene);
@@ -131,4 +132,24 @@ describe("what a fault reaches, in simulated time", () => {
       assert.equal(run!.faults[0]!.targets[0]!.workload, "deployment/cards");
     }
   });
+});
+
+describe("the limits that init writes, in simulated time", () => {
+  const released = { pods: 10, nodes: 1, podsOfWorkload: "50%" } as const;
+
+  for (const [name, values, kind] of [
+    ["pod-kill", { workload: "job/single", service: undefined }, "Job"],
+    ["node-drain", { node: "node-1" }, "Cache"],
+  ] as const)
+    it(`let ${name} take the only pod of a ${kind}, which a plain limit of 50% refuses`, async () => {
+      const addPod = ({ platform: { aws } }: Scene): void =>
+        void aws.kubernetes.pod("single-0", {}, 1, { kind, name: "single" });
+      const under = (limits: NonNullable<DrawnPolicy["limits"]>) => tried(builtIn(name, values), 1, addPod, { limits });
+      assert.match((await under(released)).refusal!, /1 of 1 pods of \w+\/single .* add podsOfOtherWorkloads: all/);
+      const { plan, refusal } = await under({ ...released, podsOfOtherWorkloads: "all" });
+      assert.ok(
+        plan?.faults[0]!.targets.some((target) => target.name === "single-0"),
+        refusal,
+      );
+    });
 });

@@ -48,6 +48,25 @@ describe("the guard, on Kubernetes", () => {
       );
   });
 
+  it("exempts Jobs and a drain's other workloads from the environment's share, if that says so, and nothing else", () => {
+    aws.kubernetes.pod("redis-0", {}, 1, { kind: "Cache", name: "redis" });
+    aws.kubernetes.pod("batch-0", {}, 2, { kind: "Job", name: "batch" });
+    const limits = { podsOfWorkload: "50%", podsOfOtherWorkloads: "all" };
+    const drained = [nodeTarget(aws.inventory().kubernetes.nodes[0]!), ...pods("redis-0")];
+    for (const [targets, fault] of [
+      [drained, { isMaintenance: true }],
+      [pods("batch-0"), {}],
+    ] as const) {
+      assert.deepEqual(refusals(targets, { limits, fault, environment: { limits } }), []);
+      assert.match(
+        refusals(targets, { limits, fault, environment: { limits: { podsOfWorkload: "50%" } } }).join(),
+        /^1 of 1 pods .* is 50% in environment staging; add podsOfOtherWorkloads: all to the environment's limits/,
+      );
+    }
+    for (const killed of [drained, pods("redis-0"), web(1, 2, 3, 4)])
+      assert.match(refusals(killed, { limits, environment: { limits } }).join(), /is 50% in environment staging/);
+  });
+
   it("keeps a drill's own share for the workload that it watches", () => {
     const scenario = sampleScenario({
       probes: { pods: { kind: "pods-ready", select: { namespace: "shop", owner: "deployment/web" } } },

@@ -116,9 +116,12 @@ export default definePlatformFault<Spec>({
     const { pick = "all" } = select;
     const drawn = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
     const byNode = Map.groupBy(evictable, ({ node }) => node);
-    const isDrainable = ({ name }: Node): boolean => mayEvict(byNode.get(name) ?? [], spec, cluster, context);
-    const better = typeof pick === "number" && !drawn.every(isDrainable) ? occupied.filter(isDrainable) : [];
-    const picked = better.length >= Math.max(1, drawn.length) ? pickFrom(better, pick, rng) : drawn;
+    const podsOn = ({ name }: Node): Pod[] => byNode.get(name) ?? [];
+    const isAllowed = (node: Node): boolean => mayEvict(podsOn(node), spec, context);
+    const isGentle = (node: Node): boolean => isAllowed(node) && keepsShares(podsOn(node), cluster, world);
+    const isBetter = [isGentle, isAllowed].find((is) => occupied.filter(is).length >= Math.max(1, drawn.length));
+    const isRedrawn = typeof pick === "number" && isBetter && !drawn.every(isBetter);
+    const picked = isRedrawn ? pickFrom(occupied.filter(isBetter), pick, rng) : drawn;
     requireTargets(picked, spec.select, spec.id, "node with a pod to evict", cluster.nodes);
     const isThere = ({ node }: Pod): boolean => picked.some(({ name }) => name === node);
     const pods = evictable.filter(isThere);
@@ -138,6 +141,7 @@ export default definePlatformFault<Spec>({
         (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       undo: { fault: spec.id, lastsMs, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
       movesTargets: true,
+      ...(!kill && !workloads && { isMaintenance: true }),
       ...(!kill && { waitsMs: spec.within + goneWithinMs(pods) }),
       effectWithinMs: goneWithinMs(pods, kill ? 0 : undefined),
       settings: {
@@ -269,20 +273,20 @@ export default definePlatformFault<Spec>({
       .map(({ name }) => kubectl(environment, "uncordon", name)),
 });
 
-/** Whether the drill and the environment let all these pods go at once. The guard has the last word. */
-function mayEvict(pods: readonly Pod[], { force }: Spec, cluster: Cluster, { world, isAllowed }: PlanContext): boolean {
-  const { kubernetes, limits } = world.environment;
-  const targets = pods.map(podTarget);
-  return (
-    targets.every(
-      (pod) =>
-        (force || pod.workload !== undefined) &&
-        kubernetes?.namespaces?.includes(pod.namespace!) !== false &&
-        isAllowed?.(pod) !== false,
-    ) &&
-    workloadSums(targets, cluster).every(
-      ({ desired, down, taken }) => down + taken <= mostDown(limits.podsOfWorkload ?? "all", desired),
-    )
+/** Whether the drill and the environment let each of these pods go. The guard has the last word. */
+function mayEvict(pods: readonly Pod[], { force }: Spec, { world, isAllowed }: PlanContext): boolean {
+  return pods.every(
+    (pod) =>
+      (force || pod.workload !== undefined) &&
+      world.environment.kubernetes?.namespaces?.includes(pod.namespace) !== false &&
+      isAllowed?.(podTarget(pod)) !== false,
+  );
+}
+
+/** Whether every workload stays within the environment's `podsOfWorkload` if these pods go at once. */
+function keepsShares(pods: readonly Pod[], cluster: Cluster, { environment: { limits } }: World): boolean {
+  return workloadSums(pods.map(podTarget), cluster).every(
+    ({ desired, down, taken }) => down + taken <= mostDown(limits.podsOfWorkload ?? "all", desired),
   );
 }
 

@@ -104,6 +104,15 @@ describe("node-drain", () => {
     assert.deepEqual([names(plan), plan.objections], [["node-5", "web-5"], []]);
   });
 
+  it("only counts as maintenance if it evicts whatever is on the node", async () => {
+    const specs = [{}, { kill: true }, { workloads: ["shop/deployment/web"] }];
+    const plans = await Promise.all(specs.map((spec) => underTest(nodeDrain).plan({ select: { pick: 1 }, ...spec })));
+    assert.deepEqual(
+      plans.map(({ isMaintenance }) => isMaintenance),
+      [true, undefined, undefined],
+    );
+  });
+
   it("names the pods that a disruption budget currently protects", async () => {
     const one = underTest(nodeDrain);
     one.kubernetes.budgetRefusals.set("web-2", 1_000);
