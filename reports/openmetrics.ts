@@ -1,5 +1,6 @@
 import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
+import { lookOf } from "./words/looks.ts";
 import { trackedName } from "./words/slos.ts";
 import { visible } from "./words/untrusted.ts";
 import { certainOutages, longestOutage } from "./words/verdicts.ts";
@@ -45,7 +46,14 @@ function tracked(sample: Sample, { scenario }: JudgedRun): Sample {
 }
 
 function ofRun({ run, verdict, score }: JudgedRun): Family[] {
-  const info = { run: run.id, seed: String(run.seed), version: run.firedrillVersion, outcome: run.outcome ?? "no end" };
+  const qualifications = [...new Set(verdict.qualifications?.map(({ code }) => code))].join();
+  const info = {
+    run: run.id,
+    seed: String(run.seed),
+    version: run.firedrillVersion,
+    outcome: run.outcome ?? "no end",
+    ...(qualifications && { qualifications }),
+  };
   return [
     family("run_info", "The run's name, and what produced it.", [{ labels: info, value: 1 }]),
     family(
@@ -53,6 +61,9 @@ function ofRun({ run, verdict, score }: JudgedRun): Family[] {
       "The verdict on the whole run.",
       verdicts.map((value) => ({ labels: { verdict: value }, value: Number(verdict.value === value) })),
     ),
+    family("run_qualified", "Whether the run held, but proves less than a plain pass.", [
+      { value: Number(lookOf(verdict).tone === "qualified") },
+    ]),
     family("run_exit_code", "The command's exit code.", [{ value: verdict.exitCode }]),
     family(
       "run_score_ratio",

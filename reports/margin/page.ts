@@ -3,11 +3,11 @@ import { line } from "d3-shape";
 import type { Trial } from "../../runner/campaigns/index.ts";
 import { percent } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
-import type { VerdictValue } from "../../runner/judging/index.ts";
 import { document, section } from "../page/document.ts";
 import { rounded, timeAxis } from "../page/lanes.ts";
 import { cell, figures, html, name, plainTable, rowHead, type Content, type Markup } from "../page/markup.ts";
 import { badge } from "../page/verdict.ts";
+import { lookOf, type Look } from "../words/looks.ts";
 import {
   backAtText,
   chartNote,
@@ -17,6 +17,7 @@ import {
   missOf,
   outcomeOf,
   probesNote,
+  qualificationsOf,
   refusedText,
   stayedDown,
   timesPeak,
@@ -56,7 +57,7 @@ export function marginPage(margin: Margin): string {
 <p class="when">${name(drill)} in ${name(environment)} · <code>${range.name}</code> from ${text(range.from)} to ${text(allowed.upTo)} · ${utcOf(startedAt).slice(0, 16).replaceAll("-", "\u2011")} UTC</p></header>
 <main>
 ${needsHuman && html`<section class="alarm" role="alert"><h2>${marginWords.stillBroken}</h2><p>${name(ending!)}</p></section>`}
-<section class="hero margin ${lookOf(margin)}"><h2>${figures(headline)}</h2>
+<section class="hero margin ${toneOf(margin)}"><h2>${figures(headline)}</h2>
 ${beyond !== null && html`<p class="headline">${figures(beyond)}</p>`}
 <p class="exit">${figures(margin.certainty)} ${!needsHuman && ending !== null && name(ending)}</p></section>
 <dl class="figures">${keyFigures(margin).map(([called, value, detail]) => html`<div><dt>${called}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`)}</dl>
@@ -74,8 +75,9 @@ ${trials.length > 0 && section("runs", "The runs, in order", table(margin))}
   return `${document(`firedrill margin: ${drill}`, body, undefined, style).text}\n`;
 }
 
-function lookOf({ exitCode }: Margin): VerdictValue {
-  return exitCode === 0 ? "held" : exitCode === 1 ? "broken" : "inconclusive";
+function toneOf(margin: Margin): Look["tone"] {
+  const value = margin.exitCode === 0 ? "held" : margin.exitCode === 1 ? "broken" : "inconclusive";
+  return lookOf({ value, qualifications: qualificationsOf(margin) }).tone;
 }
 
 function keyFigures(margin: Margin): (readonly [called: string, value: string, detail: string])[] {
@@ -210,7 +212,7 @@ function table(margin: Margin): Markup {
     [["run"], ["value", "num"], ["result"], ["what happened"], ...phases.map(([phase]) => [phase, "num"] as const)],
     margin.trials.map((trial, index) => {
       const shares = phases.map(([phase]) => shareOf(trial, subject, phase));
-      return html`<tr role="row">${cell(html`<a href="${linkTo(trial)}">run&nbsp;${index + 1}</a>`)}${rowHead(figures(valueText(trial.value, margin.range.unit)))}${cell(badge(trial.result))}${cell(happened(trial, margin))}${shares.map((share) => cell(share === null ? nothing : `${Math.floor(share * 100)}%`, "num"))}</tr>`;
+      return html`<tr role="row">${cell(html`<a href="${linkTo(trial)}">run&nbsp;${index + 1}</a>`)}${rowHead(figures(valueText(trial.value, margin.range.unit)))}${cell(badge(lookOf({ ...trial, value: trial.result })))}${cell(happened(trial, margin))}${shares.map((share) => cell(share === null ? nothing : `${Math.floor(share * 100)}%`, "num"))}</tr>`;
     }),
     "trials",
   );

@@ -1,7 +1,9 @@
 import type { MarginRun, MarginFacts, MarginState, Question, Trial, Unit } from "../../runner/campaigns/index.ts";
+import type { Qualification } from "../../runner/judging/index.ts";
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, rounded, time } from "../../runner/core/durations.ts";
 import { sentenceLines } from "./columns.ts";
+import { lookOf, qualificationInWords } from "./looks.ts";
 import { wordingOf } from "./probes.ts";
 import { unhealthyInWords } from "./gate.ts";
 import { aside, clauses, sentence } from "./sentences.ts";
@@ -22,7 +24,7 @@ export interface Margin extends MarginFacts {
 export function marginInWords(facts: MarginFacts): Margin {
   return {
     schemaVersion: 1,
-    headline: sentence(findingOf(facts)),
+    headline: `${sentence(findingOf(facts))}${caveatOf(facts)}`,
     ending: endingOf(facts),
     certainty: certaintyOf(facts),
     beyond: beyondOf(facts),
@@ -71,6 +73,17 @@ function findingOf(facts: MarginFacts): string {
     case "unknown":
       return `the edge was not found${interval && `; so far it ${interval}`}`;
   }
+}
+
+/** What the runs that held don't prove. */
+export function qualificationsOf({ trials }: Pick<MarginFacts, "trials">): Qualification[] {
+  return trials.flatMap(({ result, qualifications = [] }) => (result === "held" ? qualifications : []));
+}
+
+/** A sentence to append, with its space; empty if every pass was a plain one. */
+function caveatOf(facts: MarginFacts): string {
+  const each = new Map(qualificationsOf(facts).map((one) => [one.code, qualificationInWords(one)]));
+  return each.size === 0 ? "" : ` ${sentence(`in runs that held, ${[...each.values()].join("; ")}`)}`;
 }
 
 function endingOf(facts: MarginFacts): string | null {
@@ -132,7 +145,7 @@ function comebackOf(trial: Trial, question: Question): string {
 
 /** How a run went, without its value. */
 export function outcomeOf(trial: Trial, question: Question): string {
-  if (trial.result === "held") return "holds";
+  if (trial.result === "held") return `holds${aside(lookOf({ ...trial, value: "held" }).caveat)}`;
   if (trial.result === "inconclusive") return "inconclusive";
   if (trial.isOverloaded) return `breaks under its load alone, before any fault; ${comebackOf(trial, question)}`;
   if (trial.after === "stays-down") return `stays down after the fault is gone; ${comebackOf(trial, question)}`;
@@ -259,7 +272,7 @@ function capacityOf(facts: MarginFacts): string | null {
         ]),
   ];
   if (known.length === 0) return null;
-  return `Environment ${environment} ${known.join(", and ")} (${confidence * 100}% confidence, measured on ${startedAt.slice(0, 10)}).${down ? ` At ${text(down.value)} it does not recover by itself, and ${comebackOf(down, facts)}.` : ""}`;
+  return `Environment ${environment} ${known.join(", and ")} (${confidence * 100}% confidence, measured on ${startedAt.slice(0, 10)}).${down ? ` At ${text(down.value)} it does not recover by itself, and ${comebackOf(down, facts)}.` : ""}${caveatOf(facts)}`;
 }
 
 /** Why the range is shorter than was asked for; empty if it isn't. */

@@ -12,6 +12,7 @@ export type {
   SharedOutage,
   Spared,
 } from "./facts/run.ts";
+export { qualificationSchema } from "./facts/run.ts";
 export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
 export { withNotifications } from "./notifications.ts";
 export type { RunPart } from "./parts.ts";

@@ -66,6 +66,16 @@ describe("the OpenMetrics report", () => {
     );
   });
 
+  it("tells a qualified pass from a plain one", () => {
+    const plain = sampleRuns["node-loss"]!;
+    const samplesOf = (qualifications?: [{ code: "no-requests" }]) =>
+      read(openmetrics.render({ ...plain, verdict: { ...plain.verdict, value: "held", qualifications } }));
+    assert.deepEqual(valuesOf(samplesOf(), "run_qualified"), [0]);
+    const qualified = samplesOf([{ code: "no-requests" }]);
+    assert.deepEqual(valuesOf(qualified, "run_qualified"), [1]);
+    assert.deepEqual(valuesOf(qualified, "run_info", { qualifications: "no-requests" }), [1]);
+  });
+
   it("keeps the names and labels that dashboards are built on", () => {
     const series = read(openmetrics.render(sampleRuns["node-loss"]!)).map(({ name, labels }) =>
       `${name.replace("firedrill_", "")} ${Object.keys(labels)
@@ -78,6 +88,7 @@ describe("the OpenMetrics report", () => {
       [
         "run_info run,seed,version,outcome",
         "run_verdict verdict",
+        "run_qualified",
         "run_exit_code",
         "run_score_ratio",
         "run_start_timestamp_seconds",

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { list, number, probeWordingSchema, text } from "../../core/index.ts";
-import type { JudgedRun, RequestSlice } from "../../judging/index.ts";
+import { qualificationSchema, type JudgedRun, type RequestSlice } from "../../judging/index.ts";
 
 const share = number.nullable();
 
@@ -9,6 +9,7 @@ export const trialSchema = z.object({
   run: text,
   value: number,
   result: z.enum(["held", "broken", "inconclusive"]),
+  qualifications: list(qualificationSchema).optional(),
   /** The run's own headline. */
   says: text,
   /** What the SLO that broke, or came closest to its limit, measured. */
@@ -61,6 +62,7 @@ export function trialOf(judged: JudgedRun, value: number, mayOverload: boolean):
     run: run.id,
     value,
     result: staysDown || isOverloaded ? "broken" : isLighter ? "inconclusive" : verdict.value,
+    ...(verdict.qualifications && { qualifications: verdict.qualifications }),
     says: isLighter ? notes.find(({ fact }) => fact?.code === "unsent")!.text : verdict.summary,
     figure: verdict.figure,
     isOverloaded,

@@ -180,6 +180,19 @@ describe("a margin", () => {
     assert.ok(page.includes("Slow &lt;b&gt;down") && !/NaN|undefined|null/.test(page));
   });
 
+  it("says what its runs don't prove if they were qualified passes", async () => {
+    const found = await margin(async () => {
+      const run = await holds();
+      return { ...run, verdict: { ...run.verdict, qualifications: [{ code: "no-requests" }] } };
+    });
+    for (const text of [found.headline, found.capacity!])
+      assert.match(text, /In runs that held, no requests were measured/);
+    const page = marginPage(found);
+    assert.ok(
+      page.includes("hero margin qualified") && page.includes("holds (no requests)") && !page.includes('"badge held"'),
+    );
+  });
+
   it("fails when today's peak is beyond the edge", async () => {
     const found = await margin((rate) => (rate > 5 ? ran(downWhileFaulted, { slo: { always: true } }) : holds()), {
       peak: 9,
