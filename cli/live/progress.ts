@@ -1,6 +1,6 @@
 import { expectsAlert } from "../../scenarios/alerts.ts";
 import type { LastSeen, Outlook, Step } from "../../reports/words/live.ts";
-import type { Target } from "../../runner/core/index.ts";
+import { breaksNothing, type Target } from "../../runner/core/index.ts";
 import {
   runNoteSchema,
   type Entry,
@@ -8,7 +8,6 @@ import {
   type PhaseName,
   type RawObservation,
 } from "../../runner/journal/index.ts";
-import { breaksNothing } from "../../runner/judging/index.ts";
 import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 
 /** A run's current state, folded from its journal entry by entry. Times are on the run's clock, in milliseconds. */

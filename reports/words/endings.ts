@@ -330,8 +330,10 @@ export const journalWords: JournalWords = {
   note: (fact) => noteInWords(fact),
   notInjected: "nothing to undo: it was not injected",
   measuring: (forMs) => `firedrill injects no fault: it measures for ${time(forMs)} while others work`,
-  noEffect: ({ target = "it", saw = `nothing was seen of ${target}`, failure }) =>
-    failure ? `${saw}, and then it could not be checked: ${failure}` : saw,
+  noEffect: ({ target = "it", saw, failure }) =>
+    failure
+      ? `${saw ? `${saw}, and then it` : target} could not be checked: ${failure}`
+      : (saw ?? `nothing was seen of ${target}`),
   difference(found) {
     if (found.code === "status") return `status ${found.statuses[0]}, and ${found.statuses[1]} from the shadow`;
     if (found.code === "masked") return "body, in a part that is masked as a secret";

@@ -61,7 +61,8 @@ export function sparedInPart({ targets, spared }: FaultFacts): string {
 
 /** What a fault aimed at, for a table. */
 export function targetsInWords({ targets, surge }: Pick<FaultFacts, "targets" | "surge">): string {
-  return surge ? `probe ${surge.probe}, ${riseOf(surge)} requests a second` : targetsByZone(targets);
+  if (surge) return `probe ${surge.probe}, ${riseOf(surge)} requests a second`;
+  return targets.length > 0 ? targetsByZone(targets) : "no named target";
 }
 
 function riseOf({ baseRate, peakRate }: NonNullable<FaultFacts["surge"]>): string {

@@ -71,7 +71,6 @@ export function calledOf({ kind, name, node }: Named): string {
 
 /** `peer-2, peer-5, peer-8 (eu-west-1b)`: names by zone. */
 export function targetsByZone(targets: readonly Named[]): string {
-  if (targets.length === 0) return "nothing";
   return [...Map.groupBy(targets, ({ zone }) => zone)]
     .map(([zone, there]) => `${listed(there.map(calledOf))}${zone === "" ? "" : ` (${zone})`}`)
     .join("; ");

@@ -154,6 +154,7 @@ export {
 } from "./own-files.ts";
 export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {
+  breaksNothing,
   mostObserversApart,
   observersOf,
   rollingSteps,

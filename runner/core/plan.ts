@@ -277,3 +277,8 @@ export interface QuorumSum {
 
 /** The placeholder for the fault when firedrill only measures a command that the user typed. */
 export const workOfCommand = { id: "command", kind: "during" } as const;
+
+/** Whether a drill only measures: a command, or the work of others. */
+export function breaksNothing({ faults }: { readonly faults: readonly { readonly kind: string }[] }): boolean {
+  return faults.every(({ kind }) => kind === workOfCommand.kind);
+}

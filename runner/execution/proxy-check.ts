@@ -1,5 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
+  breaksNothing,
   messageOf,
   withDeadline,
   type Clock,
@@ -9,7 +10,6 @@ import {
   type WatchedPod,
   type WatchedWorkload,
 } from "../core/index.ts";
-import { breaksNothing } from "../judging/index.ts";
 import { isOwnPod } from "../kinds/index.ts";
 import { isActivePod } from "../kubernetes-model/index.ts";
 import { patiently } from "../planning/index.ts";

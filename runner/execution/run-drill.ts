@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
 import {
   advice,
+  breaksNothing,
   ExpectedError,
   keepHeapSmall,
   realClock,
@@ -29,7 +30,7 @@ import {
   type RunBy,
   type RunNote,
 } from "../journal/index.ts";
-import { breaksNothing, judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
+import { judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from "../notifying/index.ts";
 import {

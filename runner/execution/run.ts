@@ -1,4 +1,4 @@
-import { messageOf, type Clock, type Plan, type Teardown } from "../core/index.ts";
+import { breaksNothing, messageOf, type Clock, type Plan, type Teardown } from "../core/index.ts";
 import {
   recordChanges,
   type Ending,
@@ -32,7 +32,6 @@ import {
   type Hit,
 } from "./steady-state.ts";
 import { Surges } from "./traffic/surges.ts";
-import { breaksNothing } from "../judging/index.ts";
 
 export interface RunInput extends RunStart {
   readonly journal: Journal;

@@ -1,8 +1,8 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import { workOfCommand, type Clock, type Inventory, type Target } from "../core/index.ts";
+import { breaksNothing, workOfCommand, type Clock, type Inventory, type Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { Journal, Milestone } from "../journal/index.ts";
-import { breaksNothing, workOfOthers } from "../judging/index.ts";
+import { workOfOthers } from "../judging/index.ts";
 import { podTarget, targetOf } from "../kinds/index.ts";
 import type { TargetRecords } from "../targets/index.ts";
 import { type Recording } from "./record.ts";

@@ -47,7 +47,7 @@ export {
   type SloFacts,
   type VerdictValue,
 } from "./judged-run.ts";
-export { breaksNothing, workOfOthers } from "./run-history.ts";
+export { workOfOthers } from "./run-history.ts";
 export { areaScores, type AreaScore } from "./score.ts";
 export { isCertain, longestLateMs, toleratedMs } from "./slo/finding.ts";
 export { isSpoiledByStall } from "./stalls.ts";

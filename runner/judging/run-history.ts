@@ -240,11 +240,6 @@ export function measuresCommand({ faults }: Pick<Scenario, "faults">): boolean {
   return faults.some(({ kind }) => kind === workOfCommand.kind);
 }
 
-/** Whether a drill only measures: a command, or the work of others. */
-export function breaksNothing({ faults }: Pick<Scenario, "faults">): boolean {
-  return faults.every(({ kind }) => kind === workOfCommand.kind);
-}
-
 /** The work that a run measured; undefined if it injected faults, or nothing began. */
 export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | undefined {
   const work = faults.find(isMeasured);

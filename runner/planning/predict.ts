@@ -30,6 +30,9 @@ export function predict(
 ): Expectation[] {
   // What a chore takes down, and for how long, depends on how it is done.
   if (plan.faults.some(({ kind }) => kinds.faults[kind]?.traits?.isChore)) return [];
+  // A command that names no target may hit anything.
+  if (plan.faults.some(({ kind, targets }) => targets.length === 0 && kinds.faults[kind]?.needs?.includes("commands")))
+    return [];
   // Several faults may hit the same target.
   const hit = [
     ...new Map(

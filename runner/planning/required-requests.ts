@@ -33,9 +33,12 @@ export async function requireRequests(
   if (!isAsked && setting !== true && !(setting === "services" && !isSurvey && (await hitsService(context)))) return {};
   if (mayHaveCallers(plan, context.inventory)) return { requiresRequests: true };
   const who = isAsked ? "this run requires" : `environment ${name} requires`;
-  const lack = why ?? "the drill has no SLO on them. Add one, or set the parameter that gives the drill its URL";
+  const lack = why ?? "it has no SLO on them. Add one, or set the parameter that gives the drill its URL";
   const otherwise = isAsked ? "" : ". To run it without requests, set requireRequests: false";
-  return { requiresRequests: true, refusal: `${who} measured requests, but ${noRequestsWarning(lack)}${otherwise}` };
+  return {
+    requiresRequests: true,
+    refusal: `${who} measured requests. This drill would measure none: ${lack}${otherwise}`,
+  };
 }
 
 /** A pod whose Services can't be read may have one. */

@@ -89,7 +89,7 @@ commands:
 
   it("refuses a drill without requests if the environment from init, the suite or the gate requires them", async () => {
     put(cwd, "suite.yaml", "name: strict\nrequireRequests: true\ndrills: [{ drill: ./states.yaml }]\n");
-    const refusal = /requires measured requests, but no requests are measured/;
+    const refusal = /requires measured requests\. This drill would measure none: /;
     assert.match(await output(3, "gate", "suite.yaml", ...inEnv), refusal);
     assert.match(await output(3, "gate", "states.yaml", ...inEnv, "--require-requests"), refusal);
     put(cwd, "env.yaml", `${textAt(cwd, "env.yaml")}requireRequests: ${String(byInit.requireRequests)}\n`);

@@ -1,7 +1,7 @@
 /** Which Services' callers matter to a run. */
 import type { Scenario } from "../../../scenarios/schema.ts";
-import type { Clock, Inventory, Plan, Pod, Target } from "../../core/index.ts";
-import { askedService, breaksNothing } from "../../judging/index.ts";
+import { breaksNothing, type Clock, type Inventory, type Plan, type Pod, type Target } from "../../core/index.ts";
+import { askedService } from "../../judging/index.ts";
 import { destinationOf, nodeOfTarget } from "../../kinds/index.ts";
 import { unlessForbidden, watchCluster, type World } from "../../platform/index.ts";
 

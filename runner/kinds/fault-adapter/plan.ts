@@ -1,5 +1,5 @@
 import type { FaultSpec } from "../../../scenarios/schema.ts";
-import { realClock, type FaultPlan } from "../../core/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, type FaultPlan } from "../../core/index.ts";
 import type { PlanContext } from "../fault-context.ts";
 import type { Adapted, Settings } from "./binding.ts";
 import { check, on, where } from "./check.ts";
@@ -40,10 +40,16 @@ export async function plan(adapted: Adapted, spec: FaultSpec, planContext: PlanC
   const work = { ...about, steps };
   const { name, hasUndo, unobservable, injectMs } = configuredFor(adapted, work, steps[0]!, context);
 
+  // It runs other people's code: a plugin, or a command.
+  const isForeign = !released || binding.configured !== undefined;
   const objections = [...(selection.objections ?? []), ...new Set(steps.flatMap(({ refusals }) => refusals))];
   if (objections.length === 0 && !binding.isKnownInactive) {
     const found = steps.map(async (step) => {
-      const checks = await check(adapted, work, step, context);
+      const checks = await check(adapted, work, step, context).catch((error: unknown) => {
+        if (!isForeign || error instanceof ExpectedError) throw error;
+        const message = `fault ${spec.id}: cannot tell whether ${name} is already in effect: ${messageOf(error)}`;
+        throw new ExpectedError(message, exitCodes.inconclusive, { cause: error });
+      });
       const place = where(
         adapted,
         step,
@@ -70,7 +76,7 @@ export async function plan(adapted: Adapted, spec: FaultSpec, planContext: PlanC
     } satisfies Prepared,
     ...(approved && { settings: approved }),
     // What other people's code leaves of its targets isn't known.
-    ...(!hasUndo && (!released || binding.configured) && { maySurvive: true }),
+    ...(!hasUndo && isForeign && { maySurvive: true }),
     ...(injectMs !== undefined && { waitsMs: injectMs }),
     ...(effectWithinMs !== undefined && { effectWithinMs }),
     ...(unobservable !== undefined && { unobservable }),

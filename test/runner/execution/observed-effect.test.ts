@@ -175,7 +175,7 @@ describe("the engine, observing a fault's effect,", () => {
     );
     assert.deepEqual(
       of("fault.effect").map(({ took, says }) => [took, says]),
-      [[false, "nothing was seen of svc, and then it could not be checked: the API is down"]],
+      [[false, "svc could not be checked: the API is down"]],
     );
   });
 });

@@ -40,10 +40,12 @@ describe("what a probe's settings can decide", () => {
     assert.deepEqual(undecidableAsWritten(drillWith(probe, { duplicates: 0 }), kinds), []);
   });
 
-  it("warns of an outage limit that the checks are too far apart to confirm", () => {
-    const warnings = (longestOutage: string): string[] =>
-      coarseWarnings(drillWith({ kind: "etcd-quorum", every: "1s" }, { longestOutage }), kinds);
-    assert.match(warnings("1500ms")[0]!, /can break but never hold: probe p checks every 1s/);
-    assert.deepEqual(warnings("2s"), []);
+  it("refuses an outage limit that the checks are too far apart to confirm, and only warns a measurement", () => {
+    const drill = (longestOutage: string) => drillWith({ kind: "etcd-quorum", every: "1s" }, { longestOutage });
+    assert.match(undecidableAsWritten(drill("1500ms"), kinds)[0]!, /could never hold: probe p checks every 1s/);
+    assert.deepEqual(undecidableAsWritten(drill("2s"), kinds), []);
+    const measurement = { ...drill("1500ms"), faults: [] };
+    assert.deepEqual(undecidableAsWritten(measurement, kinds), []);
+    assert.match(coarseWarnings(measurement, kinds)[0]!, /could never hold/);
   });
 });

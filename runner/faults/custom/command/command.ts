@@ -278,7 +278,7 @@ async function checkEach(
   return answers.map(({ exitCode, said, text }) => {
     if (exitCode > 1)
       throw new Error(
-        `${text} exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`,
+        `its inForce check (${text}) exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`,
       );
     return { active: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
   });
