@@ -155,6 +155,7 @@ export {
 export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {
   breaksNothing,
+  idInDrill,
   mostObserversApart,
   observersOf,
   rollingSteps,

@@ -282,3 +282,8 @@ export const workOfCommand = { id: "command", kind: "during" } as const;
 export function breaksNothing({ faults }: { readonly faults: readonly { readonly kind: string }[] }): boolean {
   return faults.every(({ kind }) => kind === workOfCommand.kind);
 }
+
+/** A fault's id in the drill. The steps of a rolling one are called `<id>/<target>`. */
+export function idInDrill(id: string): string {
+  return id.split("/")[0]!;
+}

@@ -1,5 +1,5 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
-import type { Clock, Plan } from "../core/index.ts";
+import { idInDrill, type Clock, type Plan } from "../core/index.ts";
 import { statedShare } from "../judging/index.ts";
 import { failoverLimits } from "../planning/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
@@ -75,7 +75,7 @@ export function awaitedAlerts(
 ): Slo[] {
   return scenario.slos.filter(({ probe, firesWithin, from }) => {
     if (firesWithin === undefined) return false;
-    const fromMs = injections.find(({ spec }) => from === undefined || spec.id.split("/")[0] === from)?.inForce?.fromMs;
+    const fromMs = injections.find(({ spec }) => from === undefined || idInDrill(spec.id) === from)?.inForce?.fromMs;
     const stream = streams.find((one) => one.probe === probe);
     if (fromMs === undefined || !stream || stream.lastBadMs >= fromMs) return false;
     // The whole error bar has to be over the limit.

@@ -2,7 +2,7 @@
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { isMapping } from "../../scenarios/yaml-tree.ts";
-import { inKeyOrder, serviceKey, servicesHit, type Revision, type ServiceRef } from "../core/index.ts";
+import { idInDrill, inKeyOrder, serviceKey, servicesHit, type Revision, type ServiceRef } from "../core/index.ts";
 import { maskDrillSecrets } from "../environment/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
 import { fingerprintOf } from "./baseline.ts";
@@ -80,7 +80,7 @@ export interface Hit {
 
 export function hitsIn({ faults, scenario, run }: JudgedRun): Hit[] {
   return faults.flatMap(({ id, injectedMs, targets }): Hit[] => {
-    const fault = scenario.faults.find((one) => one.id === id.split("/")[0]);
+    const fault = scenario.faults.find((one) => one.id === idInDrill(id));
     if (!fault || injectedMs === null) return [];
     if (targets.length === 0) return [{ fault, targets: 0 }];
     return servicesHit(targets).map(({ service, targets: own }) => {

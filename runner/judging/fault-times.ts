@@ -1,4 +1,4 @@
-import type { Bar, PlannedFault, Target } from "../core/index.ts";
+import { idInDrill, type Bar, type PlannedFault, type Target } from "../core/index.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 
 /**
@@ -15,20 +15,20 @@ export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
   return fault.hits.get(id) ?? faultBar(fault);
 }
 
-/** The fault with this id in the drill, or the parts of a rolling one, which are called `<id>/<target>`. */
+/** The fault with this id in the drill, or the parts of a rolling one. */
 export function partsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
-  return faults.filter((fault) => fault.id === id || fault.id.startsWith(`${id}/`));
+  return faults.filter((fault) => idInDrill(fault.id) === id);
 }
 
 /** The plan of a fault, or of the rolling one that it is a part of. Under older rules, a part has none. */
 export function plannedAs(id: string, { plan, rules }: Pick<History, "plan" | "rules">): PlannedFault | undefined {
-  return plan?.faults.find((one) => one.id === (rules >= 5 ? id.split("/")[0] : id));
+  return plan?.faults.find((one) => one.id === (rules >= 5 ? idInDrill(id) : id));
 }
 
 /** When the search for a fault's recovery ends: the next part of a rolling fault causes its own outages. */
 export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
-  const [whole, part] = fault.id.split("/");
-  const next =
-    part === undefined ? undefined : partsOf(whole!, faults).find(({ intentMs }) => intentMs > fault.intentMs);
+  const next = partsOf(idInDrill(fault.id), faults).find(
+    ({ id, intentMs }) => id !== fault.id && intentMs > fault.intentMs,
+  );
   return next?.intentMs ?? endMs;
 }

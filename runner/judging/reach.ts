@@ -1,5 +1,5 @@
 /** Whether anything shows that the faults reached what the SLOs are about. */
-import { linkName, maxLinkNames, type Link } from "../core/index.ts";
+import { idInDrill, linkName, maxLinkNames, type Link } from "../core/index.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { faultBar } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
@@ -62,8 +62,7 @@ function hasFailedSince(fromMs: number, observations: StreamHistory["observation
 
 /** Pods may have left a node between the plan and its drain. */
 function isHitThrough({ fault: id, reach, through = [] }: Link, { id: own, targets }: FaultHistory): boolean {
-  // The steps of a rolling fault have ids of their own.
-  if (reach !== "yes" || (own !== id && !own.startsWith(`${id}/`))) return false;
+  if (reach !== "yes" || idInDrill(own) !== id) return false;
   const isComplete = through.length <= maxLinkNames && targets.some(({ kind }) => kind === "node");
   return !isComplete || targets.some((target) => through.includes(linkName(target)));
 }

@@ -311,14 +311,14 @@ export async function planFault({
     // If nothing else is left, let the guard explain the refusal.
     return names ? redrawn : ((await redrawn.catch(unlessNothingIsLeft)) ?? drawn);
   };
+  const drawAmong = (ids: readonly string[]) => draw(ids).catch(unlessNothingIsLeft);
   const first = relation && (await draw());
   const among =
     first && kind.selects.includes("names") ? await betterCandidates(zoned, first, inventory, relation) : planned;
-  const better = among && (await draw(among).catch(unlessNothingIsLeft));
+  const better = among && (await drawAmong(among));
   const chosen = better ?? first ?? (await draw());
   // Faults that overlap stay with the pod that led when they were planned.
   const mayAim = kind.selects.includes("names") && (!spec.overlaps || relation !== undefined);
-  const drawAmong = (ids: readonly string[]) => draw(ids).catch(unlessNothingIsLeft);
   const context = { world, inventory, clock, signal };
   const { plan, among: leaders } = await aimedAtLeader(zoned, chosen, context, mayAim ? drawAmong : undefined);
   const { sparesZone, hitsZone } = kind;

@@ -1,7 +1,7 @@
 /** Drills that have to measure requests, because the environment or a gate says so. */
 import type { Scenario } from "../../scenarios/schema.ts";
-import { measuresRequests, type Inventory, type Plan, type Target } from "../core/index.ts";
-import { servicesOfWorkload, type Kinds, type ResolveContext } from "../kinds/index.ts";
+import { measuresRequests, type Inventory, type Plan, type Pod } from "../core/index.ts";
+import { servicesOfWorkload, throughPods, type Kinds, type ResolveContext } from "../kinds/index.ts";
 import { unlessForbidden } from "../platform/index.ts";
 
 export const noRequestsWarning = (why: string): string => `no requests are measured, because ${why}`;
@@ -43,18 +43,17 @@ export async function requireRequests(
 
 /** A pod whose Services can't be read may have one. */
 async function hitsService({ hit, backends, inventory }: ResolveContext): Promise<boolean> {
-  const known = inventory.kubernetes?.pods ?? [];
-  const hitPods = [...hit, ...known.filter((pod) => hit.some((target) => isOn(pod.node, target)))];
-  for (const [namespace, pods] of Map.groupBy(hitPods, (pod) => pod.namespace)) {
-    if (namespace === undefined) continue;
+  // A fault on a node's process leaves its pods running.
+  const targets = hit.filter(({ kind }) => kind !== "process");
+  const isAnyHit = (pods: readonly Pod[]): boolean => targets.map(throughPods(pods, inventory)).includes("yes");
+  for (const [namespace, pods] of Map.groupBy(inventory.kubernetes?.pods ?? [], (pod) => pod.namespace)) {
+    if (!isAnyHit(pods)) continue;
     const read = await unlessForbidden(backends(namespace));
-    if (!read || pods.some(({ workload }) => workload && servicesOfWorkload(workload, read).length > 0)) return true;
+    if (!read) return true;
+    for (const [workload, own] of Map.groupBy(pods, (pod) => pod.workload))
+      if (workload && servicesOfWorkload(workload, read).length > 0 && isAnyHit(own)) return true;
   }
   return false;
-}
-
-function isOn(node: string | undefined, target: Target): boolean {
-  return (target.kind === "node" || target.kind === "instance") && node === (target.node ?? target.name);
 }
 
 function mayHaveCallers({ faults }: Plan, { kubernetes }: Inventory): boolean {

@@ -1,4 +1,4 @@
-import type { Bar } from "../../core/index.ts";
+import { idInDrill, type Bar } from "../../core/index.ts";
 import { faultBar, partsOf } from "../fault-times.ts";
 import { stalledMs, type Stall } from "../observations.ts";
 import type { FaultHistory } from "../run-history.ts";
@@ -62,7 +62,7 @@ function wasHit({ injectedMs, failedMs }: FaultHistory): boolean {
 /** The fault that an SLO names; otherwise all faults that no other SLO names. */
 function meantBy({ slo, faults, apart }: SloInput): FaultHistory[] {
   if (slo.from !== undefined) return partsOf(slo.from, faults);
-  const wholeOf = ({ id }: FaultHistory): string => id.split("/")[0]!;
+  const wholeOf = ({ id }: FaultHistory): string => idInDrill(id);
   return faults.filter((fault) => !apart?.has(wholeOf(fault)) || wholeOf(fault) === wholeOf(faults[0]!));
 }
 
