@@ -330,10 +330,8 @@ export const journalWords: JournalWords = {
   note: (fact) => noteInWords(fact),
   notInjected: "nothing to undo: it was not injected",
   measuring: (forMs) => `firedrill injects no fault: it measures for ${time(forMs)} while others work`,
-  noEffect: ({ target = "it", saw, failure }) =>
-    failure
-      ? `${saw ? `${saw}, and then it` : target} could not be checked: ${failure}`
-      : (saw ?? `nothing was seen of ${target}`),
+  noEffect: ({ target = "it", failure, saw = failure ? "" : `nothing was seen of ${target}` }) =>
+    failure ? `${saw ? `${saw}, and then it` : target} could not be checked: ${failure}` : saw,
   difference(found) {
     if (found.code === "status") return `status ${found.statuses[0]}, and ${found.statuses[1]} from the shadow`;
     if (found.code === "masked") return "body, in a part that is masked as a secret";

@@ -51,7 +51,7 @@ async function hitsService({ hit, backends, inventory }: ResolveContext): Promis
     const read = await unlessForbidden(backends(namespace));
     if (!read) return true;
     for (const [workload, own] of Map.groupBy(pods, (pod) => pod.workload))
-      if (workload && servicesOfWorkload(workload, read).length > 0 && isAnyHit(own)) return true;
+      if (workload && isAnyHit(own) && servicesOfWorkload(workload, read).length > 0) return true;
   }
   return false;
 }

@@ -110,10 +110,19 @@ commands:
     assert.match(await output(0, "history"), /○ held \(command failed\) 7/);
   });
 
+  it("names the fault and its check if that fails before the fault @nightly", async () => {
+    put(cwd, "unreachable", "");
+    assert.match(
+      await output(4, "run", "requests.yaml", ...inEnv),
+      /fault f: cannot tell whether off is already in effect: its inForce check \(.*\) exited with code/,
+    );
+    assert.equal(existsSync(join(cwd, "was-off")), false);
+  });
+
   it("is inconclusive if a fault ends while its check only fails", async () => {
     drill("long", `{ kind: http, url: '${url}', rate: 10/s }`, "8s");
     const { ended } = start("run", "long.yaml", ...inEnv);
-    await eventually("its effect", () => !runs.isEmpty() && runs.journal().includes("says yes"));
+    await eventually("its effect", () => existsSync(join(cwd, "off")) && runs.journal().includes("says yes"));
     put(cwd, "unreachable", "");
     rmSync(join(cwd, "off"));
     expectEnded(4, ["run"], await ended);

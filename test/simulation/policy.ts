@@ -10,6 +10,7 @@ export interface DrawnPolicy {
   readonly maxFaultMinutes?: number;
   /** Never drawn. */
   readonly roleLookups?: object;
+  readonly requireRequests?: "services";
 }
 
 interface Marked {

@@ -153,3 +153,19 @@ describe("the limits that init writes, in simulated time", () => {
       );
     });
 });
+
+describe("requireRequests: services, in simulated time", () => {
+  const addJob = ({ platform: { aws } }: Scene): void =>
+    void aws.kubernetes.pod("batch-0", {}, 1, { kind: "Job", name: "batch" });
+
+  for (const [what, kind, select, isRefused] of [
+    ["a pod behind a Service", "pod-kill", { namespace: "shop", owner: "deployment/web", pick: 1 }, true],
+    ["the node of such a pod", "node-loss", { names: ["node-1"] }, true],
+    ["a Job beside it", "pod-kill", { namespace: "shop", owner: "job/batch" }, false],
+  ] as const)
+    it(`${isRefused ? "refuses" : "allows"} a drill without requests on ${what}`, async () => {
+      const drill = custom({ kind, select }, { always: true });
+      const { refusal = "" } = await tried(drill, 1, addJob, { requireRequests: "services" });
+      assert.match(refusal, isRefused ? /requires measured requests/ : /^$/);
+    });
+});
