@@ -2,7 +2,7 @@ import { count, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Cause } from "../../runner/judging/index.ts";
 import { blameInWords } from "./findings.ts";
-import { aside, clauses } from "./sentences.ts";
+import { clauses } from "./sentences.ts";
 
 /** The cause of a verdict, as a clause; the platform's own words are quoted. */
 export function causeInWords(cause: Cause): string {
@@ -17,33 +17,30 @@ function mainCause(cause: Cause): string {
   switch (cause.code) {
     case "wrong-member":
       return blameInWords(cause);
-    case "etcd-alarm": {
-      const why =
-        cause.fault !== undefined
-          ? `fault ${cause.fault} raised its ${cause.alarm} alarm`
-          : `${cause.alarm === "NOSPACE" ? "it ran out of space" : "its members hold different data"} (alarm ${cause.alarm})`;
-      return `etcd refused writes because ${why}: “etcdserver: ${cause.message}”`;
-    }
+    case "member-diverged":
+      return `the hash of member ${cause.member} differs from the majority's at revision ${cause.revision}`;
+    case "etcd-alarm":
+      return `etcd refused writes: “etcdserver: ${cause.message}” (alarm ${cause.alarm}${cause.fault === undefined ? "" : `, raised by fault ${cause.fault}`})`;
     case "pod-waits":
       return `${by("pod", "pods")} ${who} couldn't start: “${cause.why}”`;
     case "pod-kept":
       return `${by("pod", "pods")} ${who} couldn't be deleted, held by the finalizer ${cause.finalizers.join(", ")}`;
     case "launch-refused":
-      return `no replacement could be launched for ${who}: “${cause.why}”`;
+      return `Auto Scaling could not launch a machine for ${who}: “${cause.why}”`;
+    case "replacement-ended":
+      return `Auto Scaling terminated a replacement for ${who}: “${cause.why}”`;
+    case "replacement-unhealthy":
+      return `${count(cause.launched, "machine was", "machines were")} launched for ${who}, but target group ${cause.targetGroup} reports ${cause.has} of ${count(cause.of, "target")} as healthy${cause.why === undefined ? "" : `: “${cause.why}”`}`;
     case "machine-gone":
-      return cause.state === "terminated"
-        ? `no replacement was launched for ${who}`
-        : `EC2 still reports ${who} as “${cause.state}”`;
+      return cause.state === "terminated" && !cause.isReplacement
+        ? `no replacement for ${who} was seen in EC2`
+        : `EC2 reports ${cause.isReplacement ? by("the replacement for ", "the replacements for ") : ""}${who} as “${cause.state}”`;
     case "volume-gone":
-      return `the ${by("volume", "volumes")} of ${who} ${by("is", "are")} not attached: EC2 reports ${by("it", "them")} as “${cause.state}”`;
+      return `EC2 reports the ${by("volume", "volumes")} of ${who} as “${cause.state}”, not attached`;
     case "still-cut-off":
-      return `the fault was undone, but ${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer` : `zone ${cause.zone} is still cut off: no answer from ${who}`}`;
-    case "member-down": {
-      const why = cause.keepsCrashing
-        ? ": it exits after every start, as it does on an empty disk; see its log"
-        : aside(cause.why);
-      return `etcd does not come up on ${who}, though ${by("its machine and disk are there", "their machines and disks are there")}${why}`;
-    }
+      return `${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer` : `zone ${cause.zone} is still cut off`} after the undo`;
+    case "member-down":
+      return `etcd does not come up on ${who}: ${cause.keepsCrashing ? "it exits after every start" : cause.why}`;
     case "stuck":
       return `the recovery of ${who} ${cause.after === "fault" ? "never reached" : `stalled between “${cause.after}” and`} “${cause.before}”`;
     case "too-late":

@@ -47,7 +47,7 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
       const { forMs, withinMs, troubles, stalled } = ending;
       const starved =
         stalled &&
-        `firedrill itself got no CPU time for ${time(stalled.forMs)} of ${time(stalled.ofMs)}, as its machine is too busy`;
+        `firedrill itself ran late and skipped checks during ${time(stalled.forMs)} of ${time(stalled.ofMs)} (its machine may be too busy)`;
       const causes =
         starved || troubles.length > 0
           ? [starved, ...troubles.map((one) => troubleInWords(one, "failed"))]

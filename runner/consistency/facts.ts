@@ -11,6 +11,7 @@ const differ = fact("members-differ", "Two members, or one at two times, had dif
   first: text,
   second: text,
   revision: number,
+  isOutvoted: z.literal(true).optional().describe("Most members had the first one's hash"),
 });
 
 export const findingBasisSchema = oneOf("findingBasis", "Why a consistency check has its verdict", [

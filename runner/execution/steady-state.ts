@@ -42,7 +42,7 @@ export async function waitForBaseline(
 ): Promise<readonly StreamState[]> {
   const { scenario, clock } = input;
   const { baseline } = scenario;
-  const fromMs = clock.now();
+  const [fromMs, stalledBeforeMs] = [clock.now(), stalledMs()];
   const isSteady = (): boolean => streams.every((stream) => stream.isSteady(baseline.for, clock.now()));
   const isDenied = ({ probe, value, why, badSince = Infinity }: StreamState): boolean =>
     value === "bad" &&
@@ -55,7 +55,8 @@ export async function waitForBaseline(
     const tookMs = clock.now() - fromMs;
     const denied = [...new Set(streams.filter(isDenied).map(({ probe }) => probe))];
     if (tookMs > baseline.within || (denied.length > 0 && scenario.faults.length > 0)) {
-      const stalled = stalledMs() > muchStill * tookMs && { stalled: { forMs: stalledMs(), ofMs: tookMs } };
+      const lateMs = Math.min(tookMs, stalledMs() - stalledBeforeMs);
+      const stalled = lateMs > muchStill * tookMs && { stalled: { forMs: lateMs, ofMs: tookMs } };
       const unsteady = {
         forMs: baseline.for,
         withinMs: Math.min(tookMs, baseline.within),

@@ -62,7 +62,11 @@ export const absenceSchema = oneOf("absence", "Something that was hit and hasn't
     name: text,
     machine: text,
   }),
-  fact("target-group", "A target group has too few healthy targets", { name: text, ...share }),
+  fact("target-group", "A target group has too few healthy targets; `why` is what it says about an unhealthy one", {
+    name: text,
+    ...share,
+    why: text.optional(),
+  }),
   fact("ecs-service", "An ECS service has too few running, healthy tasks", { name: text, ...share }),
   fact("old-pods", "Pods are still shutting down", { namespace: text, pods: list(text) }),
   fact("no-leader", "No running pod of a workload renews the Lease that one of them held", { name: text, lease: text }),
@@ -121,7 +125,7 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
   fact("recovery-timeout", "The recovery timeout ran out", { timeoutMs: number, troubles, absent }),
   fact(
     "no-baseline",
-    "The probes weren't good for `forMs` in a row; `stalled` if firedrill itself got too little CPU time",
+    "The probes weren't good for `forMs` in a row; `stalled` if firedrill itself ran late and skipped checks",
     unsteady,
   ),
   fact("stop-condition", "A stream was bad for as long as a stop condition allows", {

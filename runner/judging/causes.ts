@@ -1,7 +1,7 @@
 import { faultTraits } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { podWaits } from "./causes/kubernetes.ts";
-import { launchRefused, machineGone, volumeGone } from "./causes/machines.ts";
+import { launchRefused, machineGone, replacementEnded, replacementUnhealthy, volumeGone } from "./causes/machines.ts";
 import {
   eachHeldUp,
   isOfMachines,
@@ -66,7 +66,9 @@ const memberLied: FindCause = ({ slo, consistency }) => {
   const findings = consistency.find(({ probe }) => probe === slo.probe)?.findings ?? [];
   const blamed = findings.find(({ verdict, counterexample }) => verdict === "broken" && counterexample?.blamed)
     ?.counterexample?.blamed;
-  return blamed && { code: "wrong-member", ...blamed };
+  if (blamed) return { code: "wrong-member", ...blamed };
+  const differ = findings.map(({ basis }) => basis).find((basis) => basis.code === "members-differ");
+  return differ?.isOutvoted && { code: "member-diverged", member: differ.second, revision: differ.revision };
 };
 
 /** Targets that stay unreachable after a verified undo: AWS shows the original rules, but doesn't apply them. */
@@ -163,10 +165,12 @@ const causes: readonly FindCause[] = [
   alarmRaised,
   podWaits,
   launchRefused,
+  replacementEnded,
   machineGone,
   volumeGone,
   stillCutOff,
   memberDown,
+  replacementUnhealthy,
   stuck,
   tooLate,
 ];

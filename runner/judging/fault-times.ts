@@ -25,6 +25,14 @@ export function plannedAs(id: string, { plan, rules }: Pick<History, "plan" | "r
   return plan?.faults.find((one) => one.id === (rules >= 5 ? idInDrill(id) : id));
 }
 
+/** Targets are selected again at the injection, when another member may lead. What the plan predicted is then void. */
+export function hitAsPlanned(history: Pick<History, "plan" | "rules" | "faults">): boolean {
+  return history.faults.every(({ id, targets }) => {
+    const planned = plannedAs(id, history)?.targets;
+    return !planned || targets.every(({ name }) => planned.some((one) => one.name === name));
+  });
+}
+
 /** When the search for a fault's recovery ends: the next part of a rolling fault causes its own outages. */
 export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
   const next = partsOf(idInDrill(fault.id), faults).find(

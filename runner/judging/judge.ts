@@ -14,7 +14,7 @@ import { holderTimelines, judgedProbe, observationsOf } from "./lanes.ts";
 import { effectOf, healedAtMs, withNotices } from "./effect.ts";
 import { allowingForElections, judgeElections } from "./elections.ts";
 import { allowingForSilentAgent, judgeFailovers } from "./failovers.ts";
-import { faultBar } from "./fault-times.ts";
+import { faultBar, hitAsPlanned } from "./fault-times.ts";
 import { readHistory } from "./history.ts";
 import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
 import { requestNotes } from "./traffic/notes.ts";
@@ -199,7 +199,7 @@ function judgeSlos(
       ["until-undo", "undone-early", "login-failed", "failing-before", "no-leader"].includes(judged.basis.code)
         ? undefined
         : causeOf(judged, { history, recoveries, consistency });
-    const expectation = history.expects.find((one) => one.slo === slo.name);
+    const expectation = history.expects.find((one) => one.slo === slo.name && (one.runs > 0 || hitAsPlanned(history)));
     const unexpected = expectation && surpriseOf(judged, expectation);
     return {
       ...judged,

@@ -96,12 +96,14 @@ async function interfacesIn(zones: readonly string[], world: World, signal: Abor
 
 /** A failover only takes the primary away. A task goes down with its machine. */
 function sparedMembers(
-  { service, id, name, members, noFailover, host = "" }: ManagedResource,
+  { service, id, name, members, status, noFailover, host = "" }: ManagedResource,
   { ids }: Hit,
 ): Resident[] {
   if (ids.has(host)) return [];
   const { type } = services[service];
-  const note = noFailover !== undefined && service !== "ecs" ? " without failover" : "";
+  // Either keeps a fault from hitting it.
+  const obstacle = status === "available" ? "" : ` with status “${status}”`;
+  const note = noFailover !== undefined && service !== "ecs" ? " without failover" : obstacle;
   return members
     .filter(({ isPrimary }) => !(ids.has(id) && isPrimary))
     .map(({ isPrimary, zone, name: member }) =>

@@ -65,7 +65,12 @@ export function notServing(
   }
   if (isRetired(targets)) return [];
   const healthy = targets.filter((one) => isHealthy(one) && !killed.has(one.id)).map(({ id }) => id);
-  const short = (has: number, of: number): Absence[] => (has < of ? [{ code: "target-group", name, has, of }] : []);
+  // A standby's reason says nothing about the fault.
+  const why = was.hasStandbys
+    ? undefined
+    : targets.find(({ id, state }) => state === "unhealthy" && !killed.has(id))?.description;
+  const short = (has: number, of: number): Absence[] =>
+    has < of ? [{ code: "target-group", name, has, of, ...(why !== undefined && { why }) }] : [];
   if (was.isAttached) {
     const group = inventory.groups.find((one) => one.name === owner);
     if (!group?.targetGroups?.includes(was.arn)) return [];

@@ -1,7 +1,7 @@
 import { kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { Budget, Counterexample, Finding, Violation } from "../facts.ts";
-import type { HashRecord } from "../records.ts";
 import { explain } from "./explain.ts";
+import { judgeMembers } from "./hashes.ts";
 import { judgeEtcd, type Judged } from "./linearizability.ts";
 import { judgeSerializable } from "./serializable.ts";
 import { named, shown } from "./shown.ts";
@@ -46,43 +46,6 @@ function linearizability(history: EtcdHistory, judged: Judged): Finding {
   }
   if (judged.verdict === "unknown") return { check, verdict: "unknown", basis: judged.why! };
   return { check, verdict: "broken", basis: { code: "not-linearizable" }, counterexample: explain(judged) };
-}
-
-/** Do all members report the same HashKV for a revision? Hashes from different compactions aren't comparable. */
-function judgeMembers({ hashes }: EtcdHistory): Finding {
-  const groups = new Map<string, HashRecord[]>();
-  for (const hash of hashes) {
-    const name = `${hash.at} ${hash.compact}`;
-    const group = groups.get(name);
-    if (group) group.push(hash);
-    else groups.set(name, [hash]);
-  }
-  let compared = 0;
-  for (const group of groups.values()) {
-    const members = new Set(group.map(({ m }) => m));
-    if (members.size > 1) compared += 1;
-    const other = group.find(({ hash }) => hash !== group[0]!.hash);
-    if (!other) continue;
-    const first = group[0]!;
-    const differ = { code: "members-differ", first: first.m, second: other.m, revision: other.at } as const;
-    const operations = [first, other].map((one) => ({
-      client: one.m,
-      callMs: one.t,
-      returnMs: one.t,
-      // Not about a run: a line of a history.
-      text: `HashKV at revision ${one.at} is ${one.hash}`,
-      impossible: one === other,
-      line: 0,
-    }));
-    return {
-      check: "members agree",
-      verdict: "broken",
-      basis: differ,
-      counterexample: { violation: differ, operations, stuckAtMs: other.t },
-    };
-  }
-  if (compared === 0) return { check: "members agree", verdict: "unknown", basis: { code: "no-hashes" } };
-  return { check: "members agree", verdict: "held", basis: { code: "members-agree", revisions: compared } };
 }
 
 /**

@@ -1,7 +1,8 @@
 import type { Counterexample } from "../facts.ts";
 import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
+import { staleAnswer } from "./hashes.ts";
 import type { Judged } from "./linearizability.ts";
-import { compareText, named, pastAnswer, rowText, shown } from "./shown.ts";
+import { compareText, named, rowText, shown } from "./shown.ts";
 import type { Conflict } from "./state.ts";
 
 /**
@@ -19,7 +20,7 @@ export function explain({ problem, outOfTime, sameRevision, conflict }: Judged):
         later: named(history, later),
         isRead: problem.sees[later] === 1,
       },
-      ...(problem.sees[later] === 1 ? pastAnswer(history, later) : {}),
+      ...(problem.sees[later] === 1 ? staleAnswer(history, earlier, later) : {}),
       operations: [shown(history, earlier), shown(history, later, true)],
       stuckAtMs: history.call.data[later]!,
     };

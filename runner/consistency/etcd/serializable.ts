@@ -1,8 +1,9 @@
 import { kindOf, outcomes } from "../etcd-history.ts";
 import type { Finding } from "../facts.ts";
 import { explain } from "./explain.ts";
+import { staleAnswer } from "./hashes.ts";
 import type { Judged } from "./linearizability.ts";
-import { named, pastAnswer, shown } from "./shown.ts";
+import { named, shown } from "./shown.ts";
 
 const check = "serializable reads";
 
@@ -30,7 +31,7 @@ export function judgeSerializable(together: Judged, alone: Judged): Finding {
       basis: { code: "went-back" },
       counterexample: {
         violation,
-        ...pastAnswer(history, later),
+        ...staleAnswer(history, earlier, later),
         operations: [shown(history, earlier), shown(history, later, true)],
         stuckAtMs: history.call.data[later]!,
       },

@@ -1,5 +1,5 @@
 import { kindOf, kinds, outcomes, ownMember, relations, steps, targets, type EtcdHistory } from "../etcd-history.ts";
-import type { Counterexample, NamedOperation, ShownOperation } from "../facts.ts";
+import type { NamedOperation, ShownOperation } from "../facts.ts";
 import { short } from "../records.ts";
 
 export function shown(history: EtcdHistory, item: number, impossible = false): ShownOperation {
@@ -22,12 +22,6 @@ export function shown(history: EtcdHistory, item: number, impossible = false): S
 export function named(history: EtcdHistory, item: number): NamedOperation {
   const { text, line } = shown(history, item);
   return item >= history.length ? { text, line } : { text, client: String(history.client.data[item]), line };
-}
-
-/** The member to blame for a stale response, if the history names it. */
-export function pastAnswer(history: EtcdHistory, item: number): Pick<Counterexample, "blamed"> {
-  const member = history.members.texts[history.member.data[item]!]!;
-  return member === ownMember(history.client.data[item]!) ? {} : { blamed: { member, answer: textOf(history, item) } };
 }
 
 export function textOf(history: EtcdHistory, item: number): string {

@@ -259,6 +259,10 @@ const heldUp = { targets: list(text), others: number };
 
 export const causeSchema = oneOf("cause", "What was behind a verdict", [
   fact("wrong-member", "An etcd member gave a stale answer", blameSchema.shape),
+  fact("member-diverged", "An etcd member's hash differed from that of the majority", {
+    member: text,
+    revision: number,
+  }),
   fact("etcd-alarm", "etcd refused writes because of an alarm; `fault` raised it on purpose", {
     alarm: z.enum(["NOSPACE", "CORRUPT"]),
     message: recorded,
@@ -267,7 +271,20 @@ export const causeSchema = oneOf("cause", "What was behind a verdict", [
   fact("pod-waits", "Pods couldn't start", { targets: list(text), why: recorded }),
   fact("pod-kept", "Pods that had ended were kept by finalizers", { targets: list(text), finalizers: list(text) }),
   fact("launch-refused", "A group couldn't launch a machine", { ...heldUp, why: recorded }),
-  fact("machine-gone", "Machines were not running", { ...heldUp, state: recorded }),
+  fact("machine-gone", "Machines were not running, and neither was a replacement", {
+    ...heldUp,
+    state: recorded,
+    isReplacement: z.literal(true).optional().describe("The state is that of the latest replacement"),
+  }),
+  fact("replacement-ended", "A group ended a replacement that failed a health check", { ...heldUp, why: recorded }),
+  fact("replacement-unhealthy", "Replacements were running, but a target group had too few healthy targets", {
+    ...heldUp,
+    launched: number,
+    targetGroup: text,
+    has: number,
+    of: number,
+    why: text.optional().describe("What the load balancer said about an unhealthy target"),
+  }),
   fact("volume-gone", "Volumes were not attached", { ...heldUp, state: recorded }),
   fact("still-cut-off", "Targets, or a whole zone, stayed unreachable after the undo", {
     ...heldUp,

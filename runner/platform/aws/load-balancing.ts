@@ -39,6 +39,8 @@ export interface RegisteredTarget {
   readonly state: string;
   /** Why it is not healthy: `Target.Timeout`. */
   readonly reason?: string;
+  /** The same in words: `Health checks failed with these codes: [500]`. */
+  readonly description?: string;
 }
 
 export type LoadBalancingClient = Awaited<ReturnType<typeof connectLoadBalancing>>;
@@ -95,6 +97,7 @@ export async function connectLoadBalancing(aws: AwsEnvironment, hooks: AwsHooks)
         id: Target?.Id ?? "",
         state: TargetHealth?.State ?? "unknown",
         ...(TargetHealth?.Reason && { reason: TargetHealth.Reason }),
+        ...(TargetHealth?.Description && { description: TargetHealth.Description }),
         ...(Target?.Port !== undefined && { port: Target.Port, checkPort: Number(HealthCheckPort) || Target.Port }),
         ...(Target?.AvailabilityZone !== undefined && { zone: Target.AvailabilityZone }),
       }));

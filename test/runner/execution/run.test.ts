@@ -91,8 +91,32 @@ describe("a run", () => {
     );
     assert.match(
       of("run.ended")[0]!.reason,
-      /^no steady state of 1 s within 5 s: firedrill itself got no CPU time for 4\.\d+ s of 5\.\d+ s, as its machine is too busy$/,
+      /^no steady state of 1 s within 5 s: firedrill itself ran late and skipped checks during 4\.\d+ s of 5\.\d+ s \(its machine may be too busy\)$/,
     );
+  });
+
+  it("doesn't claim to have had no CPU time while it kept asking, only late", async () => {
+    let asked = 0;
+    service.answer = () => (++asked % 5 === 0 ? { value: "bad", why: "no leader" } : { value: "good" });
+    const { of } = await runDrill(
+      service,
+      { probes: { p: { kind: "ping", every: 20, timeout: 1_000 } } },
+      {
+        during: (clock) => {
+          const holdUp = (): void => {
+            clock.standStill(150);
+            clock.schedule(clock.now() + 1, holdUp);
+          };
+          clock.schedule(clock.now() + 1, holdUp);
+        },
+      },
+    );
+    const { because, reason } = of("run.ended")[0]!;
+    assert.ok(because?.code === "no-baseline" && because.stalled, reason);
+    const { forMs, ofMs } = because.stalled;
+    assert.ok(forMs > 0.8 * ofMs && forMs <= ofMs, reason);
+    assert.ok(asked > 25, `${asked} checks`);
+    assert.match(reason, /ran late and skipped checks/);
   });
 
   it("doesn't count unknown answers as a good baseline", async () => {

@@ -11,7 +11,7 @@ type Told = [facet: Milestone["facet"], state: string, seen: number, detail?: Mi
 const capacity =
   "We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b). Our system will be working on provisioning additional capacity. Launching EC2 instance failed.";
 const noCapacity =
-  "no replacement could be launched for peer-1: “We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b)”";
+  "Auto Scaling could not launch a machine for peer-1: “We currently do not have sufficient m4.large capacity in the Availability Zone you requested (eu-west-1b)”";
 const refused: Told = ["group", "activity: Failed", 900, { id: "a", group: instance(1).group!, message: capacity }];
 const gone: Told[] = [
   ["member", "down", 100, { why: "no answer" }],
@@ -125,25 +125,25 @@ describe("the cause of a broken SLO", () => {
   });
 
   it("is a machine that never launched, or isn't running", () => {
-    expectCause("no replacement was launched for peer-1", { told: gone });
-    expectCause("EC2 still reports peer-1 as “pending”", {
+    expectCause("no replacement for peer-1 was seen in EC2", { told: gone });
+    expectCause("EC2 reports the replacement for peer-1 as “pending”", {
       told: [...gone, ["instance", "pending", 900, { id: "i-new" }]],
     });
   });
 
   it("is an unattached volume, except for the groups", () => {
-    expectCause("the volume of peer-1 is not attached: EC2 reports it as “available”", { told: [...gone, replaced] });
+    expectCause("EC2 reports the volume of peer-1 as “available”, not attached", { told: [...gone, replaced] });
     expectCause(undefined, { told: [...gone, replaced], probe: "groups" });
   });
 
   it("is a zone that is still cut off after the undo", () => {
     const told: Told[] = [["member", "down", 300, { why: "no answer" }]];
-    expectCause("the fault was undone, but zone eu-west-1c is still cut off: no answer from peer-7 and peer-8", {
+    expectCause("zone eu-west-1c is still cut off after the undo", {
       targets: cutOff,
       told,
       undone: true,
     });
-    expectCause("the fault was undone, but peer-7 still does not answer", {
+    expectCause("peer-7 still does not answer after the undo", {
       targets: cutOff.slice(0, 1),
       told,
       undone: true,
@@ -151,7 +151,7 @@ describe("the cause of a broken SLO", () => {
   });
 
   it("is an etcd that doesn't start although it has all it needs", () => {
-    expectCause("etcd does not come up on peer-1, though its machine and disk are there (connection refused)", {
+    expectCause("etcd does not come up on peer-1: connection refused", {
       told: [...gone, replaced, attached, ["member", "down", 3_000, { why: "connection refused" }]],
     });
   });
@@ -162,16 +162,14 @@ describe("the cause of a broken SLO", () => {
       (seen: number): Told => ["member", "down", seen, { why: "connection refused" }],
     ];
     const once: Told[] = [...gone, replaced, attached, starts(3_000), ends(3_200)];
-    expectCause(/are there \(connection refused\)$/, { told: once });
-    expectCause(
-      "etcd does not come up on peer-1, though its machine and disk are there: it exits after every start, as it does on an empty disk; see its log",
-      { told: [...once, starts(4_200), ends(4_400)] },
-    );
+    expectCause(/: connection refused$/, { told: once });
+    expectCause("etcd does not come up on peer-1: it exits after every start", {
+      told: [...once, starts(4_200), ends(4_400)],
+    });
   });
 
   it("is etcd's alarm, even if writes were back in time", () => {
-    const said =
-      "etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”";
+    const said = "etcd refused writes: “etcdserver: mvcc: database space exceeded” (alarm NOSPACE)";
     expectCause(said, { told: [], probe: "writes", why: noSpace });
     const { verdict, slos } = run({ told: [], probe: "writes", why: noSpace, badMs: 2_000 });
     assert.deepEqual([verdict.value, slos[0]!.cause], ["held", said]);
@@ -193,7 +191,7 @@ describe("the cause of a broken SLO", () => {
         ...answers(2_000, 20_000),
       ]);
       const { verdict } = judge(journal.end(10, 20_000).entries);
-      assert.match(verdict.headline, /^Held: .*\. etcd refused writes because it ran out of space \(alarm NOSPACE\)/);
+      assert.match(verdict.headline, /^Held: .*\. etcd refused writes: .* \(alarm NOSPACE\)/);
     }
   });
 
@@ -212,10 +210,10 @@ describe("the cause of a broken SLO", () => {
     };
     assert.deepEqual(causes(9_900, "15s"), [undefined]);
     assert.deepEqual(causes(9_900, "5s"), [
-      "etcd refused writes because fault space raised its NOSPACE alarm: “etcdserver: mvcc: database space exceeded”",
+      "etcd refused writes: “etcdserver: mvcc: database space exceeded” (alarm NOSPACE, raised by fault space)",
     ]);
     assert.deepEqual(causes(15_000, "5s"), [
-      "etcd refused writes because it ran out of space (alarm NOSPACE): “etcdserver: mvcc: database space exceeded”",
+      "etcd refused writes: “etcdserver: mvcc: database space exceeded” (alarm NOSPACE)",
     ]);
   });
 
@@ -227,7 +225,7 @@ describe("the cause of a broken SLO", () => {
     const { headline } = judge(journal.end(10, 20_000, "aborted", "writes was bad for 20 s").entries).verdict;
     assert.match(
       headline,
-      /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. SLO broken by then: “writes go on”; etcd refused writes because it ran out of space/,
+      /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. SLO broken by then: “writes go on”; etcd refused writes: .* \(alarm NOSPACE\)/,
     );
   });
 

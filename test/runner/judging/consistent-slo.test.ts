@@ -56,6 +56,32 @@ describe("an SLO on etcd's consistency", () => {
     assert.ok(run.verdict.headline.includes(cause), run.verdict.headline);
   });
 
+  describe("after a read with a lower revision than another member's answer", () => {
+    const ahead: HistoryRecord = { c: 1, m: "a", t: [6, 7], op: "get", k: "y", kv: null, r: 9 };
+    const read: HistoryRecord = { c: 2, m: "b", t: [8, 9], op: "get", k: "y", kv: null, r: 2 };
+    function causeWith(hashes: Partial<Record<string, string>>): JudgedRun["slos"][number]["causedBy"] {
+      const reported = Object.entries(hashes).map(([m, hash = ""]) => ({ hash, m, t: 10, at: 2, compact: 0 }));
+      const { slo } = judged([...honest.filter((record) => !("hash" in record)), ahead, read, ...reported]);
+      assert.equal(slo.verdict, "broken");
+      return slo.causedBy;
+    }
+
+    it("blames the other member, if its hash differs from the majority's", () => {
+      assert.deepEqual(causeWith({ a: "8", b: "7", c: "7" }), { code: "member-diverged", member: "a", revision: 2 });
+    });
+
+    it("blames the member that was read, if the hashes clear the other one", () => {
+      const stale = { code: "wrong-member", member: "b", answer: "get y → nothing at revision 2" };
+      assert.deepEqual(causeWith({ a: "7", b: "7", c: "7" }), stale);
+      assert.deepEqual(causeWith({ a: "7", b: "8", c: "7" }), stale);
+    });
+
+    it("blames nobody if the hashes don't decide", () => {
+      for (const hashes of [{}, { a: "8", b: "7" }, { b: "7", c: "7" }, { a: "7", b: "8", c: "9" }])
+        assert.equal(causeWith(hashes), undefined, JSON.stringify(hashes));
+    });
+  });
+
   it("is inconclusive when a check is, or the history is truncated", () => {
     const { slo } = judged(honest.filter((record) => !("hash" in record)));
     assert.equal(slo.verdict, "inconclusive");

@@ -79,6 +79,14 @@ describe("what a zone drill spares", () => {
     assert.deepEqual(await notHit([power], aws, { rds: denied }), [`in ${zone}: database eni-x0`]);
   });
 
+  it("says that a database was being backed up", async () => {
+    const aws = new FakeAws();
+    const standby = { MultiAZ: true, SecondaryAvailabilityZone: zones[0] };
+    aws.managed.addInstance("ledger", zone, standby);
+    aws.managed.addInstance("orders", zone, { ...standby, DBInstanceStatus: "backing-up" });
+    assert.deepEqual(await notHit([power, databases], aws), [`in ${zone}: database orders with status “backing-up”`]);
+  });
+
   it("isn't an ECS task whose machine loses power", async () => {
     const aws = new FakeAws();
     const { id } = [...aws.instances.values()].find((one) => one.zone === zone)!;

@@ -204,6 +204,40 @@ describe("a run's expected result", () => {
     );
   });
 
+  it("from the plan alone is dropped if other targets were hit than the planned ones", () => {
+    const expects = [{ slo, runs: 0, says: "down until peer-3 and peer-4 are replaced" }];
+    const planned = {
+      id: "two",
+      kind: "instance-terminate",
+      says: "",
+      sum: "",
+      targets: [3, 4].map((n) => instance(n)),
+    };
+    const blastRadius = { instances: 2, zonesLost: [], etcdMembersDown: 2 };
+    const expectedFor = (...hit: number[]): string | undefined => {
+      const { entries } = new JournalBuilder(drill({ slos: [{ name: slo, probe: "writes", longestOutage: "5s" }] }))
+        .add(-20, "plan", {
+          plan: {
+            faults: [{ ...planned, when: "", objections: [], undo: null }],
+            blastRadius,
+            quorum: null,
+            zones: {},
+          },
+          expects,
+        })
+        .fault(
+          0,
+          "two",
+          hit.map((n) => instance(n)),
+        )
+        .observe("writes", outage)
+        .end(1_000, endMs);
+      return judge(entries).slos[0]!.expected;
+    };
+    assert.equal(expectedFor(4, 3), expects[0]!.says);
+    assert.equal(expectedFor(4, 5), undefined);
+  });
+
   it("from the plan alone makes an outage a surprise if nothing was to be hit", () => {
     const stays = {
       runs: 0,
