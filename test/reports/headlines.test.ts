@@ -34,7 +34,7 @@ describe("headlines", () => {
   it("name what is still down, and why", () => {
     assert.equal(
       judge(verdictJournals["broken: no recovery"]).verdict.summary,
-      "4 of 9 members were still down 3 min after the fault: peer-4, peer-7, peer-8, peer-9. No replacement was launched for peer-4, peer-7, peer-8 and peer-9.",
+      "4 of 9 members were still down 3 min after the fault: peer-4, peer-7, peer-8, peer-9. No replacement for peer-4, peer-7, peer-8 and peer-9 was seen in EC2.",
     );
   });
 
