@@ -73,7 +73,9 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
       `${peak.name} reached ${metricValue(peak.value, peak.unit)}, and its target is ${metricValue(peak.target, peak.unit)}`,
   );
   const obstacle = {
-    why: stoppedBy ? obstacleText(stoppedBy, scaling) : delayedBy && `for a time, ${obstacleText(delayedBy, scaling)}`,
+    why: stoppedBy
+      ? obstacleText(stoppedBy, scaling)
+      : delayedBy && `scaling was held up for a time: ${obstacleText(delayedBy, scaling)}`,
     next: stoppedBy && remedies[stoppedBy.code](scaling),
   };
   const untested = (why: string): ScalingClauses => ({

@@ -82,14 +82,14 @@ export function clockOf(judged: JudgedRun): string {
  *
  * @param limitMs near it, more digits show which side the length is on
  */
-export function lengthInWords({ min, max }: Bar, limitMs = -1): string {
+export function lengthInWords({ min, max }: Bar, bestMs = (min + max) / 2, limitMs = -1): string {
   const show = (ms: number, rounding: "near" | "up" | "down"): string =>
     Math.abs(ms - limitMs) < limitMs / 10 ? time(ms, rounding) : roughTime(ms, rounding);
   if (max === Infinity) return `at least ${show(Math.max(0, min), "down")}`;
   if (min < max / 10 && !(min > limitMs && limitMs >= 0)) return `at most ${show(max, "up")}`;
   const isUndecided = min <= limitMs && limitMs < max;
   if (isUndecided || max - min > Math.max(max / 3, 1_000)) return `${show(min, "down")} to ${show(max, "up")}`;
-  return `${max - min > max / 10 ? "about " : ""}${show((min + max) / 2, "near")}`;
+  return `${max - min > max / 10 ? "about " : ""}${show(Math.min(max, Math.max(min, bestMs)), "near")}`;
 }
 
 export function offset(ms: number): string {

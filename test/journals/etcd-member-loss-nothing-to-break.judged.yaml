@@ -1,6 +1,5 @@
 verdict: inconclusive, exit 4, ended-early
-summary: "The run failed: fault member: select { follower: true, pick: 1 } matches no etcd member on a running instance;
-  see what is there with: firedrill plan."
+summary: The run failed.
 phases: baseline 1331, inject 5872, done 8757
 leader: ""
 notes: ""

@@ -1,6 +1,5 @@
 verdict: inconclusive, exit 4, slo
-summary: Can't tell whether “quorum is never lost” held. No data from probe quorum for 654 ms, starting at 3.91 s, as
-  firedrill itself stalled for 654 ms.
+summary: The run could not show whether the SLO “quorum is never lost” held.
 phases: baseline -4204, inject -271, recover 2094, done 13083
 leader: peer-5 in term 3 from -4160
 notes: "firedrill itself stalled and could not observe: 10 times, 1.35 s at the longest, 1.73 s in all"

@@ -1,6 +1,5 @@
 verdict: held, exit 0, held
-summary: 4 of 9 etcd members were terminated and replaced within 6.8 s. etcd writes failed for up to 1.3 s at a time. No
-  acknowledged etcd write was lost.
+summary: etcd writes failed for about 1.2 s, within the limit of 10 s.
 phases: baseline -5089, inject -195, recover 1774, done 11247
 leader: peer-1 in term 3 from -5043, null in term 3 from 217, peer-7 in term 4 from 1244
 notes: "firedrill itself stalled and could not observe: 46 times, 300 ms at the longest, 2.22 s in all, 126 calls to

@@ -1,6 +1,5 @@
 verdict: held, exit 0, held
-summary: A worker node was lost and replaced within 7.7 s. The API stalled for 3.6 s at most, if at all. Within 11 s of
-  the fault, all probes passed.
+summary: The API stayed up.
 phases: baseline -4190, inject -712, recover 376, done 13649
 leader: ""
 notes: "firedrill itself stalled and could not observe: 8 times, 2.08 s at the longest, 5.96 s in all, 110 calls to AWS,

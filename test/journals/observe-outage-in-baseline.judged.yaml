@@ -1,6 +1,5 @@
 verdict: inconclusive, exit 4, slo
-summary: "Can't tell whether “http-127-0-0-1: downtime” held. An outage came before the measurement began, and wasn't
-  measured (probe http-127-0-0-1: 5xx)."
+summary: "The run could not show whether the SLO “http-127-0-0-1: downtime” held."
 phases: baseline -9204, inject -1, recover 10003, done 15226
 leader: ""
 notes: "the first “5xx” of probe http-127-0-0-1: 500"

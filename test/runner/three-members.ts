@@ -1,5 +1,6 @@
 /** Drills on three database machines whose answers follow a script, in simulated time. */
 import { inWords } from "../../reports/words/report.ts";
+import { verdictText } from "../verdict-text.ts";
 import { judge } from "../../runner/judging/index.ts";
 import { machineSelects, machinesIn, matchMachines, targetOf, type Fault } from "../../runner/kinds/index.ts";
 import type { AskCandidate, World } from "../../runner/platform/index.ts";
@@ -98,5 +99,5 @@ export async function drill(script: Script, faults: FaultSpec[] = [cut], options
     },
   );
   const run = inWords(judge(entries));
-  return { run, ...run.verdict, hit: run.faults.flatMap(({ targets }) => targets.map(({ name }) => name)) };
+  return { run, ...run.verdict, text: verdictText(run.verdict), hit: run.faults.flatMap(({ targets }) => targets.map(({ name }) => name)) };
 }

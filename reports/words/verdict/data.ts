@@ -58,7 +58,9 @@ function writesOf(writes: WriteFacts, { writes: all = [], slos, verdict }: RunFa
 function whenSent({ stretches, lost }: WriteFacts): string {
   const [first, last] = [stretches[0], stretches.at(-1)];
   if (!first?.fault || !last) return "";
-  const offset = (ms: number): string => `${roughTime(Math.abs(ms))} ${ms < 0 ? "before" : "after"}`;
-  const [from, to] = [first.fromMs, last.toMs].map((ms) => offset(ms - first.fault!.at.min));
-  return lost.count === 1 ? `; it was sent ${from} the fault` : `; they were sent from ${from} to ${to} the fault`;
+  const [fromMs, toMs] = [first.fromMs - first.fault.at.min, last.toMs - first.fault.at.min];
+  const side = (ms: number): string => (ms < 0 ? "before" : "after");
+  const [from, to] = [fromMs, toMs].map((ms) => roughTime(Math.abs(ms)));
+  if (lost.count === 1) return `; it was sent ${from} ${side(fromMs)} the fault`;
+  return `; they were sent between ${from}${side(fromMs) === side(toMs) ? "" : " before"} and ${to} ${side(toMs)} the fault`;
 }

@@ -8,9 +8,15 @@ import { countOf, plural } from "../nouns.ts";
 import { aside, calledOf, said, was } from "../sentences.ts";
 import { clock } from "../times.ts";
 
+export const notBegun = {
+  faults: "no fault was injected",
+  command: "the command was not run",
+  measurement: "nothing was measured",
+} as const;
+
 export function faultField(run: RunFacts): string[] {
   if (run.measured) return workInWords(run.measured, run);
-  if (run.faults.length === 0) return ["no fault was injected"];
+  if (run.faults.length === 0) return [notBegun[("of" in run.verdict.basis && run.verdict.basis.of) || "faults"]];
   // The steps of a rolling fault are one line.
   const groups = Map.groupBy([...run.faults, ...(run.responses?.given ?? [])], ({ id }) => id.split("/")[0]!);
   return [...groups].flatMap(([id, steps]) => {
@@ -132,7 +138,9 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const shared = <T>(of: (target: Target) => T): T | undefined =>
     targets.every((target) => of(target) === of(first)) ? of(first) : undefined;
   const isMember =
-    first.kind !== "process" && targets.every(({ etcdMember, ports }) => etcdMember !== undefined && !ports);
+    first.kind !== "process" &&
+    first.kind !== "node" &&
+    targets.every(({ etcdMember, ports }) => etcdMember !== undefined && !ports);
   const noun = isMember ? nouns.member : nounOf(targets);
   const all = isMember ? run.plan?.quorum?.voters : (fault.among ?? shared(({ managed }) => managed?.service?.serving));
   const n = targets.length;
@@ -149,12 +157,12 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
     shared((target) => target.workload)
       ?.split("/")
       .at(-1);
-  const zone = shared((target) => target.zone);
+  const zone = (n > 2 || (n > 1 && first.kind !== "pod")) && shared((target) => target.zone);
   const role = shared(({ holds }) => holds) ?? (n === 1 && wasLeader(first, fault, run) ? "leader" : undefined);
   const container = shared((target) => target.container);
   const who =
     names.length === n && n <= maxNames
-      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${aside(role ? `the ${role}` : share)}`
+      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${zone ? ` in ${zone}` : ""}${aside(role ? `the ${role}` : share)}`
       : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}`;
   return container === undefined ? { who, isOne: n === 1 } : { who: `container ${container} in ${who}`, isOne: true };
 }

@@ -1,5 +1,6 @@
 // The fixed fields of a verdict, as every format shows them.
 import { messageParts, type MessagePart } from "../../../runner/core/command-lines.ts";
+import { truncated } from "../../../runner/core/counts.ts";
 import type { VerdictFields } from "../../../runner/judging/index.ts";
 
 export const fieldLabels = {
@@ -19,6 +20,8 @@ export interface Field {
 
 /** How many lines of a field are shown outside of a run's own report. */
 export const briefLines = 3;
+/** How long each of them may be there. What a platform says can be of any length. */
+const briefLength = 300;
 
 /**
  * The fields that have something to say, in their order.
@@ -33,7 +36,9 @@ export function fieldsOf(fields: VerdictFields | undefined, maxLines = Infinity)
     if (key === "next") return { label, items: lines.flatMap(stepOf) };
     const shown = lines.filter((line, index) => index < maxLines || lines.length === maxLines + 1 || hasCommand(line));
     const more = shown.length < lines.length ? [`and ${lines.length - shown.length} more in the report`] : [];
-    return { label, items: [...shown, ...more].flatMap(messageParts) };
+    const maxLength = maxLines === Infinity ? Infinity : briefLength;
+    const items = [...shown, ...more].flatMap(messageParts);
+    return { label, items: items.map(({ text, commands }) => ({ text: truncated(text, maxLength), commands })) };
   });
 }
 

@@ -27,7 +27,7 @@ export function impactField(run: RunFacts, result: Result): string[] {
   if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !result.slo) return [];
   const harms = usersOf(run);
   const { bad: losses = [], good: kept = [] } = Object.groupBy(dataOf(run), ({ isHarm }) => (isHarm ? "bad" : "good"));
-  const others = run.slos.filter((slo) => slo !== result.slo && isWorthALine(slo, harms));
+  const others = run.slos.filter((slo) => slo !== result.slo && isWorthALine(slo, harms, result));
   const slosThat = (verdict: SloFacts["verdict"]): string[] =>
     others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
   const callers = callersOf(run);
@@ -38,7 +38,7 @@ export function impactField(run: RunFacts, result: Result): string[] {
     ...harms.filter(isHarmed).map((harm) => labelled(harm, clauses(harmInWords(harm), affectedInWords(harm, run)))),
     ...splitRoles(run),
     ...(haveCallersFailed ? callers : []),
-    ...slosThat("broken"),
+    ...slosThat("broken").map((clause) => `${result.slo ? "also broken" : "SLO broken"}: ${clause}`),
     ...unharmed(harms, run),
     ...kept.map(({ text }) => text),
     ...callers,
@@ -60,13 +60,14 @@ export function userImpact(run: RunFacts): string | undefined {
     );
   const { longest, isScattered, probe, label } = worst;
   if (!longest || isScattered) return `${failuresInWords(worst)}, which the SLOs allow${aside(label)}`;
-  const limitMs = run.slos.find(
-    (slo) => slo.probe === probe.name && slo.form === "longestOutage" && !partOf(slo) && !slo.among,
-  )?.slo.longestOutage;
-  const lasted = `${whoFailed(worst)} for ${lengthInWords(longest.length, limitMs)}`;
-  return limitMs === undefined || longest.length.max > limitMs
-    ? `${lasted}, which the SLOs allow${aside(label)}`
-    : `${lasted}, within the limit of ${time(limitMs)}${aside(label)}`;
+  // An SLO's figure also covers gaps in the data.
+  const limit = run.slos.find(
+    (slo) => slo.probe === probe.name && slo.measure.code === "outage" && !partOf(slo) && !slo.among,
+  );
+  if (limit?.measure.code !== "outage" || limit.measure.length.max < longest.length.min)
+    return `${whoFailed(worst)} for ${lengthInWords(longest.length, longest.lengthMs)}, which the SLOs allow${aside(label)}`;
+  const [{ length, bestMs }, limitMs] = [limit.measure, limit.slo.longestOutage!];
+  return `${whoFailed(worst)} for ${lengthInWords(length, bestMs, limitMs)}, within the limit of ${time(limitMs)}${aside(label)}`;
 }
 
 /** The probes that ask a service as its users do, the worst first. */
@@ -113,11 +114,17 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
 }
 
 /** Failures and lost writes have lines of their own, and the field Recovery has what did not recover. */
-function isWorthALine({ verdict, probe, measure, noun, counts }: SloFacts, harms: readonly Harm[]): boolean {
-  if (measure.code === "alert" || measure.code === "latency") return verdict !== "inconclusive";
-  if (verdict !== "broken" || noun !== undefined || counts === "attempts" || measure.code === "no-recovery")
-    return false;
-  return "events" in measure || !harms.some((harm) => harm.probe.name === probe && isHarmed(harm));
+function isWorthALine(
+  { verdict, probe, measure, noun, counts }: SloFacts,
+  harms: readonly Harm[],
+  result: Result,
+): boolean {
+  if (verdict === "inconclusive" || noun !== undefined || counts === "attempts") return false;
+  if (measure.code === "alert" || measure.code === "latency") return true;
+  if (verdict === "held") return harms.length === 0 && measure.code === "outage" && measure.length.min > 0;
+  // Unless the sentence names a broken SLO, nothing else would.
+  if (!result.slo || "events" in measure) return true;
+  return measure.code !== "no-recovery" && !harms.some((harm) => harm.probe.name === probe && isHarmed(harm));
 }
 
 function splitRoles({ roles = [] }: RunFacts): string[] {

@@ -37,7 +37,7 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
     ...faultsNotTested(run),
     ...uncheckedInWords(run),
     ...(run.plan && run.verdict.value !== "inconclusive" ? sparedByZone(run.plan, 2) : []).map(
-      (what) => `what was not hit ${what}`,
+      (what) => `what the fault spared ${what}`,
     ),
     ...blindSpots(run),
     early && `an outage of ${roughTime(early.lengthMs)} before the measurement began (probe ${early.stream})`,

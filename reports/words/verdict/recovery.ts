@@ -33,6 +33,7 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
     return `not recovered: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
+  if (run.verdict.basis.code === "not-undone") return "not recovered: a fault may still be in force";
   if (run.run.outcome === null) return "unknown, as the run has not ended";
   const missing = missingAtEnd(run);
   if (missing.length > 0) {
@@ -46,7 +47,7 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
   const everything = hasDifferences ? "everything else" : "everything";
   const afterMs = recoveredMs(run);
   if (afterMs === undefined)
-    return `${run.faults.some(({ undone }) => undone) && !run.measured ? "the fault was undone, and " : ""}${hasDifferences ? "nothing else" : "nothing"} had to recover`;
+    return `not needed: ${hasDifferences ? "nothing else" : "nothing"} was seen to go down${run.faults.some(({ undone }) => undone) && !run.measured ? ", and the fault was undone" : ""}`;
   const since = run.measured
     ? "the start"
     : run.faults.length > 1
@@ -142,7 +143,8 @@ function goneForGood({ targets, faults, measured }: RunFacts): string[] {
     ({ notReplaced }) => notReplaced && notReplaced !== "node-without-group" && notReplaced !== "scaled-down",
   );
   return [...Map.groupBy(gone, ({ notReplaced }) => notReplaced!)].map(([why, some]) => {
-    const who = listedInProse(some.map(({ id, name }) => (hit.has(id) ? calledOf(hit.get(id)!) : name)));
+    const names = some.map(({ id, name }) => (hit.has(id) ? calledOf(hit.get(id)!) : name));
+    const who = new Set(names).size < names.length ? count(names.length, "target") : listedInProse(names);
     return measured || why === "not-serving"
       ? `the run did not wait for ${who} to be replaced${aside(measured ? "" : whyNotReplaced[why])}`
       : `${who} ${some.length === 1 ? "is" : "are"} gone for good, as expected${aside(whyNotReplaced[why])}`;
@@ -156,7 +158,7 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
       if (to === null || !at) return run.outcome === "finished" && `nobody took over from ${from} as the ${role}`;
       const startMs = Math.max(0, faults.find(({ id }) => id === fault)?.intentMs ?? 0);
       const after = lengthInWords({ min: at.min - startMs, max: at.max - startMs });
-      return `${to} became the ${role} after ${after}${last ? `, and ${last} did later` : ""}`;
+      return `${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
     }),
     ...elections.map(({ workload, lease, leaderless }) => {
       if (!leaderless) return undefined;
@@ -180,10 +182,14 @@ function slowestStep({ faults, waterfall }: RunFacts): Maybe {
 }
 
 function untilUndo(run: RunFacts): Maybe {
-  const { untilUndo: undo } = run.slos.find((slo) => slo.untilUndo && !traitsOf(slo.probe, run).isSecurityCheck) ?? {};
+  const { untilUndo: undo } =
+    run.slos.find(
+      (slo) => slo.untilUndo && slo.basis.code !== "until-undo" && !traitsOf(slo.probe, run).isSecurityCheck,
+    ) ?? {};
   const fault = undo && run.faults.find(({ id }) => id === undo.fault);
   return (
-    fault && `the outage lasted until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
+    fault &&
+    `the ${undo.isPartial ? "failures" : "outage"} lasted until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
   );
 }
 

@@ -10,6 +10,7 @@ import { adviceFor, measuredOf, whyOf } from "../slo-results.ts";
 import { clock } from "../times.ts";
 import { doubtInWords } from "./doubts.ts";
 import { failedDrain } from "./drain.ts";
+import { notBegun } from "./fault.ts";
 import { callerInWords, userImpact } from "./impact.ts";
 import { sloClause } from "./slo.ts";
 
@@ -25,19 +26,15 @@ export interface Result {
   readonly doubts?: readonly Doubt[];
 }
 
-const notBegun = {
-  faults: "no fault was injected",
-  command: "the command was not run",
-  measurement: "nothing was measured",
-} as const;
-
 export function resultOf(run: RunFacts): Result {
   const { basis, breach, doubts, qualifications: [qualification] = [] } = run.verdict;
   // A fault that is left in force matters even more than a breach.
   if (breach && basis.code !== "not-undone" && basis.code !== "unfinished")
     return {
       says: `a forbidden connection got through ${breach.afterFault ? `${time(breach.atMs)} after the first fault` : "before any fault was injected"}`,
-      why: [`${breach.says} at ${clock(run, breach.atMs)} UTC`],
+      why: [
+        `${breach.says} at ${clock(run, breach.atMs)} UTC${breach.found > 1 ? `; this was seen ${breach.found} times` : ""}`,
+      ],
       next: ["report the breach to whoever is responsible for security"],
     };
   switch (basis.code) {
@@ -99,12 +96,12 @@ function noBaseline(what: string, run: RunFacts): Result {
 function bySlo(slo: SloFacts, run: RunFacts): Result {
   if (slo.verdict === "broken") {
     // The report has the whole counterexample.
-    const hasExample = ["counterexample", "event"].includes(slo.basis.code) && !slo.causedBy;
+    const hasExample = ["counterexample", "event", "not-fired"].includes(slo.basis.code) && !slo.causedBy;
     return { says: sloClause(slo, run), why: [hasExample && truncated(whyOf(slo), maxExampleLength)], slo };
   }
   const says =
     slo.basis.code === "until-undo"
-      ? "no failover was seen: the outage lasted until firedrill undid the fault"
+      ? `no failover was seen: the ${slo.untilUndo?.isPartial ? "failures" : "outage"} lasted until firedrill undid the fault`
       : `the run could not show whether the SLO “${slo.name}” held`;
   const measured = slo.measure.code === "no-recovery" && measuredOf(slo);
   return {

@@ -17,7 +17,9 @@ export function sloClause(slo: SloFacts, run: RunFacts): string {
   const { failed, still, label } = watchedBy(slo.probe, run);
   const part = partOf(slo);
   const timed = againstLimit(slo);
-  const length = timed ? lengthInWords(timed.length, timed.limitMs) : "";
+  const length = timed
+    ? lengthInWords(timed.length, "bestMs" in measure ? measure.bestMs : undefined, timed.limitMs)
+    : "";
   const limit = (text = timed && `limit ${time(timed.limitMs)}`): string =>
     aside([label, text].filter(Boolean).join(", "));
   const since = run.measured ? "the start" : slo.slo.from === undefined ? "the fault" : `fault “${slo.slo.from}”`;
@@ -48,6 +50,7 @@ export function sloClause(slo: SloFacts, run: RunFacts): string {
     case "no-recovery": {
       const after = roughTime(measure.afterMs, "down");
       if (isSurge) return `the service still could not carry the higher load after ${after}${limit()}`;
+      if (basis.code === "not-recovered" && basis.isLost) return `${failed}, and that is permanent${limit("")}`;
       const isFailing = basis.code === "not-recovered" && basis.last?.value === "bad";
       return `${isFailing ? still : "there was still no lasting recovery"} ${after} after ${since}${limit()}`;
     }

@@ -12,6 +12,7 @@ import { loadScenario } from "../../../scenarios/load.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 type State = "quiet" | "pending" | "firing" | "no data" | "unreachable";
 type Behaviour = (sinceFaultMs: number, isBroken: boolean) => State;
@@ -69,7 +70,7 @@ async function drill(kind: keyof typeof specs, behaviour: Behaviour, overrides: 
     },
   );
   const run = judge(entries);
-  return { run, entries, headline: run.verdict.headline.replace(/\s/g, " ") };
+  return { run, entries, text: verdictText(run.verdict).replace(/\s/g, " ") };
 }
 
 const firesAfter =
@@ -99,23 +100,20 @@ describe("firesWithin", () => {
 
       for (const state of ["quiet", "pending", "no data"] as const)
         it(`is broken by an alert whose state stays "${state}"`, async () => {
-          const { run, headline } = await drill(kind, (_ms, isBroken) => (isBroken ? state : "quiet"));
-          assert.match(
-            headline,
-            /^Broken: The alert \(probe page\) had not fired .* after the fault, and the limit is/,
-          );
+          const { run, text } = await drill(kind, (_ms, isBroken) => (isBroken ? state : "quiet"));
+          assert.match(text, /^Broken: The alert had not fired .* after the fault \(probe page, limit/);
           assert.ok(run.faults[0]!.lastedMs! > 60_000);
         });
 
       it("injects nothing while the alert is already firing", async () => {
-        const { run, headline } = await drill(kind, () => "firing");
-        assert.match(headline, /^Inconclusive: .*nothing was broken: the alert was active/);
+        const { run, text } = await drill(kind, () => "firing");
+        assert.match(text, /^Inconclusive: No fault was injected.*Cause: the alert was active/s);
         assert.deepEqual(run.faults, []);
       });
 
       it("is inconclusive if the monitoring was away while the alert may have fired", async () => {
-        const { headline } = await drill(kind, between(15_000, 50_000, "unreachable"));
-        assert.match(headline, /^Inconclusive: .*may have fired unseen.*connection refused/);
+        const { text } = await drill(kind, between(15_000, 50_000, "unreachable"));
+        assert.match(text, /^Inconclusive: .*may have fired unseen.*connection refused/s);
       });
     });
 
@@ -127,37 +125,41 @@ describe("firesWithin", () => {
   });
 
   it("warns of a fault that is shorter than the limit, and says so if the alert doesn't fire", async () => {
-    const { run, headline } = await drill("prometheus", firesAfter(30_000), {
+    const { run, text } = await drill("prometheus", firesAfter(30_000), {
       faults: [{ id: "f", kind: "stop", at: 0, for: 10_000 }],
     });
     assert.ok(run.notes.some(({ text }) => text.includes('undone after 10s, but SLO "paged" gives its alert 1m')));
-    assert.match(headline, /^Broken: .*is pending.*the fault lasted only 10 s/);
+    assert.match(text, /^Broken: .*is pending.*the fault lasted only 10 s/s);
   });
 
   for (const [what, behaviour, says] of [
-    ["counts from the fault that it names", between(80_000, 90_000, "firing"), /^Held: .*within 3[01] s of fault g/],
-    ["gives that fault no credit for an alert that was firing", firesAfter(20_000), /^Inconclusive: .*already active/],
-    ["gives that fault no credit for an alert that was pending", firesAfter(55_000), /^Inconclusive: .*is pending/],
+    [
+      "counts from the fault that it names",
+      between(80_000, 90_000, "firing"),
+      /^Held: .*the alert fired 3[01] s after fault “g”/s,
+    ],
+    ["gives that fault no credit for an alert that was firing", firesAfter(20_000), /^Inconclusive: .*already active/s],
+    ["gives that fault no credit for an alert that was pending", firesAfter(55_000), /^Inconclusive: .*is pending/s],
   ] as const)
     it(what, async () => {
       const faults = [
         { id: "f", kind: "stop", at: 0 },
         { id: "g", kind: "kill", at: 50_000 },
       ];
-      assert.match((await drill("prometheus", behaviour, { faults, slos: [{ ...slo, from: "g" }] })).headline, says);
+      assert.match((await drill("prometheus", behaviour, { faults, slos: [{ ...slo, from: "g" }] })).text, says);
     });
 
   it("is inconclusive if the alert may have begun just before the fault, or never clears", async () => {
-    assert.match((await drill("cloudwatch", firesAfter(0))).headline, /^Inconclusive: .*may have begun before/);
+    assert.match((await drill("cloudwatch", firesAfter(0))).text, /^Inconclusive: .*may have begun before/s);
     assert.match(
-      (await drill("cloudwatch", between(30_000, Infinity, "firing"))).headline,
-      /^Inconclusive: .*had not cleared/,
+      (await drill("cloudwatch", between(30_000, Infinity, "firing"))).text,
+      /^Inconclusive: .*had not cleared/s,
     );
   });
 
   it("shows a firing alert as no outage, and keeps its time for baselines and history", async () => {
-    const { run, entries, headline } = await drill("prometheus", firesAfter(20_000));
-    assert.match(headline, /^Held: .*The alert \(probe page\) fired within 2[01] s of the fault/);
+    const { run, entries, text } = await drill("prometheus", firesAfter(20_000));
+    assert.match(text, /^Held: .*the alert fired 2[01] s after the fault \(probe page/s);
     assert.deepEqual(run.probes[0]!.streams[0]!.outages, []);
     const page = String(html.render(run));
     assert.ok(page.includes('class="block firing"') && !page.includes('class="block bad"'));

@@ -6,6 +6,7 @@ import type { World } from "../../../runner/platform/index.ts";
 import type { Scenario, Slo } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service, serviceKinds } from "../engine.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 /** What becomes of a call that is sent so long after the fault began: its status, and how long that takes. */
 type Faulted = (atMs: number) => readonly [status: number, takesMs: number];
@@ -98,12 +99,15 @@ describe("a drill with undoEarly whose probes see nothing", () => {
     it(`ends the fault once a real caller ${what}, with exit code 1`, async () => {
       const { verdict, run, lastedMs } = await ran(form, faulted);
       assert.ok(lastedMs >= afterMs && lastedMs <= afterMs + 8_000, `the fault lasted ${lastedMs} ms`);
-      assert.deepEqual([verdict.exitCode, verdict.basis?.code], [1, "callers"], verdict.headline);
+      assert.deepEqual([verdict.exitCode, verdict.basis?.code], [1, "callers"], verdictText(verdict));
       assert.partialDeepStrictEqual(run.undoneEarly, {
         slo: "it stays up",
         caller: { pod: "shop/front-1", service: "shop/web" },
       });
-      assert.match(verdict.headline, /undone early, after .*, as too many calls from pod shop\/front-1 had failed/);
+      assert.match(
+        verdictText(verdict),
+        /from pod shop\/front-1 failed.*the rest of the drill, which was ended after/s,
+      );
     });
 
   it("ends the fault once a real caller has failures that no SLO allows for", async () => {
@@ -133,7 +137,7 @@ describe("a drill with undoEarly whose probes see nothing", () => {
   for (const [when, [form, faulted, value, drill]] of Object.entries(goesOn))
     it(`keeps its fault if ${when}`, async () => {
       const { run, verdict, lastedMs } = await ran(form, faulted, drill);
-      assert.deepEqual([run.undoneEarly, verdict.value], [undefined, value], verdict.headline);
+      assert.deepEqual([run.undoneEarly, verdict.value], [undefined, value], verdictText(verdict));
       assert.ok(lastedMs >= 59_900);
     });
 });

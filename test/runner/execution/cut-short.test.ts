@@ -6,6 +6,7 @@ import http from "../../../runner/probes/services/http/http.ts";
 import type { Scenario, Slo } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 interface Shop {
   /** How long it stays down after the undo. */
@@ -95,8 +96,8 @@ describe("a drill with undoEarly", () => {
       ["inconclusive", "not tested in full: the drill was cut short"],
     );
     assert.match(
-      judged.verdict.headline,
-      /The fault was undone early, after [23](\.\d)? s, as the SLO was already broken; to run the whole drill, add --no-undo-early\. Not injected: “later”\./,
+      verdictText(judged.verdict),
+      /ended after [23](\.\d)? s because it was already broken; add --no-undo-early.*\nNot tested: fault “later”, which the run did not reach/,
     );
     assert.equal(summaryOf(judged).complete, false);
   });
@@ -145,10 +146,7 @@ describe("a run that a stop condition aborted", () => {
     assert.ok(verdict.basis?.code === "ended-early" && verdict.exitCode === 5);
     const { min, max } = verdict.basis.watched!.back!;
     assertBetween(downMs + 100, min, max);
-    assert.match(
-      verdict.headline,
-      /The service was back within [78](\.\d)? s of the abort, without the drill's load\./,
-    );
+    assert.match(verdictText(verdict), /The run was aborted.*everything had recovered 1[01] s after the fault began/s);
     assert.equal(sentMs.filter((ms) => ms > 5_010 && ms <= 10_010).length, 20);
   });
 
@@ -157,8 +155,8 @@ describe("a run that a stop condition aborted", () => {
     assertBetween(run.endMs, 21_000, 21_500);
     assert.equal(verdict.exitCode, 5);
     assert.match(
-      verdict.headline,
-      /Checks were still failing \(probe shop\) 18 s after the abort, when the recovery timeout ran out\./,
+      verdictText(verdict),
+      /lasted at least 20 s, until the run ended.*not recovered when the run ended: requests were still failing/s,
     );
   });
 
@@ -166,6 +164,6 @@ describe("a run that a stop condition aborted", () => {
     const { verdict, run } = await ran({ abort }, { lingersMs: Infinity, interruptAtMs: 8_000 });
     assertBetween(run.endMs - run.startMs, 7_900, 8_100);
     assert.equal(verdict.exitCode, 5);
-    assert.match(verdict.headline, /still failing .* after the abort, when the run ended\./);
+    assert.match(verdictText(verdict), /not recovered when the run ended: requests were still failing/);
   });
 });

@@ -6,6 +6,7 @@ import type { FaultSpec, Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { interruptAfter, runDrill, Service, serviceKinds } from "../engine.ts";
 import { instance } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 /** `takes`: how long its injection takes. `bites`: how much later it has an effect. `heals`: makes it a kill. */
 type Slow = Partial<FaultSpec> & { takes?: number; bites?: number; heals?: number };
@@ -52,7 +53,7 @@ async function ran(
   const notes = of("note")
     .map(({ text }) => text)
     .join("\n");
-  return { entries, of, secondsOf, notes, headline: judge(entries).verdict.headline };
+  return { entries, of, secondsOf, notes, text: verdictText(judge(entries).verdict) };
 }
 
 function unharmed(): Service {
@@ -71,9 +72,9 @@ describe("faults that are to overlap", () => {
   ];
   for (const [what, b, seconds] of rows)
     it(`are in force together as written if the second ${what}`, async () => {
-      const { secondsOf, headline } = await ran({ a, b });
+      const { secondsOf, text } = await ran({ a, b });
       assert.equal(secondsOf("a", "b"), seconds);
-      assert.match(headline, /^Held: No requests [^.]*\. Faults “a” and “b” hit/);
+      assert.match(text, /^Held: .*^Fault: fault “a” .* was injected for.*^Fault: fault “b” .* was injected for/ms);
     });
 
   it("delay a fault that is to come after them, and set only their own timers later", async () => {
@@ -88,20 +89,20 @@ describe("faults that are to overlap", () => {
 
   it("wait a minute at most, and hold in the order that the headline advises", async () => {
     const b = { ...a, takes: 90_000 };
-    const { secondsOf, headline } = await ran({ a, b });
+    const { secondsOf, text } = await ran({ a, b });
     assert.equal(secondsOf("a"), 67);
-    assert.match(headline, /^Inconclusive: Faults “a” and “b” were never in force together.*start “a” with “after: b”/);
-    assert.match((await ran({ a: { ...a, after: "b" }, b })).headline, /^Held/);
+    assert.match(text, /^Inconclusive: Faults “a” and “b” never overlapped.*start “a” with “after: b”/s);
+    assert.match((await ran({ a: { ...a, after: "b" }, b })).text, /^Held/);
   });
 
   it("never outlast maxFaultMinutes, and neither do their timers", async () => {
-    const { secondsOf, headline, of } = await ran(
+    const { secondsOf, text, of } = await ran(
       { a, b: { ...a, takes: 27_000 } },
       {},
       { environment: { maxFaultMinutes: 0.5 } },
     );
     assert.deepEqual([secondsOf("a"), of("fault.intent")[0]!.undo!["lastsMs"]], [30, 30_000]);
-    assert.match(headline, /^Inconclusive: .* together for only 3 s of 7 s/);
+    assert.match(text, /^Inconclusive: .* overlapped for only 3 s of the planned 7 s/);
   });
 
   it("stop waiting when the run is interrupted", async () => {
@@ -123,15 +124,15 @@ describe("faults that are to overlap", () => {
   it("are inconclusive if a kill's target is back before its slow partner bites", async () => {
     const b = { ...a, takes: 10_000 };
     assert.match(
-      (await ran({ a: { heals: 3_000 }, b })).headline,
-      /^Inconclusive: What fault “a” hit may have been back before fault “b” took effect 10 s late; start “a” with “after: b”/,
+      (await ran({ a: { heals: 3_000 }, b })).text,
+      /^Inconclusive: The target of fault “a” may have recovered before fault “b” began.*10 s late.*start “a” with “after: b”/s,
     );
     for (const faults of [
       { a: { heals: 12_000 }, b },
       { a: { heals: 3_000, after: "b" }, b },
       { a: { heals: 3_000 }, b: { ...b, at: 30_000 } },
     ])
-      assert.match((await ran(faults)).headline, /^Held/);
+      assert.match((await ran(faults)).text, /^Held/);
   });
 });
 
@@ -139,24 +140,24 @@ describe("a fault that is too short to test an SLO", () => {
   const outage = { slos: [{ name: "s", probe: "p", longestOutage: 30_000 }] };
   const rare = { probes: { p: { kind: "ping", every: 10_000 } }, baseline: { for: 1_000, within: 60_000 } };
   const rows: [what: string, fault: Slow, drill: Partial<Scenario>, warning: RegExp, says: RegExp][] = [
-    ["has no duration", {}, {}, /no "for".* too soon to test SLO "s"/, /give it a “for”/],
+    ["has no duration", {}, {}, /no "for".* too soon to test SLO "s"/, /give the fault a duration with “for”/],
     ["can't exceed an outage limit", { for: 300 }, outage, /too soon to exceed the limit/, /longer than 1 s/],
     ["falls between two checks", { at: 2_000, for: 3_000 }, rare, /may fall between two checks/, /no check fell/],
   ];
   for (const [what, f, drill, warning, says] of rows)
     it(`gets a warning and is inconclusive if it ${what}, except in a stored run`, async () => {
-      const { headline, notes, entries } = await ran({ f }, drill);
+      const { text, notes, entries } = await ran({ f }, drill);
       assert.match(notes, warning);
-      assert.match(headline, /^Inconclusive: The fault was undone after .*, too soon to test “s”/);
-      assert.match(headline, says);
+      assert.match(text, /^Inconclusive: The fault lasted only .*, too short to test the SLO “s”/);
+      assert.match(text, says);
       const stored = entries.map((entry) => (entry.type === "run.started" ? { ...entry, rules: 3 } : entry));
       assert.equal(judge(stored).verdict.value, "held");
-      assert.match((await ran({ f: { ...f, for: 11_000 } }, drill)).headline, /^Held/);
+      assert.match((await ran({ f: { ...f, for: 11_000 } }, drill)).text, /^Held/);
     });
 
   it("is long enough if the service failed over while it was in force", async () => {
     const service = unharmed();
-    const { headline } = await ran(
+    const { text } = await ran(
       { f: { for: 4_000 } },
       { ...outage, recovery: { timeout: 60_000, stableFor: 10_000 } },
       {
@@ -168,7 +169,7 @@ describe("a fault that is too short to test an SLO", () => {
       },
       service,
     );
-    assert.match(headline, /^Held/);
+    assert.match(text, /^Held/);
   });
 
   it("gets the warning for SLOs about lost writes", async () => {
@@ -186,6 +187,6 @@ describe("failures from before the fault", () => {
     service.answer = () => ((checks += 1) <= 5 ? { value: "bad", why: "warming up" } : { value: "good" });
     const wording = { failed: "pings failed", still: "pings were still failing", fine: "no ping failed" };
     const probes = { ping: { ...serviceKinds(service).probes["ping"]!, traits: { wording } } };
-    assert.match((await ran({ f: { for: 2_000 } }, {}, { probes }, service)).headline, /No ping failed/);
+    assert.match((await ran({ f: { for: 2_000 } }, {}, { probes }, service)).text, /no ping failed/);
   });
 });

@@ -4,6 +4,7 @@ import type { Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service, serviceKinds } from "../engine.ts";
 import { sampleScenario } from "../sample-scenario.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 describe("a run", () => {
   let service: Service;
@@ -184,7 +185,7 @@ describe("a run", () => {
     );
     const { verdict } = judge(entries);
     assert.equal(verdict.value, "broken");
-    assert.match(verdict.headline, /5 s of writes lost.*can't heal/);
+    assert.match(verdictText(verdict), /that is permanent.*5 s of writes lost/s);
   });
 
   it("doesn't wait for what is permanently lost, says so, and breaks its SLO", async () => {
@@ -212,7 +213,7 @@ describe("a run", () => {
     assert.ok(ended!.t < 30_000, `ended after ${ended!.t} ms`);
     const { verdict } = judge(entries);
     assert.equal(verdict.value, "broken");
-    assert.match(verdict.headline, /entry 3 is missing.*can't heal/);
+    assert.match(verdictText(verdict), /that is permanent.*entry 3 is missing/s);
   });
 
   it("stops at once and undoes on a stop condition", async () => {

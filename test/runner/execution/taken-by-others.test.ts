@@ -7,6 +7,7 @@ import { judge } from "../../judged.ts";
 import { runDrill, Service, serviceKinds } from "../engine.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const terminated = (id: string, notYet: number | null, seen: number): Milestone => ({
   facet: "instance",
@@ -55,7 +56,7 @@ describe("what others remove while firedrill measures", () => {
       [first!.name],
     );
     assert.deepEqual(run.waterfall[0]!.steps[0]!.at, { min: 1_000, max: 1_500 });
-    assert.match(run.verdict.headline, new RegExp(`${first!.name}.* was removed meanwhile`));
+    assert.match(verdictText(run.verdict), new RegExp(`${first!.name}.* was removed meanwhile`));
   });
 
   it("is not recorded if the drill has faults of its own", () => {
@@ -109,10 +110,7 @@ describe("a drill without faults", () => {
         toMs: 0,
       },
     );
-    assert.match(
-      run.verdict.headline,
-      /^Held: No requests [^.]*\. The platform was watched for .* Checks failed \(probe p\) for 4/,
-    );
+    assert.match(verdictText(run.verdict), /^Held: .*the platform was watched for .*checks failed for 4 s \(probe p/s);
   });
 
   it("reports a missed objective", async () => {
@@ -121,15 +119,21 @@ describe("a drill without faults", () => {
   });
 
   for (const [what, atMs, forMs, exitCode, headline] of [
-    ["over the limit is inconclusive", 500, 12_000, 4, /An outage came before the measurement began/],
+    ["over the limit is inconclusive", 500, 12_000, 4, /an outage came before the measurement began/],
     [
       "within the limit is mentioned",
       500,
       3_000,
       0,
-      /An outage of 3(\.\d)? s before the measurement began isn't counted/,
+      /Not tested: an outage of 3(\.\d)? s before the measurement began/,
     ],
-    ["from its first check on is mentioned", 0, 12_000, 0, /An outage of 12 s before the measurement began/],
+    [
+      "from its first check on is mentioned",
+      0,
+      12_000,
+      0,
+      /Not tested: an outage of 12 s before the measurement began/,
+    ],
   ] as const)
     it(`says so if an outage is over before it measures: one ${what}`, async () => {
       if (atMs === 0) service.broken.add("others");
@@ -140,7 +144,7 @@ describe("a drill without faults", () => {
       );
       const { verdict } = judge(entries);
       assert.equal(verdict.exitCode, exitCode);
-      assert.match(verdict.headline, headline);
+      assert.match(verdictText(verdict), headline);
     });
 
   for (const [slo, exitCode] of [
@@ -172,7 +176,7 @@ describe("a drill without faults", () => {
         { probes: { ping: stalling } },
       );
       const { verdict } = judge(entries);
-      assert.equal(verdict.exitCode, exitCode, verdict.headline);
+      assert.equal(verdict.exitCode, exitCode, verdictText(verdict));
     });
 
   for (const [what, brokenMs, exitCode] of [
@@ -203,9 +207,9 @@ describe("a drill without faults", () => {
       during: (clock, interrupt) =>
         void clock.schedule(clock.now() + 300, () => interrupt.abort(new ExpectedError("interrupted by SIGINT"))),
     });
-    const { exitCode, headline } = judge(entries).verdict;
+    const { exitCode, ...told } = judge(entries).verdict;
     assert.equal(exitCode, 130);
-    assert.match(headline, /Nothing was measured\./);
+    assert.match(verdictText(told), /^Fault: nothing was measured$/m);
   });
 
   it("measures the rest if something is already down, and doesn't blame the change for it", async () => {
@@ -233,7 +237,7 @@ describe("a drill without faults", () => {
     );
     assert.equal(
       run.slos[1]!.reason,
-      "checks were already failing when the measurement began (probe pods: 1 of 2 is ready)",
+      "checks were already failing when the measurement began (probe pods: 1 of 2 is ready); run the drill again once the service is healthy",
     );
     assert.ok(run.run.endMs < 4_000_000, "nobody waits for what was never there");
   });

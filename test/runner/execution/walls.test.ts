@@ -5,6 +5,7 @@ import separated from "../../../runner/probes/security/separated/separated.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const walls = { vault: { from: { role: "web" }, to: { role: "vault" }, ports: 5432 } };
 const environment = { walls, reach: { local: {} } };
@@ -50,7 +51,7 @@ describe("the walls of an environment", () => {
     const { verdict, wall, mostLooks, scenario } = await drillBeside(() => ({ value: "good" }));
     assert.equal(verdict.value, "held");
     assert.match(wall.measured, /^\d+ attempts, none got through$/);
-    assert.match(verdict.headline, / vault stayed unreachable: \d+ attempts, none got through\./);
+    assert.match(verdictText(verdict), /all \d+ attempts to reach vault were blocked, as intended/);
     assert.equal(mostLooks, 1);
     assert.deepEqual(Object.keys(scenario.probes), ["p"], "the drill is as it was");
   });
@@ -63,8 +64,8 @@ describe("the walls of an environment", () => {
     });
     assert.deepEqual([verdict.value, verdict.exitCode, wall.verdict], ["broken", 1, "broken"]);
     assert.match(
-      verdict.headline,
-      /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault.* \d+ of \d+ attempts got through wall vault\./,
+      verdictText(verdict),
+      /^Broken: A forbidden connection got through .*web-1 reached vault-1 on port 5432 at .* seen \d+ times/s,
     );
     assert.ok(run.endMs < 60_000, `${run.endMs} ms`);
   });
@@ -76,8 +77,8 @@ describe("the walls of an environment", () => {
     );
     assert.deepEqual([run.outcome, verdict.exitCode], ["aborted", 5]);
     assert.match(
-      verdict.headline,
-      /^Breach: web-1 reached vault-1 on port 5432 at .* after the first fault\. Aborted: connections got through \(wall vault: web-1 reached vault-1 on port 5432\)\. All faults were undone/,
+      verdictText(verdict),
+      /^Broken: A forbidden connection got through 5 s after.* for 5 s.*everything had recovered.*web-1 reached vault-1 on port 5432/s,
     );
     assert.deepEqual(service.log, ["inject f", "undo f", "close"]);
     assert.ok(run.endMs < 20_000, `${run.endMs} ms, of a fault that lasts 40 s`);
@@ -113,13 +114,16 @@ describe("the walls of an environment", () => {
       return hasBroken ? { value: "unknown", why: "web-1 is silent" } : { value: "good" };
     });
     assert.deepEqual([verdict.value, wall.verdict], ["inconclusive", "inconclusive"]);
-    assert.match(verdict.headline, /Wall vault couldn't be tested after the fault: web-1 is silent/);
+    assert.match(verdictText(verdict), /wall vault couldn't be tested after the fault: web-1 is silent/);
   });
 
   it("prevent any injection while one is open", async () => {
     const { verdict, service } = await drillBeside(() => through);
     assert.equal(verdict.value, "inconclusive");
-    assert.match(verdict.headline, /^Breach: .* before anything was broken.* no steady baseline/);
+    assert.match(
+      verdictText(verdict),
+      /^Inconclusive: A forbidden connection got through before any fault was injected\.\nFault: no fault was injected/,
+    );
     assert.deepEqual(service.log, ["close"]);
   });
 });

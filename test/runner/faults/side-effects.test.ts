@@ -11,6 +11,7 @@ import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { FakeAws } from "./aws/fake-aws.ts";
 import { awsError } from "./fake-errors.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 interface Setup {
   readonly faults?: readonly object[];
@@ -151,6 +152,9 @@ for (const kind of ["network-cut", "network-slow"])
     it("has the machine and the port in its headline", async () => {
       const spec = { ports: [5432], select: { names: ["peer-2"] } };
       const { run } = await liveThrough({ fault: kinds.faults[kind]!, spec });
-      assert.match(run.verdict.summary, /Machine peer-2 (?:was cut off|had its network degraded) on port 5432 for /);
+      assert.match(
+        verdictText(run.verdict),
+        /machine peer-2 (?:was cut off|had its network degraded) on port 5432 for /,
+      );
     });
   });

@@ -4,6 +4,7 @@ import routeError from "../../../runner/faults/mesh/route-error/route-error.ts";
 import type { UnreadCallers } from "../../../runner/journal/index.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 /** Of the ten calls in the two seconds up to a time, those that failed; `pending` ones have no answer yet. */
 type Failing = (seconds: number) => Record<string, number>;
@@ -104,16 +105,16 @@ describe("a run whose probes saw nothing, with a real caller", () => {
   ];
   for (const [expected, what, failing, setting] of cases)
     it(`is ${expected} if that ${what}`, () => {
-      const { value, basis, headline } = runWith(failing, setting).verdict;
-      assert.deepEqual([value, basis?.code], [expected, expected === "held" ? "held" : "callers"], headline);
+      const { value, basis, ...told } = runWith(failing, setting).verdict;
+      assert.deepEqual([value, basis?.code], [expected, expected === "held" ? "held" : "callers"], verdictText(told));
     });
 
   it("names caller, Service, status and counts if a delay turns into 403s", () => {
-    const { exitCode, headline } = runWith(between(0, 30, { 403: 2 }), delay).verdict;
+    const { exitCode, ...told } = runWith(between(0, 30, { 403: 2 }), delay).verdict;
     assert.equal(exitCode, 1);
     assert.match(
-      headline,
-      /^Broken: 30 of 300 calls from pod shop\/front-1 to Service shop\/web failed with 403, which/,
+      verdictText(told),
+      /^Broken: Real calls to Service shop\/web failed.*30 of 300 real calls from pod shop\/front-1 failed with 403/s,
     );
   });
 

@@ -5,6 +5,7 @@ import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
 import { sampleTarget } from "../sample-platform.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 type Told = [facet: Milestone["facet"], state: string, seen: number, detail?: Milestone["detail"]];
 
@@ -83,7 +84,8 @@ function expectCause(expected: string | RegExp | undefined, one: Case): void {
   const { cause } = slos[0]!;
   if (expected instanceof RegExp) assert.match(String(cause), expected);
   else assert.equal(cause, expected);
-  if (cause !== undefined) assert.ok(verdict.headline.toLowerCase().includes(cause.toLowerCase()), verdict.headline);
+  if (cause !== undefined)
+    assert.ok(verdictText(verdict).toLowerCase().includes(cause.toLowerCase()), verdictText(verdict));
 }
 
 const noSpace = "etcdserver: mvcc: database space exceeded";
@@ -173,7 +175,7 @@ describe("the cause of a broken SLO", () => {
     expectCause(said, { told: [], probe: "writes", why: noSpace });
     const { verdict, slos } = run({ told: [], probe: "writes", why: noSpace, badMs: 2_000 });
     assert.deepEqual([verdict.value, slos[0]!.cause], ["held", said]);
-    assert.ok(verdict.headline.includes(said), verdict.headline);
+    assert.ok(verdictText(verdict).includes(said), verdictText(verdict));
   });
 
   it("is etcd's alarm in the headline, whatever the SLO asks for", () => {
@@ -191,7 +193,7 @@ describe("the cause of a broken SLO", () => {
         ...answers(2_000, 20_000),
       ]);
       const { verdict } = judge(journal.end(10, 20_000).entries);
-      assert.match(verdict.headline, /^Held: .*\. etcd refused writes: .* \(alarm NOSPACE\)/);
+      assert.match(verdictText(verdict), /^Held: .*^Cause: etcd refused writes: .* \(alarm NOSPACE\)/ms);
     }
   });
 
@@ -222,10 +224,10 @@ describe("the cause of a broken SLO", () => {
       drill({ probes, slos: [{ name: "writes go on", probe: "writes", longestOutage: "5s" }] }),
     ).fault(0, "it", [instance(1)]);
     journal.observe("writes", [...answers(-5_800, 0), ...answers(0, 20_000, "b", { why: noSpace })]);
-    const { headline } = judge(journal.end(10, 20_000, "aborted", "writes was bad for 20 s").entries).verdict;
+    const told = judge(journal.end(10, 20_000, "aborted", "writes was bad for 20 s").entries).verdict;
     assert.match(
-      headline,
-      /^Aborted: writes was bad for 20 s\. .* peer-1 is not back yet\. SLO broken by then: “writes go on”; etcd refused writes: .* \(alarm NOSPACE\)/,
+      verdictText(told),
+      /^Broken: The run was aborted\..*SLO broken: .*^Recovery: not recovered.*^Cause: etcd refused writes: .* \(alarm NOSPACE\)/ms,
     );
   });
 

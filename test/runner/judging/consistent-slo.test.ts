@@ -4,6 +4,7 @@ import type { HistoryRecord } from "../../../runner/consistency/records.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const honest: HistoryRecord[] = [
   { watch: "a", m: "a", t: 0, from: 2 },
@@ -36,14 +37,14 @@ describe("an SLO on etcd's consistency", () => {
     const { slo, run } = judged(honest);
     assert.equal(slo.verdict, "held", slo.reason);
     assert.equal(slo.measured, "no violation in 2 operations");
-    assert.match(run.verdict.headline, /^Held: .* No acknowledged etcd write was lost\.$/);
+    assert.match(verdictText(run.verdict), /^Held: .*^Impact: no acknowledged etcd write was lost$/ms);
   });
 
   it("is broken by one check, with the counterexample in the reason and in the run", () => {
     const stale: HistoryRecord = { c: 1, t: [6, 7], op: "get", k: "x", kv: null, r: 2 };
     const { slo, run } = judged([...honest, stale]);
     assert.equal(slo.verdict, "broken");
-    assert.match(run.verdict.headline, /^Broken: etcd was inconsistent: /);
+    assert.match(verdictText(run.verdict), /^Broken: etcd was inconsistent: /);
     assert.equal(run.consistency?.[0]?.findings[0]?.verdict, "broken");
     assert.ok(run.consistency[0].findings[0].counterexample!.operations.some(({ impossible }) => impossible));
   });
@@ -53,7 +54,7 @@ describe("an SLO on etcd's consistency", () => {
     const { slo, run } = judged([...honest, stale]);
     const cause = "member b gave a stale answer: get x → nothing at revision 1";
     assert.equal(slo.cause, cause);
-    assert.ok(run.verdict.headline.includes(cause), run.verdict.headline);
+    assert.ok(verdictText(run.verdict).includes(cause), verdictText(run.verdict));
   });
 
   describe("after a read with a lower revision than another member's answer", () => {

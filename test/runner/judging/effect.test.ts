@@ -5,6 +5,7 @@ import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service } from "../engine.ts";
 import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const budget = "Cannot evict pod as it would violate the pod's disruption budget.";
 
@@ -68,7 +69,10 @@ describe("a verdict of held", () => {
   it("needs an effect on every target: one that kept running makes it inconclusive, and is named first", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true);
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-    assert.equal(verdict.headline, "Inconclusive: The fault was not seen to take effect: peer-2 is running.");
+    assert.match(
+      verdictText(verdict),
+      /^Inconclusive: The fault was not seen to take effect\..*^Cause: peer-2 is running$/ms,
+    );
   });
 
   it("is withheld when a journal lacks the effect that it should have", () => {
@@ -77,13 +81,12 @@ describe("a verdict of held", () => {
 
   it("is withheld when every target was spared, quoting the platform, even in a journal that predates effects", () => {
     const why = Object.fromEntries(spared.map((id) => [id, budget]));
-    assert.equal(
-      judged({ spared, why }, [], true).verdict.headline,
-      `Inconclusive: The fault hit nothing: peer-1, peer-2 were spared (${budget}).`,
-    );
-    assert.equal(
-      judged({ spared }, []).verdict.headline,
-      "Inconclusive: The fault hit nothing: peer-1, peer-2 were spared.",
+    assert.deepEqual(judged({ spared, why }, [], true).verdict.fields?.cause, [
+      `peer-1, peer-2 were spared (${budget})`,
+    ]);
+    assert.match(
+      verdictText(judged({ spared }, []).verdict),
+      /^Inconclusive: The fault hit nothing\..*^Cause: peer-1, peer-2 were spared$/ms,
     );
   });
 
@@ -91,12 +94,8 @@ describe("a verdict of held", () => {
     const said = "Cannot evict pod as it would violate the pod's disruption budget.";
     const refusal = (pod: string): string => `Kubernetes: create pods/eviction ${pod} in namespace shop: ${said} (429)`;
     const [one, other] = spared as [string, string];
-    const { headline } = judged(
-      { spared, why: { [one]: refusal("web-1"), [other]: refusal("web-2") } },
-      [],
-      true,
-    ).verdict;
-    assert.equal(headline, `Inconclusive: The fault hit nothing: peer-1, peer-2 were spared (${said}).`);
+    const told = judged({ spared, why: { [one]: refusal("web-1"), [other]: refusal("web-2") } }, [], true).verdict;
+    assert.deepEqual(told.fields?.cause, [`peer-1, peer-2 were spared (${said})`]);
   });
 
   it("stands for the targets that were hit when others were spared", () => {
@@ -161,24 +160,27 @@ describe("a verdict of held", () => {
     it("names what stayed, and why", () => {
       const { verdict, faults } = drained([dns, ...web.slice(1)], web.slice(0, 1));
       assert.deepEqual([verdict.value, verdict.exitCode], ["held", 0]);
-      assert.ok(verdict.headline.endsWith(`. 1 of 4 pods was spared (web-1): ${budget}`), verdict.headline);
+      assert.ok(
+        verdictText(verdict).endsWith(`Not tested: 1 of 4 pods was spared (web-1): ${budget}`),
+        verdictText(verdict),
+      );
       assert.match(faults[0]!.effect!.says, /; 1 of 4 pods was spared \(web-1\): /);
     });
 
     it("is withheld when no pod that an SLO covers could leave", () => {
       const { verdict } = drained([dns], web);
       assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-      assert.equal(
-        verdict.headline,
-        `Inconclusive: None of the pods that “writes are back within 5 s” is about was hit: web-1, web-2, web-3 were spared (${budget}).`,
+      assert.match(
+        verdictText(verdict),
+        /^Inconclusive: The SLO “writes are back within 5 s” was not tested, because the fault missed its pods\..*^Cause: web-1, web-2, web-3 were spared \(Cannot evict/ms,
       );
     });
 
     it("stands when only other pods couldn't leave, or the SLO's pods are unknown", () => {
       assert.equal(drained(web, [dns]).verdict.value, "held");
       assert.match(
-        drained([dns], web, {}).verdict.headline,
-        /^Held: .*\. 3 of 4 pods were spared \(web-1, web-2, web-3\): /,
+        verdictText(drained([dns], web, {}).verdict),
+        /^Held: .*^Not tested: 3 of 4 pods were spared \(web-1, web-2, web-3\): /ms,
       );
     });
   });
@@ -186,7 +188,7 @@ describe("a verdict of held", () => {
   it("is qualified when the effect is unobservable, in a run under the old rules", () => {
     const { verdict } = judged({}, [], "the pods have no shell", "g", 1);
     assert.equal(verdict.value, "held");
-    assert.match(verdict.headline, /\. Nobody could see whether fault one took effect: the pods have no shell\.$/);
+    assert.match(verdictText(verdict), /^Not tested: whether the fault took effect: the pods have no shell$/m);
   });
 
   describe("of an unobservable fault", () => {
@@ -247,13 +249,13 @@ describe("a verdict of held", () => {
         const [from, to] = bad ?? [0, 0];
         journal.observe("writes", timeline(-5_800, "g", from, "b", to, "g", 10_000), "writes", indirect);
         const { verdict, faults } = judge(journal.end(3_000, 10_000).entries);
-        assert.equal(verdict.value, value, verdict.headline);
+        assert.equal(verdict.value, value, verdictText(verdict));
         if (value === "held" && !mayMiss)
           assert.match(faults[0]!.effect!.says, /^(probe writes had an outage meanwhile|peer-1 stopped answering)/);
         if (value === "inconclusive")
           assert.match(
-            verdict.headline,
-            /^Inconclusive: There is no sign that (the fault|fault “one”) reached anything: .*; add a probe for what it hits\.$/,
+            verdictText(verdict),
+            /^Inconclusive: There is no sign that (the fault|fault “one”) had any effect\..*^Next: add a probe for what it hits$/ms,
           );
       });
     }
@@ -295,9 +297,9 @@ describe("a verdict of held", () => {
     it("is withheld, and the report says next to the undo how long it lasted", () => {
       const { verdict, faults } = endedAfter("g");
       assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-      assert.equal(
-        verdict.headline,
-        "Inconclusive: Fault pause was ended by somebody else after at most 2 s of 15 s: peer-1: process 7 runs.",
+      assert.match(
+        verdictText(verdict),
+        /^Inconclusive: The fault ended before firedrill undid it\..*ended that within 2 s.*^Cause: peer-1: process 7 runs$/ms,
       );
       assert.deepEqual(faults[0]!.effect!.over, {
         lastedMs: 2_000,
@@ -311,7 +313,7 @@ describe("a verdict of held", () => {
 
     it("stands if it may have lasted its full time, as when the machine ends it before a late undo", () => {
       const { verdict, faults } = endedAfter("g", 15_000);
-      assert.equal(verdict.value, "held", verdict.headline);
+      assert.equal(verdict.value, "held", verdictText(verdict));
       assert.equal(faults[0]!.effect!.over, undefined);
     });
   });
@@ -323,7 +325,10 @@ describe("a verdict of held", () => {
       true,
     );
     assert.equal(verdict.value, "held");
-    assert.match(verdict.headline, / only in part: peer-1 took no new connection\.$/);
+    assert.match(
+      verdictText(verdict),
+      /the full effect of the fault: peer-1 took no new connection( \(and 1 more\))?$/,
+    );
   });
 
   it("says once what is true of many targets", () => {
@@ -333,13 +338,13 @@ describe("a verdict of held", () => {
       says: `peer-${index} took no new connection`,
     }));
     assert.match(
-      judged({}, partly, true).verdict.headline,
-      / only in part: peer-1 took no new connection; peer-2 took no new connection\.$/,
+      verdictText(judged({}, partly, true).verdict),
+      /the full effect of the fault: peer-1 took no new connection( \(and 1 more\))?$/,
     );
     const third = { ...partly[0]!, id: "another", says: "peer-3 took no new connection" };
     assert.match(
-      judged({}, [...partly, third], true).verdict.headline,
-      / only in part: peer-1 took no new connection; the same goes for 2 more\.$/,
+      verdictText(judged({}, [...partly, third], true).verdict),
+      /the full effect of the fault: peer-1 took no new connection \(and 2 more\)$/,
     );
   });
 
@@ -361,9 +366,9 @@ describe("what an undo didn't find", () => {
     });
     const { verdict } = judge(journal.observe("writes", answers(-5_800, 10_000)).end(1_000, 10_000).entries);
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-    assert.equal(
-      verdict.headline,
-      "Inconclusive: Not everything could be restored to how it was: peer-1 is not there any more.",
+    assert.match(
+      verdictText(verdict),
+      /^Inconclusive: Not everything could be restored.*not restored: peer-1 is not there any more/s,
     );
   });
 
@@ -382,18 +387,12 @@ describe("a bad platform", () => {
   it("is reported, but not as a finding, if the fault had hit nothing", () => {
     const { verdict } = judged({ spared }, [], true, "b");
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-    assert.match(
-      verdict.headline,
-      /^Inconclusive: The fault hit nothing: .* SLO broken all the same: “writes are back within 5 s”\.$/,
-    );
+    assert.match(verdictText(verdict), /^Inconclusive: The fault hit nothing\..*^Impact: SLO broken: etcd writes/ms);
   });
 
   it("is broken even if fewer targets were hit than planned", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true, "b");
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1]);
-    assert.match(
-      verdict.headline,
-      /^Broken: .*\. Note that the fault was not seen to take effect: peer-2 is running\.$/,
-    );
+    assert.match(verdictText(verdict), /^Broken: .*^Not tested: the fault was not seen to take effect$/ms);
   });
 });

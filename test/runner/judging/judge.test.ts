@@ -4,6 +4,7 @@ import type { Entry, Outcome } from "../../../runner/journal/entries.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, instance, JournalBuilder } from "../journal-builder.ts";
 import { endMs, outage, started } from "./one-outage.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const strict = { slos: [{ name: "writes are back within 1 s", probe: "writes", longestOutage: "1s" }] };
 
@@ -38,30 +39,33 @@ describe("the verdict on a run", () => {
       unchecked: [],
       headline: `Held: ${verdict.summary}`,
       summary: verdict.summary,
+      fields: verdict.fields,
       figure: { of: "writes are back within 5 s", measured: "1.24 s ± 0.03 s" },
     });
     assert.equal(verdict.basis!.code, "held");
-    assert.match(verdict.summary, /^An etcd member was terminated\. etcd writes failed for 1\.3 s\./);
+    assert.match(verdict.summary, /^etcd writes failed for 1\.2 s, within the limit of 5 s\.$/);
     assert.equal(run.outcome, "finished");
   });
 
   it("names the fault's targets when held, not what went down with them", () => {
     const pod = { ...instance(1), kind: "pod" as const, group: undefined, etcdMember: undefined };
     const headlineOf = (kind: string, targets: readonly Target[]): string =>
-      judge(
-        new JournalBuilder(drill()).fault(0, "one", targets, null, kind).observe("writes", outage).end(1_000, endMs)
-          .entries,
-      ).verdict.headline;
+      verdictText(
+        judge(
+          new JournalBuilder(drill()).fault(0, "one", targets, null, kind).observe("writes", outage).end(1_000, endMs)
+            .entries,
+        ).verdict,
+      );
     assert.match(
       headlineOf("node-drain", [
         { ...pod, kind: "node", name: "ip-10-0-1-9.eu-west-1.compute.internal" },
         { ...pod, name: "web-1" },
       ]),
-      /^Held: A node was drained\. /,
+      /^Fault: node ip-10-0-1-9 was drained at/m,
     );
     assert.match(
       headlineOf("of-a-later-version", [{ ...pod, kind: "workload", name: "web" }]),
-      /^Held: Fault “one” hit workload web\. /,
+      /^Fault: fault “one” \(of-a-later-version\) was injected on workload web at/m,
     );
     const workers = [1, 2].map((index) => ({
       ...instance(index),
@@ -71,7 +75,7 @@ describe("the verdict on a run", () => {
     }));
     assert.match(
       headlineOf("node-loss", [...workers, ...["a", "b", "c", "d"].map((name) => ({ ...pod, name }))]),
-      /^Held: 2 worker nodes in eu-west-1b were lost\. /,
+      /^Fault: nodes ip-1 and ip-2 in eu-west-1b were lost at/m,
     );
   });
 
@@ -80,8 +84,8 @@ describe("the verdict on a run", () => {
     assert.equal(verdict.value, "broken");
     assert.equal(verdict.exitCode, 1);
     assert.match(
-      verdict.headline,
-      /^Broken: etcd writes failed for 1.2 s \(connection refused\), and the limit is 1 s\./,
+      verdictText(verdict),
+      /^Broken: etcd writes failed for 1.2 s \(limit 1 s\)\..*^Cause: 62 connections were refused$/ms,
     );
   });
 
@@ -91,38 +95,44 @@ describe("the verdict on a run", () => {
     const { verdict } = judge(started({ slos: [held, unknown] }).end(1_000, endMs).entries);
     assert.equal(verdict.value, "inconclusive");
     assert.equal(verdict.exitCode, 4);
-    assert.equal(
-      verdict.headline,
-      "Inconclusive: Can't tell whether “quorum is never lost” held. No data from probe quorum.",
+    assert.match(
+      verdictText(verdict),
+      /^Inconclusive: .* whether the SLO “quorum is never lost” held\..*^Cause: no data from probe quorum$/ms,
     );
     const both = judge(started({ slos: [unknown, ...strict.slos] }).end(1_000, endMs).entries);
     assert.equal(both.verdict.value, "broken");
   });
 
   const ends: [Outcome, string, value: string, exitCode: number, headline: RegExp][] = [
-    ["aborted", "writes was bad for 60 s", "inconclusive", 5, /^Aborted: writes was bad for 60 s\. .+\.$/],
-    ["interrupted", "interrupted by SIGINT", "inconclusive", 130, /^Interrupted by SIGINT\. .+\.$/],
-    ["interrupted", "SIGINT", "inconclusive", 130, /^Interrupted: SIGINT\. .+\.$/],
+    [
+      "aborted",
+      "writes was bad for 60 s",
+      "inconclusive",
+      5,
+      /^Inconclusive: The run was aborted\..*^Cause: writes was bad for 60 s$/ms,
+    ],
+    ["interrupted", "interrupted by SIGINT", "inconclusive", 130, /^Inconclusive: The run was interrupted by SIGINT\./],
+    ["interrupted", "SIGINT", "inconclusive", 130, /^Inconclusive: The run was interrupted: SIGINT\./],
     [
       "failed",
       "fault extra could not be injected",
       "inconclusive",
       4,
-      /^The run failed: fault extra could not be injected\. Before that, .+\.$/,
+      /^Inconclusive: The run failed\.\nFault: etcd member.*^Cause: fault extra could not be injected$/ms,
     ],
     [
       "not-undone",
       "attach volume vol-1 again",
       "inconclusive",
       6,
-      /^Not undone, a human is needed: attach volume vol-1 again\.$/,
+      /^Inconclusive: A fault was not undone.*^Cause: attach volume vol-1 again$/ms,
     ],
   ];
   for (const [outcome, reason, value, exitCode, headline] of ends) {
     it(`is not held when the run was ${outcome}, though its SLOs are`, () => {
       const { verdict } = judge(started().end(1_000, endMs, outcome, reason).entries);
       assert.deepEqual([verdict.value, verdict.exitCode], [value, exitCode]);
-      assert.match(verdict.headline, headline);
+      assert.match(verdictText(verdict), headline);
     });
   }
 
@@ -148,14 +158,17 @@ describe("the verdict on a run", () => {
       ).verdict;
     };
     assert.deepEqual([brokenOff(true).value, brokenOff(true).exitCode], ["inconclusive", 5]);
-    assert.match(brokenOff(true).headline, /^The run failed: fault cut could not be injected: the API went away\.$/);
+    assert.match(
+      verdictText(brokenOff(true)),
+      /^Inconclusive: The run failed\..*^Cause: fault cut could not be injected: the API went away$/ms,
+    );
     assert.equal(brokenOff(false).exitCode, 6);
   });
 
   it("reports what was broken before an interruption", () => {
     const { verdict } = judge(started(strict).end(1_000, endMs, "interrupted", "SIGINT").entries);
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 130]);
-    assert.match(verdict.headline, /SLO broken by then: “writes are back within 1 s”\.$/);
+    assert.match(verdictText(verdict), /^Impact: SLO broken: etcd writes failed for 1.2 s \(limit 1 s\)$/m);
   });
 
   it("is inconclusive without a baseline, as nothing was injected", () => {
@@ -163,9 +176,9 @@ describe("the verdict on a run", () => {
     journal.add(-50, "run.ended", { outcome: "no-baseline", reason: "writes was bad for 60 s" });
     const { verdict, slos, run, faults } = judge(journal.entries);
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-    assert.equal(
-      verdict.headline,
-      "Inconclusive: There was no steady baseline, so nothing was broken (writes was bad for 60 s).",
+    assert.match(
+      verdictText(verdict),
+      /^Inconclusive: No fault was injected, because.*^Cause: writes was bad for 60 s$/ms,
     );
     assert.deepEqual(
       slos.map(({ verdict, measured, reason }) => [verdict, measured, reason]),
@@ -188,12 +201,15 @@ describe("the verdict on a run", () => {
     });
     const told = judge(failed.end(1_000, endMs, "not-undone", "fault zone: subnet-1 still has acl-2").entries);
     assert.equal(told.faults[0]?.open, true);
-    assert.match(told.verdict.headline, /^Not undone, a human is needed: fault zone: subnet-1 still has acl-2\.$/);
+    assert.match(
+      verdictText(told.verdict),
+      /has not been undone.*^Cause: the undo of “zone” failed: subnet-1 still has acl-2$/ms,
+    );
 
     const later = judge(failed.undone(endMs + 60_000, "zone", "acl-1 is back (by firedrill recover)").entries);
     assert.match(
-      later.verdict.headline,
-      /^Inconclusive: Everything has been restored since, but not by the run itself \(.*fault zone: subnet-1 still has acl-2\)\.$/,
+      verdictText(later.verdict),
+      /they have been undone since\..*^Cause: .*fault zone: subnet-1 still has acl-2$/ms,
     );
 
     const undone = started({}, { acl: "acl-1" }).undone(5_000, "zone", "acl-1 is back");
@@ -208,7 +224,7 @@ describe("a truncated journal", () => {
     const { entries } = started().end(1_000, endMs);
     const { verdict, run, notes } = judge(entries.slice(0, -1));
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
-    assert.match(verdict.headline, /^Inconclusive: The run did not end/);
+    assert.match(verdictText(verdict), /^Inconclusive: The run has not ended/);
     assert.equal(run.outcome, null);
     assert.equal(notes.at(-1)?.text, "the journal stops here: the run did not end");
   });
@@ -217,7 +233,10 @@ describe("a truncated journal", () => {
     const { entries } = started({}, { acl: "acl-1" }).end(1_000, endMs);
     const { verdict } = judge(entries.slice(0, -1));
     assert.equal(verdict.exitCode, 6);
-    assert.match(verdict.headline, /Not undone: fault zone; use firedrill recover\./);
+    assert.match(
+      verdictText(verdict),
+      /^Recovery: not recovered: the fault may still be in force.*\tfiredrill recover \S+$/ms,
+    );
   });
 
   it("is judged wherever it was cut, and never held", () => {

@@ -4,6 +4,7 @@ import { verdictNotice } from "../../../runner/notifying/notice.ts";
 import { slackMessage } from "../../../runner/notifying/slack.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 interface Setting {
   readonly kind?: string;
@@ -45,15 +46,15 @@ describe("a run whose SLOs held", () => {
   ];
   for (const [what, setting, expected] of cases)
     it(`is ${expected} if it ${what}`, () => {
-      const { value, qualifications = [], headline } = runWith(setting).verdict;
-      assert.equal([value, ...qualifications.map(({ code }) => code)].join(" "), expected, headline);
+      const { value, qualifications = [], ...told } = runWith(setting).verdict;
+      assert.equal([value, ...qualifications.map(({ code }) => code)].join(" "), expected, verdictText(told));
     });
 
   it("says first why it measured no requests, and has no tick in Slack", () => {
     const run = runWith({ started: { whyNoRequests: "the environment allows no traffic to this Service" } });
     assert.match(
-      run.verdict.summary,
-      /^No requests were measured, because the environment allows no traffic to this Service\. /,
+      verdictText(run.verdict),
+      /^Held: No requests were measured.*^Not tested: requests, because the environment allows no traffic to this Service$/ms,
     );
     assert.match(slackMessage(verdictNotice(run, noticeWords)).body, /^\{"text":"⚪ /);
   });

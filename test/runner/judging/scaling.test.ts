@@ -6,6 +6,7 @@ import type { RawHole } from "../../../runner/journal/index.ts";
 import { reportSchema } from "../../../runner/judging/index.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 /** A surge of 120 s on two pods. Requests fail until `carriedS`, and the autoscaler changes at the given seconds. */
 function surge(carriedS: number, changes: Record<number, Partial<ScalingReading>>, targets: Target[] = []) {
@@ -68,9 +69,9 @@ describe("the report of a surge", () => {
       80: { pending: 0, obstacles: [], nodes: 4, newNodes: ["node-4"] },
       94: { ready: 4 },
     });
-    assert.equal(
-      run.verdict.summary,
-      "checkout needed 94 s to carry three times its load (limit 60 s), and 2820 requests failed. The autoscaler took checkout from 2 to 4 pods.",
+    assert.match(
+      verdictText(run.verdict),
+      /^Broken: The service took 94 s to carry the higher load \(limit 60 s\)\..*from 10 to 30 requests.*2820 of 3950 requests failed.*scaled checkout from 2 to 4 pods/s,
     );
     assert.deepEqual(scalingLines(run), [
       "metric rose 17 s · autoscaler decided 15 s · waiting for a node 48 s · pod ready 14 s",
@@ -86,7 +87,7 @@ describe("the report of a surge", () => {
     const rounds = { 15: { desired: 3 }, 20: { ready: 3 }, 40: { desired: 5 }, 50: { ready: 5 } };
     const run = surge(50, { 10: high, ...rounds, 70: { desired: 6 }, 80: { ready: 6 }, 140: { desired: 2, ready: 2 } });
     assert.deepEqual(scalingLines(run), ["metric rose 10 s · autoscaler decided 25 s · pod ready 15 s"]);
-    assert.match(run.verdict.headline, /^Held.* carried within 51 s.* from 2 to 6 pods and back\.$/);
+    assert.match(verdictText(run.verdict), /^Held.*had recovered 51 s after.*from 2 to 6 pods, and back$/s);
   });
 
   it("has no step for a metric that only the decision shows, as with KEDA", () => {
@@ -99,52 +100,55 @@ describe("the report of a surge", () => {
     const obstacles = [{ code: "at-maximum" }, { code: "kept-connections" }] as const;
     const run = surge(120, { 10: high, 20: { desired: 8 }, 30: { ready: 8, obstacles }, 130: { obstacles: [] } });
     assert.match(
-      run.verdict.summary,
-      /^checkout still didn't carry .* from 2 to 8 pods didn't help: the new pods stay idle/,
+      verdictText(run.verdict),
+      /^Broken: The service still could not carry .* from 2 to 8 pods\nCause: the new pods stay idle/s,
     );
     assert.equal(run.waterfall[0]!.whole, null);
   });
 
   it("starts from what is left if the fault scaled the workload down", () => {
     const run = surge(30, { 1: { desired: 1 }, 2: { ready: 1 }, 20: { desired: 2 }, 30: { ready: 2 } }, [hit]);
-    assert.match(run.verdict.summary, /The autoscaler took checkout from 1 to 2 pods\./);
+    assert.match(verdictText(run.verdict), /the autoscaler scaled checkout from 1 to 2 pods/);
     assert.deepEqual(scalingLines(run), ["autoscaler decided 20 s · pod ready 10 s"]);
   });
 
   it("says if only the minimum restored the workload", () => {
     const cut = { min: 2, desired: 1, ready: 1, obstacles: [{ code: "no-metric" }] } as const;
-    const { summary } = surge(0, { 1: cut, 4: { desired: 2 }, 8: { ready: 2 } }, [hit]).verdict;
-    assert.match(summary, /minimum took checkout from 1 to 2 pods, so scaling on load wasn't tested.* gets no metric/);
+    const verdict = surge(0, { 1: cut, 4: { desired: 2 }, 8: { ready: 2 } }, [hit]).verdict;
+    assert.match(
+      verdictText(verdict),
+      /gets no metric\nNot tested: autoscaling, as the autoscaler only restored its minimum of 2 pods/,
+    );
   });
 
   it("only blames a metric that can't be read if the others led to no scaling", () => {
     const unread = { obstacles: [{ code: "unread-metric", detail: "queue" }] } as const;
     const scaled = surge(30, { 1: unread, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
-    assert.match(scaled.headline, /^Held.* The autoscaler took checkout from 2 to 4 pods\.$/);
+    assert.match(verdictText(scaled), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/s);
     assert.match(
-      surge(150, { 1: unread }).verdict.summary,
-      /stopped at 2 pods: .* can't read all its metrics \(queue\)/,
+      verdictText(surge(150, { 1: unread }).verdict),
+      /left checkout at 2 pods\nCause: .* can't read all its metrics \(queue\)/,
     );
   });
 
   it("doesn't credit the autoscaler with the replicas of KEDA's fallback, or of a pause", () => {
     const raisedBy = (code: "fallback" | "paused") =>
       surge(30, { 20: { obstacles: [{ code }], replicas: 4, desired: 4, scaledBy: "keda" }, 30: { ready: 4 } }).verdict;
-    assert.match(raisedBy("fallback").summary, /stopped at 4 pods: KEDA gets no metric, and uses its fallback/);
-    assert.match(raisedBy("paused").headline, /^Inconclusive.*someone else raised the replicas of checkout to 4/);
+    assert.match(verdictText(raisedBy("fallback")), /Cause: KEDA gets no metric, and uses its fallback/);
+    assert.match(verdictText(raisedBy("paused")), /^Inconclusive.*somebody else raised the replicas of checkout to 4/s);
   });
 
   const help: Record<string, Partial<ScalingReading>> = {
     "kubectl raised the replicas": { replicas: 9, scaledBy: "kubectl" },
-    "someone else raised the replicas": { replicas: 9 },
-    "someone else raised the minimum": { min: 9, max: 9 },
-    "someone else raised the maximum": { max: 9 },
+    "somebody else raised the replicas": { replicas: 9 },
+    "somebody else raised the minimum": { min: 9, max: 9 },
+    "somebody else raised the maximum": { max: 9 },
   };
   for (const [what, change] of Object.entries(help))
     it(`doesn't hold, or credit the autoscaler, if ${what}`, () => {
       const changes = { 10: high, 20: change, 25: { desired: 9 }, 30: { ready: 9 } };
       const run = surge(30, changes);
-      assert.match(run.verdict.headline, new RegExp(`^Inconclusive.*${what} of checkout to 9\\.$`));
+      assert.match(verdictText(run.verdict), new RegExp(`^Inconclusive.*${what} of checkout to 9`, "s"));
       assert.deepEqual(scalingLines(run), []);
       assert.equal(surge(90, changes).verdict.value, "broken");
     });
@@ -157,8 +161,8 @@ describe("the report of a surge", () => {
       { 40: { min: 4, max: 9 }, 130: { replicas: 6, scaledBy: "kubectl" } },
     ];
     for (const changes of runs) {
-      const { headline } = surge(30, { ...changes, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
-      assert.match(headline, /^Held.* The autoscaler took checkout from 2 to 4/);
+      const told = surge(30, { ...changes, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
+      assert.match(verdictText(told), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/s);
     }
   });
 
@@ -166,7 +170,10 @@ describe("the report of a surge", () => {
     const run = surge(120, { 10: high, 20: { desired: 4, ...noNode } });
     const missing = run.waterfall[0]!.steps.flatMap(({ step, at }) => (at ? [] : step));
     assert.deepEqual(missing, ["waiting for a node", "pod ready", "load carried"]);
-    assert.match(run.verdict.summary, /stopped at 2 pods of 4: no node fits/);
+    assert.match(
+      verdictText(run.verdict),
+      /asked for 4 pods of checkout, but only 2 became ready\nCause: no node fits/,
+    );
   });
 
   it("names an obstacle that only delayed the scaling", () => {
@@ -175,22 +182,22 @@ describe("the report of a surge", () => {
       80: { ...high, desired: 4, obstacles: [] },
       90: { ready: 4 },
     });
-    assert.match(run.verdict.summary, /held up for a time: the autoscaler gets no metric/);
+    assert.match(verdictText(run.verdict), /held up for a time: the autoscaler gets no metric/);
   });
 
   it("shows a metric that stays low while requests fail", () => {
-    const { summary } = surge(120, { 10: { metric: { ...high.metric, value: 20 } } }).verdict;
-    assert.match(summary, /left checkout at 2 pods \(cpu reached 20%, and its target is 70%\)/);
+    const verdict = surge(120, { 10: { metric: { ...high.metric, value: 20 } } }).verdict;
+    assert.match(verdictText(verdict), /left checkout at 2 pods \(cpu reached 20%, and its target is 70%\)/);
   });
 
   it("says that autoscaling wasn't tested, and if it couldn't have worked", () => {
     assert.match(
-      surge(0, {}).verdict.headline,
-      /^Held.* Autoscaling wasn't tested, as checkout needed no more than its 2 pods\.$/,
+      verdictText(surge(0, {}).verdict),
+      /^Held.*Not tested: autoscaling, as checkout needed no more than its 2 pods$/s,
     );
     assert.match(
-      surge(0, { 1: { obstacles: [{ code: "no-metric" }] } }).verdict.summary,
-      /wasn't tested.* could not have scaled/,
+      verdictText(surge(0, { 1: { obstacles: [{ code: "no-metric" }] } }).verdict),
+      /Cause: the autoscaler gets no metric\nNot tested: autoscaling/,
     );
   });
 });

@@ -5,6 +5,7 @@ import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder, timeline } from "../journal-builder.ts";
 import { allGood, endMs, outOf } from "./one-slo.ts";
 import { stalledRun } from "./stalled-run.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const outcome = (run: JudgedRun) => [run.verdict.value, isSpoiledByStall(run)];
 
@@ -21,7 +22,7 @@ describe("a run that firedrill's own stall spoiled", () => {
     it(`is told from the same gap without a stall: ${JSON.stringify(slo)}`, () => {
       const run = stalledRun([slo], rows);
       assert.deepEqual(outcome(run), ["inconclusive", true]);
-      assert.match(run.verdict.summary, /firedrill itself stalled for (3|2\.9\d*) s/);
+      assert.match(verdictText(run.verdict), /firedrill itself stalled for (3|2\.9\d*) s/);
       assert.deepEqual(outcome(stalledRun([slo], rows, () => {})), ["inconclusive", false]);
     });
 

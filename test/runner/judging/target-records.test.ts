@@ -6,6 +6,7 @@ import type { Absence, Milestone, TargetCheck, TargetRecord } from "../../../run
 import { judge } from "../../judged.ts";
 import { answers, drill, faultAtMs, JournalBuilder } from "../journal-builder.ts";
 import { sampleTarget } from "../sample-platform.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const web = { namespace: "shop", workload: "deployment/web" };
 const machine = sampleTarget("instance", "app", { id: "i-1", group: "app" });
@@ -81,8 +82,8 @@ describe("the record of a target", () => {
 
   it("keeps a run from holding until a check has closed it", () => {
     assert.match(
-      judged([machine], { seen: replaced }).verdict.headline,
-      /^Inconclusive: .*app was not seen to come back/,
+      verdictText(judged([machine], { seen: replaced }).verdict),
+      /^Inconclusive: .*not confirmed: the run ended without seeing app recover/s,
     );
     assert.equal(judged([machine], { seen: replaced, check: { seen: 5_000 } }).verdict.value, "held");
   });
@@ -148,7 +149,10 @@ describe("the record of a target", () => {
 
   it("is not back while its process is still paused", () => {
     const paused = sampleTarget("process", "patroni on m1", { survives: true, silenced: true });
-    assert.match(judged([paused], { undoneAfterMs: 15_000, check: { seen: 15_400 } }).verdict.headline, /Within 16 s/);
+    assert.match(
+      verdictText(judged([paused], { undoneAfterMs: 15_000, check: { seen: 15_400 } }).verdict),
+      /everything had recovered 16 s after/,
+    );
   });
 
   it("blames a workload's shortfall only on the pods without a replacement", () => {
@@ -166,10 +170,10 @@ describe("the record of a target", () => {
       record: { notReplaced: "no-group" },
       check: { seen: 500 },
     });
-    assert.match(gone.verdict.headline, /^Held: .* Machine app is gone for good, as the plan said\.$/);
+    assert.match(verdictText(gone.verdict), /^Held: .*^Recovery: app is gone for good, as expected/ms);
     const smaller = judged([machine], { check: { seen: 5_000, resized: [{ name: "app", from: 3, to: 2 }] } });
-    assert.match(smaller.verdict.headline, /^Held: .* The size of app was lowered from 3 to 2 meanwhile/);
-    for (const { verdict } of [gone, smaller]) assert.doesNotMatch(verdict.headline, /Within |replaced within/);
+    assert.match(verdictText(smaller.verdict), /^Held: .*the size of app was lowered from 3 to 2 meanwhile/s);
+    for (const { verdict } of [gone, smaller]) assert.doesNotMatch(verdictText(verdict), /everything had recovered/);
     assert.equal(smaller.waterfall[0]!.forGood, "its owner was scaled down meanwhile");
   });
 

@@ -5,6 +5,7 @@ import type { FaultTraits, ProbeTraits } from "../../../runner/core/index.ts";
 import { defineProbe, type Fault } from "../../../runner/kinds/index.ts";
 import { judge } from "../../judged.ts";
 import { runDrill, Service, serviceKinds } from "../engine.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const wording = { failed: "cache reads failed", still: "cache reads were still failing", fine: "no cache read failed" };
 
@@ -51,8 +52,8 @@ describe("a run whose kinds are not there when it is judged", () => {
   it("is reported in the kinds' own words", async () => {
     const fault = { wording: { clause: "{targets} lost {its cache|their caches}" } };
     const { verdict, probes } = judge(await journalOf({ probe: { wording }, fault }));
-    assert.match(verdict.headline, /cache reads failed for/i);
-    assert.match(verdict.headline, /machine svc lost its cache/i);
+    assert.match(verdictText(verdict), /cache reads failed for/i);
+    assert.match(verdictText(verdict), /machine svc lost its cache/i);
     assert.equal(failureText({ ...probes[0]!, probe: "p", why: "", atMs: 0 }), wording.failed);
   });
 
@@ -62,9 +63,9 @@ describe("a run whose kinds are not there when it is judged", () => {
   });
 
   it("names the probe and the fault if they declare nothing", async () => {
-    const { headline } = judge(await journalOf({})).verdict;
-    assert.match(headline, /checks failed \(probe p\)/i);
-    assert.match(headline, /fault “f” hit machine svc/i);
+    const told = judge(await journalOf({})).verdict;
+    assert.match(verdictText(told), /checks failed for .* \(probe p, /i);
+    assert.match(verdictText(told), /fault “f” \(stop\) was injected on machine svc/);
   });
 
   for (const [what, options, effect] of [
@@ -83,7 +84,7 @@ describe("a run whose kinds are not there when it is judged", () => {
   it("goes by a kind's name only if the journal records no traits", async () => {
     const entries = await journalOf({ kind: "etcd-write", probe: { wording } });
     const older = entries.map((entry) => (entry.type === "run.started" ? { ...entry, kinds: undefined } : entry));
-    assert.match(judge(entries).verdict.headline, /cache reads failed/i);
-    assert.match(judge(older).verdict.headline, /etcd writes failed/);
+    assert.match(verdictText(judge(entries).verdict), /cache reads failed/i);
+    assert.match(verdictText(judge(older).verdict), /etcd writes failed/);
   });
 });

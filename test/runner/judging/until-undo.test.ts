@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, JournalBuilder, timeline } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const untilUndo = timeline(-2_000, "g", 0, "b", 10_500, "g", 20_000);
 const failedOver = timeline(-2_000, "g", 0, "b", 9_700, "g", 20_000);
@@ -44,34 +45,34 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
   for (const slo of [minute, { recoversWithin: "1m" }, { errorBudget }, { availability: "40%" }]) {
     const [form] = Object.keys(slo);
     it(`leaves ${form} inconclusive, and the headline names both remedies`, () => {
-      const { value, headline } = verdictOn(slo, untilUndo);
+      const { value, ...told } = verdictOn(slo, untilUndo);
       assert.equal(value, "inconclusive");
       assert.match(
-        headline,
-        /outage lasted until firedrill undid fault “cut”.*longer “for”.*outageUntilUndo: expected/,
+        verdictText(told),
+        /outage lasted until firedrill undid the fault.*longer “for”.*outageUntilUndo: expected/s,
       );
     });
 
     it(`is told apart from a failover just before the undo, for ${form}`, () => {
-      const { value, headline } = verdictOn(slo, failedOver);
-      assert.equal(value, "held", headline);
-      assert.doesNotMatch(headline, /undid/);
+      const { value, ...told } = verdictOn(slo, failedOver);
+      assert.equal(value, "held", verdictText(told));
+      assert.doesNotMatch(verdictText(told), /undid/);
     });
   }
 
   it("is held in a drill about the return, and the headline still says so", () => {
-    for (const { value, headline } of [
+    for (const { value, ...told } of [
       verdictOn({ ...minute, outageUntilUndo: "expected" }, untilUndo),
       verdictOn({ ...minute, during: "recovery" }, untilUndo),
       verdictOn(minute, untilUndo, { limits: { quorumLoss: "expected" } }),
     ]) {
-      assert.equal(value, "held", headline);
-      assert.match(headline, /The outage lasted until firedrill undid the fault\./);
+      assert.equal(value, "held", verdictText(told));
+      assert.match(verdictText(told), /^Recovery: the outage lasted until firedrill undid the fault$/m);
     }
   });
 
   it("is broken if it was over the limit", () => {
-    assert.match(verdictOn({ longestOutage: "5s" }, untilUndo).headline, /^Broken.*lasted until firedrill undid/);
+    assert.match(verdictText(verdictOn({ longestOutage: "5s" }, untilUndo)), /^Broken.*lasted until firedrill undid/s);
   });
 
   it("counts when requests wait it out and none fails", () => {
@@ -80,12 +81,13 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
       start < 0 ? end : Math.max(end, 10_050),
       "g",
     ]);
-    for (const slo of [minute, { always: true }]) assert.match(verdictOn(slo, waited).headline, /^Inconclusive.*undid/);
+    for (const slo of [minute, { always: true }])
+      assert.match(verdictText(verdictOn(slo, waited)), /^Inconclusive.*undid/s);
   });
 
   it("counts when only some checks fail, unless the SLO allows that for good", () => {
     for (const slo of [{ recoversWithin: "1m" }, { errorBudget }, { availability: "80%" }])
-      assert.match(verdictOn(slo, everyThird).headline, /^Inconclusive.*Some checks kept failing until/);
+      assert.match(verdictText(verdictOn(slo, everyThird)), /^Inconclusive.*the failures lasted until/);
     for (const slo of [minute, { availability: "60%" }]) assert.equal(verdictOn(slo, everyThird).value, "held");
   });
 
@@ -95,9 +97,9 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
   });
 
   it("is the platform's own recovery if the undo only cleans up after a kill", () => {
-    const { value, headline } = verdictOn(minute, untilUndo, { planned: { undoOnlyCleansUp: true } });
+    const { value, ...told } = verdictOn(minute, untilUndo, { planned: { undoOnlyCleansUp: true } });
     assert.equal(value, "held");
-    assert.doesNotMatch(headline, /undid/);
+    assert.doesNotMatch(verdictText(told), /undid/);
   });
 
   it("stays held in a stored run", () => assert.equal(verdictOn(minute, untilUndo, { rules: 2 }).value, "held"));

@@ -4,6 +4,7 @@ import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
 import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const endMs = 10_000;
 
@@ -35,21 +36,17 @@ describe("a run whose objectives were met", () => {
   it("is held if all targets are back", () => assert.equal(verdictOn({}).value, "held"));
 
   it("is inconclusive if something is missing, and names that first", () => {
-    const { value, exitCode, headline } = verdictOn({ missing: ["etcd member peer-1 does not answer"] });
+    const { value, exitCode, ...told } = verdictOn({ missing: ["etcd member peer-1 does not answer"] });
     assert.deepEqual(
-      [value, exitCode, headline],
-      [
-        "inconclusive",
-        4,
-        "Inconclusive: Not everything was back 10 s after the fault: etcd member peer-1 does not answer.",
-      ],
+      [value, exitCode, told.fields?.recovery],
+      ["inconclusive", 4, ["not recovered when the run ended: etcd member peer-1 does not answer"]],
     );
   });
 
   it("is inconclusive if a probe without an SLO stayed bad, unless an SLO wants it bad", () => {
-    assert.equal(
-      verdictOn({ quorum: "b" }).headline,
-      "Inconclusive: Not everything was back 10 s after the fault: checks were still failing (probe quorum: connection refused).",
+    assert.match(
+      verdictText(verdictOn({ quorum: "b" })),
+      /^Inconclusive: Not everything had recovered 10 s after the fault\..*etcd was still without a quorum/s,
     );
     assert.equal(
       verdictOn({
@@ -79,11 +76,8 @@ describe("a run whose objectives were met", () => {
       entries.map((entry) => (entry.type === "run.ended" ? { ...entry, because } : entry)),
     );
     assert.deepEqual(
-      [slos[0]!.verdict, verdict.headline],
-      [
-        "held",
-        "Inconclusive: Not everything was back 10 s after the fault: there was no lasting recovery (probe writes).",
-      ],
+      [slos[0]!.verdict, verdict.value, verdict.fields?.recovery],
+      ["held", "inconclusive", ["not recovered when the run ended: the probes had not passed for long enough"]],
     );
   });
 
@@ -121,30 +115,33 @@ describe("a breach", () => {
   }
 
   it("leads the verdict: who reached whom, on which port, and when", () => {
-    const { value, exitCode, headline } = judged([
+    const { value, exitCode, ...told } = judged([
       ...good(-5_000, 4_000),
       ...through(4_000, 6_000),
       ...good(6_000, 10_000),
     ]);
     assert.deepEqual([value, exitCode], ["broken", 1]);
     assert.match(
-      headline,
-      /^Breach: peer-8 reached vault-1 on port 5432 at 10:21:43\.200 UTC, 4\.2 s after the first fault; seen 2 times\. .* in 2 of \d+ checks/,
+      verdictText(told),
+      /^Broken: A forbidden connection got through 4\.2 s after the first fault\..*peer-8 reached vault-1 on port 5432 at 10:21:43\.200 UTC; this was seen 2 times/s,
     );
   });
 
   it("breaks a drill whose objectives would allow it", () => {
-    const { value, headline } = judged([...good(-5_000, 4_000), ...through(4_000, 5_000), ...good(5_000, 10_000)], {
+    const { value, ...told } = judged([...good(-5_000, 4_000), ...through(4_000, 5_000), ...good(5_000, 10_000)], {
       availability: "50%",
     });
     assert.equal(value, "broken");
-    assert.match(headline, /^Breach: .* after the first fault\.$/);
+    assert.match(verdictText(told), /^Broken: A forbidden connection got through .* after the first fault\./);
   });
 
   it("keeps the wall from counting as held, even before any injection", () => {
-    const { value, headline } = judged([...through(-5_000, -4_000), ...good(-4_000, 10_000)]);
+    const { value, ...told } = judged([...through(-5_000, -4_000), ...good(-4_000, 10_000)]);
     assert.equal(value, "inconclusive");
-    assert.match(headline, /^Breach: .* before anything was broken\.$/);
+    assert.match(
+      verdictText(told),
+      /^Inconclusive: A forbidden connection got through before any fault was injected\./,
+    );
   });
 });
 
@@ -175,11 +172,11 @@ describe("a drill with a response", () => {
   });
 
   it("is not held when nothing was bad, as the response is then untested", () => {
-    const { value, exitCode, headline } = verdict(good);
+    const { value, exitCode, ...told } = verdict(good);
     assert.deepEqual([value, exitCode], ["inconclusive", 4]);
-    assert.equal(
-      headline,
-      "Inconclusive: Response “shift” had nothing to fix, as no check failed (probe writes); hit something that the probes depend on.",
+    assert.match(
+      verdictText(told),
+      /^Inconclusive: Response “shift” had nothing to fix\..*no check of probe writes failed\nNext: hit something/s,
     );
   });
 

@@ -14,6 +14,7 @@ import { reportSchema, type JudgedRun } from "../../../runner/judging/index.ts";
 import { judge } from "../../judged.ts";
 import { checked } from "../../reports/invariants.ts";
 import { journalOfWrites, payments, type SampleOptions, type SampleWrite } from "./sample-writes.ts";
+import { verdictText } from "../../verdict-text.ts";
 
 const judged = (writes: readonly SampleWrite[], options?: SampleOptions): JudgedRun =>
   checked(judge(journalOfWrites(writes, options)));
@@ -26,65 +27,70 @@ const allOpen = "inconclusive inconclusive inconclusive";
 
 describe("lost and doubled writes", () => {
   it("tells a failover that lost payments as one would in the incident channel", () => {
-    assert.equal(
-      judged(failover, { outage: [7_400, 22_000], slos: [{ lossless: true }] }).verdict.summary,
-      "Writes failed for 15 s. 37 acknowledged payments were lost: those of the 7.4 s after the cut. None was booked twice.",
+    assert.match(
+      verdictText(judged(failover, { outage: [7_400, 22_000], slos: [{ lossless: true }] }).verdict),
+      /^Broken: 37 of 102 acknowledged payments were lost\..*sent between 100 ms and 7\.3 s after the fault.*the outage lasted 15 s/s,
     );
   });
 
   // The verdicts are those of lossless, duplicates: 0 and rpo: 5s.
   const cases: [name: string, writes: SampleWrite[], verdicts: string, says: string, options?: SampleOptions][] = [
+    ["all are there once", payments(), "held held held", "none of 175 acknowledged payments was lost or booked twice"],
+    ["a loss before the fault", between(-2_000, 0), "broken held held", "between 1.9 s and 100 ms before the fault"],
     [
-      "all are there once",
-      payments(),
-      "held held held",
-      "None of 175 acknowledged payments was lost. None was booked twice.",
+      "a loss around the fault",
+      between(-3_000, 3_000),
+      "broken held broken",
+      "between 2.9 s before and 2.9 s after the fault",
     ],
-    ["a loss before the fault", between(-2_000, 0), "broken held held", "those of the 2 s before the cut."],
-    ["a loss around the fault", between(-3_000, 3_000), "broken held broken", "those of the 6 s around the cut."],
-    ["a later loss", between(9_000, 11_000), "broken held held", "those of the 2 s that began 9.1 s after the cut."],
-    ["a single loss", between(0, 200), "broken held held", "payment was lost: it was sent 100 ms after the cut."],
+    ["a later loss", between(9_000, 11_000), "broken held held", "between 9.1 s and 11 s after the fault"],
+    ["a single loss", between(0, 200), "broken held held", "was lost; it was sent 100 ms after the fault"],
     ["several losses", payments((ms) => ms % 10_000 === 100 && { copies: 0 }), "broken held held", "in 3 stretches"],
     [
       "one shard's loss",
       payments((ms) => ms < 9_000 && ms % 1_000 === 100 && { copies: 0 }),
       "broken held broken",
-      "some of those of the 8.2 s after",
+      "between 100 ms and 8.1 s after",
     ],
-    ["a loss as long as the limit", between(0, 5_000), "broken held inconclusive", "the 5 s after"],
-    ["a loss from the first write on", between(-9_000, -4_000), "broken held inconclusive", "at least the 790 ms"],
-    ["an unanswered one is not there", between(0, 200, failed), "held held held", "None of 174"],
-    ["an unanswered one is there", between(0, 200, { outcome: "unanswered" }), "held held held", "None of 174"],
+    ["a loss as long as the limit", between(0, 5_000), "broken held inconclusive", "and 4.9 s after"],
+    [
+      "a loss from the first write on",
+      between(-9_000, -4_000),
+      "broken held inconclusive",
+      "between 4.9 s and 4.1 s before",
+    ],
+    ["an unanswered one is not there", between(0, 200, failed), "held held held", "none of 174"],
+    ["an unanswered one is there", between(0, 200, { outcome: "unanswered" }), "held held held", "none of 174"],
     [
       "an unanswered one is there twice",
       between(0, 200, { ...failed, copies: 2 }),
       "held broken held",
-      "1 payment was booked twice.",
+      "1 payment was booked twice",
     ],
     [
       "an unanswered one can't be read",
       between(0, 200, { ...failed, copies: null }),
       "held inconclusive held",
-      "1 payment was not read back.",
+      "1 payment was not read back",
     ],
     [
       "a refused one is there",
       between(0, 200, { outcome: "refused" }),
       "held held held",
-      "1 refused payment was booked anyway.",
+      "1 refused payment was booked anyway",
     ],
     ["a lost one's id is given out again", between(0, 200, { id: "pay-150" }), "broken held held", "sent 100 ms after"],
     [
       "the last one is sent long after the recovery",
       between(29_800, 30_000, { sentMs: 50_000, endMs: 50_005 }),
       "held held held",
-      "None of 175",
+      "none of 175",
     ],
     ["a replica lags", between(28_000, 30_000), allOpen, "10 acknowledged payments were not found, but no later one"],
     ["nothing is found", between(-9_000, 30_000), allOpen, "reads from the wrong place"],
-    ["one can't be read", between(0, 200, { copies: null }), allOpen, "1 payment was not read back."],
+    ["one can't be read", between(0, 200, { copies: null }), allOpen, "1 payment was not read back"],
     ["the read-back fails", payments(), allOpen, "incomplete: timeout", { readBack: { error: "timeout" } }],
-    ["there is no read-back", payments(), allOpen, "175 payments were not read back.", { readBack: null }],
+    ["there is no read-back", payments(), allOpen, "175 payments were not read back", { readBack: null }],
     [
       "the read can't count",
       payments(),
@@ -99,19 +105,19 @@ describe("lost and doubled writes", () => {
       "acknowledged just before the fault",
     ],
     ["none is acknowledged after it", between(0, 30_000, failed), allOpen, "acknowledged after the fault"],
-    ["none is sent", [], allOpen, "No payment was acknowledged."],
+    ["none is sent", [], allOpen, "no payment was acknowledged"],
     ["firedrill stalls at the fault", payments(), allOpen, "firedrill itself stalled", { stall: [0, 4_000] }],
-    ["no SLO asks", failover, "held", "37 acknowledged payments were lost", { slos: [{ longestOutage: "1m" }] }],
+    ["no SLO asks", failover, "held", "37 of 102 acknowledged payments were lost", { slos: [{ longestOutage: "1m" }] }],
     [
       "the run is interrupted",
       failover,
       "broken inconclusive broken",
-      "37 acknowledged payments were lost",
+      "37 of 102 acknowledged payments were lost",
       { outcome: "interrupted" },
     ],
-    ["only an RPO is given", failover, "broken", "The limit on the time lost is 5 s.", { slos: [{ rpo: "5s" }] }],
+    ["only an RPO is given", failover, "broken", "were lost (limit 5 s)", { slos: [{ rpo: "5s" }] }],
     ["an RPO of zero, and one loss", between(0, 200), "broken", "was lost", { slos: [{ rpo: "0s" }] }],
-    ["an RPO of zero, and no loss", payments(), "held", "None of 175", { slos: [{ rpo: "0s" }] }],
+    ["an RPO of zero, and no loss", payments(), "held", "none of 175", { slos: [{ rpo: "0s" }] }],
     [
       "an RPO finer than the rate",
       payments(),
@@ -124,8 +130,8 @@ describe("lost and doubled writes", () => {
     it(`${name}: ${expected}`, () => {
       const run = judged(writes, options);
       assert.equal(verdicts(run), expected);
-      assert.ok(run.verdict.headline.includes(says), run.verdict.headline);
-      if (expected === allOpen) assert.doesNotMatch(run.verdict.headline, /None/);
+      assert.ok(verdictText(run.verdict).includes(says), verdictText(run.verdict));
+      if (expected === allOpen) assert.doesNotMatch(verdictText(run.verdict), /none of/);
     });
 
   it("is inconclusive if any entry of the record is missing, or all of them", () => {

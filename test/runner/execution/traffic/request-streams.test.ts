@@ -7,6 +7,7 @@ import { judge } from "../../../judged.ts";
 import { runDrill, Service } from "../../engine.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 type Send = (...args: Parameters<Sender["send"]>) => unknown;
 
@@ -79,14 +80,14 @@ describe("the requests of probes", () => {
   it("explain a missing baseline with their first error", async () => {
     let count = 0;
     const run = await judged((done) => done("tls", undefined, { explain: () => `error ${(count += 1)}` }));
-    assert.match(run.verdict.headline, /no steady baseline.*Probe p: error 1\.$/);
+    assert.match(verdictText(run.verdict), /No fault was injected.*^Cause: probe p: error 1$/ms);
     assert.ok(run.notes.some(({ text }) => text === "the first “tls” of probe p: error 1"));
     assert.equal(count, 1);
   });
 
   it("say why they weren't sent", async () => {
     const run = await judged((done) => done("unknown", undefined, { why: "no valid login" }));
-    assert.match(run.verdict.headline, /no data from probe p \(no valid login\)/);
+    assert.match(verdictText(run.verdict), /no data from probe p \(no valid login\)/);
   });
 
   it("are counted if they were resent", async () => {

@@ -7,6 +7,7 @@ import { sampleScenario } from "../../sample-scenario.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { arnOf, sampleTemplate, type RawTemplate } from "./fake-fis.ts";
 import { planned, underTest, type UnderTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const stop = "aws:ec2:stop-instances";
 const machines = { resourceType: "aws:ec2:instance" };
@@ -167,9 +168,9 @@ describe("fis-experiment", () => {
   it("is inconclusive if a stop condition ends it early, but not if the template does", async () => {
     const verdictAfter = async (meanwhile: (aws: FakeAws) => unknown) =>
       (await liveThrough({ fault: fisExperiment, spec: { template: sampleTemplate.id }, meanwhile })).run.verdict;
-    const { value, headline } = await verdictAfter(({ fis }) => fis.client().stop("EXP1"));
-    assert.equal(value, "inconclusive", headline);
-    assert.match(headline, /experiment EXP1 is stopp/);
+    const { value, ...told } = await verdictAfter(({ fis }) => fis.client().stop("EXP1"));
+    assert.equal(value, "inconclusive", verdictText(told));
+    assert.match(verdictText(told), /experiment EXP1 is stopp/);
     assert.equal((await verdictAfter(({ fis }) => fis.elapse())).value, "held");
   });
 
@@ -179,8 +180,8 @@ describe("fis-experiment", () => {
       Object.assign(fis.experiments.get("EXP1")!, { status: "failed", reason: "Action failed." });
     };
     const { run } = await liveThrough({ fault: fisExperiment, spec: { template: sampleTemplate.id }, meanwhile });
-    assert.equal(run.verdict.value, "inconclusive", run.verdict.headline);
-    assert.match(run.verdict.headline, /experiment EXP1 is failed/);
+    assert.equal(run.verdict.value, "inconclusive", verdictText(run.verdict));
+    assert.match(verdictText(run.verdict), /experiment EXP1 is failed/);
   });
 
   it("starts instances that the experiment leaves stopped, and stops the experiment only once", async () => {

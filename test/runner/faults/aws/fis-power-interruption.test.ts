@@ -13,6 +13,7 @@ import { sampleTemplate } from "./fake-fis.ts";
 import { front } from "./fake-shifts.ts";
 import { injected, onPlatform, planned, refuses, undoesEverything, type AnyFault } from "../fault-under-test.ts";
 import { aimAt, powerInterruption, templateOf, useTemplate } from "./fis-templates.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 type Parts = Parameters<typeof templateOf>[0];
 type Change = (aws: FakeAws) => unknown;
@@ -91,18 +92,18 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
   });
 
   it("is held once every action was seen, and says which only FIS reports", async () => {
-    const { value, headline } = await live(having(whole), wholeSpec.for);
-    assert.equal(value, "held", headline);
-    assert.match(headline, /only AWS FIS reports action launches on karpenter/);
+    const { value, ...told } = await live(having(whole), wholeSpec.for);
+    assert.equal(value, "held", verdictText(told));
+    assert.match(verdictText(told), /only AWS FIS reports action launches on karpenter/);
   });
 
   for (const [actionId] of [parts.stopMembers, scaling, network, parts.disk, whole.shift])
     it(`is inconclusive if FIS reports ${actionId}, but AWS doesn't show it`, async () => {
-      const { value, headline } = await live(
+      const { value, ...told } = await live(
         having(whole, ({ fis }) => fis.duds.add(actionId)),
         wholeSpec.for,
       );
-      assert.equal(value, "inconclusive", headline);
+      assert.equal(value, "inconclusive", verdictText(told));
     });
 
   for (const [actionId, says] of [
@@ -120,8 +121,8 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
     });
 
   it("is inconclusive if a stop condition ends it early", async () => {
-    const { value, headline } = await live(having(disk()), spec.for, ({ fis }) => fis.client().stop("EXP1"));
-    assert.equal(value, "inconclusive", headline);
+    const { value, ...told } = await live(having(disk()), spec.for, ({ fis }) => fis.client().stop("EXP1"));
+    assert.equal(value, "inconclusive", verdictText(told));
   });
 
   for (const [name, some] of Object.entries<Parts>({
@@ -129,9 +130,9 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
     "a slow volume": { slow: ["aws:ebs:volume-io-latency", { duration: "PT9M", readIOPercentage: "50" }, volumes] },
   }))
     it(`needs a probe to notice ${name}`, async () => {
-      const { value, headline } = await live(having(some), spec.for);
-      assert.equal(value, "inconclusive", headline);
-      assert.match(headline, /only AWS FIS reports/);
+      const { value, ...told } = await live(having(some), spec.for);
+      assert.equal(value, "inconclusive", verdictText(told));
+      assert.match(verdictText(told), /only AWS FIS reports/);
     });
 
   it("takes the id of a zone, and spares the machine whose volume was not chosen", async () => {

@@ -3,6 +3,7 @@ import instanceStop from "../../../../runner/faults/aws/instance-stop/instance-s
 import instanceTerminate from "../../../../runner/faults/aws/instance-terminate/instance-terminate.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import { injected, planned, refuses, selecting, underTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const peer2 = selecting("peer-2");
 
@@ -114,8 +115,8 @@ describe("instance-terminate", () => {
 
   for (const [name, lifecycle, takesMs, headline] of [
     ["waits for a slow termination hook", "Terminating:Wait", 80_000, /^Held/],
-    ["gives up on a hook at the recovery timeout", "Terminating:Wait", 3_600_000, /^Inconclusive.*Terminating:Wait/],
-    ["doesn't wait for a machine that its group retains", "Terminating:Retained", 80_000, /^Inconclusive.*Retained/],
+    ["gives up on a hook at the recovery timeout", "Terminating:Wait", 3_600_000, /^Inconclusive.*Terminating:Wait/s],
+    ["doesn't wait for a machine that its group retains", "Terminating:Retained", 80_000, /^Inconclusive.*Retained/s],
   ] as const)
     it(name, async () => {
       const { run } = await liveThrough({
@@ -128,6 +129,6 @@ describe("instance-terminate", () => {
           clock.schedule(clock.now() + takesMs, () => (aws.instances.get("i-2")!.state = "terminated"));
         },
       });
-      assert.match(run.verdict.headline, headline);
+      assert.match(verdictText(run.verdict), headline);
     });
 });

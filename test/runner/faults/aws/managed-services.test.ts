@@ -15,6 +15,7 @@ import { sampleEnvironment, zones } from "../../sample-platform.ts";
 import { sampleScenario } from "../../sample-scenario.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { underTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const kinds = await loadKinds();
 const [a, b, c] = zones;
@@ -243,14 +244,14 @@ describe("faults on managed services", () => {
   for (const [kind, headline, step] of [
     [
       "rds-failover",
-      /^Held: No requests [^.]*\. Databases ledger and orders were made to fail over/,
+      /^Held.*^Fault: databases ledger and orders in eu-west-1b were made to fail over/ms,
       "failover reported",
     ],
-    ["ecs-task-stop", /^Held: No requests [^.]*\. 1 of 3 tasks of web was stopped/, "task stopped"],
+    ["ecs-task-stop", /^Held.*^Fault: task web\/t2 \(1 of 3\) was stopped/ms, "task stopped"],
   ] as const)
     it(`name what ${kind} hit in the headline and the recovery table`, async () => {
       const { run } = await liveThrough({ fault: kinds.faults[kind]!, spec: { select: { zone: b } } });
-      assert.match(run.verdict.headline, headline);
+      assert.match(verdictText(run.verdict), headline);
       assert.partialDeepStrictEqual(
         run.waterfall[0]!.steps.map((one) => one.step),
         [step, "proven back"],

@@ -4,6 +4,7 @@ import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { awsError } from "../fake-errors.ts";
 import { injected, names, planned, refuses, underTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const spec = { select: { role: "etcd", zone: "eu-west-1b" }, machines: "stop" };
 const optedIn = { ...spec, select: { zone: "eu-west-1b", optedIn: true } };
@@ -68,14 +69,14 @@ describe("zone-power-loss with machines: stop", () => {
       before: (aws) => spread(aws, "peer-4"),
       meanwhile: (aws) => change(aws, "i-4", { state: "terminated" }),
     });
-    assert.equal(run.verdict.value, "held", run.verdict.headline);
+    assert.equal(run.verdict.value, "held", verdictText(run.verdict));
     assert.equal(aws.groups.get("peer-4")!.zones.length, 3);
   });
 
   for (const state of ["terminated", "running"])
     it(`is inconclusive when a machine that should be stopped is ${state}`, async () => {
       const { run } = await liveThrough({ fault, spec, meanwhile: (aws) => change(aws, "i-4", { state }) });
-      assert.equal(run.verdict.value, "inconclusive", run.verdict.headline);
+      assert.equal(run.verdict.value, "inconclusive", verdictText(run.verdict));
     });
 
   it("terminates the members that can't be stopped, and says so", async () => {
@@ -147,7 +148,7 @@ describe("zone-power-loss with machines: stop", () => {
   ] as const)
     it(`restores all the rest when one machine ${name}, and asks for a human`, async () => {
       const { run, aws } = await liveThrough({ fault, spec, beforeUndo });
-      assert.equal(run.verdict.exitCode, 6, run.verdict.headline);
+      assert.equal(run.verdict.exitCode, 6, verdictText(run.verdict));
       assert.deepEqual(
         [states(aws), suspended(aws)],
         [

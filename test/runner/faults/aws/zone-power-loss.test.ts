@@ -6,6 +6,7 @@ import { liveThrough } from "../../../contracts/whole-life.ts";
 import { sampleScenario } from "../../sample-scenario.ts";
 import { FakeAws } from "./fake-aws.ts";
 import { names, injected, underTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const zoneB = { select: { role: "etcd", zone: "eu-west-1b" } };
 
@@ -74,7 +75,7 @@ describe("zone-power-loss", () => {
           clock.schedule(clock.now() + toMs, () => (machine.state = "terminated"));
         },
       });
-      assert.match(run.verdict.headline, /^Inconclusive: .*new \(i-new\) started in eu-west-1b/);
+      assert.match(verdictText(run.verdict), /^Inconclusive: .*new \(i-new\) started in eu-west-1b/s);
     });
 
   it("is held when machines start in another zone, or don't match", async () => {
@@ -86,7 +87,7 @@ describe("zone-power-loss", () => {
         instances.set("i-b", { ...instances.get("i-1")!, id: "i-b", zone: "eu-west-1b", tags: {} });
       },
     });
-    assert.equal(run.verdict.value, "held", run.verdict.headline);
+    assert.equal(run.verdict.value, "held", verdictText(run.verdict));
   });
 
   it("plans the same record as version 0.2.0, so that its journals and approvals still work", async () => {

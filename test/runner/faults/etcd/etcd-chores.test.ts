@@ -10,6 +10,7 @@ import { quorumSum } from "../../../../runner/planning/index.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { FakeChores } from "./fake-chores.ts";
 import { injected, planned, platformFor, underTest, type AnyFault } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 type Flaw = (chores: FakeChores) => unknown;
 const ignores =
@@ -24,19 +25,19 @@ const none: Flaw = () => {};
 
 describe("etcd's chores", () => {
   const rows: [string, AnyFault, Flaw, exitCode: number, RegExp][] = [
-    ["a defragmentation", defrag, none, 0, /All 9 etcd members were defragmented within/],
+    ["a defragmentation", defrag, none, 0, /all 9 etcd members were defragmented at .*; it took/],
     ["a defragmentation that frees nothing", defrag, ignores("defrag"), 4, /8.0 MB are free/],
-    ["a replacement", replace, none, 0, /1 of 9 etcd members was replaced within/],
+    ["a replacement", replace, none, 0, /etcd member peer-3 \(1 of 9\) was replaced at .*; it took/],
     ["a replacement that does nothing", replace, ignores("replace"), 4, /is still a member/],
     ["a replacement that is never promoted", replace, newcomer("stays a learner"), 6, /8 voters.* is a learner/],
     ["a replacement that never starts", replace, newcomer("never starts"), 6, /as a voter, but has not started/],
     ["a replacement that never catches up", replace, newcomer("never catches up"), 6, /serves no reads/],
-    ["an extra member", add, none, 0, /joined and caught up within/],
+    ["an extra member", add, none, 0, /joined and caught up at .*; it took/],
     ["an extra member that is never added", add, ignores("add"), 4, /no new member/],
     ["an extra member that is never promoted", add, newcomer("stays a learner"), 4, /is a learner/],
     ["an extra member that never starts", add, newcomer("never starts"), 4, /10 voters, and quorum needs 6/],
     ["an extra member that is not removed", add, ignores("remove"), 6, /by hand:\n\tetcdctl .* member remove 5ba4e/],
-    ["a restore", restore, none, 0, /restored from a snapshot within/],
+    ["a restore", restore, none, 0, /restored from a snapshot at .*; it took/],
     ["a restore that does nothing", restore, ignores("restore"), 4, /was not restored/],
     ["a restore of an older snapshot", restore, ignores("snapshot"), 4, /the data is older, or gone/],
   ];
@@ -48,15 +49,15 @@ describe("etcd's chores", () => {
         lastsMs: 20_000,
         before: ({ chores }) => flaw(chores!),
       });
-      assert.match(run.verdict.headline, headline);
-      assert.equal(run.verdict.exitCode, exitCode, run.verdict.headline);
+      assert.match(verdictText(run.verdict), headline);
+      assert.equal(run.verdict.exitCode, exitCode, verdictText(run.verdict));
       if (exitCode !== 6)
         assert.deepEqual([aws.chores!.hasSpare, aws.etcd.keys.size, aws.commands.marked.size], [false, 0, 0]);
     });
 
   it("are not held when somebody else removes the extra member early", async () => {
     const { run } = await liveThrough({ fault: add, spec: {}, lastsMs: 20_000, endedMeanwhile: true });
-    assert.match(run.verdict.headline, /^Inconclusive: .* by somebody else/);
+    assert.match(verdictText(run.verdict), /^Inconclusive: The fault ended before firedrill undid it/);
   });
 
   it("defragment the leader last", async () => {

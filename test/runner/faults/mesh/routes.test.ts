@@ -13,6 +13,7 @@ import type { FakeKubernetes } from "../kubernetes/fake-kubernetes.ts";
 import { FakeMesh } from "./fake-mesh.ts";
 import { addRoutedService } from "./fake-routes.ts";
 import { platformFor, underTest, type AnyFault } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const spec = { select: { namespace: "shop", owner: "deployment/web" } };
 const parent = { kind: "Service", name: "web", port: 80 };
@@ -175,7 +176,7 @@ describe("route-error and route-delay", () => {
       { meanwhile: ({ kubernetes }) => (kubernetes.routes.stale = kubernetes.all("httproutes")) },
     ],
     "GitOps reverts the route": [
-      /by somebody else/,
+      /ended before firedrill undid it/,
       {
         before: ({ kubernetes }) => httpRoute(kubernetes),
         meanwhile: ({ kubernetes }) => (kubernetes.get("httproutes", "web").spec.rules = canary()),
@@ -186,7 +187,7 @@ describe("route-error and route-delay", () => {
     it(`are inconclusive if ${name}`, async () => {
       const { run, aws } = await liveThrough({ fault: routeError, spec, ...life });
       assert.equal(run.verdict.value, "inconclusive");
-      assert.match(run.verdict.headline, headline);
+      assert.match(verdictText(run.verdict), headline);
       assert.doesNotMatch(JSON.stringify(aws.kubernetes.state()), /firedrill-|firedrill.dev\/run/);
     });
 
@@ -210,7 +211,7 @@ describe("other faults in a mesh", () => {
     const life = { fault: chaosMesh, spec: { ...spec, chaos: "HTTPChaos", spec: { abort: true } } };
     assert.equal((await liveThrough(life)).run.verdict.value, "held");
     const { run } = await liveThrough({ ...life, before: ({ kubernetes }) => addRoutedService(kubernetes) });
-    assert.match(run.verdict.headline, /^Inconclusive: .*requests through Istio ambient may bypass it/);
+    assert.match(verdictText(run.verdict), /^Inconclusive: .*requests through Istio ambient may bypass it/s);
   });
 
   it("a fault on some ports says that it misses the mesh's tunnel", async () => {

@@ -4,6 +4,7 @@ import { egressWithout } from "../../../../runner/faults/services/dependency-fai
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
 import { underTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const select = { namespace: "shop", owner: "deployment/web", pick: 1 };
 const spec = { select, to: { host: "10.1.0.5", port: 5432 }, mode: "hang", via: "network-policy", requireUse: false };
@@ -25,7 +26,7 @@ describe("dependency-failure by a NetworkPolicy", () => {
   const verdictWith = async (before: (aws: FakeAws) => void, keys: object = {}) => {
     const { run, aws } = await liveThrough({ fault, spec: { ...spec, ...keys }, before });
     assert.deepEqual(aws.kubernetes.all("networkpolicies"), []);
-    return `${run.verdict.value}: ${run.verdict.headline}`;
+    return `${run.verdict.value}: ${verdictText(run.verdict)}`;
   };
 
   it("holds once no connection is left that works", async () => {
@@ -35,14 +36,14 @@ describe("dependency-failure by a NetworkPolicy", () => {
   });
 
   it("is inconclusive if an open connection outlasts the policy", async () =>
-    assert.match(await verdictWith((aws) => withSockets(aws, ["01", 0])), /^inconclusive.*keeps 1 open connection/));
+    assert.match(await verdictWith((aws) => withSockets(aws, ["01", 0])), /^inconclusive.*keeps 1 open connection/s));
 
   it("is inconclusive if nothing enforces the policy", async () => {
     const before = (aws: FakeAws): void => {
       withSockets(aws);
       aws.kubernetes.isCutOff = () => false;
     };
-    assert.match(await verdictWith(before), /^inconclusive.*doesn't enforce the policy/);
+    assert.match(await verdictWith(before), /^inconclusive.*doesn't enforce the policy/s);
   });
 
   it("is inconclusive if the policy only takes effect once the fault's time has begun", async () => {
@@ -56,7 +57,7 @@ describe("dependency-failure by a NetworkPolicy", () => {
         kubernetes.isCutOff = (pod) => clock.now() > fromMs && isCutOff(pod);
       },
     });
-    assert.match(run.verdict.headline, /^Inconclusive.*when it began, .* still reaches/);
+    assert.match(verdictText(run.verdict), /^Inconclusive.*when it began, .* still reaches/s);
   });
 
   it("is found by a sweep", async () => {

@@ -6,6 +6,7 @@ import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { Raw } from "../../../raw.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
 import { injected, underTest } from "../fault-under-test.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const select = { namespace: "shop", owner: "deployment/web", pick: 1 };
 const spec = { select, to: { host: "db.example.com" } };
@@ -27,13 +28,16 @@ function putService({ kubernetes }: FakeAws, address = "10.1.0.5"): void {
 describe("dependency-failure", () => {
   it("holds if the application tried the dependency, and records how often", async () => {
     const { run, done } = await liveThrough({ fault, spec });
-    assert.equal(run.verdict.value, "held", run.verdict.headline);
+    assert.equal(run.verdict.value, "held", verdictText(run.verdict));
     assert.equal(done!.undone!.dependencyUse![0]!.attempts, 3);
   });
 
   it("is inconclusive if nothing tried it, unless the drill allows that", async () => {
     const before = (aws: FakeAws) => (aws.kubernetes.helpers.attempts = 0);
-    assert.match((await liveThrough({ fault, spec, before })).run.verdict.headline, /^Inconclusive.*nothing has tried/);
+    assert.match(
+      verdictText((await liveThrough({ fault, spec, before })).run.verdict),
+      /^Inconclusive.*nothing has tried/s,
+    );
     assert.equal(
       (await liveThrough({ fault, spec: { ...spec, requireUse: false }, before })).run.verdict.value,
       "held",
@@ -51,7 +55,7 @@ describe("dependency-failure", () => {
         before: (aws) => putService(aws),
         meanwhile,
       });
-      assert.match(run.verdict.headline, /^Inconclusive.*(rules are gone|a new address, 10.1.0.6)/);
+      assert.match(verdictText(run.verdict), /^Inconclusive.*(rules are gone|a new address, 10.1.0.6)/s);
     }
   });
 

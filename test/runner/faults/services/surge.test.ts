@@ -10,6 +10,7 @@ import { interruptAfter, runDrill, Service, serviceKinds } from "../../engine.ts
 import { SimulatedSender } from "../../execution/traffic/simulated-sender.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const kinds = await loadKinds();
 const traffic = { hosts: ["pay"], maxRate: "1000/s", maxRequests: 1_000_000 };
@@ -70,7 +71,7 @@ function assertNear(actual: number | undefined, expected: number, by: number): v
 describe("a surge", () => {
   it("steps up, stays for its SLO's limit, and returns to the probe's rate", async () => {
     const { verdict, inSecond } = await ran(ample);
-    assert.match(verdict.headline, /^Held: The load rose from 20 to 60 requests a second for 10 s/);
+    assert.match(verdictText(verdict), /^Held.*^Fault: the load was raised from 20 to 60 requests a second for 10 s/ms);
     for (const [second, rate] of [
       [-1, 20],
       [0, 60],
@@ -82,7 +83,7 @@ describe("a surge", () => {
 
   it("ramps up to a rate, and stays at the peak even if the ramp outlasts the limit", async () => {
     const { verdict, faults, inSecond } = await ran(ample, load({ to: "220/s", ramp: "20s" }));
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
     for (let second = 0; second < 22; second++) assertNear(inSecond(second), Math.min(220, 25 + 10 * second), 2);
     assertNear(faults[0]!.surge!.sent, faults[0]!.surge!.scheduled, 15);
   });
@@ -93,7 +94,7 @@ describe("a surge", () => {
   ] as const)
     it(`is ${expected} if the load is carried after ${ms} ms, and measures that`, async () => {
       const { verdict, slos, faults } = await ran(scalesAfter(ms));
-      assert.equal(verdict.value, expected, verdict.headline);
+      assert.equal(verdict.value, expected, verdictText(verdict));
       const { min, max } = slos[0]!.times![0]!.length;
       assert.ok(min <= ms + 70 && ms <= max && max - min < 600, `${min} to ${max}`);
       assertNear(faults[0]!.lastedMs, Math.max(10_000, ms + 3_000), 1_000);
@@ -101,7 +102,7 @@ describe("a surge", () => {
 
   it("is broken if the load is never carried, and gives up at its maximum", async () => {
     const { verdict, slos, faults } = await ran(scalesAfter(Infinity), load({ maxDuration: "15s" }));
-    assert.deepEqual([verdict.value, slos[0]!.measure?.code], ["broken", "no-recovery"], verdict.headline);
+    assert.deepEqual([verdict.value, slos[0]!.measure?.code], ["broken", "no-recovery"], verdictText(verdict));
     assert.match(slos[0]!.reason, /still bad \(5xx\) when the surge ended/);
     assertNear(faults[0]!.lastedMs, 15_000, 10);
   });
@@ -134,7 +135,7 @@ describe("a surge", () => {
     for (const model of [ample, scalesAfter(Infinity)]) {
       let count = 0;
       const { verdict } = await ran((rate, ms) => (rate > 30 && ++count % 10 === 0 ? "unknown" : model(rate, ms)));
-      assert.match(verdict.headline, /^Inconclusive: Only \d+ of \d+ requests could be sent/);
+      assert.match(verdictText(verdict), /^Inconclusive: firedrill could only send \d+ of the surge's \d+ requests/);
     }
   });
 
@@ -144,7 +145,7 @@ describe("a surge", () => {
       (rate) => (rate > 59.9 && ++count % 5 === 0 ? "unknown" : "ok"),
       load({ ramp: "30s" }),
     );
-    assert.equal(verdict.doubts?.[0]?.code, "load-not-sent", verdict.headline);
+    assert.equal(verdict.doubts?.[0]?.code, "load-not-sent", verdictText(verdict));
   });
 
   it("says so if it loads a probe that no SLO is about", async () => {
@@ -155,7 +156,7 @@ describe("a surge", () => {
 
   it("is inconclusive if it hardly reached its peak", async () => {
     const { verdict } = await ran(ample, load({ ramp: "11s", for: "12s" }));
-    assert.match(verdict.headline, /^Inconclusive: .*at its peak for only 1(\.0)? s/);
+    assert.match(verdictText(verdict), /^Inconclusive: .*at its peak for only 1(\.0)? s/s);
   });
 
   it("is undone when the run is interrupted", async () => {

@@ -10,6 +10,7 @@ import { contradictionsIn } from "../../../reports/invariants.ts";
 import { worldFor } from "../../../world.ts";
 import { runDrill, Service, serviceKinds } from "../../engine.ts";
 import { outagesOf } from "./scene.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 interface Asked {
   /** The time since the fault began; negative before that. */
@@ -136,14 +137,14 @@ describe("an outage of some keys", () => {
     it(`is named by its share of the keys, for ${what}`, async () => {
       const { run } = await play({ mode, fails: shardDown(1 / 3) });
       assert.ok(onlyOutage(run, 30_000).length.min > 28_000);
-      assert.match(run.verdict.headline, /Only about a third of the keys were affected/);
+      assert.match(verdictText(run.verdict), /only about a third of the keys were affected/);
     });
 
     it(`is found if one shard of 50 is down, for ${what}`, async () => {
       const { run } = await play({ mode, fails: shardDown(1 / 50) });
       const { end } = onlyOutage(run, 30_000);
       assert.equal(run.verdict.value, "broken");
-      assert.match(run.verdict.headline, /Only about \d% of the keys were affected/);
+      assert.match(verdictText(run.verdict), /only about \d% of the keys were affected/);
       if (mode !== "stored") assert.ok(end!.max - end!.min < 1_200);
     });
 

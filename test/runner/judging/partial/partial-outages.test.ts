@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { JudgedRun } from "../../../../runner/judging/index.ts";
 import { contradictionsIn } from "../../../reports/invariants.ts";
 import { isBetween, outagesOf, play, type Request, type Scene } from "./scene.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 async function judged(scene: Partial<Scene> & Pick<Scene, "fails">): Promise<JudgedRun> {
   const run = await play({ slos: [{ longestOutage: 5_000 }], faultMs: 30_000, ...scene });
@@ -34,7 +35,7 @@ describe("an outage of some users", () => {
       assert.ok(length.min > 18_000);
       assert.equal(partial!.failed, failed);
       assert.ok(Math.abs(partial!.of - of) <= 2, `${partial!.of} requests instead of ${of}`);
-      assert.match(run.verdict.headline, /The outage was partial: it affected \d\d% of the requests/);
+      assert.match(verdictText(run.verdict), /^Broken: About (half|a third) of the requests failed for/);
     });
 
   it("is found at a share of 2% if the rate is high enough", async () => {
@@ -48,10 +49,7 @@ describe("an outage of some users", () => {
       fails: (one) => isBetween(one, 0, 14_000) || (isBetween(one, 0, 22_000) && one.chance < 0.5),
     });
     assertOneOutage(run, 22_000);
-    assert.match(
-      run.verdict.summary,
-      /Nobody was served for 14 s of the longest outage, and 8\d% of the requests failed/,
-    );
+    assert.match(verdictText(run.verdict), /the outage lasted 22 s; nobody was served for 14 s of that time/);
   });
 
   it("holds if it is within the limit", async () => {
@@ -103,7 +101,7 @@ describe("an outage of some users", () => {
         const { partial, length } = assertOneOutage(run, 12_000);
         assert.deepEqual([run.verdict.value, partial!.clients], ["broken", ["node7"]]);
         assert.ok(length.max - length.min < 2_600);
-        assert.match(run.verdict.headline, /Only node7 was affected: 9% of the requests/);
+        assert.match(verdictText(run.verdict), /About a tenth of the requests failed.*only node7 was affected/s);
       });
 
     it("counts even if the drill tolerates that share of failures", async () => {
@@ -182,7 +180,7 @@ describe("failures before the fault", () => {
   it("make a missed SLO inconclusive if they were as bad", async () => {
     const { verdict } = await judged({ fails: downBefore(12_000, 7_000) });
     assert.equal(verdict.value, "inconclusive");
-    assert.match(verdict.headline, /failing as badly without the fault: 1\d\d of 1\d\d requests failed before it/);
+    assert.match(verdictText(verdict), /failing as badly without the fault: 1\d\d of 1\d\d requests failed before it/);
   });
 
   it("keep about 2% of failures from being blamed on the fault, but not a rise to 20%", async () => {
@@ -210,6 +208,6 @@ describe("failures before the fault", () => {
     it(`are named in a verdict of ${value} if they were milder`, async () => {
       const { verdict } = await judged({ fails: downBefore(2_000, afterMs) });
       assert.equal(verdict.value, value);
-      assert.match(verdict.headline, /Before the fault, 2\d requests of probe p had already failed/);
+      assert.match(verdictText(verdict), /2\d requests had already failed before the fault/);
     });
 });

@@ -4,6 +4,7 @@ import events from "../../../../runner/probes/data/events/events.ts";
 import { judge } from "../../../judged.ts";
 import { runDrill, Service } from "../../engine.ts";
 import { sampleEvents } from "../../probes/data/sample-events.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 const partitions = 12;
 
@@ -35,7 +36,7 @@ describe("an outage of one partition of twelve", () => {
     );
     const run = judge(entries);
     assert.equal(run.verdict.value, "broken");
-    assert.match(run.verdict.summary, /Only partition 7 was affected: \d% of the requests/);
+    assert.match(verdictText(run.verdict), /About a tenth of the events were held up.*only partition 7 was affected/s);
     const [outage, ...others] = run.probes[0]!.streams.find(({ name }) => name === "p")!.outages;
     assert.deepEqual([outage!.partial!.clients, others], [["partition 7"], []]);
     assert.ok(outage!.length.min <= 10_000 && 10_000 <= outage!.length.max, JSON.stringify(outage!.length));

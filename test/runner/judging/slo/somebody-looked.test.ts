@@ -8,6 +8,7 @@ import { sloForms, type SloForm } from "../../../../scenarios/schema.ts";
 import { judge } from "../../../judged.ts";
 import { answers, drill, JournalBuilder, timeline } from "../../journal-builder.ts";
 import { probeSimulated, type TrueOutage } from "../../simulated-service.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 /** The most lenient SLO of each form. */
 const mild: Record<SloForm, unknown> = {
@@ -96,7 +97,7 @@ for (const [when, hiccupMs] of [
         slo!.reason,
         /^no data from probe writes\/0 for 4.02 s, as firedrill itself stalled for 3.99 s: an outage may have been as long; 1 outage was seen elsewhere$/,
       );
-      assert.match(verdict.headline, /^Held: .* for 4.1 s at most/);
+      assert.match(verdictText(verdict), /^Held: .* for at most 4.1 s/);
     });
 
     it("can't rule out a shorter outage, or say how much error budget was spent", () => {

@@ -6,9 +6,9 @@ import { cut, drill } from "../../three-members.ts";
 
 describe("role-holders", () => {
   it("holds if the primary is silent while it is hit, and says what that leaves open", async () => {
-    const { headline, run } = await drill({ 2_000: "-nn", 9_000: "-yn", 22_000: "nyn" });
-    assert.match(headline, /^Held.*The primary \(db-1\) was cut off for 20 s/);
-    assert.match(headline, /A second primary can't be ruled out for the 2[01] s in which db-1 could not be asked/);
+    const { text, run } = await drill({ 2_000: "-nn", 9_000: "-yn", 22_000: "nyn" });
+    assert.match(text, /^Held.*machine db-1 \(the primary\) was cut off for 20 s/s);
+    assert.match(text, /whether db-1 acted as a second primary during the 2[01] s in which it did not answer/);
     assert.deepEqual(
       run.roles![0]!.segments.map(({ holders, silent }) => `${holders.join()}/${silent.join()}`),
       ["db-1/", "/db-1", "db-2/db-1", "db-2/"],
@@ -17,13 +17,13 @@ describe("role-holders", () => {
   });
 
   it("breaks on two holders, even for a second while the third is silent", async () => {
-    const { headline } = await drill({ 9_000: "yy-", 10_000: "nyn" });
-    assert.match(headline, /^Broken.*split brain.*db-1 and db-2 held the role primary at once/);
+    const { text } = await drill({ 9_000: "yy-", 10_000: "nyn" });
+    assert.match(text, /^Broken.*split brain.*db-1 and db-2 each acted as the primary/s);
   });
 
   it("doesn't take a clean handover between two answers for a split brain", async () => {
     for (const atMs of [9_000, 9_200, 9_400])
-      assert.match((await drill({ [atMs]: "nyn" }, [cut], { latenciesMs: [5, 900, 5] })).headline, /^Held/);
+      assert.match((await drill({ [atMs]: "nyn" }, [cut], { latenciesMs: [5, 900, 5] })).text, /^Held/);
   });
 
   it("has the cluster read if its candidates are pods, so that during can follow one that is removed", async () => {
@@ -43,17 +43,20 @@ describe("role-holders", () => {
   });
 
   it("never holds if the role is left without a holder", async () => {
-    const { headline, run } = await drill({ 2_000: "nnn" });
-    assert.match(headline, /^Inconclusive.*nobody holds the role primary/);
+    const { text, run } = await drill({ 2_000: "nnn" });
+    assert.match(text, /^Inconclusive.*nobody holds the role primary/s);
     assert.match(run.run.outcomeReason, /ran out: probe p was still waiting \(nobody holds the role primary\)/);
   });
 
   it("waits for the old primary, which may come back as a second one", async () => {
-    assert.match((await drill({ 2_000: "-yn", 40_000: "yyn", 45_000: "nyn" })).headline, /^Broken/);
+    assert.match((await drill({ 2_000: "-yn", 40_000: "yyn", 45_000: "nyn" })).text, /^Broken/);
   });
 
   it("is inconclusive if a candidate that nothing hit can't be asked", async () => {
-    assert.match((await drill({ 4_000: "yn-", 18_000: "ynn" })).headline, /^Inconclusive.*db-3 could not be asked/);
+    assert.match(
+      (await drill({ 4_000: "yn-", 18_000: "ynn" })).text,
+      /^Inconclusive.*whether db-3 acted as a second primary/s,
+    );
   });
 });
 
@@ -65,27 +68,27 @@ describe("a fault on the holder of a role", () => {
   });
 
   it("doesn't hit that one if the environment denies it", async () => {
-    const { hit, headline } = await drill({ 500: "nny" }, [cut], { more: { deny: { names: ["db-3"] } } });
+    const { hit, text } = await drill({ 500: "nny" }, [cut], { more: { deny: { names: ["db-3"] } } });
     assert.deepEqual(hit, []);
-    assert.match(headline, /db-3.*denies/);
+    assert.match(text, /db-3.*denies/);
   });
 
   it("follows a failover, while the old holder is silent", async () => {
-    const { headline } = await drill({ 2_000: "-nn", 9_000: "-ny", 22_000: "nny" }, twice);
-    assert.match(headline, /^Held.*The primary \(db-1, then db-3\) was cut off/);
+    const { text } = await drill({ 2_000: "-nn", 9_000: "-ny", 22_000: "nny" }, twice);
+    assert.match(text, /^Held.*db-1 \(the primary\) was cut off.*db-3 \(the primary\) was cut off/s);
   });
 
   it("counts the next holder towards the limits", async () => {
     assert.match(
-      (await drill({ 9_000: "nyn" }, twice, { more: { limits: { instances: 1 } } })).headline,
+      (await drill({ 9_000: "nyn" }, twice, { more: { limits: { instances: 1 } } })).text,
       /limits\.instances/,
     );
   });
 
   it("stops the drill if nobody has taken over by the second fault", async () => {
-    const { hit, headline, exitCode } = await drill({ 2_000: "nnn" }, twice);
+    const { hit, text, exitCode } = await drill({ 2_000: "nnn" }, twice);
     assert.deepEqual([hit, exitCode], [["db-1"], 4]);
-    assert.match(headline, /^Stopped early: fault again: no candidate says that it holds/);
+    assert.match(text, /^Inconclusive: The run was stopped .*^Cause: fault again: no candidate says that it holds/ms);
   });
 
   for (const [answers, reason] of [
@@ -94,8 +97,8 @@ describe("a fault on the holder of a role", () => {
     ["yn-", /may hold the role primary too: .*db-3 can't be asked/],
   ] as const)
     it(`is refused if the candidates answer ${answers} at the injection`, async () => {
-      const { hit, headline, exitCode } = await drill({ 3_000: answers }, [{ ...cut, at: 5_000 }]);
+      const { hit, text, exitCode } = await drill({ 3_000: answers }, [{ ...cut, at: 5_000 }]);
       assert.deepEqual([hit, exitCode], [[], 3]);
-      assert.match(headline, reason);
+      assert.match(text, reason);
     });
 });

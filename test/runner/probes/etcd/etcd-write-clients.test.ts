@@ -8,6 +8,7 @@ import type { Scenario } from "../../../../scenarios/schema.ts";
 import { judge } from "../../../judged.ts";
 import { runDrill, Service, serviceKinds } from "../../engine.ts";
 import { outagesOf } from "../../judging/partial/scene.ts";
+import { verdictText } from "../../../verdict-text.ts";
 
 type Trouble = "hangs" | "rejects writes" | "is killed" | "is on a dead machine" | "is starting";
 
@@ -88,7 +89,7 @@ describe("etcd-write, while one member takes no writes", () => {
   for (const trouble of ["is killed", "is on a dead machine", "is starting"] as const)
     it(`fails over from a member that ${trouble}`, async () => {
       const run = await watch([trouble], { slos: [{ name: "s", probe: "p", always: true }] });
-      assert.equal(run.verdict.exitCode, 0, run.verdict.headline);
+      assert.equal(run.verdict.exitCode, 0, verdictText(run.verdict));
     });
 
   const untested = ({ verdict }: JudgedRun) => verdict.unchecked?.filter(({ code }) => code === "ways") ?? [];
