@@ -1,7 +1,5 @@
 verdict: inconclusive, exit 4, slo
-summary: "Can't tell whether “every group is whole again” held. Not recovered after 20.44 s; still bad (peer-5: 0 of 1)
-  when the run ended. Auto Scaling could not launch a machine for peer-5: “We currently do not have sufficient m4.large
-  capacity in the Availability Zone you requested (eu-west-1b)”."
+summary: The run could not show whether the SLO “every group is whole again” held.
 phases: baseline -4271, inject -327, recover 301, done 20441
 leader: peer-5 in term 4 from -4198, null in term 4 from 479, peer-1 in term 5 from 1477
 notes: ""
