@@ -53,7 +53,12 @@ const etcd = {
 
 const services: Record<string, PlatformOptions> = {
   "native sidecars": { ...http, mesh: { production: true, placement: "native" } },
-  "classic sidecars": { ...http, mesh: { production: true, placement: "first" } },
+  "classic sidecars": {
+    ...http,
+    mesh: { production: true, placement: "first" },
+    // A classic sidecar gets SIGTERM with its pod, and would fail a request that was already on its way.
+    workload: { annotations: { "config.alpha.linkerd.io/proxy-wait-before-exit-seconds": "3" } },
+  },
   // The stand-in only routes HTTP/1.
   ...(isRealLinkerd && {
     "a gRPC service": {
@@ -115,9 +120,11 @@ for (const [name, options] of Object.entries(services)) {
       if (isGrpc) await addImages({ name: etcd.image, programs: [findProgram("etcd")!], entrypoint: ["etcd"] });
       platform = await setUp("linkerd", options);
     });
-    // Otherwise a stand-in's nine pods and its client would run beside the next one.
-    if (!isRealLinkerd)
-      after(() => kubectl("delete", "namespace", platform.shop.name, platform.mesh.controlPlane.name, "--wait=false"));
+    // The nodes have no room for these pods beside those of the next suite. Real Linkerd is shared.
+    after(() => {
+      const namespaces = [platform.shop.name, ...(isRealLinkerd ? [] : [platform.mesh.controlPlane.name])];
+      return kubectl("delete", "namespace", ...namespaces, "--wait=false");
+    });
 
     for (const { drill, set } of isGrpc ? drills : [...drills, ...routeDrills])
       it(`${drill} gives the witness's verdict, once it is allowed`, async () => {
