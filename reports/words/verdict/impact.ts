@@ -4,6 +4,7 @@ import { roughTime, time } from "../../../runner/core/durations.ts";
 import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
+import { removedVoters } from "../etcd.ts";
 import { total, traitsOf } from "../probes.ts";
 import { aside, clauses, said, was } from "../sentences.ts";
 import { partOf } from "../slos.ts";
@@ -45,6 +46,7 @@ export function impactField(run: RunFacts, result: Result): string[] {
     ...slosThat("held"),
     ...run.slos.map((slo) => blockedInWords(slo, run)),
     killedPods(run),
+    ...removedVoters(run),
     failingBefore(run),
   );
 }
