@@ -48,7 +48,6 @@ import {
 } from "./words/verdicts.ts";
 import { alsoHitInWords, targetsInWords } from "./words/faults.ts";
 import { callersHeads, callersTable, callersTitle } from "./words/callers.ts";
-import { scalingLines } from "./words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts";
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
@@ -102,7 +101,6 @@ function sections(run: JudgedRun): string[] {
     `# ${sign} ${label.toUpperCase()}: ${escaped(run.run.title)}`,
     headline(run),
     fieldList(run.verdict.fields),
-    ...scalingLines(run).map((line) => escaped(line, 2 * mostCharacters.sentence)),
     ...counterexample(run),
     ...surprises(run),
     about(run),

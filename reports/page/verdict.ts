@@ -4,7 +4,7 @@ import type { JudgedRun, JudgedSlo, VerdictFields, VerdictValue } from "../../ru
 import { outcomeOfWork } from "../words/events.ts";
 import { wholeZones } from "../words/spared.ts";
 import { notBack, recoveryName, restoredAfter } from "../words/recoveries.ts";
-import { scalingLines, unitOf } from "../words/scaling.ts";
+import { unitOf } from "../words/scaling.ts";
 import { fieldsOf } from "../words/verdict/fields.ts";
 import { middle, nothing, utcOf } from "../words/times.ts";
 import {
@@ -43,11 +43,10 @@ export function alarm(run: JudgedRun): Markup | null {
 
 export function hero(run: JudgedRun): Markup {
   const { exitCode } = run.verdict;
-  const stages = scalingLines(run).map((line) => html`<p class="unchecked">${figures(line)}</p>`);
   const look = lookOf(run.verdict);
   return html`<section class="hero ${look.tone}" aria-labelledby="verdict">
 ${verdictWord(look)}
-<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${fieldList(run.verdict.fields)}${stages}
+<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${fieldList(run.verdict.fields)}
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
 <dl class="figures">${keyFigures(run).map(

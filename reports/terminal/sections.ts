@@ -18,7 +18,6 @@ import {
 } from "../words/recoveries.ts";
 import { effectInWords, noOutageSeen, plainWords, reasonOf, responsibility, tally } from "../words/verdicts.ts";
 import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
-import { scalingLines } from "../words/scaling.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
 import { clockOf, moment, nothing } from "../words/times.ts";
@@ -145,12 +144,7 @@ function recoveries(run: JudgedRun, style: Style, max: number): string[] {
           : `slowest: ${visible(slowest)}`,
     ];
   });
-  return [
-    style.strong("Recovery"),
-    ...indented(rows, style, [[3, ""]]),
-    ...rest(more, "target"),
-    ...sentences(scalingLines(run), style),
-  ];
+  return [style.strong("Recovery"), ...indented(rows, style, [[3, ""]]), ...rest(more, "target")];
 }
 
 function writes(run: JudgedRun, style: Style): string[] {

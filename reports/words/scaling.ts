@@ -99,7 +99,7 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
   return { ...obstacle, did };
 }
 
-/** Where the time went, below the verdict: `metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
+/** Where the time went: `metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
 export function scalingLines({ scaling = [] }: Pick<RunFacts, "scaling">): string[] {
   return scaling.flatMap((one) => {
     const line = one.stages.map(({ stage, tookMs }) => `${stage} ${roughTime(tookMs)}`).join(" · ");

@@ -104,6 +104,7 @@ function faultsNotTested(run: RunFacts): Maybe[] {
         !run.verdict.doubts.some(({ code }) => code === "unnoticed") &&
         `whether ${faultName(fault, run)} took effect: ${saw.join(", ")}`,
       first !== undefined &&
+        fault.tookMs === undefined &&
         `the full effect of ${faultName(fault, run)}: ${first}${aside(more.length > 0 ? `and ${more.length} more` : "")}`,
     ];
   });

@@ -7,7 +7,7 @@ import { actsOf, faultName } from "../faults.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { traitsOf, watchedBy } from "../probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
-import { scalingInWords } from "../scaling.ts";
+import { scalingInWords, scalingLines } from "../scaling.ts";
 import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
 import { lengthInWords } from "../times.ts";
 
@@ -24,6 +24,9 @@ export function recoveryField(run: RunFacts): string[] {
     ...takeovers(run),
     slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
+    ...scalingLines(run),
+    // A chore says what it changed, such as the id of a restored cluster.
+    ...run.faults.flatMap(({ tookMs, effect }) => (tookMs === undefined ? [] : (effect?.partly ?? []))),
     untilUndo(run),
     ...newSizes(run),
   );

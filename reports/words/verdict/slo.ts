@@ -25,8 +25,8 @@ export function sloClause(slo: SloFacts, run: RunFacts): string {
   const since = run.measured ? "the start" : slo.slo.from === undefined ? "the fault" : `fault “${slo.slo.from}”`;
   const one = noun ?? "event";
 
-  if (basis.code === "no-leader") return `${basis.workload} had no leader for ${length}${limit()}`;
-  if (basis.code === "slower-target") return `${basis.target} took ${length} to recover${limit()}`;
+  if (basis.code === "no-leader") return `the workload ${basis.workload} had no leader for ${length}${limit()}`;
+  if (basis.code === "slower-target") return `the target ${basis.target} took ${length} to recover${limit()}`;
   const isSurge = run.faults.some(
     ({ id, surge }) => surge?.probe === slo.probe && (run.faults.length === 1 || slo.slo.from === id),
   );
