@@ -11,10 +11,9 @@ import type { Result } from "./result.ts";
 
 export function nextField(run: RunFacts, { next = [] }: Result): string[] {
   const { value, basis, remedies = [], qualifications = [] } = run.verdict;
-  if (basis.code === "not-undone" || actsOf(run).some(({ open }) => open))
-    return [`undo it now with:${commandLines(advice("recover", run.run.id))}`];
-  if (basis.code === "unfinished")
-    return [`if it is no longer running, clean up with:${commandLines(advice("recover", run.run.id))}`];
+  const recover = commandLines(advice("recover", run.run.id));
+  if (basis.code === "unfinished") return [`unless it is still running, undo what it left with:${recover}`];
+  if (basis.code === "not-undone" || actsOf(run).some(({ open }) => open)) return [`undo it now with:${recover}`];
   const isWatched = value !== "held" && run.run.firstFaultAt !== null;
   return said(
     isWatched && missingAtEnd(run).length > 0

@@ -24,7 +24,7 @@ export function recoveryField(run: RunFacts): string[] {
     ...takeovers(run),
     slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
-    ...scalingLines(run),
+    ...scalingLines(run).map((line) => `time for each step: ${line}`),
     // A chore says what it changed, such as the id of a restored cluster.
     ...run.faults.flatMap(({ tookMs, effect }) => (tookMs === undefined ? [] : (effect?.partly ?? []))),
     untilUndo(run),

@@ -87,7 +87,7 @@ describe("the report of a surge", () => {
     const rounds = { 15: { desired: 3 }, 20: { ready: 3 }, 40: { desired: 5 }, 50: { ready: 5 } };
     const run = surge(50, { 10: high, ...rounds, 70: { desired: 6 }, 80: { ready: 6 }, 140: { desired: 2, ready: 2 } });
     assert.deepEqual(scalingLines(run), ["metric rose 10 s · autoscaler decided 25 s · pod ready 15 s"]);
-    assert.match(verdictText(run.verdict), /^Held.*had recovered 51 s after.*from 2 to 6 pods, and back$/s);
+    assert.match(verdictText(run.verdict), /^Held.*had recovered 51 s after.*from 2 to 6 pods, and back$/ms);
   });
 
   it("has no step for a metric that only the decision shows, as with KEDA", () => {
@@ -101,7 +101,7 @@ describe("the report of a surge", () => {
     const run = surge(120, { 10: high, 20: { desired: 8 }, 30: { ready: 8, obstacles }, 130: { obstacles: [] } });
     assert.match(
       verdictText(run.verdict),
-      /^Broken: The service still could not carry .* from 2 to 8 pods\nCause: the new pods stay idle/s,
+      /^Broken: The service still could not carry .* from 2 to 8 pods\n.*Cause: the new pods stay idle/s,
     );
     assert.equal(run.waterfall[0]!.whole, null);
   });
@@ -124,7 +124,7 @@ describe("the report of a surge", () => {
   it("only blames a metric that can't be read if the others led to no scaling", () => {
     const unread = { obstacles: [{ code: "unread-metric", detail: "queue" }] } as const;
     const scaled = surge(30, { 1: unread, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
-    assert.match(verdictText(scaled), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/s);
+    assert.match(verdictText(scaled), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/ms);
     assert.match(
       verdictText(surge(150, { 1: unread }).verdict),
       /left checkout at 2 pods\nCause: .* can't read all its metrics \(queue\)/,
@@ -162,7 +162,7 @@ describe("the report of a surge", () => {
     ];
     for (const changes of runs) {
       const told = surge(30, { ...changes, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
-      assert.match(verdictText(told), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/s);
+      assert.match(verdictText(told), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/ms);
     }
   });
 
@@ -172,7 +172,7 @@ describe("the report of a surge", () => {
     assert.deepEqual(missing, ["waiting for a node", "pod ready", "load carried"]);
     assert.match(
       verdictText(run.verdict),
-      /asked for 4 pods of checkout, but only 2 became ready\nCause: no node fits/,
+      /asked for 4 pods of checkout, but only 2 became ready\n.*Cause: no node fits/s,
     );
   });
 

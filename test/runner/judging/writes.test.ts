@@ -45,7 +45,12 @@ describe("lost and doubled writes", () => {
     ],
     ["a later loss", between(9_000, 11_000), "broken held held", "between 9.1 s and 11 s after the fault"],
     ["a single loss", between(0, 200), "broken held held", "was lost; it was sent 100 ms after the fault"],
-    ["several losses", payments((ms) => ms % 10_000 === 100 && { copies: 0 }), "broken held held", "between 100 ms and 20 s after"],
+    [
+      "several losses",
+      payments((ms) => ms % 10_000 === 100 && { copies: 0 }),
+      "broken held held",
+      "between 100 ms and 20 s after",
+    ],
     [
       "one shard's loss",
       payments((ms) => ms < 9_000 && ms % 1_000 === 100 && { copies: 0 }),
