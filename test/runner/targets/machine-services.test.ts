@@ -4,6 +4,7 @@ import type { Group, PlannedFault } from "../../../runner/core/index.ts";
 import { targetOf, type HitTarget } from "../../../runner/kinds/index.ts";
 import type { RegisteredTarget } from "../../../runner/platform/index.ts";
 import { MachineServices } from "../../../runner/targets/machine-services.ts";
+import { notServing, type Registration } from "../../../runner/targets/target-groups.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { samplePlatform } from "../sample-platform.ts";
@@ -55,6 +56,17 @@ describe("a machine behind a load balancer", () => {
       assert.equal(await absent({ "i-2": "healthy", "i-3": "healthy" }), "");
       assert.equal(await absent({ "i-2": "healthy" }, { desired: 1 }), "", "scaled in");
     });
+
+  it("is missing for the reason that the load balancer gives for its replacement", () => {
+    const was = { name: "web", machine: "i-old", registeredAs: "i-old", serving: 1 } as Registration;
+    const targets = [
+      { id: "i-old", state: "unhealthy", description: "Request timed out" },
+      { id: "i-new", state: "unhealthy", description: "Health checks failed with these codes: [500]" },
+    ];
+    assert.deepEqual(notServing(was, targets, { inventory: sample, killed: new Set(["i-old"]) }), [
+      { code: "target-group", name: "web", has: 0, of: 1, why: targets[1]!.description },
+    ]);
+  });
 
   it("is back from a reboot once the load balancer has had time to check it", async () => {
     const { absent, clock } = await setUp(rebooted);

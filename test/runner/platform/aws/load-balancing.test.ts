@@ -69,6 +69,15 @@ describe("the load balancer client", () => {
     );
   });
 
+  it("keeps what the load balancer says about an unhealthy target", async () => {
+    const description = "Health checks failed with these codes: [500]";
+    say = () => ({
+      xml: `<TargetHealthDescriptions><member><Target><Id>i-1</Id></Target><TargetHealth><State>unhealthy</State><Description>${description}</Description></TargetHealth></member></TargetHealthDescriptions>`,
+    });
+    const [target] = await (await world.loadBalancing()).targets(group);
+    assert.equal(target?.description, description);
+  });
+
   it("treats a group that was just deleted as empty, and names a missing permission", async () => {
     say = () => ({ error: "TargetGroupNotFound", status: 400 });
     assert.deepEqual(await (await world.loadBalancing()).targets(group), []);

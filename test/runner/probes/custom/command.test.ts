@@ -123,6 +123,14 @@ describe("the command probe", () => {
     await childIsGone();
   });
 
+  it("gives the last line of each failed check, so that its errors can be counted", async () => {
+    const context = await contextFor("echo connecting; echo database is locked >&2; exit 1");
+    const probe = await command.open(spec, { ...context, recordOutput() {} });
+    const answer = await probe.streams[0]!.check(never);
+    await probe.close();
+    assert.deepEqual(answer, { value: "bad", why: "exit code 1", detail: { printed: "database is locked" } });
+  });
+
   it("records the output of the first failure for each reason, and of the last check", async () => {
     const recorded: CheckResult[] = [];
     const context = await contextFor("read n code < next; echo $n; exit $code");
