@@ -12,7 +12,7 @@ export function causeInWords(cause: Cause): string {
 
 function mainCause(cause: Cause): string {
   const targets = "targets" in cause ? cause.targets : [];
-  const who = listedInProse(targets.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true })));
+  const who = inOrder(targets);
   const by = (one: string, several: string): string => (targets.length === 1 ? one : several);
   switch (cause.code) {
     case "wrong-member":
@@ -22,7 +22,17 @@ function mainCause(cause: Cause): string {
     case "etcd-alarm":
       return `etcd refused writes: “etcdserver: ${cause.message}” (alarm ${cause.alarm}${cause.fault === undefined ? "" : `, raised by fault ${cause.fault}`})`;
     case "pod-waits":
-      return `${by("pod", "pods")} ${who} couldn't start: “${cause.why}”`;
+      return fromKubernetes(
+        targets.map((name) => `pod/${name}`),
+        cause.reason ?? "waiting",
+        cause.message ?? cause.why,
+      );
+    case "pod-not-created":
+      return fromKubernetes(targets, cause.reason, cause.message);
+    case "pod-fails":
+      return `pod ${who} was ready, but failed ${cause.failed} of its ${count(cause.of, "request")}`;
+    case "new-pod-suspected":
+      return `firedrill's guess: ${by("the new pod", "one of the new pods")} ${who} answers ${cause.status}, as those errors began when ${by("it", "they")} joined the Service`;
     case "pod-kept":
       return `${by("pod", "pods")} ${who} couldn't be deleted, held by the finalizer ${cause.finalizers.join(", ")}`;
     case "launch-refused":
@@ -41,11 +51,62 @@ function mainCause(cause: Cause): string {
       return `${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer` : `zone ${cause.zone} is still cut off`} after the undo`;
     case "member-down":
       return `etcd does not come up on ${who}: ${cause.keepsCrashing ? "it exits after every start" : cause.why}`;
-    case "stuck":
-      return `the recovery of ${who} ${cause.after === "fault" ? "never reached" : `stalled between “${cause.after}” and`} “${cause.before}”`;
-    case "too-late":
-      return cause.slowest
-        ? `the slowest step was “${cause.slowest.step}” for ${cause.slowest.target}, at ${time(cause.slowest.tookMs)}`
-        : `the limit is ${time(cause.limitMs)}`;
+    case "stuck": {
+      const [subject, deed] = stepInWords(cause.before, targets, cause.survived);
+      return `${subject} did not ${deed}`;
+    }
+    case "too-late": {
+      if (!cause.slowest) return `the recovery took longer than ${time(cause.limitMs)}`;
+      const { step, target, tookMs, survived } = cause.slowest;
+      const [subject, deed] = stepInWords(step, [target], survived);
+      return `${subject} took ${time(tookMs)} to ${deed}`;
+    }
   }
+}
+
+function fromKubernetes([object, ...others]: readonly string[], reason: string, message: string): string {
+  const source = `${reason} on ${object}${others.length > 0 ? ` and ${others.length} more` : ""}`;
+  return message === "" ? `Kubernetes reports ${source}` : `Kubernetes (${source}): “${message}”`;
+}
+
+/** A step of a recovery as who does what, to be joined by `did not` or `took 8 s to`. */
+function stepInWords(step: string, targets: readonly string[], survived = false): readonly [string, string] {
+  const who = inOrder(targets);
+  const heir = survived ? who : `the ${targets.length === 1 ? "replacement" : "replacements"} for ${who}`;
+  const steps: Readonly<Record<string, readonly [string, string]>> = {
+    gone: [who, "terminate"],
+    "not ready": ["Kubernetes", `mark ${who} as not ready`],
+    "replacement created": ["Kubernetes", `create a replacement for ${who}`],
+    scheduled: ["Kubernetes", `schedule ${heir}`],
+    started: [heir, "start"],
+    ready: [heir, "become ready"],
+    "address of its Service": [heir, "join the Service"],
+    answers: [heir, "answer after becoming ready"],
+    "first request served": [heir, "serve a request"],
+    "instance gone": [who, "terminate"],
+    "old instance gone": [who, "terminate"],
+    "group noticed": ["Auto Scaling", `notice the loss of ${who}`],
+    "new instance running": [heir, "start"],
+    "in service": [heir, "enter service"],
+    "volume attached": [`the volume of ${who}`, "attach"],
+    "DNS changed": [`the DNS record of ${who}`, "change"],
+    "machine stopped": [who, "stop"],
+    "machine running again": [who, "start again"],
+    "node lost": ["Kubernetes", `notice the loss of ${who}`],
+    "node registered": [heir, "join the cluster"],
+    "node ready": [heir, "become a ready node"],
+    "member unreachable": [`etcd on ${who}`, "become unreachable"],
+    "member reachable": [`etcd on ${who}`, "answer again"],
+    "member started": [`etcd on ${who}`, "start"],
+    "member caught up": [`etcd on ${who}`, "catch up"],
+    "leader lost": ["etcd", "notice the loss of its leader"],
+    "leader elected": ["etcd", "elect a leader"],
+    "task stopped": [who, "stop"],
+    "failover reported": ["AWS", `report the failover of ${who}`],
+  };
+  return steps[step] ?? [who, "recover"];
+}
+
+function inOrder(names: readonly string[]): string {
+  return listedInProse(names.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true })));
 }

@@ -20,6 +20,8 @@ export function obstacleText(
     "no-resource-request": "a container has no resource request",
     "no-metric": "the autoscaler gets no metric",
     quota: "a quota allows no more",
+    "pods-refused": "Kubernetes refuses the new pods",
+    "held-back": "the autoscaler's scaleUp behavior delays it",
     "no-node-fits":
       "readings" in scaling && scaling.namespace === undefined ? "EC2 has no capacity" : "no node fits the new pods",
     "kept-connections": "the new pods stay idle, as when clients keep their connections to the old ones",
@@ -38,6 +40,8 @@ const remedies: Readonly<Record<ScalingObstacle["code"], (scaling: ScalingFacts)
   "no-resource-request": () => "give every container a request, or scale on the usage of one container",
   "no-metric": ({ autoscaler }) => `check the source of the metric of ${autoscaler}`,
   quota: () => "raise the quota",
+  "pods-refused": () => "check the admission webhook or policy that refuses them",
+  "held-back": ({ autoscaler }) => `relax behavior.scaleUp of ${autoscaler}`,
   "no-node-fits": ({ namespace }) =>
     namespace === undefined
       ? "allow more instance types or zones"

@@ -14,6 +14,8 @@ const remedies: Readonly<Record<ScalingObstacle["code"], { label: string; fix: s
   "no-resource-request": { label: "no resource request", fix: "give every container a request, sidecars too" },
   "no-metric": { label: "no metric", fix: "check the metric's name, and that its server or adapter is running" },
   quota: { label: "quota", fix: "raise the namespace's quota, or lower the pods' requests" },
+  "pods-refused": { label: "pods refused", fix: "check the admission webhook or policy that refuses its pods" },
+  "held-back": { label: "slow scale-up", fix: "relax the autoscaler's behavior.scaleUp" },
   "no-node-fits": { label: "no node fits", fix: "add nodes that fit, or relax what the pods require" },
   "kept-connections": { label: "kept connections", fix: "limit the age of connections, or balance each request" },
   "at-maximum": { label: "at maximum", fix: "raise the autoscaler's maximum" },

@@ -162,6 +162,8 @@ export interface AutoscalerState {
   readonly metrics: readonly AutoscalerMetric[];
   /** It is inactive, or wants more than its maximum. */
   readonly obstacle?: ScalingObstacle;
+  /** The reason and message of the condition by which its `behavior` delays a scale-up. */
+  readonly heldBack?: string;
   /** The names of the metrics that it can't read, if it can still scale up on others. */
   readonly unreadMetrics?: readonly string[];
 }
@@ -305,6 +307,24 @@ export interface PodAnswers extends Followed {
   of(uid: string): PodAnswer | undefined;
   onChange(listener: (moment: Moment & { readonly uid: string }) => void): () => void;
 }
+
+/** A warning event, or a condition that reports a failure. */
+export interface ClusterWarning {
+  /** `replicaset/web-5d8` */
+  readonly object: string;
+  /** The uid of a pod, or a workload as its pods refer to it: `deployment/web`. */
+  readonly about: string;
+  readonly reason: string;
+  readonly message: string;
+  /** How long ago it last occurred, by the cluster's clocks; 0 for a condition. */
+  readonly ageMs: number;
+}
+
+/** Leaves out what can't be read. `lacksPods` also asks why pods aren't being created. */
+export type ReadWarnings = (
+  scope: { readonly namespace: string; readonly lacksPods: boolean },
+  signal: AbortSignal,
+) => Promise<readonly ClusterWarning[]>;
 
 /** All watches of a run on the Kubernetes API. */
 export interface ClusterWatch {

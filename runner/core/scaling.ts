@@ -12,9 +12,11 @@ export const scalingObstacles = [
   "no-metric",
   "fallback",
   "quota",
+  "pods-refused",
   "no-node-fits",
   "kept-connections",
   "at-maximum",
+  "held-back",
   "unread-metric",
 ] as const;
 
@@ -57,5 +59,6 @@ export type Scaled = z.output<typeof scaledSchema>;
 export function isAtRest({ isAboveTarget, desired, ready, max, terminating, obstacles }: ScalingReading): boolean {
   if (terminating) return false;
   if (obstacles.some(({ code }) => code === "quota")) return true;
-  return ready === desired && (!isAboveTarget || desired >= max || obstacles.length > 0);
+  const isStopped = desired >= max || obstacles.some(({ code }) => code !== "held-back");
+  return ready === desired && (!isAboveTarget || isStopped);
 }

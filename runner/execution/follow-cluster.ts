@@ -13,6 +13,7 @@ import {
 } from "../core/index.ts";
 import type { Detail, Milestone, RunNote } from "../journal/index.ts";
 import { isNodeOf, labelSelectorOf, workloadKey } from "../kinds/index.ts";
+import { waitDetail } from "./follow-warnings.ts";
 
 export interface FollowInput extends ClusterHistoryInput {
   readonly cluster: ClusterWatch;
@@ -174,9 +175,6 @@ interface ClusterHistoryInput {
 /** Keeps the journal small. */
 const mostSubjects = 300;
 
-/** A scheduler's message has a part for each kind of node. */
-const longestWhy = 500;
-
 const source = "kubernetes";
 
 interface Times {
@@ -325,10 +323,8 @@ class ClusterHistory {
     const key = `${pod.uid} ${reason}`;
     if (this.#waits.has(key)) return;
     this.#waits.add(key);
-    const why = (message ? `${reason}: ${message}` : reason).slice(0, longestWhy);
     this.#tellPod(pod, ["waiting"], times, {
-      why,
-      reason,
+      ...waitDetail(reason, message),
       ...(reason === keptByFinalizer && { finalizers: message! }),
     });
   }

@@ -22,6 +22,7 @@ import { focusOf, rightsOf, undecidableRefusals, withZones } from "../planning/i
 import {
   mayWe,
   unlessForbidden,
+  warningReader,
   watchCluster,
   type Change,
   type ObserverPool,
@@ -34,6 +35,7 @@ import { asker, lagOf, recordBlindness, type OpenedProbe } from "./ask-probe.ts"
 import type { StreamState } from "./ask-repeatedly.ts";
 import { followCapacity } from "./follow-capacity.ts";
 import { followCluster } from "./follow-cluster.ts";
+import { followWarnings } from "./follow-warnings.ts";
 import { followRoles } from "./follow-roles.ts";
 import { followHeartbeats } from "./heartbeats.ts";
 import { loginNotes } from "./login-notes.ts";
@@ -120,18 +122,29 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
         });
   if (platform) teardown.defer("the watch of AWS", () => platform.close());
   if (platform && !others) teardown.defer("the watch of groups", followCapacity(platform, input));
+  const api = async () => (await world.kubernetes()).connection;
   const kubernetes: ClusterWatch | undefined = world.environment.kubernetes
-    ? watchCluster({
-        api: async () => (await world.kubernetes()).connection,
-        namespaces: world.environment.kubernetes.namespaces,
-        clock,
-        note,
-      })
+    ? watchCluster({ api, namespaces: world.environment.kubernetes.namespaces, clock, note })
     : undefined;
   if (kubernetes) {
     teardown.defer("the watch of Kubernetes", () => kubernetes.close());
     const planned = others?.followed ?? input.plan.faults.flatMap(({ targets }) => targets);
-    const unfollow = await followCluster({ cluster: kubernetes, clock, planned, hit, milestone, note: tell });
+    const warnings = followWarnings({
+      readWarnings: warningReader({ api, clock, note }),
+      clock,
+      hit,
+      milestone,
+      note: tell,
+    });
+    teardown.defer("the reading of warnings", warnings.stop);
+    const unfollow = await followCluster({
+      cluster: kubernetes,
+      clock,
+      planned,
+      hit,
+      milestone: warnings.pass,
+      note: tell,
+    });
     teardown.defer("the watch of targets", unfollow);
     const hitsNodes = planned.some(({ kind }) => kind === "node");
     const nodes = hitsNodes ? await unlessForbidden(kubernetes.open({ collection: "nodes" })) : undefined;

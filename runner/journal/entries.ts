@@ -109,14 +109,27 @@ export const planSchema = passedOn<Plan>({
  * connections. leader: the leader's name or `none`. pod: `created`, `scheduled`, `started`, `ready`, `not ready`,
  * `terminating`, `gone`, `waiting` with the platform's reason as `why`, or `exited` for each container of a terminating
  * pod, with the keys of a `ContainerExit` and the `requestedAt` and `graceSeconds` of the pod's stop.
- * endpoint: whether a Service sends requests
+ * workload: `waiting`, with the reason for which it creates no pod as `why`. endpoint: whether a Service sends requests
  * to a pod, `ready` or `not ready`. node: `registered`, `ready`, `not ready` or `gone`. holder: who holds a role,
  * `none` or `unknown`, with `role`, and the names of the `holders` and the `silent` candidates, joined by commas.
  */
 export const milestoneSchema = z
   .object({
     facet: z
-      .enum(["instance", "group", "volume", "dns", "member", "door", "leader", "pod", "endpoint", "node", "holder"])
+      .enum([
+        "instance",
+        "group",
+        "volume",
+        "dns",
+        "member",
+        "door",
+        "leader",
+        "pod",
+        "workload",
+        "endpoint",
+        "node",
+        "holder",
+      ])
       .describe("Which kind of state"),
     subject: text.describe("Whose state: the short name of a machine, such as peer-3; cluster for the leader"),
     state: text,

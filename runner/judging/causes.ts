@@ -1,10 +1,12 @@
 import { faultTraits } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
+import { podFails } from "./causes/failing-pods.ts";
 import { podWaits } from "./causes/kubernetes.ts";
 import { launchRefused, machineGone, replacementEnded, replacementUnhealthy, volumeGone } from "./causes/machines.ts";
 import {
   eachHeldUp,
   isOfMachines,
+  minShare,
   troubleOf,
   type CauseInput,
   type FindCause,
@@ -112,13 +114,16 @@ const stuck: FindCause = (trouble) => {
     const own = way.steps.filter(({ step }) => !elsewhere.has(step));
     const last = own.findLastIndex(({ at }) => at !== null);
     const next = own[last + 1];
-    return last < 0 || !next ? undefined : { what: { after: own[last]!.step, before: next.step } };
+    if (last < 0 || !next) return undefined;
+    return { what: { after: own[last]!.step, before: next.step, ...(target.survives && { survived: true as const }) } };
   });
   return found && { code: "stuck", ...found.who, ...found.what };
 };
 
+/** Steps that only say that it was over. */
+const restatesOutage = new Set(["first write", "restored", "proven back", "SLO met"]);
 /** Steps that are not about the target itself. */
-const elsewhere = new Set(["leader lost", "leader elected", "first write", "proven back", "SLO met"]);
+const elsewhere = new Set(["leader lost", "leader elected", ...restatesOutage]);
 
 /** The steps that matter to a probe that only asks AWS. */
 const ofMachines = new Set([
@@ -130,30 +135,21 @@ const ofMachines = new Set([
   "machine running again",
 ]);
 
-/** Everything recovered, but too late: gives the limit and the slowest step. */
+/** Everything recovered, but too late: gives the slowest step, if that was the platform's and took much of the time. */
 const tooLate: FindCause = ({ slo, probe, missed, recoveries, toMs }) => {
   const limitMs = slo.slo.recoversWithin;
   if (limitMs === undefined || slo.verdict !== "broken" || toMs === Infinity) return undefined;
-  const names = new Set(missed.map(({ target, fault }) => `${fault.id} ${target.name}`));
-  const steps = recoveries
-    .filter(({ fault, target }) => names.has(`${fault} ${target}`))
-    .flatMap(({ target, steps: all }) => all.map((step) => ({ ...step, target })))
-    .filter(
-      ({ step, at, tookMs }) =>
-        (isOfMachines(probe) ? ofMachines.has(step) : step !== "SLO met") &&
-        tookMs !== null &&
-        at !== null &&
-        at.min <= toMs,
-    );
-  const slowest = steps.reduce<(typeof steps)[number] | undefined>(
-    (a, b) => (a && a.tookMs! >= b.tookMs! ? a : b),
-    undefined,
-  );
-  return {
-    code: "too-late",
-    limitMs,
-    ...(slowest && { slowest: { step: slowest.step, target: slowest.target, tookMs: slowest.tookMs! } }),
-  };
+  const steps = missed.flatMap(({ target, fault }) => {
+    const way = recoveries.find((one) => one.fault === fault.id && one.target === target.name);
+    return (way?.steps ?? []).flatMap(({ step, at, tookMs }) => {
+      const matters = isOfMachines(probe) ? ofMachines.has(step) : !restatesOutage.has(step);
+      if (!matters || tookMs === null || at === null || at.min > toMs) return [];
+      return { step, target: target.name, tookMs, ...(target.survives && { survived: true as const }) };
+    });
+  });
+  const [slowest] = steps.sort((a, b) => b.tookMs - a.tookMs);
+  const tookMs = toMs - Math.min(...missed.map(({ begun }) => begun.min));
+  return slowest && slowest.tookMs >= minShare * tookMs ? { code: "too-late", limitMs, slowest } : undefined;
 };
 
 /**
@@ -164,6 +160,7 @@ const causes: readonly FindCause[] = [
   memberLied,
   alarmRaised,
   podWaits,
+  podFails,
   launchRefused,
   replacementEnded,
   machineGone,

@@ -35,7 +35,7 @@ export function narrowed(history: History, { hasSlo, hasProbe, hasTarget }: RunP
       .filter((fault) => fault.targets.length + fault.spared.length > 0 || isOpen(fault)),
     milestones: milestones.filter(
       ({ facet, detail = {} }) =>
-        facet !== "pod" ||
+        (facet !== "pod" && facet !== "workload") ||
         hasTarget({
           kind: "pod",
           namespace: String(detail["namespace"]),

@@ -1,29 +1,65 @@
-import type { Remedy } from "../core/index.ts";
+import { callFailures, measuresRequests, type Remedy } from "../core/index.ts";
+import { failuresOf } from "../platform/index.ts";
 import type { CallersFacts } from "./facts/callers.ts";
+import { partsOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { History } from "./run-history.ts";
-import { partsOf } from "./fault-times.ts";
+
+/** What a broken run showed. */
+interface Evidence {
+  readonly symptom: Remedy["symptom"];
+  /** How most of the failed requests failed; undefined if that wasn't recorded. */
+  readonly failure?: string | undefined;
+  /** The service was down, or a pod is known to be the cause: no retry setting explains that. */
+  readonly isBeyondRetries?: boolean;
+}
+
+/** A proxy's retries take little more than a second. */
+const beyondRetriesMs = 5_000;
 
 /** The remedies of the injected faults that fit what broke. */
-export function remediesOf(
-  { plan, faults, notes, probes }: History,
-  slos: readonly SloFacts[],
-  callers?: CallersFacts,
-): Remedy[] {
-  const symptoms = new Set(slos.filter(({ verdict }) => verdict === "broken").map((slo) => symptomOf(slo, probes)));
-  if (notes.some(({ fact }) => fact.code === "no-proxy")) symptoms.add("no-proxy");
+export function remediesOf(history: History, slos: readonly SloFacts[], callers?: CallersFacts): Remedy[] {
+  const { plan, faults, notes } = history;
+  const seen = slos.filter(({ verdict }) => verdict === "broken").flatMap((slo) => evidenceOf(slo, history) ?? []);
+  if (notes.some(({ fact }) => fact.code === "no-proxy")) seen.push({ symptom: "no-proxy" });
   // A remedy for what a fault does is none for other failures, such as 403s under a delay.
-  if (callers?.calls.some(({ verdict, finding }) => verdict === "broken" && finding?.code === "over-limit"))
-    symptoms.add("failed-requests");
+  for (const { verdict, finding } of callers?.calls ?? [])
+    if (verdict === "broken" && finding?.code === "over-limit")
+      seen.push({ symptom: "failed-requests", failure: mostFrequent(finding.failed) });
   const fitting = (plan?.faults ?? [])
     .filter(({ id }) => partsOf(id, faults).some(({ injectedMs }) => injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)
-    .filter(({ symptom }) => symptoms.has(symptom));
+    .filter((remedy) => seen.some((evidence) => fits(remedy, evidence)));
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];
 }
 
-function symptomOf({ form, probe }: SloFacts, probes: History["probes"]): Remedy["symptom"] {
-  if (form === "latency") return "slow-requests";
-  const countsTargets = probes.find(({ name }) => name === probe)?.traits.recoverySteps !== undefined;
-  return countsTargets ? "not-ready" : "failed-requests";
+function fits({ symptom, retries }: Remedy, { failure, isBeyondRetries, ...seen }: Evidence): boolean {
+  if (symptom !== seen.symptom || (retries && isBeyondRetries)) return false;
+  if (symptom !== "failed-requests") return true;
+  // A service that answers, but not as expected, is not missing.
+  if (!retries) return !/^([1-4]\d\d|wrong answer)/.test(failure ?? "");
+  // A caller in between may report a timeout as a server error.
+  const isTimeout = failure === callFailures.timeout || failure === callFailures.noResponse;
+  return /^5(xx|\d\d)/.test(failure ?? "") || (retries === "slow" && isTimeout);
+}
+
+function evidenceOf({ form, probe: name, causedBy }: SloFacts, { probes }: History): Evidence | undefined {
+  const probe = probes.find((one) => one.name === name);
+  if (probe?.traits.recoverySteps !== undefined) return { symptom: "not-ready" };
+  // An alert, a metric or a command says nothing about how requests fared.
+  if (!probe || !(probe.traits.countsRequests || measuresRequests(probe.traits))) return undefined;
+  if (form === "latency") return { symptom: "slow-requests" };
+  const windows = probe.streams.flatMap(({ requests }) => requests?.windows ?? []).filter(({ endMs }) => endMs >= 0);
+  const wasDown = probe.streams.some(({ outages }) =>
+    outages.some(({ partial, start, lengthMs }) => !partial && start.max >= 0 && lengthMs >= beyondRetriesMs),
+  );
+  return {
+    symptom: "failed-requests",
+    failure: mostFrequent(failuresOf(windows)),
+    isBeyondRetries: wasDown || ["pod-waits", "pod-not-created", "pod-fails"].includes(causedBy?.code ?? ""),
+  };
+}
+
+function mostFrequent(counts: Readonly<Record<string, number>>): string | undefined {
+  return Object.entries(counts).sort(([, a], [, b]) => b - a)[0]?.[0];
 }

@@ -2,6 +2,7 @@
 import { scalingObstacles, type ScalingObstacle, type ScalingReading } from "../core/index.ts";
 import type { EntryBodies } from "../journal/index.ts";
 import { isScaledByAutoscaler } from "../kubernetes-model/index.ts";
+import { minShare } from "./causes/trouble.ts";
 import type { Doubt } from "./facts/run.ts";
 import type { ScalingFacts } from "./facts/scaling.ts";
 import { faultBar } from "./fault-times.ts";
@@ -51,10 +52,12 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
   const isOverloaded = fault.surge !== undefined && load?.wasBad === true && load.at.max === Infinity;
   const wasCut = first.seen > begun.min;
   const isNeeded = peakDesired > before || isOverloaded || wasCut || last.isAboveTarget === true;
-  // An autoscaler that lacks one metric still scales up on the others.
+  // An autoscaler that lacks one metric still scales up on the others, and one that is held back does so later.
   const hasNotReacted = isNeeded && peakDesired === before;
-  const stoppedBy = firstOf(last.obstacles.filter(({ code }) => code !== "unread-metric" || hasNotReacted));
-  const delayedBy = isNeeded && !stoppedBy ? delayIn(readings) : undefined;
+  const stoppedBy = firstOf(
+    last.obstacles.filter(({ code }) => (code !== "unread-metric" && code !== "held-back") || hasNotReacted),
+  );
+  const delayedBy = isNeeded && !stoppedBy ? (delayIn(readings) ?? heldBackIn(changes, begun.min)) : undefined;
   const back =
     all[all.findLastIndex(({ reading: one }) => Math.max(one.desired, one.ready) > before || one.terminating) + 1];
   const intervention = interventionIn(changes, all);
@@ -163,11 +166,28 @@ function delayIn(readings: readonly ScalingReading[]): ScalingObstacle | undefin
       obstacles.filter(
         ({ code }) =>
           code === "quota" ||
+          code === "pods-refused" ||
           code === "kept-connections" ||
-          (code !== "no-node-fits" && code !== "unread-metric" && desired <= readings[0]!.desired),
+          (!["no-node-fits", "unread-metric", "held-back"].includes(code) && desired <= readings[0]!.desired),
       ),
     ),
   );
+}
+
+/** Any steep scale-up is limited for a moment, so this has to take up much of the time until the last pod was ready. */
+function heldBackIn(changes: readonly Change[], faultMs: number): ScalingObstacle | undefined {
+  const peak = Math.max(...changes.map(({ reading }) => reading.ready));
+  const last = changes.findIndex(({ reading }) => reading.ready === peak);
+  const until = last > 0 ? changes.slice(0, last + 1) : changes;
+  const spans = until.slice(0, -1).flatMap(({ reading, seen }, index) => {
+    const obstacle = reading.obstacles.find(({ code }) => code === "held-back");
+    return obstacle ? { obstacle, ms: until[index + 1]!.seen - Math.max(seen, faultMs) } : [];
+  });
+  const totalMs = (some: typeof spans): number => some.reduce((sum, { ms }) => sum + ms, 0);
+  const [longest] = [...Map.groupBy(spans, ({ obstacle }) => obstacle.detail).values()].sort(
+    (a, b) => totalMs(b) - totalMs(a),
+  );
+  return totalMs(spans) >= minShare * (until.at(-1)!.seen - faultMs) ? longest?.[0]!.obstacle : undefined;
 }
 
 function stagesOf(steps: readonly ScalingStep[], { steps: timed }: RecoveryFacts): ScalingFacts["stages"] {

@@ -54,3 +54,4 @@ export { apiGroupOf, linkedObjectOf } from "./links/read-object.ts";
 export { ingressBackends, routeReachesPort, serviceBackends } from "./links/routes.ts";
 export { portNumberOf, probePortOf, serviceSelects, targetPortOf } from "./links/services.ts";
 export { whatBlocksSurge } from "./stuck-rollout.ts";
+export { withoutPreamble } from "./messages.ts";

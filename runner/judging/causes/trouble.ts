@@ -31,6 +31,9 @@ export interface Missed {
   readonly news: readonly Milestone[];
 }
 
+/** A delay only explains a trouble if it took up this share of its time. */
+export const minShare = 1 / 3;
+
 export type FindCause = (trouble: Trouble) => Cause | undefined;
 
 interface Holdup<What> {

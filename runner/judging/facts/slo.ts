@@ -257,6 +257,8 @@ export const sloDetails = {
 /** `others`: how many more targets were held up in the same way, for another reason. */
 const heldUp = { targets: list(text), others: number };
 
+const survived = flag.describe("The step is that of the target itself, not of a replacement");
+
 export const causeSchema = oneOf("cause", "What was behind a verdict", [
   fact("wrong-member", "An etcd member gave a stale answer", blameSchema.shape),
   fact("member-diverged", "An etcd member's hash differed from that of the majority", {
@@ -268,7 +270,26 @@ export const causeSchema = oneOf("cause", "What was behind a verdict", [
     message: recorded,
     fault: text.optional(),
   }),
-  fact("pod-waits", "Pods couldn't start", { targets: list(text), why: recorded }),
+  fact("pod-waits", "Pods couldn't start or become ready; `why` joins Kubernetes' `reason` and `message`", {
+    targets: list(text),
+    why: recorded,
+    reason: text.optional(),
+    message: recorded.optional(),
+  }),
+  fact("pod-not-created", "Workloads, such as `replicaset/web-5d8`, couldn't create their pods", {
+    targets: list(text),
+    reason: text,
+    message: recorded,
+  }),
+  fact("pod-fails", "Nearly all failed requests had been sent to one ready pod", {
+    targets: list(text),
+    failed: number,
+    of: number,
+  }),
+  fact("new-pod-suspected", "A guess: responses with this status began when these new pods joined their Service", {
+    targets: list(text),
+    status: number,
+  }),
   fact("pod-kept", "Pods that had ended were kept by finalizers", { targets: list(text), finalizers: list(text) }),
   fact("launch-refused", "A group couldn't launch a machine", { ...heldUp, why: recorded }),
   fact("machine-gone", "Machines were not running, and neither was a replacement", {
@@ -296,10 +317,10 @@ export const causeSchema = oneOf("cause", "What was behind a verdict", [
     why: recorded,
     keepsCrashing: z.boolean(),
   }),
-  fact("stuck", "A recovery stopped between two steps", { ...heldUp, after: text, before: text }),
+  fact("stuck", "A recovery stopped between two steps", { ...heldUp, after: text, before: text, survived }),
   fact("too-late", "Everything recovered, but too late", {
     limitMs: number,
-    slowest: z.object({ step: text, target: text, tookMs: number }).optional(),
+    slowest: z.object({ step: text, target: text, tookMs: number, survived }).optional(),
   }),
 ]);
 

@@ -23,6 +23,9 @@ export function autoscalerStateOf({ metadata, spec, status }: Partial<V2Horizont
   // Without all its metrics, it doesn't renew this condition or its desired replicas.
   const isIdle = inactive !== undefined || unread.length > 0;
   const limit = conditions.find((one) => one.type === "ScalingLimited" && one.status === "True");
+  const delay = conditions.find(
+    (one) => one.status === "True" && (one.reason === "ScaleUpStabilized" || one.reason === "ScaleUpLimit"),
+  );
   // An inactive autoscaler keeps its other conditions, and may keep its last values.
   const values = inactive ? [] : (status?.currentMetrics ?? []);
   const obstacle: ScalingObstacle | undefined | false =
@@ -47,6 +50,7 @@ export function autoscalerStateOf({ metadata, spec, status }: Partial<V2Horizont
     metrics: metrics.filter((metric) => metric !== undefined),
     ...(unread.length > 0 && { unreadMetrics: unread.flatMap((index) => metrics[index]?.name ?? []) }),
     ...(obstacle && { obstacle }),
+    ...(delay && !isIdle && !obstacle && { heldBack: `${delay.reason}: ${delay.message}` }),
   };
 }
 

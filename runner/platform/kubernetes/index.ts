@@ -112,3 +112,4 @@ export { readableNamespaces } from "./readable-namespaces.ts";
 export { isOfDeployment, listWorkloads, ownerOf, ownershipOf, replicaSetRef, withWorkloadOwners } from "./owners.ts";
 export { outboundSockets, readSocketTables, type Socket } from "./sockets.ts";
 export { leadersAmong, leaseOf, podHolding, type Leader, type Lease } from "./leases.ts";
+export { warningReader } from "./warnings.ts";

@@ -131,10 +131,12 @@ function whyWaiting({ status }: V1Pod): WatchedPod["waits"] {
   const held = containers
     .map(({ state }) => state?.waiting)
     .find((waiting) => waiting?.reason !== undefined && !ordinary.has(waiting.reason));
-  const unscheduled = status?.conditions?.find(
-    ({ type, status: value }) => type === "PodScheduled" && value === "False",
-  );
-  const { reason, message } = held ?? unscheduled ?? {};
+  const unmet = (wanted: string) =>
+    status?.conditions?.find(({ type, status: value }) => type === wanted && value === "False");
+  // It isn't initialized before its first init container runs either, but then something else is in the way.
+  const isInitializing = status?.initContainerStatuses?.some(({ state, ready }) => state?.running && !ready);
+  const { reason, message } =
+    held ?? unmet("PodScheduled") ?? (isInitializing ? unmet("Initialized") : undefined) ?? {};
   return reason === undefined ? undefined : { reason, message };
 }
 

@@ -107,7 +107,7 @@ describe("the cause of a broken SLO", () => {
   });
 
   it("is never something that happened after the recovery", () => {
-    expectCause(/^the (slowest step was|limit is) /, { told: [...gone, refused], probe: "members", badMs: 7_100 });
+    expectCause(undefined, { told: [...gone, refused], probe: "members", badMs: 7_100 });
   });
 
   it("is not one member's problem if a majority suffices", () => {
@@ -241,11 +241,11 @@ describe("the cause of a broken SLO", () => {
       probe: "pods",
     });
     expectCause(
-      `pod web-1 couldn't start: “ImagePullBackOff: Back-off pulling image "shop/web:2"”`,
+      `Kubernetes (ImagePullBackOff on pod/web-1): “Back-off pulling image "shop/web:2"”`,
       waits('ImagePullBackOff: Back-off pulling image "shop/web:2"'),
     );
     expectCause(
-      /^pod web-1 couldn't start: “Unschedulable: 0\/9 nodes are available: 9 Insufficient cpu/,
+      /^Kubernetes \(Unschedulable on pod\/web-1\): “0\/9 nodes are available: 9 Insufficient cpu/,
       waits("Unschedulable: 0/9 nodes are available: 9 Insufficient cpu. preemption: not helpful"),
     );
   });
@@ -272,7 +272,7 @@ describe("the cause of a broken SLO", () => {
       probe: "gone",
     });
     // A Deployment creates another pod anyway.
-    expectCause(/couldn't start: “Unschedulable/, { targets: [pod], told: told("deployment/web"), probe: "pods" });
+    expectCause(/^Kubernetes \(Unschedulable/, { targets: [pod], told: told("deployment/web"), probe: "pods" });
   });
 
   it("is how far the replacement got, if nothing explains why it is stuck", () => {
@@ -280,7 +280,7 @@ describe("the cause of a broken SLO", () => {
       ["pod", "gone", 300],
       ["pod", "created", 400, { uid: "u-2", workload: "deployment/web", namespace: "shop" }],
     ];
-    expectCause("the recovery of web-1 stalled between “replacement created” and “scheduled”", {
+    expectCause("Kubernetes did not schedule the replacement for web-1", {
       targets: [pod],
       told,
       probe: "pods",
@@ -294,6 +294,6 @@ describe("the cause of a broken SLO", () => {
       ["volume", "attached", 9_500, { id: "vol-1", instance: "i-new" }],
       ["member", "up", 10_000],
     ];
-    expectCause("the slowest step was “new instance running” for peer-1, at 8.5 s", { told, badMs: 10_000 });
+    expectCause("the replacement for peer-1 took 8.5 s to start", { told, badMs: 10_000 });
   });
 });

@@ -22,6 +22,7 @@ export const sources = {
   holder: "probe",
   pod: "kubernetes",
   endpoint: "kubernetes",
+  workload: "kubernetes",
   node: "kubernetes",
 };
 export const old = instance(1).id;

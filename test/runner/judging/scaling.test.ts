@@ -83,6 +83,19 @@ describe("the report of a surge", () => {
       assert.ok(page.includes(lane), lane);
   });
 
+  it("quotes the condition that held the autoscaler back, if that took much of the time", () => {
+    const stabilized = { code: "held-back", detail: "ScaleUpStabilized: recent recommendations were lower" } as const;
+    const held = { ...high, obstacles: [stabilized] };
+    const scaled = (changes: Parameters<typeof surge>[1]) => {
+      const { outcome, stoppedBy, delayedBy } = surge(94, changes).scaling![0]!;
+      return [outcome, stoppedBy, delayedBy];
+    };
+    const decided = { desired: 4, obstacles: [] };
+    assert.deepEqual(scaled({ 10: held, 88: decided, 94: { ready: 4 } }), ["scaled", undefined, stabilized]);
+    assert.deepEqual(scaled({ 10: held, 20: decided, 94: { ready: 4 } }), ["scaled", undefined, undefined]);
+    assert.deepEqual(scaled({ 10: held }), ["stopped", stabilized, undefined]);
+  });
+
   it("adds up the rounds that the load waited for", () => {
     const rounds = { 15: { desired: 3 }, 20: { ready: 3 }, 40: { desired: 5 }, 50: { ready: 5 } };
     const run = surge(50, { 10: high, ...rounds, 70: { desired: 6 }, 80: { ready: 6 }, 140: { desired: 2, ready: 2 } });

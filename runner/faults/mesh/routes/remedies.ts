@@ -44,6 +44,7 @@ export function retryRemedies(
   });
   if (commands.length === 0) return [];
   const remedy = {
+    retries: delayMs === undefined ? ("failed" as const) : ("slow" as const),
     cause: `Linkerd doesn't retry ${delayMs === undefined ? "failed" : "slow"} requests to Service ${service}, or not enough`,
     change:
       delayMs === undefined

@@ -7,7 +7,7 @@ import {
   type ScalingReading,
   type WatchedPod,
 } from "../../../core/index.ts";
-import { isActivePod } from "../../../kubernetes-model/index.ts";
+import { isActivePod, withoutPreamble } from "../../../kubernetes-model/index.ts";
 import { totalAmount, type Amounts } from "../../../platform/index.ts";
 
 /** A ready pod's latest sample. */
@@ -24,12 +24,12 @@ export interface ScalingInput {
   readonly autoscaler: AutoscalerState;
   readonly pods: readonly WatchedPod[];
   readonly samples: readonly UsageSample[];
-  /** The API's words, if a quota keeps pods from being created. */
-  readonly quota: string | undefined;
+  /** The API's words, if it refuses to create pods. */
+  readonly refusal: string | undefined;
 }
 
-export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingInput): ScalingReading {
-  const { desired, min, max, replicas, scalingTo, tolerance, obstacle, unreadMetrics } = autoscaler;
+export function scalingReadingOf({ autoscaler, pods, samples, refusal }: ScalingInput): ScalingReading {
+  const { desired, min, max, replicas, scalingTo, tolerance, obstacle, heldBack, unreadMetrics } = autoscaler;
   const alive = pods.filter(isActivePod);
   const ready = alive.filter((pod) => pod.ready).length;
   const pending = alive.filter(({ node, waits }) => node === undefined && waits?.reason === "Unschedulable");
@@ -42,7 +42,8 @@ export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingIn
   const obstacles: (ScalingObstacle | false | undefined)[] = [
     // While pods are still starting, the maximum isn't what is missing.
     (obstacle?.code !== "at-maximum" || ready >= max) && obstacle,
-    quota !== undefined && alive.length < desired && { code: "quota", detail: quota },
+    refusal !== undefined && alive.length < desired && refusalObstacle(refusal),
+    heldBack !== undefined && { code: "held-back", detail: heldBack },
     pending[0] && { code: "no-node-fits", detail: (pending[0].waits?.message ?? "").replace(/\.(?: .*)?$/s, "") },
     keptConnections(samples),
     unreadMetrics && !isAboveTarget && { code: "unread-metric", detail: unreadMetrics.join(", ") },
@@ -60,6 +61,13 @@ export function scalingReadingOf({ autoscaler, pods, samples, quota }: ScalingIn
     ...(terminating > 0 && { terminating }),
     obstacles: obstacles.flatMap((one) => one || []),
   };
+}
+
+function refusalObstacle(message: string): ScalingObstacle {
+  const quota = /(?:exceeded|failed) quota: (.*)/.exec(message)?.[1];
+  return quota === undefined
+    ? { code: "pods-refused", detail: withoutPreamble(message) }
+    : { code: "quota", detail: quota };
 }
 
 /** An autoscaler only publishes a value along with its decision, so the samples show a rise sooner. */

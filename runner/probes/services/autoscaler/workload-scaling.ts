@@ -107,7 +107,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
   const oldNodes = new Set(nodes?.items.keys());
   const recorder = scalingRecorder(context, { target: workload, namespace, autoscaler: ref });
   let samples: readonly UsageSample[] = [];
-  let quota: string | undefined;
+  let refusal: string | undefined;
 
   const record = (at: Pick<Moment, "notYetMs" | "seenMs">): void => {
     const [autoscaler, own, all] = [current(), ownPods(), [...(nodes?.items.values() ?? [])]];
@@ -115,7 +115,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     const added = all.filter((one) => !oldNodes.has(one.uid) && own.some(({ node }) => node === one.name));
     const scaledBy = scaled()?.scaledBy;
     const reading = {
-      ...scalingReadingOf({ autoscaler, pods: own, samples, quota }),
+      ...scalingReadingOf({ autoscaler, pods: own, samples, refusal }),
       ...(scaledBy !== undefined && { scaledBy }),
       ...(all.length > 0 && { nodes: all.filter(({ ready }) => ready).length }),
       ...(added.length > 0 && { newNodes: added.map((one) => one.name) }),
@@ -136,7 +136,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
   const closed = new AbortController();
   const { signal } = closed;
   const sample = usageSampler(client, namespace, ownPods());
-  const findQuota = quotaFinder(client, namespace, workload);
+  const findRefusal = refusalFinder(client, namespace, workload);
   const polls = [
     poll(
       "the pods' usage",
@@ -149,9 +149,9 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
     ),
     poll(
       "events",
-      () => findQuota(ownPods(), current()?.desired ?? 0, signal),
+      () => findRefusal(ownPods(), current()?.desired ?? 0, signal),
       (found, at) => {
-        quota = found;
+        refusal = found;
         record(at);
       },
       { ...context, signal },
@@ -231,7 +231,7 @@ interface FailedCreate extends KubernetesObject {
 }
 
 /** Only events say why a StatefulSet gets no pod. They outlast their cause, so pods have to be missing for some time. */
-function quotaFinder(client: KubernetesClient, namespace: string, workload: string) {
+function refusalFinder(client: KubernetesClient, namespace: string, workload: string) {
   let shortPolls = 0;
   const isOwn = ({ involvedObject: { kind, name } }: FailedCreate): boolean =>
     `${kind.toLowerCase()}/${name}` === workload ||
@@ -245,6 +245,6 @@ function quotaFinder(client: KubernetesClient, namespace: string, workload: stri
       signal,
     });
     const last = events.toSorted((a, b) => (a.lastTimestamp ?? "").localeCompare(b.lastTimestamp ?? "")).at(-1);
-    return /(?:exceeded|failed) quota: (.*)/.exec(last?.message ?? "")?.[1];
+    return last?.message;
   };
 }

@@ -23,7 +23,7 @@ const inactive = (reason: string, message = "") => hpa({ type: "ScalingActive", 
 
 const pods = ["web-1", "web-2"].map((name) => shrinkers.pods(rawPod(name) as never));
 const read = (input: Partial<ScalingInput>) =>
-  scalingReadingOf({ autoscaler: hpa(), pods, samples: [], quota: undefined, ...input });
+  scalingReadingOf({ autoscaler: hpa(), pods, samples: [], refusal: undefined, ...input });
 const codes = (input: Partial<ScalingInput>) => read(input).obstacles.map(({ code }) => code);
 const using = (used: string, more?: Partial<UsageSample>): UsageSample => ({
   used: new Map([["app", { cpu: used }]]),
@@ -139,10 +139,28 @@ describe("autoscaler", () => {
   it("doesn't blame the maximum while pods are missing, or a quota once they exist", () => {
     const input = {
       autoscaler: hpa({ type: "ScalingLimited", status: "True", reason: "TooManyReplicas" }),
-      quota: "team",
+      refusal: 'Error creating: pods "web-3" is forbidden: exceeded quota: team',
     };
     assert.deepEqual(codes(input), ["at-maximum"]);
     assert.deepEqual(codes({ ...input, pods: pods.slice(1) }), ["quota"]);
+  });
+
+  it("quotes any other refusal of its pods", () => {
+    const refusal = 'Error creating: admission webhook "policy" denied the request: no';
+    assert.deepEqual(read({ refusal, pods: pods.slice(1) }).obstacles, [
+      { code: "pods-refused", detail: 'admission webhook "policy" denied the request: no' },
+    ]);
+  });
+
+  it("keeps waiting while its behavior holds it back, but not if that delays a scale-down", () => {
+    const stabilized = (reason: string) => ({
+      ...hpa({ type: "AbleToScale", status: "True", reason, message: "wait" }),
+      max: 8,
+    });
+    const reading = read({ autoscaler: stabilized("ScaleUpStabilized"), samples: [using("200m")] });
+    assert.deepEqual(reading.obstacles, [{ code: "held-back", detail: "ScaleUpStabilized: wait" }]);
+    assert.equal(isAtRest(reading), false);
+    assert.deepEqual(codes({ autoscaler: stabilized("ScaleDownStabilized") }), []);
   });
 
   it("keeps waiting for a pod that has no node", () => {
