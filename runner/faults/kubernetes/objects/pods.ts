@@ -29,6 +29,7 @@ import { isReady } from "../../../kubernetes-model/index.ts";
 import {
   containersOf,
   isConflict,
+  isForbidden,
   isGone,
   KubernetesFailure,
   resources,
@@ -191,8 +192,15 @@ export async function readPod(
 
 /** Whether a pod has ended. One that a finalizer keeps in the API counts once it is no longer ready. */
 export async function checkEnded(target: PodIdentity, context: ObserveContext) {
-  const pod = await readPod(target, context);
-  const { name } = target;
+  const { namespace, name, id } = target;
+  const pod = await readPod(target, context).catch(async (error: unknown) => {
+    // The rights of a fault that deletes pods include list, but not get.
+    if (!isForbidden(error)) throw error;
+    const client = await context.world.kubernetes();
+    const ifSame = (one: V1Pod) => (one.metadata?.uid === id ? one : undefined);
+    const scope = { namespace, fieldSelector: `metadata.name=${name}` };
+    return (await client.all(resources.pods, scope, ifSame, { signal: context.signal }))[0];
+  });
   if (!pod) return { active: true, says: `${name} is gone` };
   if (pod.metadata?.deletionTimestamp === undefined)
     return { active: false, says: `${name} still exists and is not terminating` };
