@@ -82,7 +82,7 @@ export function qualificationsOf({ trials }: Pick<MarginFacts, "trials">): Quali
 
 /** A sentence to append, with its space; empty if every pass was a plain one. */
 function caveatOf(facts: MarginFacts): string {
-  const each = new Map(qualificationsOf(facts).map((one) => [one.code, qualificationInWords(one)]));
+  const each = new Map(qualificationsOf(facts).map((one) => [one.code, qualificationInWords(one).says]));
   return each.size === 0 ? "" : ` ${sentence(`in runs that held, ${[...each.values()].join("; ")}`)}`;
 }
 

@@ -20,15 +20,18 @@ import {
   whoFailed,
   type Harm,
 } from "./harm.ts";
-import type { Result } from "./result.ts";
 import { sloClause } from "./slo.ts";
 
-/** The worst first: lost data, failures, the other SLOs that were broken, and then what went well. */
-export function impactField(run: RunFacts, result: Result): string[] {
-  if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !result.slo) return [];
+/**
+ * The worst first: lost data, failures, the other SLOs that were broken, and then what went well.
+ *
+ * @param decisive the SLO that the sentence is about
+ */
+export function impactField(run: RunFacts, decisive: SloFacts | undefined): string[] {
+  if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !decisive) return [];
   const harms = usersOf(run);
   const { bad: losses = [], good: kept = [] } = Object.groupBy(dataOf(run), ({ isHarm }) => (isHarm ? "bad" : "good"));
-  const others = run.slos.filter((slo) => slo !== result.slo && isWorthALine(slo, harms, result));
+  const others = run.slos.filter((slo) => slo !== decisive && isWorthALine(slo, harms, decisive));
   const slosThat = (verdict: SloFacts["verdict"]): string[] =>
     others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
   const callers = callersOf(run);
@@ -39,7 +42,7 @@ export function impactField(run: RunFacts, result: Result): string[] {
     ...harms.filter(isHarmed).map((harm) => labelled(harm, clauses(harmInWords(harm), affectedInWords(harm, run)))),
     ...splitRoles(run),
     ...(haveCallersFailed ? callers : []),
-    ...slosThat("broken").map((clause) => `${result.slo ? "also broken" : "SLO broken"}: ${clause}`),
+    ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
     ...unharmed(harms, run),
     ...kept.map(({ text }) => text),
     ...callers,
@@ -119,13 +122,13 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
 function isWorthALine(
   { verdict, probe, measure, noun, counts }: SloFacts,
   harms: readonly Harm[],
-  result: Result,
+  decisive: SloFacts | undefined,
 ): boolean {
   if (verdict === "inconclusive" || noun !== undefined || counts === "attempts") return false;
   if (measure.code === "alert" || measure.code === "latency") return true;
   if (verdict === "held") return harms.length === 0 && measure.code === "outage" && measure.length.min > 0;
   // Unless the sentence names a broken SLO, nothing else would.
-  if (!result.slo || "events" in measure) return true;
+  if (!decisive || "events" in measure) return true;
   return measure.code !== "no-recovery" && !harms.some((harm) => harm.probe.name === probe && isHarmed(harm));
 }
 

@@ -17,7 +17,7 @@ export function verdictInWords(
   const result = resultOf(run);
   const all: Record<keyof VerdictFields, readonly string[]> = {
     fault: faultField(run),
-    impact: impactField(run, result),
+    impact: impactField(run, result.slo),
     recovery: recoveryField(run),
     cause: causeField(run, result),
     notTested: notTestedField(run, result),
