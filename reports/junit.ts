@@ -7,6 +7,7 @@ import { exitMeaning, openFaults, reasonOf, recoverCommand } from "./words/verdi
 import { writesInLines } from "./words/writes.ts";
 import { lookOf, qualificationInWords } from "./words/looks.ts";
 import { sentence } from "./words/sentences.ts";
+import { fieldLines } from "./fields/render.ts";
 
 export default defineFormat({
   summary: "For CI systems: JUnit XML, a test case for each SLO; broken is a failure, inconclusive an error.",
@@ -21,6 +22,8 @@ export interface TestSuite {
   readonly tookMs: number;
   readonly cases: readonly TestCase[];
   readonly properties: readonly (readonly [name: string, value: string])[];
+  /** What CI systems show as the suite's output. */
+  readonly output?: string;
 }
 
 export interface TestCase {
@@ -45,7 +48,7 @@ export function junitDocument(suites: readonly TestSuite[]): string {
 }
 
 function suiteElement(suite: TestSuite, id: number): Xml {
-  const { name, startedAt, tookMs, cases, properties } = suite;
+  const { name, startedAt, tookMs, cases, properties, output } = suite;
   const count = (kind: string): number => cases.filter(({ outcome }) => outcome?.kind === kind).length;
   const counts = { tests: cases.length, failures: count("failure"), errors: count("error"), skipped: count("skipped") };
   const facts = properties.map(([key, value]) => element("property", { name: key, value }));
@@ -60,7 +63,12 @@ function suiteElement(suite: TestSuite, id: number): Xml {
       ...counts,
       time: secondsOf(tookMs),
     },
-    [element("properties", {}, facts), ...cases.map(caseElement), element("system-out", {}), element("system-err", {})],
+    [
+      element("properties", {}, facts),
+      ...cases.map(caseElement),
+      element("system-out", {}, output ? [content(output)] : []),
+      element("system-err", {}),
+    ],
   );
 }
 
@@ -92,11 +100,22 @@ function secondsOf(durationMs: number): string {
 /** A test case for each SLO, and one for the run itself if it ended early. */
 export function runSuite(run: JudgedRun, name = run.run.drill): TestSuite {
   const { verdict, run: about, environment } = run;
+  const output = [visible(verdict.headline), ...fieldLines(verdict.fields)].join("\n");
+  const cases = [
+    ...commandCase(run),
+    ...run.slos.map((slo) => sloCase(run, slo)),
+    ...endCase(run),
+    ...qualifiedCase(run),
+  ];
   return {
     name,
+    output,
     startedAt: about.startedAt,
     tookMs: about.endMs - about.startMs,
-    cases: [...commandCase(run), ...run.slos.map((slo) => sloCase(run, slo)), ...endCase(run), ...qualifiedCase(run)],
+    // Many CI systems only show the text of the test that failed.
+    cases: cases.map(({ outcome, ...test }) =>
+      outcome ? { ...test, outcome: { ...outcome, text: `${output}\n\n${outcome.text}`.trimEnd() } } : test,
+    ),
     properties: [
       ["verdict", verdict.value],
       ...(verdict.qualifications ?? []).map(({ code }): [string, string] => ["qualification", code]),
@@ -200,10 +219,7 @@ function endCase(run: JudgedRun): TestCase[] {
     openFaults(run).length === 0 &&
     run.slos.some((slo) => slo.verdict === verdict.value);
   if (told) return [];
-  const text = openFaults(run)
-    .map((fault) => `not undone: ${fault.id} (${fault.kind}): ${fault.says}`)
-    .join("\n");
-  const outcome = { kind: "error", type: about.outcome ?? "no end", message: verdict.summary, text } as const;
+  const outcome = { kind: "error", type: about.outcome ?? "no end", message: verdict.summary, text: "" } as const;
   return [{ name: "the run comes to its end, and everything is undone", className: about.drill, tookMs: 0, outcome }];
 }
 

@@ -11,12 +11,11 @@ import type {
 import { defineFormat } from "./format.ts";
 import { workInWords, callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
-import { fieldsOf } from "./words/verdict/fields.ts";
+import { fieldMarkdown } from "./fields/render.ts";
 import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
 import {
   code,
   codeBlock,
-  commandBlock,
   details,
   escaped,
   fitting,
@@ -56,7 +55,6 @@ import { lookOf, signs } from "./words/looks.ts";
 
 /** Keeps any report under the limit of a pull request comment (65 536 characters): each part gets a share in bytes. */
 const mostBytes = {
-  warning: 4_000,
   objectives: 15_000,
   faults: 11_000,
   overview: 6_000,
@@ -100,7 +98,7 @@ function sections(run: JudgedRun): string[] {
     warning(run),
     `# ${sign} ${label.toUpperCase()}: ${escaped(run.run.title)}`,
     headline(run),
-    fieldList(run.verdict.fields),
+    fieldMarkdown(run.verdict.fields, 8),
     ...counterexample(run),
     ...surprises(run),
     about(run),
@@ -127,21 +125,6 @@ function sections(run: JudgedRun): string[] {
 function headline({ verdict: { summary, exitCode } }: JudgedRun): string {
   const text = paragraphs(summary, 2 * mostCharacters.sentence, "", (first) => `**${first}**`);
   return `${text}${text.includes("\n") ? "\n\n" : " "}Exit code ${exitCode} (${exitMeaning(exitCode)}).`;
-}
-
-/** A list item for each field, with a nested list if it has several lines. */
-function fieldList(fields: JudgedRun["verdict"]["fields"]): string {
-  const items = fieldsOf(fields, 8).map(({ label, items: parts }) => {
-    const isNested = parts.length > 1;
-    const indent = isNested ? "    " : "  ";
-    const lines = parts.map(({ text, commands }) =>
-      [escaped(text, mostCharacters.sentence), ...(commands.length > 0 ? commandBlock(commands).split("\n") : [])].join(
-        `\n${indent}`,
-      ),
-    );
-    return `- **${label}:**${lines.map((line) => `${isNested ? "\n  - " : " "}${line}`).join("")}`;
-  });
-  return items.join("\n");
 }
 
 function writes(run: JudgedRun): string[] {
@@ -178,20 +161,8 @@ function outputs(run: JudgedRun): string[] {
 }
 
 function warning(run: JudgedRun): string {
-  const open = openFaults(run);
-  if (open.length === 0) return "";
-  const lines = open.map(
-    (fault) => `> - ${code(fault.id)} (${code(fault.kind)}): ${paragraphs(state(fault), mostCharacters.cell, ">   ")}`,
-  );
-  const { shown, more } = fitting(lines, mostBytes.warning);
-  return [
-    "> [!CAUTION]",
-    `> **${alarmWords.title}:** ${alarmWords.faults(open.length)}.`,
-    ...shown,
-    ...(more === 0 ? [] : [`> - … and ${count(more, "more")}`]),
-    ">",
-    `> ${alarmWords.byHand(code(recoverCommand(run))).join("")}`,
-  ].join("\n");
+  if (openFaults(run).length === 0) return "";
+  return `> [!CAUTION]\n> **${alarmWords.title}.** ${alarmWords.byHand(code(recoverCommand(run))).join("")}`;
 }
 
 function about(run: JudgedRun): string {

@@ -21,7 +21,7 @@ import { savedSnapshot } from "../../runner/environment/index.ts";
 import { followJournal, journalFileName, runId, type Entry } from "../../runner/journal/index.ts";
 import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { judgedJustNow } from "../results/judged-run.ts";
+import { reportedRun } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
 import { takeErrorFile, type Failure } from "../terminal/error-file.ts";
 import { ownedBy } from "../terminal/owner.ts";
@@ -96,7 +96,7 @@ export async function runProcess(
   await Promise.allSettled([running, following]);
   await following;
   const { exitCode, killedBy, failure } = await running;
-  return { exitCode, ...(killedBy && { killedBy }), failure, judged: (await judgedJustNow(folder)) ?? null };
+  return { exitCode, ...(killedBy && { killedBy }), failure, judged: (await reportedRun(folder)) ?? null };
 }
 
 async function follow(journal: string, signal: AbortSignal, onEntry: (entry: Entry) => void): Promise<void> {

@@ -10,18 +10,21 @@ import {
   judgeDay,
   readDay,
   restoredSince,
+  type DayEntry,
   type DayRun,
   type JudgedDay,
 } from "../../runner/campaigns/index.ts";
 import { judgedRun, writeFiles } from "../results/judged-run.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { visibleLines } from "../terminal/output.ts";
+import { isRunId } from "../../runner/journal/index.ts";
 
 /** Prints a day's result from its journal, rewrites its reports, and returns its exit code. */
 export async function gamedayReportCommand(folder: string): Promise<number> {
-  const entries = await readDay(folder);
+  const judged = judgedIn(dirname(resolve(folder)));
+  const entries = await Promise.all((await readDay(folder)).map((entry) => withFields(entry, judged)));
   const last = entries.at(-1)!;
-  const restored = await restoredSince(entries, judgedIn(dirname(resolve(folder))));
+  const restored = await restoredSince(entries, judged);
   // Only the process that leads the day writes its journal: anything new is shown here, but not recorded.
   const day = dayInWords(
     judgeDay([...entries, ...restored.map((one) => ({ ...last, type: "drill.restored" as const, ...one }))]),
@@ -30,6 +33,18 @@ export async function gamedayReportCommand(folder: string): Promise<number> {
   process.stdout.write(closingText(day, folder, paths));
   for (const failure of failures) process.stderr.write(`${failure}\n`);
   return day.exitCode;
+}
+
+/** Earlier versions recorded no fields. They come from the run's journal, unless that has changed its exit code since. */
+async function withFields(entry: DayEntry, judged: ReturnType<typeof judgedIn>): Promise<DayEntry> {
+  if (!("run" in entry) || typeof entry.run !== "object" || !entry.run || entry.run.verdict.fields) return entry;
+  const { id, verdict } = entry.run;
+  const now = isRunId(id) ? (await judged(id))?.verdict : undefined;
+  if (now?.exitCode !== verdict.exitCode) return entry;
+  return {
+    ...entry,
+    run: { ...entry.run, verdict: { ...verdict, headline: now.headline, fields: now.fields } },
+  } as DayEntry;
 }
 
 /** The closing summary, and where the reports are. */

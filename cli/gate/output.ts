@@ -2,7 +2,7 @@ import type { Style } from "../../reports/format.ts";
 import { annotations, stepSummary } from "../../reports/gate/github.ts";
 import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
 import { selectionWords } from "../../reports/words/gate-selection.ts";
-import { waitingFor, unhealthyInWords, whyOf } from "../../reports/words/gate.ts";
+import { waitingFor, unhealthyInWords, verdictOf, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { visible } from "../../reports/words/untrusted.ts";
 import type { GateDrill, GateResult, PlannedRun, Reporter } from "../../runner/campaigns/index.ts";
@@ -40,7 +40,19 @@ export function jsonOutput(out: NodeJS.WriteStream): GateOutput {
     onEnd(ended) {
       const { stalled, run, exitCode, startedAt, tookMs, judged } = ended;
       const slos = judged?.slos.map(({ name, verdict, measured, times }) => ({ name, verdict, measured, times })) ?? [];
-      print("run.ended", { ...which(ended), stalled, run, exitCode, startedAt, tookMs, why: whyOf(ended), slos });
+      const { summary, fields } = verdictOf(ended);
+      print("run.ended", {
+        ...which(ended),
+        stalled,
+        run,
+        exitCode,
+        startedAt,
+        tookMs,
+        why: whyOf(ended),
+        summary,
+        fields,
+        slos,
+      });
     },
     onRetry: (spoiled, count) =>
       print("run.retry", { ...which(spoiled), ...count, replaces: spoiled.run, why: whyOf(spoiled) }),

@@ -10,7 +10,7 @@ import type { ComparedTime, EndedRun, GateDrill, GateResult } from "../../runner
 import { advice, ExpectedError, jsonOf, list, number, passedOn, text } from "../../runner/core/index.ts";
 import { isRunId } from "../../runner/journal/index.ts";
 import { reportCampaign } from "../results/campaign.ts";
-import { judgedJustNow, writeFiles } from "../results/judged-run.ts";
+import { reportedRun, writeFiles } from "../results/judged-run.ts";
 import { mask, warn } from "../terminal/output.ts";
 import { gateFile } from "../results/gate-record.ts";
 
@@ -118,7 +118,7 @@ async function resultOf(stored: z.output<typeof storedSchema>, out: string): Pro
         ...run,
         drill: drills.get(drill)!,
         error: headline,
-        judged: (await judgedJustNow(join(out, run.run))) ?? null,
+        judged: (await reportedRun(join(out, run.run))) ?? null,
       })),
     );
   return {

@@ -76,6 +76,7 @@ function recordOf({ drill, judged, error, ...rest }: EndedRun) {
     verdict: judged?.verdict.value ?? null,
     qualifications: judged?.verdict.qualifications,
     headline: judged?.verdict.headline ?? error,
+    fields: judged?.verdict.fields,
   };
 }
 

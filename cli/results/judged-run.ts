@@ -25,10 +25,16 @@ export async function judgedRun(folder: string): Promise<JudgedRun | undefined> 
   }
 }
 
-/** For a run that we just started: its own process has judged it, so this reads its report. */
-export async function judgedJustNow(folder: string): Promise<JudgedRun | undefined> {
+/**
+ * A run's own process has judged it, so this reads its report. An earlier version's report has no fields: that run is
+ * judged again if its journal is there.
+ */
+export async function reportedRun(folder: string): Promise<JudgedRun | undefined> {
   try {
-    return parseReport(await readFile(join(folder, "report.json"), "utf8"));
+    const report = parseReport(await readFile(join(folder, "report.json"), "utf8"));
+    if (report.verdict.fields) return report;
+    const { summary = report.verdict.headline } = report.verdict;
+    return (await judgedRun(folder)) ?? { ...report, verdict: { ...report.verdict, summary } };
   } catch (error) {
     // None was written: it died, was refused, or the disk is full.
     if (isNoReport(error) || hasCode(error, "ENOENT")) return judgedRun(folder);

@@ -7,6 +7,7 @@ import type { Entry, Followed } from "../../runner/journal/index.ts";
 import { judge, type JudgedRun, type JudgeOptions } from "../../runner/judging/index.ts";
 import { follow, newProgress } from "../live/progress.ts";
 import { lookOf } from "../../reports/words/looks.ts";
+import { fieldList } from "../../reports/fields/render.ts";
 
 /** Warn after this long without an entry; probe results are written more often. Milliseconds. */
 const silentAfterMs = 10_000;
@@ -98,6 +99,7 @@ export function createWall(clock: Clock): Wall {
         coming,
         phase: verdict ? lookOf(verdict.verdict).label : phaseWord(seen),
         headline: verdict?.verdict.summary ?? "",
+        fields: fieldList(verdict?.verdict.fields)?.text ?? "",
         figure: verdict?.verdict.figure ?? null,
         limit: seen.ended ? null : limitNow(),
         clock: {

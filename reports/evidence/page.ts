@@ -19,6 +19,7 @@ import {
 } from "../words/evidence.ts";
 import { alarmWords } from "../words/verdicts.ts";
 import { lookOfRow } from "../words/looks.ts";
+import { verdictInRow } from "../fields/render.ts";
 
 /** The folder of a run or game day, relative to the page; null if its files were left out. */
 type RunFolder = (run: string) => string | null;
@@ -97,6 +98,7 @@ function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, {
         subject,
         broken,
         headline,
+        fields,
         found,
         times,
         last,
@@ -104,7 +106,7 @@ function findingTable(findings: readonly WeaknessFound[], folderOf: RunFolder, {
         retest,
       }) => html`<tr role="row">
 ${rowHead(html`<code>${drill}</code><small>${name(title)}, in ${name(environment)}</small><small>${name(subjectText(subject))}</small>`)}
-${cell(weaknessLines({ broken, headline }).map((one) => html`<p>${figures(one)}</p>`))}
+${cell([verdictInRow(headline, fields, false), weaknessLines({ broken }).map((one) => html`<small>${figures(one)}</small>`)])}
 ${cell([link(found), times > 1 && html`<small>seen in ${times} runs, last ${link(last)}</small>`])}
 ${cell([retest ? link(retest) : "not held since", html`<small>${stateWords[state]}</small>`])}
 </tr>`,
@@ -126,11 +128,12 @@ ${cell([badge(lookOfRow(last)), " ", day(last.at)])}${cell(answered ? day(answer
 
 function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
   return plainTable(
-    [["result"], ["test"], ["faults"], ["run by"], ["approved by"]],
+    [["result"], ["test"], ["verdict"], ["faults"], ["run by"], ["approved by"]],
     runs.map(
       (run) => html`<tr role="row">
 ${cell([badge(lookOfRow(run)), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
-${rowHead(html`<code>${run.drill}</code><small>${name(run.headline)}</small>${run.record.changes.length > 0 && html`<small class="bad">${evidenceWords.changed}</small>`}`)}
+${rowHead(html`<code>${run.drill}</code>${run.record.changes.length > 0 && html`<small class="bad">${evidenceWords.changed}</small>`}`)}
+${cell(verdictInRow(run.headline, run.fields, run.verdict === "held"))}
 ${cell(run.faults.length === 0 ? "nothing" : [...run.faults.map(({ says }) => html`<p>${name(says)}</p>`), ...sparedByZone(run).map((what) => html`<p><b>not hit</b> ${name(what)}</p>`)])}
 ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
 ${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash.replace(/(-[0-9a-f]{16})[0-9a-f]+$/, "$1…")}</code></small>`])}

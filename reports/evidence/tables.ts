@@ -3,6 +3,14 @@ import { csvLine, csvText } from "../words/untrusted.ts";
 import { sparedByZone } from "../words/spared.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { approvedBy, drillFileOf, ranBy, recordOf, subjectText } from "../words/evidence.ts";
+import { fieldLabels } from "../words/verdict/fields.ts";
+import type { VerdictFields } from "../../runner/judging/index.ts";
+
+const fieldHeads = Object.values(fieldLabels).map((label) => label.toLowerCase());
+
+function fieldCells(fields: VerdictFields = {}): string[] {
+  return Object.keys(fieldLabels).map((key) => fields[key as keyof VerdictFields]?.join("; ") ?? "");
+}
 
 /** One line per test, for spreadsheets. */
 export function testsCsv({ runs }: Evidence): string {
@@ -25,6 +33,7 @@ export function testsCsv({ runs }: Evidence): string {
     "journal sha256",
     "not hit",
     "subject",
+    ...fieldHeads,
   ];
   return [
     csvLine(head),
@@ -49,6 +58,7 @@ export function testsCsv({ runs }: Evidence): string {
           run.record.sha256,
           sparedByZone(run).join("; "),
           subjectText(run.subject),
+          ...fieldCells(run.fields),
         ].map(csvText),
       ),
     ),
@@ -70,14 +80,15 @@ export function findingsCsv({ findings }: Evidence): string {
       "held",
       "held in run",
       "subject",
+      ...fieldHeads,
     ]),
-    ...findings.map(({ state, drill, environment, broken, headline, found, times, last, retest, subject }) =>
+    ...findings.map(({ state, drill, environment, broken, headline, fields, found, times, last, retest, subject }) =>
       csvLine(
         [
           state,
           drill,
           environment,
-          weaknessLines({ broken, headline }).join("; "),
+          weaknessLines({ broken }).join("; ") || headline,
           found.at,
           found.run,
           String(times),
@@ -85,6 +96,7 @@ export function findingsCsv({ findings }: Evidence): string {
           retest?.at ?? "",
           retest?.run ?? "",
           subjectText(subject),
+          ...fieldCells(fields),
         ].map(csvText),
       ),
     ),

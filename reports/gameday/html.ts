@@ -23,6 +23,7 @@ import {
 import { cut } from "../words/sentences.ts";
 import { nothing } from "../words/times.ts";
 import { alarmWords, plainWords } from "../words/verdicts.ts";
+import { verdictInRow } from "../fields/render.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostMoments = 2_000;
@@ -79,12 +80,12 @@ function drills(day: JudgedDay): Markup {
       (drill) => html`<tr role="row">
 ${cell(drillBadge(drill))}
 ${rowHead(html`${drill.number}. ${name(drill.planned.title)}<small><code>${drill.planned.drill}</code>${drill.planned.drawnBy !== null && html` · drawn by <code>${drill.planned.drawnBy}</code>`} · seed ${drill.planned.seed}</small>`)}
-${cell(figures(drillSays(drill)))}
+${cell(verdictInRow(drillSays(drill), drill.run?.verdict.fields, drill.exitCode === 0))}
 ${cell(name(answersText(drill) ?? nothing))}
 ${cell(link(drill))}
 </tr>`,
     ),
-    "keys slos",
+    "keys slos day",
   );
 }
 

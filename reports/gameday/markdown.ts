@@ -24,6 +24,7 @@ import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } f
 import { nothing } from "../words/times.ts";
 import { alarmWords, plainWords } from "../words/verdicts.ts";
 import { signs } from "../words/looks.ts";
+import { fieldMarkdown } from "../fields/render.ts";
 
 /** Long days are cut here; the day's journal has all of it. */
 const mostBytes = { drills: 12_000, objectives: 20_000, timeline: 60_000 };
@@ -111,7 +112,7 @@ function link(drill: DayDrill): string {
 }
 
 function objectives(drill: DayDrill): string[] {
-  if (!drill.run || drill.run.slos.length === 0) return [];
+  if (!drill.run) return [];
   const rows = drill.run.slos.map(({ verdict, name, objective, measured, margin, reason }) => [
     `${signs[verdict]} ${verdict}`,
     escaped(name),
@@ -122,7 +123,9 @@ function objectives(drill: DayDrill): string[] {
   ]);
   return [
     `## ${drill.number}. ${escaped(drill.planned.title)}`,
-    table(["", "SLO", "limit", "measured", "margin", "why"], rows, mostBytes.objectives),
+    escaped(drillSays(drill), mostCharacters.sentence),
+    fieldMarkdown(drill.run.verdict.fields),
+    rows.length === 0 ? "" : table(["", "SLO", "limit", "measured", "margin", "why"], rows, mostBytes.objectives),
   ];
 }
 

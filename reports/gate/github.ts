@@ -1,7 +1,7 @@
 import type { EndedRun, GateResult, Place } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { grownInWords } from "../words/differences.ts";
-import { code, escaped, visibleMessage } from "../words/untrusted.ts";
+import { code, escaped, fitting, visibleMessage } from "../words/untrusted.ts";
 import {
   baselineWords,
   gateLine,
@@ -9,6 +9,7 @@ import {
   gateLook,
   signOfTime,
   slowerTimes,
+  verdictOf,
   whyOf,
   wordOf,
 } from "../words/gate.ts";
@@ -16,16 +17,19 @@ import { trackedName } from "../words/slos.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords, reasonOf } from "../words/verdicts.ts";
 import { sentenceLines } from "../words/columns.ts";
-import { retriedLine } from "./text.ts";
+import { explainedRuns, nameOfRun, retriedLine } from "./text.ts";
+import { fieldLines, fieldMarkdown } from "../fields/render.ts";
 
 /** GitHub's limit per step. */
 export const mostAnnotations = 10;
 const mostRows = 200;
+/** Leaves room for the table in a pull request comment, which may have 65,536 characters. */
+const mostVerdictBytes = 30_000;
 
 /** Workflow commands that annotate each SLO that didn't hold at its line in the drill, once for all its runs. */
 export function annotations(result: GateResult): string[] {
   const lines = new Set([
-    ...result.runs.flatMap(ofRun),
+    ...ofRuns(result),
     ...slowerOnes(result),
     ...omissions(result),
     ...result.notWhole.map((line) => command("error", undefined, plainWords.unhealthy, line)),
@@ -35,10 +39,22 @@ export function annotations(result: GateResult): string[] {
   return [...lines].slice(0, mostAnnotations);
 }
 
+/** The first annotation of a drill's verdict has its fields. */
+function ofRuns(result: GateResult): string[] {
+  const explained = new Set(explainedRuns(result));
+  const lines = new Map<string, string>();
+  for (const run of result.runs)
+    for (const [index, line] of ofRun(run).entries()) {
+      const fields = index === 0 && explained.has(run) ? fieldLines(verdictOf(run).fields) : [];
+      if (!lines.has(line)) lines.set(line, [line, ...fields.map(data)].join("%0A"));
+    }
+  return [...lines.values()];
+}
+
 function ofRun(ended: EndedRun): string[] {
   const { judged, exitCode, drill } = ended;
   if (exitCode === 0) return [];
-  const notHeld = judged?.slos.flatMap((slo, index) => {
+  const ofSlos = judged?.slos.flatMap((slo, index) => {
     if (slo.verdict === "held") return [];
     const why = slo.verdict === "broken" ? slo.cause : reasonOf(slo);
     const level = slo.verdict === "broken" ? "error" : "warning";
@@ -51,9 +67,9 @@ function ofRun(ended: EndedRun): string[] {
       ),
     ];
   });
-  return notHeld && notHeld.length > 0
-    ? notHeld
-    : [command("error", drill.place, drill.id, `${wordOf(exitCode)}: ${whyOf(ended)}`)];
+  return ofSlos && ofSlos.length > 0
+    ? ofSlos
+    : [command("error", drill.place, drill.id, `${wordOf(exitCode)}: ${verdictOf(ended).summary}`)];
 }
 
 function slowerOnes(result: GateResult): string[] {
@@ -104,7 +120,7 @@ export function stepSummary(result: GateResult): string {
       run.drill.id,
       retryWords.name(String(run.round), run.retry),
       time(run.tookMs),
-      whyOf(run),
+      retried.includes(run) ? whyOf(run) : verdictOf(run).summary,
       linkTo(run),
     ]),
     ...notRun.map(({ drill, round, why }) => ["– not run", drill.id, String(round), "", why, ""]),
@@ -120,6 +136,7 @@ export function stepSummary(result: GateResult): string {
     gateLine(result, code),
     ...result.notes.map(whole),
     table(["", "drill", "round", "took", "why", "report"], rows),
+    ...notHeld(result),
     ...(notWhole.length > 0
       ? [`### ${plainWords.unhealthy}`, notWhole.map((line) => `- ${whole(line)}`).join("\n")]
       : []),
@@ -138,6 +155,15 @@ export function stepSummary(result: GateResult): string {
       : []),
   ];
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
+}
+
+function notHeld(result: GateResult): string[] {
+  const sections = explainedRuns(result).map((run) => {
+    const { summary, fields } = verdictOf(run);
+    return `### ${gateLook(run).sign} ${whole(nameOfRun(run))}: ${whole(summary)}\n\n${fieldMarkdown(fields)}`;
+  });
+  const { shown, more } = fitting(sections, mostVerdictBytes);
+  return [...shown, ...(more > 0 ? [`… and ${more} more`] : [])];
 }
 
 /** Its URL if it was published, else its folder's name. */

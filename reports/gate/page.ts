@@ -14,13 +14,14 @@ import {
   gateLook,
   slowerTimes,
   tallyOf,
+  verdictOf,
   whyOf,
   wordOf,
 } from "../words/gate.ts";
 import { retryWords } from "../words/retries.ts";
 import { utcOf } from "../words/times.ts";
 import { plainWords } from "../words/verdicts.ts";
-import { nameOfRun } from "./text.ts";
+import { nameOfRun, worstOf } from "./text.ts";
 import { seriesOf, timesMarkup } from "./times.ts";
 import { lookOf, type Look } from "../words/looks.ts";
 
@@ -108,12 +109,12 @@ function keyFigures(result: GateResult): Frame["figures"] {
 }
 
 function runCell(ended: EndedRun): GridCell {
-  const { exitCode, round, retry, judged } = ended;
+  const { round, retry, judged } = ended;
   const run = encodeURIComponent(ended.run.toWellFormed());
   return {
     tone: pageLook(ended).tone,
     label: `${gateLook(ended).sign} ${round}`,
-    description: `${retryWords.name(nameOfRun(ended), retry)}: ${whyOf(ended) || wordOf(exitCode)}`,
+    description: `${retryWords.name(nameOfRun(ended), retry)}: ${verdictOf(ended).summary}`,
     // A run that was refused or killed may have nothing but its output.
     href: judged?.run.outcome ? `../${run}/report.html` : `./${run}.log`,
   };
@@ -131,6 +132,7 @@ function rowOf(own: GateResult, id: string, drill: GateDrill | undefined, findin
   ];
   const tones = [...own.runs.map((run) => pageLook(run).tone), ...own.notRun.map(() => "not-run")];
   const tone = (["broken", "inconclusive", "not-run", "qualified", "held"] as const).find((one) => tones.includes(one));
+  const worst = worstOf(own.runs);
   const href = findings[0] && `#${findings[0].anchor}`;
   const result: GridCell = tone
     ? { tone, label: tallyOf({ ...own, retried: [] }) }
@@ -144,11 +146,12 @@ function rowOf(own: GateResult, id: string, drill: GateDrill | undefined, findin
       drill?.title ?? "",
       ...(drill?.tags ?? []),
       tallyOf(own),
-      ...findings.flatMap(({ summary, evidence }) => [summary, ...evidence]),
+      ...findings.flatMap(({ summary, keywords }) => [summary, ...keywords]),
     ],
     isBroken: cells.some((cell) => cell.tone === "broken"),
     cells,
     runs,
+    notes: worst ? [{ text: verdictOf(worst).summary, look: "sentence" }] : [],
   };
 }
 
@@ -163,15 +166,17 @@ function baselineCell({ times, missing: [missing] }: NonNullable<GateResult["com
 function findingsOf(own: GateResult, id: string, keywords: readonly string[]): Finding[] {
   const { runs, notRun, comparison } = own;
   const found: Finding[] = [];
-  const add = (tone: Tone, summary: string, { cells = [], evidence = [], steps = [] }: Partial<Finding>): void => {
+  const add = (tone: Tone, summary: string, more: Partial<Finding>): void => {
     const anchor = anchorOf(`finding${found.length}`, id);
-    found.push({ anchor, tone, summary, cells, evidence, steps, keywords: [...keywords, ...evidence] });
+    const { evidence = [], verdicts = [] } = more;
+    const words = [...keywords, ...evidence, ...verdicts.map((one) => one.summary)];
+    found.push({ anchor, tone, summary, cells: [], evidence, steps: [], keywords: words, ...more });
   };
   for (const [exitCode, some] of Map.groupBy(runs, (run) => run.exitCode))
     if (exitCode !== 0)
       add(pageLook(some[0]!).tone, `${id}: ${some.length} of ${count(runs.length, "run")} ${wordOf(exitCode)}`, {
         cells: some.map(runCell),
-        evidence: [...new Set(some.map(whyOf))],
+        verdicts: [...Map.groupBy(some.map(verdictOf), (one) => one.summary).values()].map(([first]) => first!),
       });
   const slower = slowerTimes(own).map((time) => `${time.slo} (${time.of}): ${comparedInWords(time)}`);
   if (slower.length > 0)

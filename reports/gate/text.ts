@@ -1,4 +1,4 @@
-import type { EndedRun, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
+import type { EndedRun, GateDrill, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
@@ -12,10 +12,12 @@ import {
   signOfTime,
   slowerTimes,
   tallyOf,
+  verdictOf,
   whyOf,
 } from "../words/gate.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords } from "../words/verdicts.ts";
+import { fieldLines } from "../fields/render.ts";
 
 /** `etcd-leader-loss 2/10`. */
 export function nameOfRun({ drill, round }: PlannedRun): string {
@@ -30,8 +32,8 @@ export function retriedLine(spoiled: EndedRun): string {
 export function endedLine(ended: EndedRun, done: number, all: number, style: Style = plainStyle): string {
   const { tookMs } = ended;
   const { sign, label, colour } = gateLook(ended);
-  const why = whyOf(ended);
-  return `${style[colour](`${sign} ${label}`)}  ${visible(retryWords.name(nameOfRun(ended), ended.retry))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}${why === "" ? "" : `  ${sentenceLines(visibleMessage(why), undefined).join("\n")}`}`;
+  const why = sentenceLines(visibleMessage(verdictOf(ended).summary), undefined).join("\n");
+  return `${style[colour](`${sign} ${label}`)}  ${visible(retryWords.name(nameOfRun(ended), ended.retry))}  ${style.faint(`${time(tookMs)}, ${done} of ${all}`)}  ${why}`;
 }
 
 /** The gate as a table, with the verdict last, where people look. */
@@ -45,12 +47,13 @@ export function gateText(result: GateResult, style: Style = plainStyle): string 
 
 function table(result: GateResult, style: Style): string[] {
   const drills = [...new Set([...result.runs, ...result.notRun].map(({ drill }) => drill))];
+  const runsOf = (drill: GateDrill): EndedRun[] => result.runs.filter((run) => run.drill === drill);
   const rows = drills.map((drill) => {
-    const runs = result.runs.filter((run) => run.drill === drill);
+    const runs = runsOf(drill);
     const counts = byEnding(runs).map((one) => `${one.sign} ${one.runs} ${one.label}`);
     const notRun = result.notRun.filter((each) => each.drill === drill).length;
     const retried = result.retried.filter((each) => each.drill === drill).length;
-    const worst = runs.find(({ exitCode }) => exitCode !== 0);
+    const worst = worstOf(runs);
     return [
       visible(drill.id),
       [
@@ -59,14 +62,47 @@ function table(result: GateResult, style: Style): string[] {
         ...(notRun > 0 ? [`– ${notRun} not run`] : []),
       ].join(", "),
       runs.length === 0 ? "–" : time(runs.reduce((sum, { tookMs }) => sum + tookMs, 0) / runs.length),
-      worst ? visibleMessage(whyOf(worst)) : "",
+      worst ? visibleMessage(verdictOf(worst).summary) : "",
     ];
   });
   const [head, ...lines] = tableLines(
     { heads: ["drill", "runs", "took", rows.some((row) => row[3]) ? "why" : ""], rows, spare: [[3, ""]] },
     style.columns,
   );
-  return rows.length === 0 ? [] : [...head!.map(style.faint), ...lines.flat()];
+  return rows.length === 0
+    ? []
+    : [
+        ...head!.map(style.faint),
+        ...lines.flatMap((own, index) => [...own, ...explanation(runsOf(drills[index]!), style)]),
+      ];
+}
+
+/** The first that didn't hold, or else the pass that proves the least. */
+export function worstOf(runs: readonly EndedRun[]): EndedRun | undefined {
+  const score = ({ judged }: EndedRun): number => judged?.score?.value ?? 0;
+  return (
+    runs.find(({ exitCode }) => exitCode !== 0) ??
+    runs.find((run) => gateLook(run).tone !== "held") ??
+    runs.toSorted((a, b) => score(a) - score(b))[0]
+  );
+}
+
+/** The runs whose fields are shown: of each drill, the first with each exit code other than 0. */
+export function explainedRuns({ runs }: Pick<GateResult, "runs">): EndedRun[] {
+  const notPassed = runs.filter((run) => run.exitCode !== 0 && verdictOf(run).fields);
+  return [...Map.groupBy(notPassed, ({ drill, exitCode }) => `${exitCode} ${drill.id}`).values()].map(
+    ([first]) => first!,
+  );
+}
+
+/** The fields below a drill's row, which has the sentence of its worst run. */
+function explanation(runs: readonly EndedRun[], style: Style): string[] {
+  return explainedRuns({ runs }).flatMap((run) => {
+    const { summary, fields } = verdictOf(run);
+    const title = `${gateLook(run).sign} ${visible(nameOfRun(run))}: ${visibleMessage(summary)}`;
+    const isInRow = run === worstOf(runs);
+    return [...(isInRow ? [] : sentenceLines(title, style.columns)), ...fieldLines(fields, style)];
+  });
 }
 
 function compared({ comparison }: GateResult, style: Style): string[] {

@@ -25,6 +25,7 @@ import {
   type Margin,
 } from "../words/margin.ts";
 import { nothing, utcOf } from "../words/times.ts";
+import { verdictInRow } from "../fields/render.ts";
 
 const style = `
 .hero.margin { display: block; } .hero.margin h2 { font-size: clamp(26px, 4vw, 44px); line-height: 1.15; text-transform: none; letter-spacing: -0.02em; text-wrap: balance; }
@@ -196,14 +197,18 @@ function gaveOut(margin: Margin): Markup {
       html`<ol class="notes">${trial.gaveOut.map(
         (one) =>
           html`<li><span class="num">+${roughTime(one.atMs)}</span><span><b>${name(one.probe)}</b>: ${failureText(one)}<small>${name(one.why)}</small></span></li>`,
-      )}</ol><p class="more">${probesNote(trial)} <a href="${linkTo(trial)}">Its report</a></p>`,
+      )}</ol>${verdictInRow(trial.says, trial.fields, false)}<p class="more">${probesNote(trial)} <a href="${linkTo(trial)}">Its report</a></p>`,
   ]);
 }
 
 function happened(trial: Trial, margin: Margin): Content {
-  const { result, says, figure } = trial;
-  if (result === "inconclusive") return figures(says);
-  return [outcomeOf(trial, margin), figure && html`<small>${name(figure.of)}: ${figures(figure.measured)}</small>`];
+  const { result, says, fields, figure } = trial;
+  if (result === "inconclusive") return verdictInRow(says, fields, false);
+  // A margin is meant to break some of its runs.
+  return [
+    verdictInRow(outcomeOf(trial, margin), fields, true),
+    figure && html`<small>${name(figure.of)}: ${figures(figure.measured)}</small>`,
+  ];
 }
 
 function table(margin: Margin): Markup {

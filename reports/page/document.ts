@@ -93,11 +93,21 @@ b.bad { font-weight: 650; }
 .hero h2 { font-size: 60px; line-height: 1; font-weight: 750; letter-spacing: -0.03em; margin: 0; text-transform: capitalize; }
 .hero .sign { width: 60px; height: 60px; flex: none; }
 .hero .headline { font-size: 19px; line-height: 1.4; font-weight: 500; text-wrap: pretty; }
-.hero .odd, .hero .unchecked { margin-top: 6px; }
-.fields { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 3px 18px; margin: 12px 0; }
-.fields dt { grid-column: 1; font-weight: 650; }
-.fields dd { grid-column: 2; margin: 0; overflow-wrap: anywhere; }
-.fields .command { margin: 4px 0; }
+.hero .odd { margin-top: 6px; }
+.fields > div { display: grid; grid-template-columns: 6.2em minmax(0, 1fr); gap: 2px 14px; padding: 2px 0; }
+.fields dt { color: var(--faint); font-weight: 600; }
+.fields dd { grid-column: 2; max-width: 100ch; overflow-wrap: anywhere; font-weight: 400; }
+.fields code.paste { width: fit-content; max-width: 100%; background: var(--ground); border: 1px solid var(--line); }
+.verdict-card { background: var(--card); border-radius: 12px; box-shadow: inset 0 0 0 1px var(--line); }
+.verdict-card .hero:not(:last-child) { border-radius: 12px 12px 0 0; }
+.verdict-card .hero.qualified { background: var(--off); box-shadow: none; } .verdict-card .hero.qualified small { color: inherit; }
+.verdict-card .headline { font-size: 23px; line-height: 1.3; font-weight: 600; }
+.verdict-card .fields { padding: 8px 32px; font-size: 16px; }
+.verdict-card .fields > div { padding: 10px 0; } .verdict-card .fields > div + div { border-top: 1px solid var(--hair); }
+.stages { margin: 0 32px; padding: 10px 0 14px; border-top: 1px solid var(--hair); color: var(--faint); }
+.views + .scroll { margin-top: 10px; }
+.in-row { margin: 0; } .in-row > summary { color: inherit; font-weight: 400; } .in-row > summary::marker { color: var(--accent); }
+.in-row > p:not(:last-child), .in-row[open] > summary { font-weight: 600; margin-bottom: 4px; }
 .hero .command { background: #0002; border: 0; padding: 8px 12px; }
 .hero .exit { margin-top: 8px; font-size: 14px; }
 .hero .exit span::before { content: '· '; }
@@ -119,6 +129,7 @@ tbody tr { border-top: 1px solid var(--hair); }
 .slos .value, .slos thead th:first-child { width: 9.5rem; }
 .slos thead th:nth-child(2) { width: 28%; }
 .slos .chart { width: 20%; }
+.slos.day thead th:first-child { width: 8.5rem; } .slos.day thead th:nth-child(2) { width: 20%; } .slos.day thead th:nth-child(4) { width: 11%; } .slos.day thead th:last-child { width: 3.2rem; }
 .badge { display: inline-flex; align-items: center; gap: 6px; border-radius: 999px; padding: 1px 11px 1px 7px; font-weight: 600; font-size: 13.5px; }
 .badge .sign { width: 15px; height: 15px; }
 .badge.held { background: var(--held); color: var(--held-ink); }
@@ -265,7 +276,7 @@ td.why { color: var(--bad-text); }
 .reach { table-layout: fixed; } .reach th:first-child { width: 184px; } .reach td, .reach th { padding-right: 8px; } .reach small.bad { color: var(--bad-text); font-weight: 600; }
 .plain { font-size: 13.5px; }
 .plain td, .plain th { padding-top: 6px; padding-bottom: 6px; }
-.plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; } .runs .outcome { width: 42%; }
+.plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; } .runs .result { width: 46%; } .runs td:nth-child(3) { white-space: normal; min-width: 6.6rem; }
 .differences { font-size: 13px; padding-left: 18px; }
 .row { display: block; }
 details { margin-top: 12px; }
@@ -326,12 +337,13 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .part { padding: 16px 14px; }
   h1 { font-size: 22px; }
   .hero { padding: 18px 16px; } .hero h2 { font-size: min(42px, 9.6vw); } .hero .word { gap: 8px; } .hero .sign { width: 38px; height: 38px; } .hero .headline { font-size: 17px; }
-  .fields { display: block; } .fields dt { margin-top: 8px; }
+  .fields > div { display: block; padding: 4px 0; } .fields dt { font-size: 13px; } .fields dd + dd { margin-top: 4px; }
+  .verdict-card .headline { font-size: 19px; } .verdict-card .fields { padding: 4px 16px; font-size: 15px; } .stages { margin: 0 16px; }
   .figures { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 8px; } .figures > div { padding: 10px 12px; } .figures > :last-child:nth-child(odd) { grid-column: 1 / -1; } .figures b { font-size: 18px; }
   .lane, .lane-group { grid-template-columns: minmax(0, 1fr); }
   .lane { margin-top: 6px; }
   .lane-name, .compact .lane-name { text-align: left; display: flex; flex-wrap: wrap; gap: 0 8px; align-items: baseline; justify-content: flex-start; }
-  .views > label { flex: 1 1 0; min-width: 0; padding: 5px 4px; text-align: center; font-size: 13px; } .views > label .faint { display: block; margin: 0; }
+  .views > label { flex: 1 1 auto; min-width: 0; padding: 5px 4px; text-align: center; font-size: 13px; } .views > label .faint { display: block; margin: 0; }
   .axis .lane-name { display: none; }
   .reach thead { display: none; } .reach tr { display: grid; grid-template-columns: repeat(auto-fit, minmax(88px, 1fr)); }
   .reach th:first-child, .reach td:only-of-type { width: auto; grid-column: 1 / -1; padding-bottom: 0; } .reach td { padding: 2px 8px 4px 0; } .reach .idle { display: none; }
@@ -342,7 +354,7 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .plain.stacked { min-width: 0; } .stacked, .stacked tbody { display: block; } .stacked thead { display: none; }
   .stacked tr { display: flex; flex-wrap: wrap; align-items: baseline; gap: 6px 18px; padding: 12px 0; }
   .plain.stacked td, .plain.stacked th[scope='row'] { display: block; min-width: 0; padding: 0; white-space: normal; text-align: left; overflow-wrap: anywhere; }
-  .stacked th, .plain.stacked td.outcome { width: 100%; }
+  .stacked th, .plain.stacked td.result { width: 100%; }
   .stacked [data-label]::before { content: attr(data-label); display: block; font-size: 12px; color: var(--faint); }
   .lane.trend { padding: 8px 0 10px 16px; } .trend svg { overflow: visible; } .lane.trend text { font-size: 30px; } .trend .date { translate: 0 22px; } .trend circle:not(.core) { r: 9px; }
   .hint { display: none; }

@@ -1,12 +1,8 @@
-import { count, listed, measuredParts } from "../../runner/core/counts.ts";
+import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import type { JudgedRun, JudgedSlo, VerdictFields, VerdictValue } from "../../runner/judging/index.ts";
-import { outcomeOfWork } from "../words/events.ts";
-import { wholeZones } from "../words/spared.ts";
-import { notBack, recoveryName, restoredAfter } from "../words/recoveries.ts";
-import { unitOf } from "../words/scaling.ts";
-import { fieldsOf } from "../words/verdict/fields.ts";
-import { middle, nothing, utcOf } from "../words/times.ts";
+import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
+import { fieldList } from "../fields/render.ts";
+import { nothing, utcOf } from "../words/times.ts";
 import {
   alarmWords,
   behindScore,
@@ -24,46 +20,24 @@ import { percent } from "./lanes.ts";
 import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
 import { lookOf, type Look } from "../words/looks.ts";
 
-/** The warning that a fault may still be in force, which goes above everything else. */
+/** Goes above everything else. The verdict's fields name the faults. */
 export function alarm(run: JudgedRun): Markup | null {
-  const open = openFaults(run);
-  if (open.length === 0) return null;
-  return html`<section class="alarm" role="alert" aria-labelledby="alarm">
-<h2 id="alarm">${alarmWords.title}</h2>
-<p>${alarmWords.faults(open.length)}:</p>
-<ul>${open.map(
-    (fault) =>
-      html`<li><b>${name(fault.id)}</b>: ${name(fault.says)}${fault.error !== null && html`; it failed: ${name(fault.error)}`}${
-        fault.undone && html`; ${alarmWords.undoSaid(fault.undone.atMs)}: ${name(fault.undone.said)}`
-      }</li>`,
-  )}</ul>
-<p>${alarmWords.byHand(html`<code>${recoverCommand(run)}</code>`)}</p>
-</section>`;
+  if (openFaults(run).length === 0) return null;
+  return html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">${alarmWords.title}</h2>
+<p>${alarmWords.byHand(html`<code>${recoverCommand(run)}</code>`)}</p></section>`;
 }
 
 export function hero(run: JudgedRun): Markup {
-  const { exitCode } = run.verdict;
+  const { exitCode, summary, fields } = run.verdict;
   const look = lookOf(run.verdict);
-  return html`<section class="hero ${look.tone}" aria-labelledby="verdict">
+  return html`<div class="verdict-card"><section class="hero ${look.tone}" aria-labelledby="verdict">
 ${verdictWord(look)}
-<div class="sentence"><p class="headline">${figures(run.verdict.summary)}</p>${fieldList(run.verdict.fields)}
+<div class="sentence"><p class="headline">${figures(summary)}</p>
 <p class="exit">exit code <b>${exitCode}</b> <span>${exitMeaning(exitCode)}</span></p></div>
 </section>
+${fieldList(fields, Infinity)}</div>
 <dl class="figures">${keyFigures(run).map(
     (figure) => html`<div><dt>${figure.name}</dt><dd><b>${figure.value}</b><small>${figure.detail}</small></dd></div>`,
-  )}</dl>`;
-}
-
-/** @param maxLines of each field */
-export function fieldList(fields: VerdictFields | undefined, maxLines?: number): Markup | null {
-  const all = fieldsOf(fields, maxLines);
-  if (all.length === 0) return null;
-  return html`<dl class="fields">${all.map(
-    ({ label, items }) =>
-      html`<dt>${label}</dt>${items.map(
-        ({ text, commands }) =>
-          html`<dd>${figures(text)}${commands.map((command) => html`<pre class="command">${command}</pre>`)}</dd>`,
-      )}`,
   )}</dl>`;
 }
 
@@ -73,12 +47,10 @@ interface Figure {
   readonly detail: Content;
 }
 
+/** Only what the fields above don't say. */
 function keyFigures(run: JudgedRun): Figure[] {
   return [
     held(run),
-    hit(run),
-    lastBack(run),
-    scaled(run),
     withoutLeader(run),
     { name: "score", value: scoreText(run.score.value), detail: name(behindScore(run.score)) },
     { name: "run", value: time(run.run.endMs - run.run.startMs), detail: utcOf(run.run.startedAt) },
@@ -89,57 +61,6 @@ function held(run: JudgedRun): Figure {
   const count = run.slos.filter((slo) => slo.verdict === "held").length;
   const detail = count > 0 && count === run.slos.length ? "every one of them" : tally(run);
   return { name: "SLOs held", value: `${count} of ${run.slos.length}`, detail };
-}
-
-function hit(run: JudgedRun): Figure {
-  if (run.measured)
-    return {
-      name: run.measured.of === "command" ? "the command" : "measured for",
-      value: run.measured.toMs === null ? nothing : time(run.measured.toMs - run.measured.fromMs),
-      detail: outcomeOfWork(run.measured),
-    };
-  const injected = run.faults.filter((fault) => fault.injectedMs !== null);
-  const targets = new Set(injected.flatMap((fault) => fault.targets.map((target) => target.id)));
-  const zones = run.plan ? wholeZones(run.plan) : [];
-  if (injected.length === 0) return { name: "hit", value: "nothing", detail: plainWords.noFault };
-  const { surge } = injected[0]!;
-  if (surge && targets.size === 0)
-    return { name: "peak load", value: `${Number(surge.peakRate.toFixed(2))}/s`, detail: name(surge.probe) };
-  const isAll = injected.every((fault) => fault.targets.every(({ zone }) => zones.includes(zone)));
-  const detail =
-    zones.length > 0
-      ? html`${isAll ? "" : "including "}all of ${name(listed(zones))}`
-      : count(injected.length, "fault");
-  return { name: "hit", value: count(targets.size, "target"), detail };
-}
-
-function scaled({ scaling: [first] = [] }: JudgedRun): Figure | null {
-  if (!first) return null;
-  return { name: `${unitOf(first)}s`, value: `${first.before} → ${first.peakReady}`, detail: name(first.target) };
-}
-
-function lastBack(run: JudgedRun): Figure | null {
-  const expected = run.waterfall.filter(({ forGood, until }) => forGood === undefined && !until);
-  if (expected.length === 0) return null;
-  const missing = expected.filter((recovery) => recovery.whole === null);
-  if (missing.length > 0) {
-    return {
-      name: notBack,
-      value: `${missing.length} of ${expected.length}`,
-      detail: name(listed(missing.map(recoveryName), 4)),
-    };
-  }
-  const last = expected.reduce((left, right) => (middle(right.whole!) > middle(left.whole!) ? right : left));
-  if (last.whole!.max === 0)
-    return expected.some(restoredAfter)
-      ? null
-      : { name: "lost for a time", value: "none", detail: plainWords.noTargetDown };
-  const { figure: value, error } = measuredParts(last.whole!);
-  return {
-    name: "slowest to recover",
-    value,
-    detail: html`${error !== undefined && html`${figures(error)} · `}${name(recoveryName(last))}`,
-  };
 }
 
 function withoutLeader(run: JudgedRun): Figure | null {

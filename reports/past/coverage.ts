@@ -2,7 +2,7 @@ import { advice } from "../../runner/core/advice.ts";
 import type { Coverage, Proof } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { cell, figures, html, name, plainTable, rowHead } from "../page/markup.ts";
+import { cell, html, name, plainTable, rowHead } from "../page/markup.ts";
 import { searchable } from "../survey/controls.ts";
 import { framedPage } from "../survey/frame.ts";
 import { gridLines, gridMarkup, type Grid, type Tone } from "../survey/grid.ts";
@@ -22,6 +22,7 @@ import { sentence } from "../words/sentences.ts";
 import { utcOf } from "../words/times.ts";
 import { visible } from "../words/untrusted.ts";
 import { signs } from "../words/looks.ts";
+import { verdictInRow } from "../fields/render.ts";
 
 interface Shown extends Coverage {
   readonly warnings: readonly string[];
@@ -56,7 +57,7 @@ export function coveragePage(coverage: Shown, pages: Pages): string {
   const cells = services.flatMap((service) => service.cells);
   const broken = brokenCells(coverage).map(
     ({ id, proof }) =>
-      html`<tr role="row"${searchable([id, proof.drill], true)}>${rowHead(name(id))}${cell([figures(proof.headline), html`<small>${name(subjectText(proof.subject))}</small>`], "outcome")}${cell(html`<code>${proof.run}</code>`)}</tr>`,
+      html`<tr role="row"${searchable([id, proof.drill], true)}>${rowHead(name(id))}${cell([verdictInRow(proof.headline, proof.fields, false), html`<small>${name(subjectText(proof.subject))}</small>`], "result")}${cell(html`<code>${proof.run}</code>`)}</tr>`,
   );
   const notes = [...coverageNotes(coverage), coverageWords.openCell].map((note) => html`<p>${name(note)}</p>`);
   return framedPage({

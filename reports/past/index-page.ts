@@ -11,6 +11,7 @@ import { plainWords, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
 import { lookOfRow } from "../words/looks.ts";
+import { verdictInRow } from "../fields/render.ts";
 
 /**
  * The index of a folder of runs. Its links are relative, so it works from disk and wherever the folder is copied. Needs
@@ -87,7 +88,7 @@ function campaignTable(campaigns: readonly ListedCampaign[]): Markup {
     [["what"], ["outcome"], ["report"]],
     campaigns.map(
       ({ kind, folder, says, page }) =>
-        html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says), "outcome")}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
+        html`<tr role="row">${rowHead(html`${kind}<small><code>${folder}</code></small>`)}${cell(figures(says), "result")}${cell(page === null ? nothing : html`<a href="${encodeURIComponent(folder)}/${page}">report</a>`)}</tr>`,
     ),
     "stacked",
   );
@@ -103,7 +104,7 @@ function runTable(runs: Listing["runs"], trends: ReadonlyMap<string, string>): M
 
 function runRow(run: Listing["runs"][number], trend: string | undefined): Markup {
   const { summary, folder, hasPage, isStored, problems, label } = run;
-  const { verdict, drill, title, environment, startedAt, tookMs, score, headline } = summary;
+  const { verdict, drill, title, environment, startedAt, tookMs, score, headline, fields } = summary;
   const isRunning = summary.running === true;
   return html`<tr role="row" class="run is-${stateOf(run)}"${searchable([summary.run, title, environment, label, ...Object.values(summary.subject.parameters)], verdict === "broken")}>
 ${cell(isRunning ? html`<b>running</b>` : badge(lookOfRow(summary)))}
@@ -112,7 +113,7 @@ ${labelledCell("began", utcOf(startedAt).slice(0, 16))}
 ${labelledCell("took", figures(time(tookMs)))}
 ${labelledCell("recovered after", figures(backAfter(summary)))}
 ${labelledCell("score", isRunning ? nothing : figures(scoreText(score.value)))}
-${cell([isRunning ? plainWords.onlyBegun : figures(headline), isStored && html`<small><code>${advice("report", folder)}</code></small>`, problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)], "outcome")}
+${cell([isRunning ? plainWords.onlyBegun : verdictInRow(headline, fields, verdict === "held"), isStored && html`<small><code>${advice("report", folder)}</code></small>`, problems.map((problem) => html`<small class="bad">${name(problem)}</small>`)], "result")}
 ${cell(hasPage ? html`<a href="${encodeURIComponent(folder)}/report.html">report</a>` : isStored ? "stored" : nothing)}
 </tr>`;
 }

@@ -6,6 +6,8 @@ import { retryWords } from "../words/retries.ts";
 import { commandBlock, escaped, mostCharacters, visible, visibleMessage } from "../words/untrusted.ts";
 import { anchorOf, copyable, searchable } from "./controls.ts";
 import { cellMarkup, type GridCell, type Tone } from "./grid.ts";
+import { fieldLines, fieldMarkdown, verdictInRow } from "../fields/render.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
 
 export interface Finding {
   /** Its id on the page. */
@@ -14,6 +16,8 @@ export interface Finding {
   readonly summary: string;
   /** Where it was seen. */
   readonly cells: readonly GridCell[];
+  /** Of the runs that showed it. A page folds all but the first. */
+  readonly verdicts?: readonly Pick<JudgedRun["verdict"], "summary" | "fields">[];
   readonly evidence: readonly string[];
   readonly steps: readonly Step[];
   /** What else the search finds it by. */
@@ -43,13 +47,23 @@ export function retryFinding(called: string, run: string, why: string, keywords:
 
 const indent = "  check   ".length;
 
-export function findingLines({ summary, evidence, steps, tone }: Finding, { columns, strong, faint }: Style): string[] {
+export function findingLines({ summary, verdicts = [], evidence, steps, tone }: Finding, style: Style): string[] {
+  const { columns, strong, faint } = style;
   const wrapped = (text: string): string[] =>
     sentenceLines(visibleMessage(text), columns && Math.max(10, columns - indent));
   const labelled = (label: string, lines: readonly string[]): string[] =>
     lines.map((line, at) => (at === 0 ? faint(`  ${label}`.padEnd(indent)) : " ".repeat(indent)) + line);
   return [
     ...sentenceLines(visibleMessage(summary), columns).map((line) => (tone === "not-run" ? line : strong(line))),
+    ...verdicts.flatMap((one) => [
+      ...labelled("seen", wrapped(one.summary)),
+      ...labelled(
+        "",
+        fieldLines(one.fields, { ...style, ...(columns && { columns: columns - indent + 2 }) }).map((line) =>
+          line.slice(2),
+        ),
+      ),
+    ]),
     ...labelled(tone === "not-run" ? "cells" : "seen", evidence.flatMap(wrapped)),
     ...steps.flatMap(({ label, advice, commands }) =>
       labelled(label, [...(advice === undefined ? [] : wrapped(advice)), ...commands.map(visible)]),
@@ -57,10 +71,11 @@ export function findingLines({ summary, evidence, steps, tone }: Finding, { colu
   ];
 }
 
-export function findingMarkdown({ summary, evidence, steps }: Finding): string {
+export function findingMarkdown({ summary, verdicts = [], evidence, steps }: Finding): string {
   const safe = (text: string): string => escaped(text, mostCharacters.sentence).trim();
   return [
     `**${safe(summary)}**`,
+    ...verdicts.flatMap((one) => [safe(one.summary), fieldMarkdown(one.fields)]),
     evidence.map((line) => `- ${safe(line)}`).join("\n"),
     ...steps.flatMap(({ label, advice = "", commands }) => [
       `_${label}:_ ${safe(advice)}`.trimEnd(),
@@ -78,10 +93,11 @@ const maxUnfoldedLength = 600;
 export function findingsMarkup(findings: readonly Finding[]): Markup {
   // The anchor is inside the fold, which a browser then opens when a link to it is followed.
   return html`<div class="findings">${findings.map(
-    ({ anchor, tone, summary, cells, evidence, steps, keywords }) =>
+    ({ anchor, tone, summary, cells, verdicts = [], evidence, steps, keywords }) =>
       html`<details class="finding ${tone}"${searchable([summary, ...keywords], tone === "broken" || tone === "predicted")}${findings.length <= maxUnfolded && evidence.join("").length <= maxUnfoldedLength && html` open=""`}>
 <summary>${figures(summary)}</summary><div id="${anchor}">
 ${cells.length > 0 && html`<p class="where">${cells.map(cellMarkup)}</p>`}
+${verdicts.map((one, index) => verdictInRow(one.summary, one.fields, index > 0))}
 ${evidence.length > 0 && html`<ul>${evidence.map((line) => html`<li>${figures(line)}</li>`)}</ul>`}
 ${steps.length > 0 && html`<dl>${steps.map(({ label, advice, commands }) => html`<dt>${label}</dt><dd>${advice !== undefined && html`<p>${name(advice)}</p>`}${commands.length > 0 && copyable(commands)}</dd>`)}</dl>`}</div></details>\n`,
   )}</div>`;

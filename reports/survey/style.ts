@@ -35,6 +35,7 @@ a.outcome:hover { border-color: var(--ink); text-decoration: underline; }
 .legend .outcome { width: 22px; padding: 0; text-align: center; flex: none; }
 .row-notes .outcome { display: inline-block; min-width: 2.6rem; margin: 2px 4px 2px 0; padding: 4px; text-align: center; white-space: nowrap; }
 .chip { display: inline-block; margin-right: 6px; font-size: 12.5px; color: var(--faint); overflow-wrap: anywhere; }
+.chip.sentence { display: block; margin-top: 2px; color: inherit; }
 .chip a { color: inherit; } .chip a:not(:hover) { text-decoration: none; } .chip.hard { color: var(--ink); font-weight: 600; }
 .grid td.row-notes, .grid.has-notes thead th:last-child { padding-left: 8px; line-height: 1.25; }
 @media (max-width: 1150px) { .grid { width: 100%; } .grid thead th:first-child { width: 18%; } .grid:has(.asked) thead th:first-child { width: 24%; } .grid thead .verdicts { width: auto; } }
@@ -55,10 +56,10 @@ const findings = `
 .finding:has(:target) { outline: 2px solid var(--accent); }
 .finding .where { display: flex; flex-wrap: wrap; gap: 6px; overflow-wrap: anywhere; } .where .outcome { padding: 1px 8px; }
 .finding ul { list-style: none; color: var(--faint); }
-.finding dl { display: grid; grid-template-columns: 3.2rem minmax(0, 1fr); gap: 8px; align-items: baseline; }
+.finding > div > dl { display: grid; grid-template-columns: 3.2rem minmax(0, 1fr); gap: 8px; align-items: baseline; }
 .finding dt { color: var(--faint); } .finding dd p { margin-bottom: 4px; }
 @media screen and (min-width: 821px) { .findings:has(> :nth-child(11)) { max-height: max(24rem, 70vh); overflow-y: auto; scroll-padding-top: 60px; margin: 0 -4px; padding: 0 4px 4px; } }
-@media (max-width: 720px) { .finding dl { grid-template-columns: minmax(0, 1fr); gap: 2px; } }
+@media (max-width: 720px) { .finding > div > dl { grid-template-columns: minmax(0, 1fr); gap: 2px; } }
 `;
 
 const graph = `

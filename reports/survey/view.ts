@@ -237,7 +237,8 @@ function withoutCause(result: SurveyResult, service: SurveyService, cell: Survey
     anchor: anchorOf("cell", cell.id),
     tone: tones[cell.state],
     summary,
-    evidence: cell.headline ? [cellDescription(cell)] : [],
+    verdicts: cell.headline ? [{ summary: cellDescription(cell), fields: cell.fields }] : [],
+    evidence: [],
     steps: [advice === undefined ? checkStep(result, [cell]) : { label: "fix", advice, commands: [] }],
   };
 }

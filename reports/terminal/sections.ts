@@ -24,7 +24,7 @@ import { clockOf, moment, nothing } from "../words/times.ts";
 import { visible, visibleMessage } from "../words/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
-import { fieldsOf, type Field } from "../words/verdict/fields.ts";
+import { fieldLines } from "../fields/render.ts";
 import { lookOf, signs } from "../words/looks.ts";
 
 const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
@@ -283,8 +283,6 @@ export function slos(run: JudgedRun, style: Style, max: number): string[] {
   ];
 }
 
-const labelWidth = 12;
-
 /** @param maxLines of each field */
 export function verdict({ verdict: own }: JudgedRun, style: Style, maxLines = Infinity): string[] {
   const { sign, colour } = lookOf(own);
@@ -296,23 +294,8 @@ export function verdict({ verdict: own }: JudgedRun, style: Style, maxLines = In
   const fits = !endsInCommand && (more.at(-1) ?? first!).length + 1 + exit.length <= (style.columns ?? Infinity);
   return [
     ...(fits ? [...lines.slice(0, -1), `${lines.at(-1)} ${style.faint(exit)}`] : [...lines, style.faint(exit)]),
-    ...fieldLines(fieldsOf(own.fields, maxLines), style),
+    ...fieldLines(own.fields, style, maxLines),
   ];
-}
-
-/** The fields of a verdict in two columns. A command is never wrapped. */
-export function fieldLines(fields: readonly Field[], { columns, faint }: Style): string[] {
-  const width = columns && columns - labelWidth - 4;
-  return fields.flatMap(({ label, items }) =>
-    items
-      .flatMap(({ text, commands }) => [
-        ...(text === ""
-          ? []
-          : sentenceLines(visibleMessage(text), width).map((line, index) => (index > 0 ? `  ${line}` : line))),
-        ...commands.map((command) => `${text === "" ? "" : "  "}${visible(command)}`),
-      ])
-      .map((line, index) => `  ${index === 0 ? faint(label.padEnd(labelWidth)) : " ".repeat(labelWidth)}${line}`),
-  );
 }
 
 /** What held needs no explanation here; the other formats have it. */

@@ -28,7 +28,7 @@ ${patterns}
 <p class="wall-clock"><b id="time" role="timer">0:00</b><span id="since">since the start</span></p>
 <p class="wall-clock" id="limit" hidden=""><b id="left" role="timer"></b><span id="limit-of"></span></p></div>
 <p class="wall-lost" id="lost" role="alert" hidden=""></p>
-<p class="wall-ended" id="headline" role="status"></p>
+<p class="wall-ended" id="headline" role="status"></p><div id="fields"></div>
 <div class="wall-now" id="now"></div>
 <section class="part wall-slos" aria-labelledby="slos-title"><h2 id="slos-title">SLOs</h2><div id="slos"></div></section>
 <section class="part wall-charts" aria-labelledby="charts-title"><h2 id="charts-title">What happened so far</h2><div id="charts"></div></section>

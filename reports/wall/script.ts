@@ -52,6 +52,7 @@ source.addEventListener('now', (event) => {
   part('phase').dataset.phase = state.phase;
   part('coming').textContent = state.coming;
   part('headline').textContent = state.headline;
+  part('fields').innerHTML = state.fields;
   part('figure').hidden = state.figure === null;
   part('measured').textContent = state.figure === null ? '' : state.figure.measured;
   part('of').textContent = state.figure === null ? '' : state.figure.of;

@@ -20,6 +20,7 @@ body { max-width: none; padding: 16px 24px 32px; }
 .wall-clock.is-over b { text-decoration: underline; text-decoration-thickness: 0.08em; }
 .wall-lost { background: #a30f0f; color: #fff; border-radius: 12px; padding: 12px 24px; margin-top: 12px; font-size: clamp(18px, 1.8vw, 30px); font-weight: 650; }
 .wall-ended { font-size: clamp(18px, 1.6vw, 30px); margin-top: 12px; white-space: pre-line; }
+#fields { font-size: clamp(16px, 1.3vw, 26px); } #fields .fields { margin: 8px 0; }
 .wall-ended:empty, .stop-said:empty, #coming:empty { display: none; }
 .wall-now { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)); gap: 14px; margin-top: 14px; }
 .now-part { background: var(--card); border: 1px solid var(--line); border-radius: 12px; padding: 12px 20px; min-width: 0; }

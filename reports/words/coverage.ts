@@ -3,6 +3,7 @@ import { count, listed } from "../../runner/core/counts.ts";
 import { failureTitle } from "./survey.ts";
 import { utcOf } from "./times.ts";
 import { lookOf, signs, type Look } from "./looks.ts";
+import { inOneMessage } from "./verdict/fields.ts";
 
 export const coverageWords = {
   title: (environment: string) => `What is proven in ${environment}`,
@@ -37,13 +38,13 @@ export function proofLabel(proof: Proof | null): string {
   return `${proofLook(proof).sign} ${age(proof.ageMs)}${mark}`;
 }
 
-export function proofDescription({ headline, run, startedAt, since }: Proof): string {
+export function proofDescription({ headline, fields, run, startedAt, since }: Proof): string {
   const change = {
     changed: `Changed since: ${since.parts.join(", ")}.`,
     unknown: "It is not known whether the service has changed since.",
     unchanged: "Unchanged since.",
   }[since.state];
-  return `${headline} ${change} Run ${run}, ${utcOf(startedAt).slice(0, 16)} UTC.`;
+  return `${inOneMessage(headline, { fault: fields?.fault, notTested: fields?.notTested })} ${change} Run ${run}, ${utcOf(startedAt).slice(0, 16)} UTC.`;
 }
 
 /** Each cell is in one of these. */

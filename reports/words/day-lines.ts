@@ -22,6 +22,7 @@ import {
 } from "./day.ts";
 import { stopInWords } from "./gate.ts";
 import { aside, because, was } from "./sentences.ts";
+import { fieldLines } from "../fields/render.ts";
 
 export function decisionLine(go: boolean, answers: readonly Answer[]): string {
   return `${go ? "Go" : "No-go"}: ${answers.map(({ who, go: said, why }) => `${who} says ${said ? "go" : "no-go"}${aside(why)}`).join(", ")}`;
@@ -115,10 +116,10 @@ export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
   const end = dayEnd(day);
   return [
     `Game day: ${day.day.title}`,
-    ...day.drills.map(
-      (drill) =>
-        `  ${drill.run && drill.state === "run" ? drillLook(drill).sign : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
-    ),
+    ...day.drills.flatMap((drill) => [
+      `  ${drill.run && drill.state === "run" ? drillLook(drill).sign : "·"} ${drillState(drill).padEnd(12)}  ${drill.number}. ${drill.planned.title}: ${drillSays(drill)}`,
+      ...(drill.exitCode === 0 ? [] : fieldLines(drill.run?.verdict.fields).map((line) => `  ${line}`)),
+    ]),
     ...leftBroken(day).map(
       ({ planned, runId }) => `A fault of “${planned.title}” may still be in force: ${recoverDrill(runId)}`,
     ),

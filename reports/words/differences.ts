@@ -53,10 +53,8 @@ export function comparisonNote(note: ComparisonNote): string {
     : `they are from different environments: ${note.environments.join(", ")}`;
 }
 
-export function weaknessLines({ broken, headline }: Pick<WeaknessFound, "broken" | "headline">): string[] {
-  return broken.length === 0
-    ? [headline]
-    : broken.map(({ name, measured, why }) => `${name}: ${measured}${aside(why)}`);
+export function weaknessLines({ broken }: Pick<WeaknessFound, "broken">): string[] {
+  return broken.map(({ name, measured, why }) => `${name}: ${measured}${aside(why)}`);
 }
 
 /** A measured duration with its error, as the run's own report shows it. */

@@ -172,14 +172,11 @@ export function notesBesides(run: JudgedRun): JudgedRun["notes"] {
 const judgedAsThen =
   "judged by the rules in force when it was recorded: control planes were believed, and nobody checked that everything recovered";
 
-/** How the work ended: `failed with exit code 3`. */
-export function outcomeOfWork({ exitCode, toMs }: MeasuredWork): string {
+/** `failed with exit code 3 after 2 s` */
+export function endOfWork({ exitCode, fromMs, toMs }: MeasuredWork): string {
   if (toMs === null) return "not seen to end";
-  return exitCode === undefined ? "ended" : exitCode === 0 ? "succeeded" : `failed with exit code ${exitCode}`;
-}
-
-export function endOfWork(work: MeasuredWork): string {
-  return `${outcomeOfWork(work)}${work.toMs === null ? "" : ` after ${time(work.toMs - work.fromMs)}`}`;
+  const outcome = exitCode === undefined ? "ended" : exitCode === 0 ? "succeeded" : `failed with exit code ${exitCode}`;
+  return `${outcome} after ${time(toMs - fromMs)}`;
 }
 
 /** A run that only measures injects nothing, so its phases have other names. */

@@ -15,9 +15,11 @@ import { time } from "../../runner/core/durations.ts";
 import { differenceInWords } from "./differences.ts";
 import { howToWaive, notComparedInWords } from "./gate-selection.ts";
 import { retryWords } from "./retries.ts";
-import { clauses, sentence } from "./sentences.ts";
+import { clauses } from "./sentences.ts";
 import { exitMeaning } from "./verdicts.ts";
-import { lookOf, qualificationInWords, qualifiedRuns, type Look } from "./looks.ts";
+import { lookOf, qualifiedRuns, type Look } from "./looks.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
+import { inOneMessage } from "./verdict/fields.ts";
 
 /** Adds the words to a gate's facts. */
 export function gateInWords(
@@ -207,13 +209,16 @@ export function wordOf(exitCode: number): string {
   return endWords[exitCode] ?? `exit code ${exitCode}`;
 }
 
-/** Why a run ended as it did; empty for a plain pass. */
-export function whyOf(ended: EndedRun): string {
+/** A run's verdict, unless the gate has overridden it or there is none: then only why it ended. */
+export function verdictOf(ended: EndedRun): Pick<JudgedRun["verdict"], "summary" | "fields"> {
   const { exitCode, judged } = ended;
-  if (exitCode === 0)
-    return (judged?.verdict.qualifications ?? []).map((one) => sentence(qualificationInWords(one).says)).join(" ");
-  if (judged && judged.verdict.exitCode === exitCode) return judged.verdict.summary;
-  return errorOf(ended) || exitMeaning(exitCode);
+  return judged?.verdict.exitCode === exitCode ? judged.verdict : { summary: errorOf(ended) || exitMeaning(exitCode) };
+}
+
+/** Why a run ended as it did, in one message; empty for a plain pass. */
+export function whyOf(ended: EndedRun): string {
+  const { summary, fields } = verdictOf(ended);
+  return gateLook(ended).tone === "held" ? "" : inOneMessage(summary, { cause: fields?.cause });
 }
 
 /** `4.20 s, was 3.10 s: slower by 1.1 s (900 ms to 1.3 s)`. */

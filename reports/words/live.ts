@@ -10,6 +10,7 @@ import { because } from "./sentences.ts";
 import { visibleMessage } from "./untrusted.ts";
 import { howToStop } from "./stop.ts";
 import { lookOf } from "./looks.ts";
+import { briefLines, fieldsOf, inOneMessage } from "./verdict/fields.ts";
 
 /** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
 const worthALineMs = 500;
@@ -244,8 +245,11 @@ export const noticeWords: NoticeWords = {
     return `Not undone in ${environment.name}: ${each.join("; ")}. Unless its watchdog gets there first, undo it with: ${advice("recover", run)}`;
   },
   tone: ({ verdict }) => lookOf(verdict).tone,
+  fields: ({ verdict }) => fieldsOf(verdict.fields, briefLines),
   verdict: ({ run, verdict }) =>
-    [verdict.headline, verdict.notChecked, run.reportUrl && `Report: ${run.reportUrl}`].filter(Boolean).join(" "),
+    [inOneMessage(verdict.headline, verdict.fields), run.reportUrl && `Report: ${run.reportUrl}`]
+      .filter(Boolean)
+      .join(" "),
 };
 
 /** What `firedrill during` says about its command. */

@@ -7,6 +7,7 @@ import { lookOf, qualificationInWords } from "./looks.ts";
 import { wordingOf } from "./probes.ts";
 import { unhealthyInWords } from "./gate.ts";
 import { aside, clauses, sentence } from "./sentences.ts";
+import { inOneMessage } from "./verdict/fields.ts";
 
 /** What a margin found, with its words: the content of `margin.json`. Null where there is nothing to say. */
 export interface Margin extends MarginFacts {
@@ -100,11 +101,11 @@ function endingOf(facts: MarginFacts): string | null {
     case "interrupted":
       return "Interrupted, and all faults undone. The same command continues from here.";
     case "inconclusive":
-      return `Further runs are unlikely to help. The last one: ${trials.at(-1)!.says}`;
+      return `Further runs are unlikely to help. The last one: ${withCause(trials.at(-1)!)}`;
     case "stuck":
       return `A human is needed: after the run at ${text(trials.at(-1)!.value)}, the platform stays down even without any load. All faults are undone; see ${stopped.run}.`;
     case "not-undone":
-      return `A human is needed: ${stopped.run} left something that could not be undone. ${trials.at(-1)?.says ?? ""}`;
+      return `A human is needed: ${stopped.run} left something that could not be undone. ${trials.slice(-1).map(withCause).join("")}`;
     case "unhealthy":
       return sentence(
         `${stopped.isOurs ? "a human is needed: the platform is not healthy after the last run" : "the platform was not healthy before any fault"}: ${clauses(...stopped.found.map(unhealthyInWords))}`,
@@ -113,6 +114,8 @@ function endingOf(facts: MarginFacts): string | null {
       return `The run at ${text(stopped.value)} could not start: ${stopped.why}. The same command continues from here.`;
   }
 }
+
+const withCause = ({ says, fields }: Trial): string => inOneMessage(says, { cause: fields?.cause, next: fields?.next });
 
 function certaintyOf({ trials, tookMs, finding, confidence, mostNoise }: MarginFacts): string {
   const open = trials.filter(({ result }) => result === "inconclusive").length;
@@ -317,7 +320,7 @@ export function runLine({ number, value }: MarginRun, question: Question): strin
 }
 
 export function trialLine(trial: Trial, question: Question): string {
-  return `  ${outcomeOf(trial, question)}${trial.result === "inconclusive" ? `: ${trial.says}` : ""}`;
+  return `  ${outcomeOf(trial, question)}${trial.result === "inconclusive" ? `: ${withCause(trial)}` : ""}`;
 }
 
 /** What a margin ends with in a terminal. Ends without a newline. */

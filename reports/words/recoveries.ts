@@ -95,7 +95,7 @@ export function recoveryTime({ whole, forGood, steps, until }: Recovery): string
 }
 
 /** From the fault to its undo, for a target of which nothing else was seen. It may have been down all that time. */
-export function restoredAfter({ steps }: Pick<Recovery, "steps">): Bar | undefined {
+function restoredAfter({ steps }: Pick<Recovery, "steps">): Bar | undefined {
   const [hit, restored] = ["fault", "restored"].map((name) => steps.find(({ step }) => step === name)?.at);
   return hit && restored ? { min: Math.max(0, restored.min - hit.max), max: restored.max - hit.min } : undefined;
 }
@@ -103,10 +103,8 @@ export function restoredAfter({ steps }: Pick<Recovery, "steps">): Bar | undefin
 /** Shown when {@link recoveryTime} is null. */
 export function unseenWay({ forGood, until }: Recovery): string {
   if (until) return `not seen to ${until === "scaled" ? "scale" : "carry the load"}`;
-  return forGood === undefined ? notBack : `not seen to disappear, and it has no replacement: ${forGood}`;
+  return forGood === undefined ? "not seen to recover" : `not seen to disappear, and it has no replacement: ${forGood}`;
 }
-
-export const notBack = "not seen to recover";
 
 /**
  * The slowest step: `new instance running (2.65 s, 59% of the total)`. The share is of the time from the fault to the

@@ -5,7 +5,7 @@ import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
 const isWhole = ({ resources, unknown }: SparedInZone): boolean => resources.length + unknown.length === 0;
 
 /** The zones in which everything is known to be hit. No other may be called lost. */
-export function wholeZones({ spared = [] }: Pick<Plan, "spared">): string[] {
+function wholeZones({ spared = [] }: Pick<Plan, "spared">): string[] {
   return spared.filter(isWhole).map(({ zone }) => zone);
 }
 

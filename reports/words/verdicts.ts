@@ -12,7 +12,7 @@ import type {
 import { because } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slo-results.ts";
-import { moment, outageLength, utcOf } from "./times.ts";
+import { outageLength, utcOf } from "./times.ts";
 
 export function exitMeaning(code: number): string {
   switch (code) {
@@ -207,18 +207,13 @@ function approvedBy(
 /** What a report says about faults without a verified undo. A format passes names with its own markup around them. */
 export const alarmWords = {
   title: "A fault may still be in force",
-  faults: (open: number) => `${count(open, "fault")} with no verified undo`,
-  fault: ({ id, kind }: Pick<JudgedFault, "id" | "kind">) => `${id} (${kind}) has no verified undo`,
-  undoSaid: (atMs: number) => `the undo at ${moment(atMs)} said`,
   byHand: <T>(command: T) => ["Run ", command, ", then check by hand."],
 };
 
 /** What the formats say where there is nothing to show, and their captions. */
 export const plainWords = {
-  noFault: "no fault was injected",
   noFaults: "No fault was injected.",
   onlyStalls: "only late answers",
-  noTargetDown: "no target was seen to be down",
   noSlo: "No SLO was judged.",
   noPlan: "There is no plan in the journal.",
   noAnswer: "No probe answered.",

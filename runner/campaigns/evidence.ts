@@ -15,6 +15,7 @@ export interface WeaknessFound {
   readonly broken: TestedRun["objectives"];
   /** From the last run that showed it. */
   readonly headline: string;
+  readonly fields?: TestedRun["fields"];
   readonly found: When;
   readonly times: number;
   readonly last: When;
@@ -116,6 +117,7 @@ function findingsOf(runs: readonly TestedRun[]): WeaknessFound[] {
     subject: last.subject,
     broken: [...what.values()],
     headline: last.headline,
+    fields: last.fields,
     found: whenOf(first),
     times,
     last: whenOf(last),
@@ -160,6 +162,7 @@ export interface TestedRun {
   readonly verdict: VerdictValue;
   readonly qualifications?: JudgedRun["verdict"]["qualifications"];
   readonly headline: string;
+  readonly fields?: JudgedRun["verdict"]["fields"];
   /** Who ran and approved it, from which file and commit; null if the journal doesn't say. */
   readonly by: RunBy | null;
   readonly drillFile: DrillOrigin | null;
@@ -203,6 +206,7 @@ export function testedRun(judged: JudgedRun, record: VerifiedRun): TestedRun {
     verdict: verdict.value,
     ...(verdict.qualifications && { qualifications: verdict.qualifications }),
     headline: verdict.headline,
+    fields: verdict.fields,
     by: run.by ?? null,
     drillFile: run.drillFile ?? null,
     planHash: run.planHash ?? null,

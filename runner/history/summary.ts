@@ -9,6 +9,7 @@ import {
   type Qualification,
   type Recovery,
   type Score,
+  type VerdictFields,
   type VerdictValue,
 } from "../judging/index.ts";
 import { environmentNameOf, measureOf } from "./baseline.ts";
@@ -43,6 +44,8 @@ export interface RunSummary {
   readonly qualifications?: readonly Qualification[] | undefined;
   readonly exitCode: number;
   readonly headline: string;
+  /** Missing in what earlier versions have stored, whose headline says it all. */
+  readonly fields?: VerdictFields | undefined;
   readonly score: Score;
   /** It ran to completion and broke something, so its measurements can be compared. */
   readonly complete: boolean;
@@ -101,6 +104,7 @@ export function summaryOf(judged: JudgedRun): RunSummary {
     ...(verdict.qualifications && { qualifications: verdict.qualifications }),
     exitCode: verdict.exitCode,
     headline: verdict.headline,
+    ...(verdict.fields && { fields: verdict.fields }),
     score,
     complete: run.outcome === "finished" && !run.undoneEarly && faults.some(({ injectedMs }) => injectedMs !== null),
     ...(plan?.quorum && { keepsQuorum: plan.quorum.holds }),

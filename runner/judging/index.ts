@@ -57,7 +57,7 @@ export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { ProbeError } from "./facts/run.ts";
 export type { TargetFacts, Unchecked } from "./facts/targets.ts";
 export type { ScalingFacts } from "./facts/scaling.ts";
-export type { VerdictFields } from "./facts/verdict-fields.ts";
+export { verdictFields, type VerdictFields } from "./facts/verdict-fields.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";
 export { alreadyBroken } from "./already-broken.ts";
 export { callersIn, isDown, stillFailing, type CallerRound } from "./callers/counts.ts";

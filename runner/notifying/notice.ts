@@ -1,4 +1,4 @@
-import type { Plan } from "../core/index.ts";
+import type { messageParts, Plan } from "../core/index.ts";
 import type { Occasion } from "../environment/index.ts";
 import type { Entry, EntryBodies } from "../journal/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
@@ -27,14 +27,17 @@ export interface Notice {
   }[];
   /** With a verdict: what `firedrill verify --against` compares the journal with. */
   readonly receipt?: string;
+  /** A verdict's fields as a chat shows them. A webhook gets `verdict.fields` instead. */
+  readonly labelled?: readonly { readonly label: string; readonly items: Readonly<ReturnType<typeof messageParts>> }[];
   readonly verdict?: {
     readonly value: JudgedRun["verdict"]["value"];
     /** `qualified` for a pass that has `qualifications`, otherwise `value`. */
     readonly tone: string;
     readonly qualifications?: JudgedRun["verdict"]["qualifications"];
     readonly exitCode: number;
-    /** `says` without the report's address. */
+    /** The verdict's word and its sentence. */
     readonly headline: string;
+    readonly fields?: JudgedRun["verdict"]["fields"];
     readonly command: string;
     /** What broke, or came closest to its limit; left out where no SLO measured anything. */
     readonly figure?: { readonly of: string; readonly measured: string };
@@ -61,6 +64,7 @@ export interface NoticeWords {
   /** An empty list means that everything is finally undone. */
   broken(started: EntryBodies["run.started"], broken: NonNullable<Notice["broken"]>): string;
   verdict(run: JudgedRun): string;
+  fields(run: JudgedRun): NonNullable<Notice["labelled"]>;
   tone(run: JudgedRun): string;
 }
 
@@ -96,12 +100,14 @@ export function verdictNotice(judged: JudgedRun, words: NoticeWords): Notice {
     at: run.endedAt,
     run: { id: run.id, drill: run.drill, title: run.title, environment: environment.name, seed: run.seed },
     says: words.verdict(judged),
+    labelled: words.fields(judged),
     verdict: {
       value: verdict.value,
       tone: words.tone(judged),
       ...(verdict.qualifications && { qualifications: verdict.qualifications }),
       exitCode: verdict.exitCode,
-      headline: [verdict.headline, verdict.notChecked].filter(Boolean).join(" "),
+      headline: verdict.headline,
+      ...(verdict.fields && { fields: verdict.fields }),
       command: run.command,
       ...(verdict.figure && { figure: verdict.figure }),
       ...(run.reportUrl !== undefined && { report: run.reportUrl }),

@@ -1,4 +1,4 @@
-import { messageParts, truncated } from "../core/index.ts";
+import { commandLines, messageParts, truncated } from "../core/index.ts";
 import type { Message, Notice } from "./notice.ts";
 
 /** Slack allows 3,000 characters in a section, and 50 blocks; a channel only wants a few lines. */
@@ -13,7 +13,7 @@ const ofOccasion = { start: "▶️", abort: "🛑", broken: "⚠️" } as const
 
 /** A notice for a Slack incoming webhook; `text` is the fallback for clients that show no blocks. */
 export function slackMessage(notice: Notice): Message {
-  const { run, about, says, verdict, broken, receipt } = notice;
+  const { run, about, says, verdict, labelled = [], broken, receipt } = notice;
   const sign = verdict
     ? signs[verdict.tone]!
     : broken?.length === 0
@@ -25,12 +25,12 @@ export function slackMessage(notice: Notice): Message {
       .map((slo) => `${signs[slo.verdict] ?? ""} ${plain(slo.name)}: ${plain(slo.measured)}`) ?? [];
   const more = (verdict?.slos.length ?? 0) - slos.length;
   // The one link that is ours.
-  const said =
-    verdict?.report === undefined
-      ? withCommands(says)
-      : `${withCommands(verdict.headline)} Report: <${verdict.report}>`;
+  const link = verdict?.report === undefined ? "" : ` Report: <${verdict.report}>`;
+  const said = `${withCommands(verdict?.headline ?? says)}${link}`;
+  const fields = labelled.map(fieldText);
   const blocks = [
     section(`${sign} *${plain(run.title)}*\n${said}`),
+    ...fields.map(section),
     ...(slos.length > 0 ? [section([...slos, ...(more > 0 ? [`and ${more} more`] : [])].join("\n"))] : []),
     {
       type: "context",
@@ -45,10 +45,18 @@ export function slackMessage(notice: Notice): Message {
       ],
     },
   ];
-  return {
-    headers: {},
-    body: JSON.stringify({ text: truncated(`${sign} ${plain(run.title)}: ${said}`, mostCharacters), blocks }),
-  };
+  // A field is whole or left out, so that no command is cut.
+  const text = fields.reduce(
+    (all, field) => (all.length + field.length < mostCharacters ? `${all}\n${field}` : all),
+    truncated(`${sign} ${plain(run.title)}: ${said}`, mostCharacters),
+  );
+  return { headers: {}, body: JSON.stringify({ text, blocks }) };
+}
+
+function fieldText({ label, items }: NonNullable<Notice["labelled"]>[number]): string {
+  const message = items.map(({ text, commands }) => text + commandLines(...commands));
+  const lines = items.length === 1 ? ` ${message[0]}` : message.map((line) => `\n• ${line}`).join("");
+  return truncated(`*${label}:*${withCommands(lines.replaceAll("\n\n•", "\n•")).trimEnd()}`, mostCharacters);
 }
 
 /**

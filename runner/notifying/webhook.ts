@@ -3,7 +3,7 @@ import type { Message, Notice } from "./notice.ts";
 
 /** Signed JSON; `docs/reference/notifications.md` tells receivers how to verify it. `sentMs` is signed too, to prevent replays. */
 export function webhookMessage(notice: Notice, secret: string, sentMs: number): Message {
-  const body = JSON.stringify({ version: 1, ...notice });
+  const body = JSON.stringify({ version: 1, ...notice, labelled: undefined });
   const timestamp = String(Math.floor(sentMs / 1_000));
   return {
     headers: {

@@ -1,6 +1,6 @@
 // The fixed fields of a verdict, as every format shows them.
-import { messageParts, type MessagePart } from "../../../runner/core/command-lines.ts";
 import { truncated } from "../../../runner/core/counts.ts";
+import { commandLines, messageParts, type MessagePart } from "../../../runner/core/command-lines.ts";
 import type { VerdictFields } from "../../../runner/judging/index.ts";
 
 export const fieldLabels = {
@@ -40,6 +40,14 @@ export function fieldsOf(fields: VerdictFields | undefined, maxLines = Infinity)
     const items = [...shown, ...more].flatMap(messageParts);
     return { label, items: items.map(({ text, commands }) => ({ text: truncated(text, maxLength), commands })) };
   });
+}
+
+/** A verdict as one message, where lines can't be laid out: `The run failed. Cause: the disk is full.` */
+export function inOneMessage(sentence: string, fields: VerdictFields | undefined): string {
+  const parts = fieldsOf(fields, briefLines).map(
+    ({ label, items }) => `${label}: ${items.map(({ text, commands }) => text + commandLines(...commands)).join("; ")}`,
+  );
+  return [sentence, ...parts.map((part) => (/[.\n]$/.test(part) ? part : `${part}.`))].join(" ");
 }
 
 function stepOf(line: string): MessagePart[] {

@@ -9,7 +9,7 @@ import type { LiveServices } from "./live.ts";
 
 export interface Proof extends Pick<
   RunSummary,
-  "run" | "drill" | "subject" | "startedAt" | "headline" | "judgesTraffic" | "qualifications"
+  "run" | "drill" | "subject" | "startedAt" | "headline" | "fields" | "judgesTraffic" | "qualifications"
 > {
   readonly verdict: VerdictValue;
   readonly ageMs: number;
@@ -169,6 +169,7 @@ function proofOf(trial: Trial, now: Revision | undefined, nowMs: number): Proof 
     ageMs,
     verdict,
     headline,
+    ...(trial.fields && { fields: trial.fields }),
     judgesTraffic,
     ...(trial.qualifications && { qualifications: trial.qualifications }),
     since: compareRevisions(revision, now),

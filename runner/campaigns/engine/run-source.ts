@@ -205,3 +205,8 @@ export async function runSource<Item>(
   const exitCode = mostSevere([...runs, ...stops].map((one) => one.exitCode));
   return { runs, retried, unhealthy, exitCode, stopped: stops[0] ?? null };
 }
+
+/** A run that got as far as a journal has the reason in its field Cause. */
+export function whyRefused({ judged, error }: Pick<RunResult, "judged" | "error">): string {
+  return judged?.verdict.fields?.cause?.join("; ") ?? judged?.verdict.summary ?? error;
+}

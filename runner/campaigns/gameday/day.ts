@@ -18,7 +18,10 @@ export interface DayRun {
   readonly endedAt: string;
   /** UTC, the drill's time zero; null if no fault was injected. */
   readonly firstFaultAt: string | null;
-  readonly verdict: Pick<JudgedRun["verdict"], "value" | "qualifications" | "exitCode" | "headline" | "figure">;
+  readonly verdict: Pick<
+    JudgedRun["verdict"],
+    "value" | "qualifications" | "exitCode" | "headline" | "fields" | "figure"
+  >;
   readonly slos: readonly Pick<JudgedSlo, "name" | "verdict" | "objective" | "measured" | "margin" | "reason">[];
   /** Whether it ran to completion. */
   readonly ended: boolean;
@@ -116,6 +119,7 @@ export function dayRunOf({ run, verdict, slos, faults }: JudgedRun): DayRun {
       ...(verdict.qualifications && { qualifications: verdict.qualifications }),
       exitCode: verdict.exitCode,
       headline: verdict.headline,
+      ...(verdict.fields && { fields: verdict.fields }),
       ...(verdict.figure && { figure: verdict.figure }),
     },
     slos: slos.map(({ name, verdict: value, objective, measured, margin, reason }) => ({

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { list, number, probeWordingSchema, text } from "../../core/index.ts";
-import { qualificationSchema, type JudgedRun, type RequestSlice } from "../../judging/index.ts";
+import { qualificationSchema, verdictFields, type JudgedRun, type RequestSlice } from "../../judging/index.ts";
 
 const share = number.nullable();
 
@@ -10,8 +10,9 @@ export const trialSchema = z.object({
   value: number,
   result: z.enum(["held", "broken", "inconclusive"]),
   qualifications: list(qualificationSchema).optional(),
-  /** The run's own headline. */
+  /** The sentence of the run's verdict, and its fields. */
   says: text,
+  fields: verdictFields.optional(),
   /** What the SLO that broke, or came closest to its limit, measured. */
   figure: z.object({ of: text, measured: text }).optional(),
   /** Its load alone was too much, so no fault was injected. */
@@ -64,6 +65,7 @@ export function trialOf(judged: JudgedRun, value: number, mayOverload: boolean):
     result: staysDown || isOverloaded ? "broken" : isLighter ? "inconclusive" : verdict.value,
     ...(verdict.qualifications && { qualifications: verdict.qualifications }),
     says: isLighter ? notes.find(({ fact }) => fact?.code === "unsent")!.text : verdict.summary,
+    fields: verdict.fields,
     figure: verdict.figure,
     isOverloaded,
     after: staysDown ? "stays-down" : hasFault && backAt === 1 ? "recovers" : null,

@@ -4,7 +4,7 @@ import type { RunStore } from "../../history/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
 import type { Campaign } from "../engine/campaign.ts";
 import type { Reporter, Source, Stop } from "../engine/contract.ts";
-import { isUntouched, leftUnhealthy } from "../engine/run-source.ts";
+import { isUntouched, leftUnhealthy, whyRefused } from "../engine/run-source.ts";
 import { groupOf, hitsOfRun, recentHits, tooSoon } from "./hits.ts";
 import type { SlotEnd } from "./scheduler.ts";
 import type { Slot, SlotDrill } from "./slots.ts";
@@ -67,7 +67,7 @@ export async function runSlot(campaign: Campaign, slot: Slot, input: SlotInput):
   const firstRefusal: Reporter<SlotRun> = {
     onEnd({ drill, error, judged, exitCode }, done) {
       if (done === 1 && isUntouched(exitCode))
-        obstacle = { why: words.refused(drill, judged?.verdict.summary ?? error, exitCode), exit: exitCode };
+        obstacle = { why: words.refused(drill, whyRefused({ judged, error }), exitCode), exit: exitCode };
     },
   };
   const { runs, stopped } = await campaign.run<SlotRun>(source, [recorder(slot, input), firstRefusal, input.reporter]);

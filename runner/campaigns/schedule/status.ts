@@ -69,6 +69,7 @@ export interface LastRun {
   readonly qualifications?: RunSummary["qualifications"];
   readonly exitCode: number;
   readonly says: string;
+  readonly fields?: RunSummary["fields"];
 }
 
 export interface Breaking {
@@ -109,6 +110,15 @@ export function nextSlots(records: readonly ScheduleRecord[], nowMs: number): Ne
 
 /** The result of a drill's last run. Pure. */
 export function lastRun(summary: RunSummary): LastRun {
-  const { drill, run, startedAt: at, verdict, qualifications, exitCode, headline: says } = summary;
-  return { drill, run, at, verdict, ...(qualifications && { qualifications }), exitCode, says };
+  const { drill, run, startedAt: at, verdict, qualifications, exitCode, headline: says, fields } = summary;
+  return {
+    drill,
+    run,
+    at,
+    verdict,
+    ...(qualifications && { qualifications }),
+    exitCode,
+    says,
+    ...(fields && { fields }),
+  };
 }

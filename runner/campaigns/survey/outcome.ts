@@ -8,6 +8,7 @@ import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers
 import { firstToExit } from "./causes/helper-containers.ts";
 import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
+import { whyRefused } from "../engine/run-source.ts";
 
 export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "error" | "cutShortAfterMs">;
 
@@ -40,10 +41,9 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
     ...(exitedEarly && { exitedEarly }),
     ...(killedPods > 0 && { killedPods }),
     ...(untestedWays.length > 0 && { untestedWays }),
-    headline:
-      judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
-        ? judged.verdict.summary
-        : error,
+    ...(judged && (judged.verdict.value === "broken" || judged.verdict.exitCode === ended.exitCode)
+      ? { headline: judged.verdict.summary, fields: judged.verdict.fields }
+      : { headline: error }),
     ...(judged && keptOf(judged)),
     ...(judged?.scaling?.[0] && { scaling: judged.scaling[0].outcome }),
     tookMs,
@@ -72,7 +72,7 @@ function skipReasonOf({ exitCode, cutShortAfterMs, error, judged }: CellRun): Sk
   if (cutShortAfterMs !== undefined) return { code: "out-of-time" };
   if (exitCode === exitCodes.interrupted) return { code: "interrupted" };
   if (exitCode !== exitCodes.refused && exitCode !== exitCodes.badInput) return undefined;
-  return { code: "refused", detail: judged?.verdict.summary ?? error };
+  return { code: "refused", detail: whyRefused({ judged, error }) };
 }
 
 /** Held takes both the process and its report: either alone may be that of a run that crashed. */

@@ -1,6 +1,6 @@
 /** A survey as plain facts: services are its rows, failures its columns. `SurveyResult` is also survey.json. */
 import type { Bar, DependencyFailure, ScalingObstacle } from "../../core/index.ts";
-import type { JudgedRun, Qualification } from "../../judging/index.ts";
+import type { JudgedRun, Qualification, VerdictFields } from "../../judging/index.ts";
 import type { Cause } from "./causes/cause.ts";
 import type { Dependency, DependencySearch } from "./dependencies/dependency.ts";
 
@@ -208,6 +208,8 @@ export interface SurveyCell extends PlannedCell {
   /** Its run's folder, relative to the survey's. */
   readonly run?: string;
   readonly headline?: string;
+  /** Of its run's verdict. */
+  readonly fields?: VerdictFields | undefined;
   readonly tookMs?: number;
   readonly qualifications?: readonly Qualification[];
   /** Requests, connections or writes, as the service's `measures` says. Absent if none were measured. */

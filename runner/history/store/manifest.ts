@@ -12,6 +12,7 @@ import {
   serviceRefSchema,
   text,
 } from "../../core/index.ts";
+import { verdictFields } from "../../judging/index.ts";
 import type { RunSummary } from "../summary.ts";
 
 /** These become paths on the reader's machine. */
@@ -45,6 +46,7 @@ const summarySchema = passedOn<RunSummary>({
   qualifications: list(z.looseObject({ code: text })).optional(),
   exitCode: number,
   headline: text,
+  fields: verdictFields.optional(),
   score: z.looseObject({ value: number.nullable() }),
   slos: list(
     z.looseObject({ name: text, verdict, times: list(time.extend({ of: text, limitMs: number.nullable() })) }),

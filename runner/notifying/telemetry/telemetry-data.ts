@@ -43,6 +43,12 @@ export function traceOf(run: JudgedRun): SpanOf {
       "firedrill.verdict": run.verdict.value,
       "firedrill.exit_code": run.verdict.exitCode,
       "firedrill.headline": run.verdict.headline,
+      ...Object.fromEntries(
+        Object.entries(run.verdict.fields ?? {}).map(([key, lines = []]) => [
+          `firedrill.fields.${key.replace(/[A-Z]/, "_$&").toLowerCase()}`,
+          lines.join("; "),
+        ]),
+      ),
     },
     events: run.slos.map((slo) => ({
       name: "slo",
