@@ -13,6 +13,8 @@ import { reportCampaign } from "../results/campaign.ts";
 import { reportedRun, writeFiles } from "../results/judged-run.ts";
 import { mask, warn } from "../terminal/output.ts";
 import { gateFile } from "../results/gate-record.ts";
+import { verdictFields } from "../../runner/judging/index.ts";
+import { inOneMessage } from "../../reports/words/verdict/fields.ts";
 
 const pageFile = "report.html";
 
@@ -54,6 +56,7 @@ const storedRun = z.object({
   startedAt: text,
   tookMs: number,
   headline: text,
+  fields: verdictFields.optional(),
 });
 
 /** JSON has null for the time of a recovery that never came. */
@@ -114,10 +117,11 @@ async function resultOf(stored: z.output<typeof storedSchema>, out: string): Pro
     });
   const ended = (runs: typeof stored.runs): Promise<EndedRun[]> =>
     Promise.all(
-      runs.map(async ({ drill, headline, ...run }) => ({
+      runs.map(async ({ drill, headline, fields, ...run }) => ({
         ...run,
         drill: drills.get(drill)!,
-        error: headline,
+        // Shown if the run's folder is gone.
+        error: inOneMessage(headline, fields),
         judged: (await reportedRun(join(out, run.run))) ?? null,
       })),
     );

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { SurveyResult } from "../../runner/campaigns/index.ts";
 import { ExpectedError, jsonOf, list, passedOn } from "../../runner/core/index.ts";
+import { verdictFields } from "../../runner/judging/index.ts";
 
 export const surveyFile = "survey.json";
 
@@ -10,7 +11,9 @@ const resultSchema = passedOn<SurveyResult>({
   schemaVersion: z.literal(1),
   exitCode: z.number(),
   services: list(z.looseObject({ id: z.string() })),
-  cells: list(z.looseObject({ id: z.string(), state: z.string(), causes: list(z.unknown()) })),
+  cells: list(
+    z.looseObject({ id: z.string(), state: z.string(), fields: verdictFields.optional(), causes: list(z.unknown()) }),
+  ),
 });
 
 export function readSurvey(folder: string): SurveyResult {

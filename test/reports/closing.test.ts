@@ -8,6 +8,7 @@ import { savedJournals } from "../released/stored-runs.ts";
 import { tempFolder } from "../scratch.ts";
 import { hostileTexts, invisible, runFullOf } from "./any-run.ts";
 import { abortedRun, brokenRun, heldRun, sampleRuns } from "./sample-runs.ts";
+import { commandLines } from "../../runner/core/index.ts";
 
 const closing = (run: JudgedRun, columns?: number): string =>
   closingSummary(run, `runs/${run.run.id}`, { ...plainStyle, ...(columns && { columns }) });
@@ -53,14 +54,16 @@ describe("a run's closing summary", () => {
   });
 
   it("says all that is left to do, even if that takes more than a screen", () => {
-    const faults = times(30, (index) => ({ ...abortedRun.faults[0]!, id: `cut-${index}` }));
+    const undos = times(30, (index) => `kubectl uncordon node-${index}`);
+    const cause = undos.map((command) => `the undo failed; by hand:${commandLines(command)}`);
     const fact = { code: "job-denied", name: "sync", namespace: "shop" } as const;
-    const shown = closing({ ...crowded, faults, notes: [{ atMs: 0, text: "check job/sync", fact }] });
+    const verdict = { ...abortedRun.verdict, fields: { ...abortedRun.verdict.fields, cause } };
+    const shown = closing({ ...crowded, verdict, notes: [{ atMs: 0, text: "check job/sync", fact }] });
     const expected = [
-      ...faults.map(({ id }) => `still be in force: ${id} `),
-      faults[0]!.undone!.said,
+      ...undos.map((command) => ` ${command}\n`),
+      "may still be in force",
       "Warning: check job/sync",
-      `Run: firedrill recover ${crowded.run.id}`,
+      `firedrill recover ${abortedRun.run.id}`,
     ];
     for (const line of expected) assert.ok(shown.includes(line), line);
   });

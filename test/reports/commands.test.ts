@@ -19,7 +19,7 @@ describe("the commands in a message", () => {
   const said = `it failed; by hand:${commandLines(...commands)}; and so did another.`;
   const run: JudgedRun = {
     ...abortedRun,
-    verdict: { ...abortedRun.verdict, headline: said, summary: said },
+    verdict: { ...abortedRun.verdict, headline: said, summary: said, fields: { cause: [said] } },
     faults: abortedRun.faults.map((one) => (one.undone ? { ...one, undone: { ...one.undone, said } } : one)),
     notes: [{ atMs: 1, text: said }],
   };
@@ -35,7 +35,7 @@ describe("the commands in a message", () => {
 
   it("are in code blocks in Markdown, and on their own lines in a table", () => {
     const text = formats["markdown"]!.render(run);
-    for (const indent of ["", "  ", ">   "])
+    for (const indent of ["", "  ", "    "])
       assert.ok(text.includes(["", "```sh", ...commands, "```"].join(`\n${indent}`)), text);
     assert.ok(escaped(said).includes(`<br><code>${commands[1]}</code><br>`));
   });

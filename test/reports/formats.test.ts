@@ -209,9 +209,9 @@ describe("the text on the terminal", () => {
     }
   });
 
-  it("opens its verdict with what may still be in force, and what to type", () => {
+  it("ends its verdict with what may still be in force, and what to type", () => {
     const text = render("text", abortedRun);
-    assert.match(text, /A fault may still be in force: cut \(zone-partition\)/);
+    assert.match(text, /Recovery +not recovered: fault “cut” may still be in force/);
     assert.match(text, /firedrill recover 20261123T123000Z-zone-partition-91ee/);
     assert.doesNotMatch(render("text", heldRun), /still be in force/);
   });

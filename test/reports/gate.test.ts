@@ -139,7 +139,10 @@ describe("JUnit files", () => {
 
 describe("a gate on the terminal", () => {
   it("has a line for each run as it ends", () => {
-    assert.equal(endedLine(endedRun(leader, 0, { round: 2 }), 2, 4), "✓ held  leader 2/2  1 s, 2 of 4");
+    assert.equal(
+      endedLine(endedRun(leader, 0, { round: 2, judged: heldRun }), 2, 4),
+      `✓ held  leader 2/2  1 s, 2 of 4  ${heldRun.verdict.summary}`,
+    );
     assert.match(endedLine(endedRun(zone, 3), 3, 4), /^\? refused {2}zone {2}1 s, 3 of 4 {2}the last it said$/);
     assert.match(
       endedLine(

@@ -26,7 +26,7 @@ describe("the report of a measured command", () => {
     for (const rendered of [page, markdown.render(run), text.render(run)])
       assert.doesNotMatch(
         rendered.replace(/<style>[^]*?<\/style>|<script[^]*?<\/script>/g, ""),
-        /first fault|was injected|## Faults|>Faults<|nothing to undo/,
+        /first fault|(?<!none )was injected|## Faults|>Faults<|nothing to undo/,
       );
   });
 });

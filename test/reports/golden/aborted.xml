@@ -4,7 +4,7 @@
     <properties>
       <property name="verdict" value="broken"/>
       <property name="exit code" value="6 (something could not be undone)"/>
-      <property name="headline" value="Broken and not undone: writes were down for at least 60 s, and the network ACL of subnet-0b1c2d is still the deny-all one."/>
+      <property name="headline" value="A fault was not undone, and may still be in force."/>
       <property name="run" value="20261123T123000Z-zone-partition-91ee"/>
       <property name="seed" value="4207849484"/>
       <property name="environment" value="lab"/>
@@ -15,22 +15,54 @@
       <property name="measured: every group is whole again" value="the run was aborted before"/>
     </properties>
     <testcase name="writes are back within 5 s" classname="zone-partition" time="0.000">
-      <failure message="longest outage at most 5 s: at least 60.0 s (over by 55 s at least)" type="broken">limit: longest outage at most 5 s
+      <failure message="longest outage at most 5 s: at least 60.0 s (over by 55 s at least)" type="broken">Broken: A fault was not undone, and may still be in force.
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Impact      etcd writes were down for at least 60 s
+  Recovery    not recovered: fault “cut” may still be in force
+  Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
+  Not tested  the SLO “every group is whole again”, which the run could not decide
+  Next        undo it now with:
+                firedrill recover 20261123T123000Z-zone-partition-91ee
+
+limit: longest outage at most 5 s
 measured: at least 60.0 s
 margin: over by 55 s at least
 why: the outage had not ended when the run did
 run: 20261123T123000Z-zone-partition-91ee, seed 4207849484</failure>
     </testcase>
     <testcase name="every group is whole again" classname="zone-partition" time="0.000">
-      <error message="good again within 60 s: the run was aborted before" type="inconclusive">limit: good again within 60 s
+      <error message="good again within 60 s: the run was aborted before" type="inconclusive">Broken: A fault was not undone, and may still be in force.
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Impact      etcd writes were down for at least 60 s
+  Recovery    not recovered: fault “cut” may still be in force
+  Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
+  Not tested  the SLO “every group is whole again”, which the run could not decide
+  Next        undo it now with:
+                firedrill recover 20261123T123000Z-zone-partition-91ee
+
+limit: good again within 60 s
 measured: the run was aborted before
 why: aborted at t+60.4 s
 run: 20261123T123000Z-zone-partition-91ee, seed 4207849484</error>
     </testcase>
     <testcase name="the run comes to its end, and everything is undone" classname="zone-partition" time="0.000">
-      <error message="Broken and not undone: writes were down for at least 60 s, and the network ACL of subnet-0b1c2d is still the deny-all one." type="not-undone">not undone: cut (zone-partition): swap a deny-all network ACL in for 2 subnets of eu-west-1b</error>
+      <error message="A fault was not undone, and may still be in force." type="not-undone">Broken: A fault was not undone, and may still be in force.
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Impact      etcd writes were down for at least 60 s
+  Recovery    not recovered: fault “cut” may still be in force
+  Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
+  Not tested  the SLO “every group is whole again”, which the run could not decide
+  Next        undo it now with:
+                firedrill recover 20261123T123000Z-zone-partition-91ee</error>
     </testcase>
-    <system-out/>
+    <system-out>Broken: A fault was not undone, and may still be in force.
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Impact      etcd writes were down for at least 60 s
+  Recovery    not recovered: fault “cut” may still be in force
+  Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
+  Not tested  the SLO “every group is whole again”, which the run could not decide
+  Next        undo it now with:
+                firedrill recover 20261123T123000Z-zone-partition-91ee</system-out>
     <system-err/>
   </testsuite>
 </testsuites>

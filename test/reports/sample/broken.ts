@@ -15,9 +15,13 @@ export const brokenRun: JudgedRun = {
   verdict: {
     value: "broken",
     exitCode: 1,
-    headline:
-      "Broken: every group is whole again: not good again within 60 s; 4 of 9 groups have no instance in service.",
-    summary: "Every group is whole again: not good again within 60 s; 4 of 9 groups have no instance in service.",
+    headline: "Broken: 4 of 9 groups had not recovered after 60 s.",
+    summary: "4 of 9 groups had not recovered after 60 s.",
+    fields: {
+      fault: ["4 of 9 etcd members were killed at 10:21:38 UTC"],
+      recovery: ["not recovered when the run ended: 4 of 9 groups had no instance in service"],
+      next: ["check the platform now, as it may still need repair"],
+    },
   },
   score: { value: -0.004, slo: slos[4]!.name, says: `−0.4%, by “${slos[4]!.name}”` },
   slos: [

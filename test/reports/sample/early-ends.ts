@@ -79,10 +79,16 @@ export const abortedRun: JudgedRun = {
   verdict: {
     value: "broken",
     exitCode: 6,
-    headline:
-      "Broken and not undone: writes were down for at least 60 s, and the network ACL of subnet-0b1c2d is still the deny-all one.",
-    summary:
-      "Broken and not undone: writes were down for at least 60 s, and the network ACL of subnet-0b1c2d is still the deny-all one.",
+    headline: "Broken: A fault was not undone, and may still be in force.",
+    summary: "A fault was not undone, and may still be in force.",
+    fields: {
+      fault: ["3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone"],
+      impact: ["etcd writes were down for at least 60 s"],
+      recovery: ["not recovered: fault “cut” may still be in force"],
+      cause: ["the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times"],
+      notTested: ["the SLO “every group is whole again”, which the run could not decide"],
+      next: ["undo it now with:\n\tfiredrill recover 20261123T123000Z-zone-partition-91ee\n"],
+    },
   },
   score: { value: -1, slo: slos[1]!.name, says: `−100% at most, as others are not known, by “${slos[1]!.name}”` },
   slos: [

@@ -51,8 +51,13 @@ export const heldRun: JudgedRun = {
   verdict: {
     value: "held",
     exitCode: 0,
-    headline: "All 5 SLOs held: writes were down for 1.24 s ± 0.02 s, and every group was whole again after 6.42 s.",
-    summary: "All 5 SLOs held: writes were down for 1.24 s ± 0.02 s, and every group was whole again after 6.42 s.",
+    headline: "Held: etcd writes failed for 1.2 s, within the limit of 5 s.",
+    summary: "etcd writes failed for 1.2 s, within the limit of 5 s.",
+    fields: {
+      fault: ["4 of 9 etcd members were killed at 10:21:38 UTC"],
+      impact: ["etcd writes were down for 1.2 s", "no acknowledged etcd write was lost"],
+      recovery: ["everything had recovered 6.5 s after the first fault"],
+    },
   },
   score: { value: 0.46, slo: "90% of writes succeed", says: "46%, by “90% of writes succeed”" },
   environment: {
