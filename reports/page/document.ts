@@ -104,7 +104,6 @@ b.bad { font-weight: 650; }
 .verdict-card .headline { font-size: 23px; line-height: 1.3; font-weight: 600; }
 .verdict-card .fields { padding: 8px 32px; font-size: 16px; }
 .verdict-card .fields > div { padding: 10px 0; } .verdict-card .fields > div + div { border-top: 1px solid var(--hair); }
-.stages { margin: 0 32px; padding: 10px 0 14px; border-top: 1px solid var(--hair); color: var(--faint); }
 .views + .scroll { margin-top: 10px; }
 .in-row { margin: 0; } .in-row > summary { color: inherit; font-weight: 400; } .in-row > summary::marker { color: var(--accent); }
 .in-row > p:not(:last-child), .in-row[open] > summary { font-weight: 600; margin-bottom: 4px; }
@@ -338,7 +337,7 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   h1 { font-size: 22px; }
   .hero { padding: 18px 16px; } .hero h2 { font-size: min(42px, 9.6vw); } .hero .word { gap: 8px; } .hero .sign { width: 38px; height: 38px; } .hero .headline { font-size: 17px; }
   .fields > div { display: block; padding: 4px 0; } .fields dt { font-size: 13px; } .fields dd + dd { margin-top: 4px; }
-  .verdict-card .headline { font-size: 19px; } .verdict-card .fields { padding: 4px 16px; font-size: 15px; } .stages { margin: 0 16px; }
+  .verdict-card .headline { font-size: 19px; } .verdict-card .fields { padding: 4px 16px; font-size: 15px; }
   .figures { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 8px; } .figures > div { padding: 10px 12px; } .figures > :last-child:nth-child(odd) { grid-column: 1 / -1; } .figures b { font-size: 18px; }
   .lane, .lane-group { grid-template-columns: minmax(0, 1fr); }
   .lane { margin-top: 6px; }

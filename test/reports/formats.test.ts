@@ -171,8 +171,9 @@ describe("the Markdown report", () => {
 describe("the text on the terminal", () => {
   it("ends with the verdict table and the verdict", () => {
     const lines = render("text", heldRun).trimEnd().split("\n");
-    assert.match(lines.at(-1)!, /^✓ HELD .* \(exit 0\)$/);
-    assert.match(lines.at(-3)!, /✓ held\s+every group is whole again/);
+    assert.match(lines.at(-1)!, /^ {2}Recovery +everything had recovered/);
+    assert.match(lines.at(-5)!, /^✓ HELD .* \(exit 0\)$/);
+    assert.match(lines.at(-7)!, /✓ held\s+every group is whole again/);
   });
 
   it("has a line for the requests of each stream and load, with their origin", () => {

@@ -212,7 +212,8 @@ describe("a gate on GitHub", () => {
   it("lets no text out of its command", () => {
     for (const hostile of [...hostileTexts, "::set-env name=x::y", "%0A::error::x"]) {
       for (const line of annotations(fullOf(hostile))) assert.match(line, /^::(?:error|warning) [^\r\n]*$/);
-      assert.ok(annotations(fullOf(hostile)).every((line) => !/%0A/.test(line)));
+      // The only line breaks are ours, before the indented lines of the fields.
+      assert.ok(annotations(fullOf(hostile)).every((line) => !/%0A(?! {2})/.test(line)));
     }
   });
 

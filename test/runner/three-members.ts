@@ -99,5 +99,10 @@ export async function drill(script: Script, faults: FaultSpec[] = [cut], options
     },
   );
   const run = inWords(judge(entries));
-  return { run, ...run.verdict, text: verdictText(run.verdict), hit: run.faults.flatMap(({ targets }) => targets.map(({ name }) => name)) };
+  return {
+    run,
+    ...run.verdict,
+    text: verdictText(run.verdict),
+    hit: run.faults.flatMap(({ targets }) => targets.map(({ name }) => name)),
+  };
 }

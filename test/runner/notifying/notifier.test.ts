@@ -10,6 +10,7 @@ import { notifySchema } from "../../../runner/environment/notify-settings.ts";
 import { judge } from "../../judged.ts";
 import { answers, JournalBuilder } from "../journal-builder.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
+import type { Notice } from "../../../runner/notifying/notice.ts";
 
 const secret = "a-secret-of-the-receivers";
 const settings = notifySchema.parse({
@@ -76,11 +77,14 @@ describe("notifications", () => {
       ["start", "verdict"],
     );
     assert.deepEqual(Object.keys(heard[1]!), ["version", "id", "about", "at", "run", "says", "verdict"]);
-    assert.deepEqual(heard[1]!["verdict"], {
+    const { fields, headline, ...verdict } = heard[1]!["verdict"] as NonNullable<Notice["verdict"]>;
+    assert.match(headline, /^Held: [^.]+\.$/);
+    assert.deepEqual(fields!.impact, ["no etcd write failed (700 succeeded)"]);
+    assert.ok(String(heard[1]!["says"]).startsWith(`${headline} Fault: ${fields!.fault![0]}. Impact: `));
+    assert.deepEqual(verdict, {
       value: "held",
       tone: "held",
       exitCode: 0,
-      headline: heard[1]!["says"],
       command: "firedrill run etcd-zone-plus-one --seed 42",
       figure: { of: "writes are back within 5 s", measured: "none longer than 40 ms" },
       slos: [

@@ -170,7 +170,10 @@ describe("a margin", () => {
     const edge = (15 + 7 * 20) / 30;
     assert.ok(found.holdsUpTo! < edge && edge < found.breaksFrom! && found.exitCode === 0, found.headline);
     assert.match(found.headline, /^Holds up to [\d.]+\/s, breaks from [\d.]+\/s\.$/);
-    assert.match(found.beyond!, /recovered once the fault was over\. .* stayed down after the fault was gone\. .*back/);
+    assert.match(
+      found.beyond!,
+      /recovered once the fault was over\. .* stayed down after the fault was gone\. .*it recovers /,
+    );
     assert.match(found.forecast, /That was too high, by at least/);
     assert.match(found.capacity!, /2\.\d times today's peak of 2\/s/);
     assert.match(found.gaveOut!, /the first to give out was probe requests/);
