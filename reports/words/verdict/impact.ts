@@ -35,15 +35,15 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
   const slosThat = (verdict: SloFacts["verdict"]): string[] =>
     others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
   const callers = callersOf(run);
-  const haveCallersFailed = run.callers?.calls.some((one) => failuresIn(one) > 0 || one.verdict !== "held");
   return said(
     harms.length + callers.length === 0 && "what users saw is unknown, as no requests were measured",
     ...losses.map(({ text }) => text),
     ...harms.filter(isHarmed).map((harm) => labelled(harm, clauses(harmInWords(harm), affectedInWords(harm, run)))),
     ...splitRoles(run),
-    ...(haveCallersFailed ? callers : []),
+    ...(haveCallersFailed(run) ? callers : []),
     ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
     ...unharmed(harms, run),
+    failedLoad(run),
     ...kept.map(({ text }) => text),
     ...callers,
     ...slosThat("held"),
@@ -59,10 +59,13 @@ export function userImpact(run: RunFacts): string | undefined {
   const loss = run.slos.find(({ measure }) => measure.code === "time-lost" && measure.events > 0);
   if (loss) return sloClause(loss, run);
   const [worst] = usersOf(run);
-  if (!worst || !isHarmed(worst))
-    return (
-      worst && `${fineOf(worst)}${worst.probe.streams.some(({ badBefore }) => badBefore) ? " after the fault" : ""}`
-    );
+  if (!worst || !isHarmed(worst)) {
+    const [calls] = haveCallersFailed(run) ? callersOf(run) : [];
+    if (calls !== undefined) return `${calls}, which the SLOs allow`;
+    if (!worst) return undefined;
+    const since = worst.probe.streams.some(({ badBefore }) => badBefore) ? " after the fault" : "";
+    return `${fineOf(worst)}${since}${aside(failedLoad(run) && worst.label)}`;
+  }
   const { longest, isScattered, probe, label } = worst;
   if (!longest || isScattered) return `${failuresInWords(worst)}, which the SLOs allow${aside(label)}`;
   // An SLO's figure also covers gaps in the data.
@@ -99,8 +102,8 @@ const fineOf = ({ fine = "no check failed" }: Harm): string => fine;
 
 /** One line for all probes with the same words. It names them only if other probes saw failures. */
 function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
-  const { loads = [], writes = [] } = run;
-  const hasFailures = harms.some(isHarmed) || loads.some(({ failed }) => Object.keys(failed).length > 0);
+  const { writes = [] } = run;
+  const hasFailures = harms.some(isHarmed) || failedLoad(run) !== undefined;
   const groups = Map.groupBy(
     harms.filter((harm) => !isHarmed(harm)),
     fineOf,
@@ -153,6 +156,18 @@ export function callerInWords({ service, finding, verdict }: CallerFacts): strin
       ? `more often than the SLO “${finding.slo}” allows`
       : "in a way that the drill did not ask for";
   return `${calls} failed ${rule}${verdict === "broken" ? "" : ", although that may be chance"}`;
+}
+
+/** No SLO judges the requests of a background load. Copies to a shadow reach no user. */
+function failedLoad({ loads = [] }: RunFacts): string | undefined {
+  const own = loads.filter(({ copiedTo }) => copiedTo === undefined);
+  const failed = own.flatMap((load) => Object.values(load.failed)).reduce((sum, n) => sum + n, 0);
+  const sent = own.reduce((sum, { ok }) => sum + ok, failed);
+  return failed > 0 ? `${failed} of ${count(sent, "request")} of the background load failed` : undefined;
+}
+
+function haveCallersFailed({ callers }: RunFacts): boolean {
+  return callers?.calls.some((one) => failuresIn(one) > 0 || one.verdict !== "held") ?? false;
 }
 
 /** What the proxies of a mesh counted for the worst of the real callers, or for all. */

@@ -118,6 +118,11 @@ describe("a run whose probes saw nothing, with a real caller", () => {
     );
   });
 
+  it("leads a pass with the calls that failed, although no probe saw a failure", () => {
+    const { headline } = runWith(between(0, 2, { 502: 10 })).verdict;
+    assert.match(headline, /^Held: 10 of \d+ real calls in the mesh failed, which the SLOs allow\.$/);
+  });
+
   it("says which right is missing, and which bystander was already failing", () => {
     const unread: UnreadCallers[] = [{ reason: "forbidden", names: ["ads"], detail: "get pods/proxy" }];
     const { value, unchecked, notChecked } = runWith(() => ({ 503: 10 }), { unread, service: "bank/ledger" }).verdict;
