@@ -256,7 +256,7 @@ function undoState(fault: JudgedFault): string {
     const how = fault.undone.verified ? "undone" : "NOT verified as undone";
     return `${failed}${how} at ${moment(fault.undone.atMs)}: ${fault.undone.said}`;
   }
-  if (fault.open) return `${failed}STILL OPEN`;
+  if (fault.open) return `${failed}NOT UNDONE`;
   return fault.error === null ? "nothing to undo" : `failed: ${fault.error}`;
 }
 

@@ -174,7 +174,7 @@ function ofFaults({ faults }: JudgedRun): Family[] {
     ),
     family(
       "fault_open",
-      "Whether a fault may still be in place.",
+      "Whether a fault may still be in force.",
       faults.map(({ open }, index) => ({ labels: labels[index]!, value: Number(open) })),
     ),
   ];

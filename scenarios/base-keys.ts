@@ -75,7 +75,10 @@ export const probeBase = z.strictObject({
     .optional()
     .describe("How long an answer may take before it counts as bad, or as unknown for a probe that reads a state"),
   select: selectSchema.optional().describe("What it watches"),
-  optional: z.boolean().optional().describe("Where it can't run, it is left out with its SLOs"),
+  optional: z
+    .boolean()
+    .optional()
+    .describe("Where it can't run, the drill runs without it, and its SLOs are not tested"),
   formerly: identifier
     .optional()
     .describe("Its original name, if it was renamed: baselines, histories and metrics keep using that one"),

@@ -26,7 +26,7 @@ export function dayReporter(people: People, conversation: Conversation, clock: C
       if (entry.type === "run.started") people.isAt(step, clock.now() - (clock.wall() - atMs) - entry.t);
       if (entry.type === "fault.intent") brokeAtMs ??= atMs;
       follow(progress, entry);
-      const line = tellLine(entry, progress.firstFaultMs);
+      const line = tellLine(entry, progress.firstFaultMs, progress.measures);
       if (line !== undefined) conversation.say(line);
     },
     onEnd({ step, killedBy, error }) {

@@ -54,7 +54,7 @@ function lines(out: NodeJS.WriteStream): LiveOutput {
       // After a fault, outages are expected. Before one, or during the work of others, they are news.
       if (progress.measures || progress.firstFaultMs === undefined)
         for (const turn of tellOutages(entry)) out.write(`${entry.at}  ${visible(turnLine(turn))}\n`);
-      const line = tellLine(entry, progress.firstFaultMs);
+      const line = tellLine(entry, progress.firstFaultMs, progress.measures);
       if (line !== undefined) out.write(`${line}\n`);
     },
     end() {},
@@ -79,7 +79,7 @@ function terminalLog(
     const stamp = (said: string): string => stamped(said, entry, progress.firstFaultMs, "time");
     if (isPlain && entry.type === "phase")
       return [stamp(phaseLine(entry.phase, progress.measures, outlookOf(progress, entry.t)))];
-    const line = tellLine(entry, progress.firstFaultMs);
+    const line = tellLine(entry, progress.firstFaultMs, progress.measures);
     const turns = tellOutages(entry).map((turn) => stamp(turnLine(turn)));
     return line !== undefined && (verbose || isMainEvent(entry)) ? [line] : turns;
   };

@@ -2,7 +2,6 @@ import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
 import { sparedByZone, zonesInWords } from "../../reports/words/spared.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { markFindingInWords } from "../../reports/words/marks.ts";
-import { expectationText } from "../../reports/words/expectations.ts";
 import { reachOf } from "../../reports/words/verdicts.ts";
 import { exitCodes, randomSeed, realClock, type PlannedFault } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
@@ -27,10 +26,11 @@ import {
 import { listingPodsOnce, type World } from "../../runner/platform/index.ts";
 import { leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
-import { uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
+import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { addressLines, resolveNames, type ResolvedName } from "./addresses.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
+import { durationLine, earlyUndoLines, expectationLines, sloLines, undoLines } from "./outline.ts";
 import { trialLines, withRemedies } from "./probe-trials.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -131,7 +131,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
     ? `${approval.lacks.join("; ")}. You may be one of the two; each types`
     : "a second person has to approve it";
   const approvalLine = approval.by === undefined ? `${needed}: ${approval.command}` : `approved by ${approval.by}`;
-  const next = `plan           to run this and nothing else, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
+  const next = `plan           to run exactly this plan, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
   process.stdout.write(
     options.json
       ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
@@ -267,6 +267,7 @@ export function planText(
     addresses = [],
     probes = [],
     powers = [],
+    lagMs,
     scenario: resolved = scenario,
     ...worth
   }: Pick<
@@ -281,6 +282,7 @@ export function planText(
     | "logins"
     | "warnings"
     | "unverified"
+    | "lagMs"
   > & {
     readonly addresses?: readonly ResolvedName[];
     readonly probes?: readonly ProbeTrial[];
@@ -291,7 +293,14 @@ export function planText(
   { seed, columns }: { readonly seed?: number | undefined; readonly columns: number | undefined },
 ): string {
   const { blastRadius: radius, quorum } = plan;
-  const lost = ["", ...zonesInWords(plan)].join(" · ");
+  const etcdDown = radius.etcdMembersDown > 0 ? [`etcd members down: ${radius.etcdMembersDown}`] : [];
+  const limits = Object.entries(limitsInForce(scenario, environment))
+    .filter(([key, limit]) => String(limit) !== "" && (environment.etcd !== undefined || !ofEtcd.has(key)))
+    .map(([key, limit]) => `${key}: ${String(limit)}`);
+  const facts = (all: Record<string, readonly string[]>): string[] =>
+    Object.entries(all).flatMap(([what, texts]) =>
+      texts.flatMap((says, index) => factLines(index === 0 ? what : "", says, columns)),
+    );
   const lines = [
     ...sentenceLines(
       `${scenario.title} (${scenario.name}) in ${environment.name}${seed === undefined ? "" : `, seed ${seed}`}`,
@@ -302,52 +311,38 @@ export function planText(
       ? plan.faults.flatMap((fault) => faultLines(fault, columns))
       : [`no fault is injected: it measures what others do for ${formatDuration(scenario.observe)}`]),
     ...(plan.responses
-      ? ["", "what is done about it:", ...plan.responses.flatMap((response) => faultLines(response, columns))]
+      ? ["", "responses:", ...plan.responses.flatMap((response) => faultLines(response, columns))]
       : []),
     "",
-    ...[
-      [
-        "blast radius",
-        `${reachOf(radius)}${lost}${environment.etcd ? ` · etcd members down: ${radius.etcdMembersDown}` : ""}`,
-      ],
-      ...sparedByZone(plan, 12).map((line, index) => [index === 0 ? "not hit" : "", line]),
-      ...(plan.skipped ?? []).map(({ id, why }, index) => [index === 0 ? "left out" : "", `fault ${id}: ${why}`]),
-      ...linksInWords(plan).map((line, index) => [index === 0 ? "reach" : "", line]),
-      ...(quorum ? [["quorum", `${describeSum(quorum)}: ${quorum.holds ? "kept" : "LOST"}`]] : []),
-      ...plan.faults.flatMap((fault) => toleranceInWords(fault) ?? []).map((line) => ["duration", line]),
-      ...earlyUndoLines(resolved).map((line) => ["early undo", line]),
-      ...expects.map((one, index) => [index === 0 ? "expected" : "", `${one.slo}: ${expectationText(one)}`]),
-      ...(asks === undefined ? [] : [["asks", asks]]),
-      ...routes.map((line, index) => [index === 0 ? "services" : "", line]),
-      ...addressLines(addresses, observing.length > 0).map((line, index) => [index === 0 ? "addresses" : "", line]),
-      ...trialLines(probes).map((line, index) => [index === 0 ? "probes" : "", line]),
-      ...writes.map((line, index) => [index === 0 ? "writes" : "", line]),
-      ...logins.map((line, index) => [index === 0 ? "logins" : "", line]),
-      ...observing.map((line, index) => [index === 0 ? "observers" : "", line]),
-      [
-        "limits",
-        Object.entries(limitsInForce(scenario, environment))
-          .filter(([key]) => environment.etcd !== undefined || !ofEtcd.has(key))
-          .map(([key, limit]) => `${key}: ${String(limit)}`)
-          .join(" · "),
-      ],
-      ...untried.map((what, index) => [index === 0 ? "not tried" : "", what]),
-      ...powers.map((power) => ["rights", power]),
-      ...warningsOf(worth).map((warning) => ["warning", warning]),
-      ...(refusals.length === 0 ? [["guard", "allows it; it checks again before each injection"]] : []),
-    ].flatMap(([what, says]) => factLines(what!, says!, columns)),
+    ...facts({
+      "blast radius": [[reachOf(radius), ...zonesInWords(plan), ...etcdDown].join(" · ")],
+      "not hit": sparedByZone(plan, 12),
+      "left out": (plan.skipped ?? []).map(({ id, why }) => `fault ${id}: ${why}`),
+      quorum: quorum && etcdDown.length > 0 ? [`${quorum.holds ? "kept" : "LOST"}: ${describeSum(quorum)}`] : [],
+      SLOs: sloLines(resolved),
+      undo: undoLines(resolved, plan),
+      "early undo": earlyUndoLines(resolved),
+      duration: [durationLine(resolved, plan, lagMs), ...plan.faults.flatMap((fault) => toleranceInWords(fault) ?? [])],
+    }),
+    "",
+    ...facts({
+      effect: linksInWords(plan),
+      expected: expectationLines(expects),
+      checks: asks === undefined ? [] : [asks],
+      services: routes,
+      addresses: addressLines(addresses, observing.length > 0),
+      probes: trialLines(probes),
+      writes,
+      logins,
+      observers: observing,
+      limits: limits.length > 0 ? [limits.join(" · ")] : [],
+      "not tried": untried,
+    }),
+    ...powers.flatMap((power) => factLines("rights", power, columns)),
+    ...warningsOf(worth).flatMap((warning) => factLines("warning", warning, columns)),
+    ...facts({ guard: refusals.length === 0 ? ["allows it, and will check again before each fault"] : [] }),
   ];
   return `${visibleLines(lines.join("\n"))}\n`;
-}
-
-function earlyUndoLines(scenario: Scenario): string[] {
-  const names = uptimeSlos(scenario).map(({ name }) => `"${name}"`);
-  if (scenario.undoEarly === undefined || names.length === 0) return [];
-  return [
-    scenario.undoEarly
-      ? `the faults end as soon as ${names.join(" or ")} is broken; --no-undo-early keeps them`
-      : "off: the faults stay for their full time, even once an SLO is broken",
-  ];
 }
 
 function factLines(what: string, says: string, columns: number | undefined): string[] {
@@ -360,11 +355,8 @@ function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings
 
 function verification(by: string | undefined, unobservable: string | undefined): string[] {
   if (unobservable === undefined) return by === undefined ? [] : [`its effect will be verified by ${by}`];
-  const first =
-    by === undefined
-      ? "whether it takes effect can't be seen from outside, so"
-      : `its effect may be seen by ${by}; if not,`;
-  return [`${first} a probed service has to notice it: ${unobservable}`];
+  const first = by === undefined ? "its effect can't be verified, so" : `its effect may be seen by ${by}; if not,`;
+  return [`${first} a probe has to notice it: ${unobservable}`];
 }
 
 function faultLines(

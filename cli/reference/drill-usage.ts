@@ -1,5 +1,6 @@
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { rightsOf } from "../../runner/planning/index.ts";
+import { shortestDrillMs } from "../../runner/planning/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { findDrill, variants, type DrillFile, type DrillVariant } from "../../scenarios/find.ts";
 import { missingParameters, parameterFor, workloadTypes } from "../../scenarios/parameters.ts";
@@ -42,8 +43,6 @@ function needsOf(scenario: Scenario, kinds: Kinds, variant?: DrillVariant): stri
   return `\`${[...parts].sort().join("`, `")}\``;
 }
 
-function durationOf({ baseline, faults, observe = 0, recovery }: Scenario): string {
-  const faultsMs = Math.max(observe, ...faults.map((one) => (one.at ?? 0) + (one.for ?? one.minDuration ?? 0)));
-  const minMs = baseline.for + faultsMs + recovery.stableFor;
-  return `${formatDuration(minMs)} or more; recovery times out after ${formatDuration(recovery.timeout)}`;
+function durationOf(scenario: Scenario): string {
+  return `${formatDuration(shortestDrillMs(scenario))} or more; recovery times out after ${formatDuration(scenario.recovery.timeout)}`;
 }

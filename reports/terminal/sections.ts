@@ -107,7 +107,7 @@ function responses(run: JudgedRun, style: Style): string[] {
     one.injectedMs === null ? "not done" : moment(one.injectedMs),
     visible(one.id),
     visible(one.kind),
-    `${visible(inForceInWords(one))}${one.open ? ", STILL OPEN" : ""}`,
+    `${visible(inForceInWords(one))}${one.open ? ", NOT UNDONE" : ""}`,
   ]);
   const worth = worthInWords(run);
   return [
@@ -120,7 +120,7 @@ function responses(run: JudgedRun, style: Style): string[] {
 function faultState(fault: JudgedFault): string {
   const doubt = effectInWords(fault);
   const failed = `${doubt === null ? "" : `; ${visible(doubt)}`}${fault.error === null ? "" : `, failed: ${visibleMessage(fault.error)}`}`;
-  if (fault.open) return `${failed}, STILL OPEN`;
+  if (fault.open) return `${failed}, NOT UNDONE`;
   return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
 }
 

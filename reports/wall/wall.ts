@@ -4,7 +4,7 @@ import { axisOf } from "../page/lanes.ts";
 import { html, name, type Markup } from "../page/markup.ts";
 import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
-import { faultsOver } from "../words/live.ts";
+import { faultsOver, phaseInWords } from "../words/live.ts";
 import { cut } from "../words/sentences.ts";
 import { wallWords } from "../words/status.ts";
 import { stepName } from "../words/recoveries.ts";
@@ -33,19 +33,10 @@ export interface WallState {
   readonly ended: boolean;
 }
 
-const phaseWords: Readonly<Record<PhaseName, string>> = {
-  baseline: "baseline",
-  inject: "injecting",
-  recover: "recovering",
-  undo: "undoing",
-  done: "done",
-};
-
 /** The phase in one word, for the wall's largest letters. */
 export function phaseWord({ phase, ended, measures }: Pick<WallState, "phase" | "ended" | "measures">): string {
   if (ended) return "ended";
-  if (measures && phase === "inject") return "measuring";
-  return phase === undefined ? "starting" : phaseWords[phase];
+  return phase === undefined ? "starting" : phaseInWords(phase, measures === true);
 }
 
 /** Current faults, missing targets and probe results. Redrawn often, so it must be cheap. */

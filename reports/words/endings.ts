@@ -36,7 +36,7 @@ export function partsOfEnding(ending: Ending): { readonly gist: string; readonly
   switch (ending.code) {
     case "recovered":
       return ending.lost.length === 0
-        ? told("every probe was good again")
+        ? told("every probe was good at the end")
         : told("something was permanently lost, and everything else recovered", ...still(ending.lost));
     case "recovery-timeout":
       return told(
@@ -329,7 +329,7 @@ export const journalWords: JournalWords = {
   absence: absenceInWords,
   note: (fact) => noteInWords(fact),
   notInjected: "nothing to undo: it was not injected",
-  measuring: (forMs) => `firedrill injects no fault: it measures for ${time(forMs)} while others work`,
+  measuring: (forMs) => `firedrill injects no fault, and will measure for ${time(forMs)} while others work`,
   noEffect: ({ target = "it", failure, saw = failure ? "" : `nothing was seen of ${target}` }) =>
     failure ? `${saw ? `${saw}, and then it` : target} could not be checked: ${failure}` : saw,
   difference(found) {

@@ -1,8 +1,8 @@
 import { time } from "../../runner/core/durations.ts";
 import { listed } from "../../runner/core/counts.ts";
 import type { Milestone, PhaseName } from "../../runner/journal/index.ts";
-import type { JudgedChange, JudgedFault, JudgedRun, MeasuredWork } from "../../runner/judging/index.ts";
-import { calledOf, cut, type Cut } from "./sentences.ts";
+import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
+import { because, calledOf, cut, type Cut } from "./sentences.ts";
 import { moment, nothing, outageLength } from "./times.ts";
 import { certainOutages } from "./verdicts.ts";
 
@@ -17,15 +17,25 @@ export interface RunEvent {
   readonly subjects: readonly string[];
 }
 
+const event = (kind: RunEvent["kind"], atMs: number, what: string, subjects: readonly string[] = []): RunEvent => ({
+  atMs,
+  kind,
+  what,
+  subjects,
+});
+
 export function eventsOf(run: JudgedRun): RunEvent[] {
+  const { startMs, endMs, outcome, outcomeReason } = run.run;
+  const ended = `the run ended: ${[outcome, outcomeReason].filter(Boolean).join(", ")}`;
   return [
-    ...ofRun(run),
-    ...ofPhases(run),
+    event("run", startMs, "the run started"),
+    event("run", endMs, outcome === null ? "the journal ends here: the run did not end" : ended),
+    ...run.phases.map(({ phase, fromMs }) => event("phase", fromMs, `${phaseCalled(run, phase)} began`)),
     ...(run.measured ? ofWork(run.measured) : [...run.faults, ...(run.responses?.given ?? [])].flatMap(ofFault)),
-    ...ofOutages(run),
-    ...ofNotes(run),
+    ...run.probes.flatMap(({ streams }) => streams.flatMap(ofOutages)),
+    ...run.notes.map(({ atMs, text }) => event("note", atMs, text)),
     ...run.milestones.map(ofMilestone),
-    ...ofCalls(run),
+    ...(run.changes ?? []).map(ofCall),
   ]
     .filter(({ atMs }) => Number.isFinite(atMs))
     .sort((left, right) => left.atMs - right.atMs);
@@ -40,92 +50,35 @@ export function cutEvents(events: readonly RunEvent[], most: number): Cut<RunEve
   return { shown: [...shown].sort((left, right) => left.atMs - right.atMs), more };
 }
 
-function ofRun({ run }: JudgedRun): RunEvent[] {
-  const ended =
-    run.outcome === null
-      ? "the journal ends here: the run did not end"
-      : `the run ended: ${run.outcome}${run.outcomeReason === "" ? "" : `, ${run.outcomeReason}`}`;
-  return [
-    { atMs: run.startMs, kind: "run", what: "the run started", subjects: [] },
-    { atMs: run.endMs, kind: "run", what: ended, subjects: [] },
-  ];
-}
-
-function ofPhases(run: JudgedRun): RunEvent[] {
-  return run.phases.map(({ phase, fromMs }) => ({
-    atMs: fromMs,
-    kind: "phase",
-    what: `${phaseCalled(run, phase)} began`,
-    subjects: [],
-  }));
-}
-
 function ofWork(work: MeasuredWork): RunEvent[] {
   const what = work.of === "command" ? "the command" : "the measurement";
-  return [
-    { atMs: work.fromMs, kind: "fault", what: `${what} began: ${work.says}`, subjects: [] },
-    ...(work.toMs === null
-      ? []
-      : [{ atMs: work.toMs, kind: "fault" as const, what: `${what} ${endOfWork(work)}`, subjects: [] }]),
-  ];
+  const began = event("fault", work.fromMs, `${what} began: ${work.says}`);
+  return work.toMs === null ? [began] : [began, event("fault", work.toMs, `${what} ${endOfWork(work)}`)];
 }
 
 function ofFault({ id, kind, says, targets, intentMs, injectedMs, error, undone, open }: JudgedFault): RunEvent[] {
   const subjects = targets.map(calledOf);
   const on = targets.length > 0 ? ` on ${listed(subjects)}` : "";
-  return [
-    { atMs: intentMs, kind: "fault", what: `${id} is about to be injected: ${says}`, subjects },
-    ...(injectedMs === null
-      ? []
-      : [{ atMs: injectedMs, kind: "fault" as const, what: `${id} injected: ${kind}${on}`, subjects }]),
-    ...(error === null
-      ? []
-      : [{ atMs: injectedMs ?? intentMs, kind: "fault" as const, what: `${id} failed: ${error}`, subjects }]),
-    ...(undone === null
-      ? []
-      : [
-          {
-            atMs: undone.atMs,
-            kind: "undo" as const,
-            what: `${id} ${undone.verified ? "undone" : "undo not verified"}: ${undone.said}${open ? "; it may still be in place" : ""}`,
-            subjects,
-          },
-        ]),
-  ];
+  const events = [event("fault", intentMs, `${id} is about to be injected: ${says}`, subjects)];
+  if (injectedMs !== null) events.push(event("fault", injectedMs, `${id} injected: ${kind}${on}`, subjects));
+  if (error !== null) events.push(event("fault", injectedMs ?? intentMs, `${id} failed: ${error}`, subjects));
+  if (undone === null) return events;
+  const said = `${id} ${undone.verified ? "undone" : "undo not verified"}: ${undone.said}`;
+  return [...events, event("undo", undone.atMs, open ? `${said}; it may still be in force` : said, subjects)];
 }
 
-function ofOutages(run: JudgedRun): RunEvent[] {
-  return run.probes.flatMap(({ streams }) =>
-    streams.flatMap(({ name, outages }) =>
-      outages.flatMap((outage): RunEvent[] => {
-        const subjects = name.split("/").slice(1);
-        const end =
-          outage.end === null
-            ? []
-            : [
-                {
-                  atMs: outage.end.max,
-                  kind: "outage" as const,
-                  what: `${name} is good again, after ${outageLength(outage)}`,
-                  subjects,
-                },
-              ];
-        return [
-          {
-            atMs: outage.start.max,
-            kind: "outage",
-            what: `${name} ${outage.length.min > 0 ? "is" : "may be"} down${outage.why === "" ? "" : `: ${outage.why}`}`,
-            subjects,
-          },
-          ...end,
-        ];
-      }),
-    ),
-  );
-}
-
-function ofNotes(run: JudgedRun): RunEvent[] {
-  return run.notes.map(({ atMs, text }) => ({ atMs, kind: "note", what: text, subjects: [] }));
+function ofOutages({ name, outages }: JudgedStream): RunEvent[] {
+  const subjects = name.split("/").slice(1);
+  return outages.flatMap((outage) => {
+    const { start, end, length, why } = outage;
+    const down = event(
+      "outage",
+      start.max,
+      `${name} ${length.min > 0 ? "is" : "may be"} down${because(why)}`,
+      subjects,
+    );
+    return end ? [down, event("outage", end.max, `${name} recovered after ${outageLength(outage)}`, subjects)] : [down];
+  });
 }
 
 function ofMilestone({ facet, subject, state, detail, notYet, seen, source }: Milestone): RunEvent {
@@ -134,24 +87,12 @@ function ofMilestone({ facet, subject, state, detail, notYet, seen, source }: Mi
   const exit = state === "exited" ? `container ${detail?.["container"]}, code ${detail?.["exitCode"]}` : undefined;
   const reason = detail?.["why"] ?? detail?.["message"] ?? exit;
   const why = reason === undefined ? "" : `: ${reason}`;
-  return {
-    atMs: seen,
-    kind: "platform",
-    what: `${subject}: ${facet} ${state}${why} (${source}, ${since})`,
-    subjects: [subject],
-  };
+  return event("platform", seen, `${subject}: ${facet} ${state}${why} (${source}, ${since})`, [subject]);
 }
 
-function ofCalls(run: JudgedRun): RunEvent[] {
-  return (run.changes ?? []).map((change) => {
-    const purpose = purposeOf(change);
-    return {
-      atMs: change.atMs,
-      kind: "call",
-      what: `${callOf(change)} on ${change.target}: ${change.outcome}${purpose === nothing ? "" : `, for ${purpose}`}`,
-      subjects: [],
-    };
-  });
+function ofCall(change: JudgedChange): RunEvent {
+  const purpose = change.fault === null ? "" : `, for ${purposeOf(change)}`;
+  return event("call", change.atMs, `${callOf(change)} on ${change.target}: ${change.outcome}${purpose}`);
 }
 
 export interface OutputLine {

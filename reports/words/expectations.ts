@@ -33,7 +33,8 @@ export function surpriseOf(
 ): string {
   if (how.code === "verdict")
     return `unexpectedly ${slo.verdict}; ${expected.runs === 0 ? "expected" : "before"}: ${expectationText(expected)}`;
-  return `${measured}, ${how.code} than expected: ${expected.runs === 0 ? expected.says : expectedTime(expected.times!.find(({ of }) => of === how.of)!)}`;
+  if (expected.runs === 0) return `${measured}, although the plan expected no outage (${expected.says})`;
+  return `${measured}, ${how.code} than expected: ${expectedTime(expected.times!.find(({ of }) => of === how.of)!)}`;
 }
 
 function expectedTime({ of, minMs, maxMs }: NonNullable<Expectation["times"]>[number]): string {

@@ -16,15 +16,17 @@ import { briefLines, fieldsOf, inOneMessage } from "./verdict/fields.ts";
 const worthALineMs = 500;
 
 /** Undefined for entries that would only be noise. `zeroMs` is the first fault on the run's clock. */
-type LineTeller = (entry: Entry, zeroMs: number | undefined) => string | undefined;
+type LineTeller = (entry: Entry, zeroMs: number | undefined, measures?: boolean) => string | undefined;
 
 /** Prints a run as plain lines, for a pipe or a log file. The same action on many targets is one line. */
 export function lineTeller(stamp: "date and time" | "time" = "date and time"): LineTeller {
   let lastEffect = "";
   const names = new ActNames();
-  return (entry, zeroMs) => {
+  return (entry, zeroMs, measures = false) => {
     names.hear(entry);
-    const said = sayingOf(entry, (fault) => names.called(fault));
+    // A run that only measures records the work of others like a fault, but injects nothing.
+    if (measures && entry.type === "fault.injected") return undefined;
+    const said = measures && entry.type === "fault.intent" ? entry.says : sayingOf(entry, (id) => names.called(id));
     if (said === undefined || (entry.type === "fault.effect" && said === lastEffect)) return undefined;
     if (entry.type === "fault.effect") lastEffect = said;
     return stamped(said, entry, zeroMs, stamp);
@@ -50,7 +52,7 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
     case "phase":
       return `phase: ${entry.phase}`;
     case "fault.intent":
-      return `${called(entry.fault)}${entry.respondsTo === undefined ? "" : ` to ${entry.respondsTo}`}: ${entry.says}${entry.sum ? ` [${entry.sum}]` : ""}`;
+      return `${called(entry.fault)}${entry.respondsTo === undefined ? "" : ` to ${entry.respondsTo}`}: will ${entry.says}`;
     case "fault.injected":
       return `${called(entry.fault)}: injected`;
     case "fault.effect":
@@ -68,7 +70,7 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
     case "abort":
       return `stop condition: ${entry.reason}`;
     case "note":
-      return `note: ${entry.text}`;
+      return entry.text.startsWith("warning: ") ? entry.text : `note: ${entry.text}`;
     case "blind":
       return entry.to - entry.from < worthALineMs
         ? undefined
@@ -85,13 +87,7 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
 }
 
 /** A machine, its replacement and the others of its group may all have one name. */
-function instanceOf({
-  facet,
-  detail,
-}: {
-  readonly facet: string;
-  readonly detail?: Readonly<Record<string, unknown>>;
-}): string {
+function instanceOf({ facet, detail }: Extract<Entry, { type: "milestone" }>): string {
   const id = detail?.["id"];
   return (facet === "instance" || facet === "group") && typeof id === "string" && id.startsWith("i-") ? ` (${id})` : "";
 }
@@ -120,17 +116,10 @@ export function lastSeenInWords(last: LastSeen): string {
   return `${last.facet === "dns" ? "DNS" : last.facet === "door" ? "port" : last.facet} ${last.state}`;
 }
 
-/** @param measures the run breaks nothing itself */
+/** @param measures the run injects no fault */
 export function phaseInWords(phase: PhaseName | undefined, measures: boolean): string {
-  return phase
-    ? {
-        baseline: "baseline",
-        inject: measures ? "measuring" : "injecting",
-        recover: "recovering",
-        undo: "undoing",
-        done: "done",
-      }[phase]
-    : "connecting";
+  if (phase === "inject") return measures ? "measuring" : "injecting";
+  return phase ? { baseline: "baseline", recover: "recovering", undo: "undoing", done: "done" }[phase] : "connecting";
 }
 
 export interface Step {
@@ -197,7 +186,7 @@ export function stateInWords(sinceMs: number | null, inPlace: readonly string[],
   if (sinceMs === null) return "no fault has been injected yet";
   if (inPlace.length > 0)
     return `fault active for ${clockTime(sinceMs)}: ${listed(missing.length > 0 ? missing : inPlace, 3)}`;
-  return missing.length > 0 ? `still missing after ${clockTime(sinceMs)}: ${listed(missing, 3)}` : allBack;
+  return missing.length > 0 ? `not recovered after ${clockTime(sinceMs)}: ${listed(missing, 3)}` : allBack;
 }
 
 /** Names a run's actions, such as `fault zone` or `response shift`, from the journal entries it has been given. */
@@ -261,4 +250,4 @@ export const commandWords = {
   stillWatching: (ended: string) => `${ended}; watching until everything is steady again`,
 };
 
-export const faultsOver = (faults: number): string => `${count(faults, "fault")} over or restored`;
+export const faultsOver = (faults: number): string => `${count(faults, "fault")} over or undone`;

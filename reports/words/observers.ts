@@ -17,7 +17,7 @@ export function mapCaption({ fromMs, toMs }: { readonly fromMs: number; readonly
 }
 
 /** To end an objective with. */
-export function forWhom({ slo: { observers } }: SloFacts): string {
+export function forWhom({ slo: { observers } }: Pick<SloFacts, "slo">): string {
   if (observers === undefined) return "";
   return `, for ${observers === "all" ? "every observer" : observers === "any" ? "at least one observer" : `${observers} of the observers`}`;
 }

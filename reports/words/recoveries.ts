@@ -11,7 +11,6 @@ import type {
 } from "../../runner/judging/index.ts";
 import { absenceInWords } from "./endings.ts";
 import { because, calledOf, firstClauses } from "./sentences.ts";
-import { middle } from "./times.ts";
 
 export const whyNotReplaced: Readonly<Record<NonNullable<RecoveryFacts["notReplaced"]>, string>> = {
   "no-group": "its machine is in no Auto Scaling Group",
@@ -106,21 +105,14 @@ export function unseenWay({ forGood, until }: Recovery): string {
   return forGood === undefined ? "not seen to recover" : `not seen to disappear, and it has no replacement: ${forGood}`;
 }
 
-/**
- * The slowest step: `new instance running (2.65 s, 59% of the total)`. The share is of the time from the fault to the
- * last step seen. Null if no step took any time.
- */
-export function criticalPath({ steps, slowest }: Recovery): string | null {
+/** The slowest step up to the recovery, such as `new instance running (2.65 s)`. Null if none took any time. */
+export function criticalPath({ steps, slowest, whole }: Recovery): string | null {
   const step = steps.find((one) => one.step === slowest);
   // The undo is firedrill's own doing, and all that is known is that it happened by then.
-  if (!step || step.tookMs === null || step.step === "restored") return null;
-  const seen = steps.flatMap(({ step: what, at }) => (at && what !== "SLO met" ? [middle(at)] : []));
-  const allMs = Math.max(...seen) - Math.min(...seen);
-  const share =
-    Number.isFinite(step.tookMs) && Number.isFinite(allMs) && allMs > 0
-      ? `, ${Math.round((step.tookMs / allMs) * 100)}% of the total`
-      : "";
-  return `${stepName(step.step)} (${time(step.tookMs)}${share})`;
+  if (!step?.at || step.tookMs === null || step.step === "restored") return null;
+  // A step that ended later, such as the removal of an old machine, delayed nothing.
+  const hit = steps.find((one) => one.step === "fault")?.at;
+  return whole && hit && step.at.min - hit.max > whole.max ? null : `${stepName(step.step)} (${time(step.tookMs)})`;
 }
 
 export function inForceInWords({ to, inForce, effect, error, injectedMs }: JudgedResponse): string {

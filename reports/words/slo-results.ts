@@ -220,9 +220,8 @@ function basisOf(slo: SloFacts): string {
     case "not-over":
       return `an outage had lasted ${time(basis.afterMs)} and wasn't over when the run ended${because(basis.why)}`;
     case "recovered":
-      return verdict === "inconclusive"
-        ? tooClose(slo, basis.stalledMs)
-        : `${whose}stayed good for ${time(basis.stableForMs)} from then on`;
+      if (verdict === "inconclusive") return tooClose(slo, basis.stalledMs);
+      return `${whose}recovered${verdict === "broken" ? " too late" : `, and stayed good for ${time(basis.stableForMs)}`}`;
     case "never-bad":
       if (verdict === "inconclusive") return tooClose(slo, basis.gap?.stalledMs);
       return basis.gap ? `no outage was seen, but there is ${gapInWords(basis.gap)}` : "no outage was seen";

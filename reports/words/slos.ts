@@ -12,7 +12,7 @@ export function sloInWords(slo: SloFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
   return {
     ...slo,
-    objective: `${objectiveOf(slo)}${partOf(slo)}${forWhom(slo)}`,
+    objective: objectiveOf(slo, slo.basis.code === "ran-once" || slo.basis.code === "not-run"),
     measured: measuredOf(slo),
     margin: marginOf(slo),
     reason: clauses(whyOf(slo), adviceFor(slo)),
@@ -28,12 +28,18 @@ export function trackedName({ name, slo }: JudgedSlo): string {
 }
 
 /** The SLO's window, to end a clause with; empty for the whole run. */
-export function partOf({ slo }: SloFacts): string {
+export function partOf({ slo }: Pick<SloFacts, "slo">): string {
   return { fault: " during the fault", recovery: " during recovery", all: "" }[slo.during ?? "all"];
 }
 
-function objectiveOf({ form, slo, counts, basis, noun }: SloFacts): string {
-  if (basis.code === "ran-once" || basis.code === "not-run") return "passes after recovery";
+type Objective = Pick<SloFacts, "form" | "slo" | "counts" | "noun">;
+
+/** What an SLO requires, such as `longest outage at most 5 s during the fault`. */
+export function objectiveOf(slo: Objective, runsOnce: boolean): string {
+  return `${runsOnce ? "passes after recovery" : limitOf(slo)}${partOf(slo)}${forWhom(slo)}`;
+}
+
+function limitOf({ form, slo, counts, noun }: Objective): string {
   if (counts === "attempts") return "nothing gets through";
   switch (form) {
     case "always":

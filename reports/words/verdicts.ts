@@ -14,30 +14,19 @@ import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slo-results.ts";
 import { outageLength, utcOf } from "./times.ts";
 
-export function exitMeaning(code: number): string {
-  switch (code) {
-    case 0:
-      return "every SLO held";
-    case 1:
-      return "an SLO was broken";
-    case 2:
-      return "bad input; nothing was touched";
-    case 3:
-      return "refused by the guard; nothing was touched";
-    case 4:
-      return "inconclusive";
-    case 5:
-      return "aborted; all faults were restored";
-    case 6:
-      return "something could not be undone";
-    case 7:
-      return "every SLO held, and the command failed";
-    case 130:
-      return "interrupted; all faults were restored";
-    default:
-      return "unknown";
-  }
-}
+const exitMeanings: Readonly<Record<number, string>> = {
+  0: "every SLO held",
+  1: "an SLO was broken",
+  2: "bad input; nothing was touched",
+  3: "refused by the guard; nothing was touched",
+  4: "inconclusive",
+  5: "aborted; all faults were undone",
+  6: "something could not be undone",
+  7: "every SLO held, and the command failed",
+  130: "interrupted; all faults were undone",
+};
+
+export const exitMeaning = (code: number): string => exitMeanings[code] ?? "unknown";
 
 export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
@@ -221,7 +210,7 @@ export const plainWords = {
   onlyBegun: "only its beginning is known",
   noTimes: "No run measured a time.",
   noResponses: "The responses of this drill were left out.",
-  stillInPlace: "may still be in place",
+  stillInPlace: "may still be in force",
   tooLong: "… and the rest, which is too long to show here, is in report.json.",
   bars: "Each bar runs from the step before to this one; the whiskers are the interval in which it happened.",
   areas:
@@ -252,10 +241,7 @@ export function reachOf({ instances, ...blastRadius }: NonNullable<JudgedRun["pl
 }
 
 export function blastInWords(plan: NonNullable<JudgedRun["plan"]>): string {
-  const { blastRadius, quorum } = plan;
-  const { etcdMembersDown } = blastRadius;
-  const blast = `Planned blast radius: ${[reachOf(blastRadius), ...zonesInWords(plan)].join("; ")}; etcd members down at worst: ${etcdMembersDown}.`;
-  if (!quorum) return blast;
-  const { voters, down, taken, needed, holds } = quorum;
-  return `${blast} Quorum: ${voters} voters − ${down} down − ${taken} taken = ${voters - down - taken}, needed ${needed}: ${holds ? "holds" : "is lost"}.`;
+  const { etcdMembersDown } = plan.blastRadius;
+  const etcd = etcdMembersDown > 0 ? [`at most ${count(etcdMembersDown, "etcd member")} down`] : [];
+  return `Planned blast radius: ${[reachOf(plan.blastRadius), ...zonesInWords(plan), ...etcd].join("; ")}.`;
 }

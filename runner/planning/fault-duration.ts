@@ -93,7 +93,7 @@ function alertWarning(fault: PlannedFault, scenario: Scenario): string[] {
   const lastsMs = specOf(fault, scenario).for ?? fault.hold?.maxMs ?? Infinity;
   if (!alert || fault.undoOnlyCleansUp || lastsMs >= alert.limitMs) return [];
   return [
-    `fault ${fault.id} is undone after ${formatDuration(lastsMs)}, but SLO "${alert.slo}" gives its alert ${formatDuration(alert.limitMs)}, so a correct alert may never fire; ${fault.hold ? "raise maxFaultMinutes" : 'make the fault last longer, or remove its "for"'}`,
+    `fault ${fault.id} will be undone after ${formatDuration(lastsMs)}, but SLO "${alert.slo}" gives its alert ${formatDuration(alert.limitMs)}, so a correct alert may never fire; ${fault.hold ? "raise maxFaultMinutes" : 'make the fault last longer, or remove its "for"'}`,
   ];
 }
 
@@ -110,7 +110,7 @@ function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned)
   const limit = `the ${formatDuration(longest.limitMs)} that SLO "${longest.slo}" allows`;
   if (lastsMs < longest.limitMs)
     return [
-      `fault ${id} is undone after ${formatDuration(lastsMs)}, within ${limit}, so an outage that lasts until then is inconclusive; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
+      `fault ${id} will be undone after ${formatDuration(lastsMs)}, within ${limit}, so the run will be inconclusive if the outage ends only with the undo; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
     ];
   return hold && !movesTargets && !fault.surge && (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
     ? [`fault ${id} has no "for", so it stays in force for ${limit}, and at most ${formatDuration(hold.maxMs)}`]

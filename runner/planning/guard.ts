@@ -40,7 +40,7 @@ import { machinesAmongUnknownNodes } from "./namespaced.ts";
 import { nodePoolSums } from "./node-pool-sums.ts";
 import { hitsOwnMachine, withOwnPod } from "./own-machine.ts";
 import { reachOf, takenAtOnce } from "./plan.ts";
-import { describeSum, isHealthy, quorumSum } from "./quorum.ts";
+import { already, describeSum, isHealthy, quorumSum } from "./quorum.ts";
 import { outsideScope } from "./scope.ts";
 import { namespaceRefusals, targetPolicyRefusals } from "./target-policy.ts";
 import { whyNotTolerated } from "./tolerance.ts";
@@ -331,7 +331,7 @@ function tooMuchOfGroup(input: GuardInput): string[] {
       return passed === undefined
         ? []
         : [
-            `${down + taken} of ${count(size, isWeighted ? "unit" : "instance")} of group ${group} would be down (${down} not in service now + ${taken} to be taken), ${passed}`,
+            `${down + taken} of ${count(size, isWeighted ? "unit" : "instance")} of group ${group} would be down${already(down, "out of service")}, ${passed}`,
           ];
     }),
   ];
@@ -348,7 +348,7 @@ function tooManyMembersDown(input: GuardInput): string | undefined {
   const down = sum.down + sum.taken;
   const passed = passedLimits(input, "etcdMembersDown", (limit) => down > limit);
   if (passed !== undefined)
-    return `${count(down, "etcd member")} would be down (${sum.down} not healthy now + ${sum.taken} to be taken), ${membersUnlisted(input.inventory) ?? passed}`;
+    return `${count(down, "etcd member")} would be down${already(sum.down, "unhealthy")}, ${membersUnlisted(input.inventory) ?? passed}`;
   const mayPass = passedLimits(input, "etcdMembersDown", (limit) => down + doubtful > limit);
   return (
     mayPass &&

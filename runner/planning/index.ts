@@ -1,7 +1,15 @@
 /** What a drill would hit, and whether it may: plan, guard, permissions, limits and hours. Touches nothing. */
 export { drillFingerprint, isSameSigner, seedOf, whyNotApproved, type GivenApproval } from "./approval.ts";
 export { mostDown, workloadSums } from "./blast-radius.ts";
-export { longestDrillMs, longestFaultMs, maxRecoveryMs, outsideHours, withLag, type Calendar } from "./calendar.ts";
+export {
+  longestDrillMs,
+  shortestDrillMs,
+  longestFaultMs,
+  maxRecoveryMs,
+  outsideHours,
+  withLag,
+  type Calendar,
+} from "./calendar.ts";
 export { claimsOf, sharedClaim } from "./claims.ts";
 export { failoverLimits } from "./fault-duration.ts";
 export { examine, examineConditional, lacksAtEtcd, notGranted, type InstancesFor } from "./doctor.ts";

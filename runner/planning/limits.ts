@@ -5,6 +5,7 @@ import type { Environment } from "../environment/index.ts";
 import { matchPods } from "../kinds/index.ts";
 import { ownerKey, ownerKeyOf, type Unproven } from "../targets/index.ts";
 import { mostDown, workloadSums } from "./blast-radius.ts";
+import { already } from "./quorum.ts";
 
 type Shared = Exclude<keyof Environment["limits"], "quorumLoss">;
 
@@ -81,7 +82,7 @@ export function tooManyPodsOfWorkload(
       isExempt && environment.limits.podsOfOtherWorkloads
         ? { ...environment, limits: { podsOfWorkload: "all" as const } }
         : environment;
-    const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down (${down} not ready now + ${taken} to be taken)`;
+    const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down${already(down, "not ready")}`;
     const needsReplica = desired === 1 && !isJob && (isNamed || !takesNodes);
     const needsExemption = isExempt && total <= mostDown(limits.podsOfWorkload, desired);
     const passed = passedLimits(

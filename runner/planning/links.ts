@@ -164,7 +164,7 @@ export function linksInWords({ links = [] }: Pick<Plan, "links">): string[] {
     const parts = [...phrases]
       .sort(([a], [b]) => rank(a) - rank(b))
       .map(([key, some]) => {
-        const probes = some.map(({ probe }) => probe).join(", ");
+        const probes = `${some.length > 1 ? "probes" : "probe"} ${some.map(({ probe }) => probe).join(", ")}`;
         if (key === "unknown") return `may affect ${probes}`;
         return key === "no" ? `does not affect ${probes}` : `affects ${probes}${key === "yes" ? "" : key}`;
       });

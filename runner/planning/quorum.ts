@@ -1,5 +1,5 @@
 /** Whether etcd keeps its majority when these targets are hit. */
-import type { EtcdMember, Inventory, QuorumSum, Target } from "../core/index.ts";
+import { count, type EtcdMember, type Inventory, type QuorumSum, type Target } from "../core/index.ts";
 import { leaderOf } from "../kinds/index.ts";
 import { membersByPod, usesPorts } from "../platform/index.ts";
 
@@ -53,9 +53,11 @@ export function isHealthy(member: EtcdMember, inventory: Inventory): boolean {
   return member.status.leader === leaderOf(inventory);
 }
 
-/** The sum as people write it. */
-export function describeSum(sum: QuorumSum): string {
-  const stay = sum.voters - sum.down - sum.taken;
-  const { voters, down, taken, needed } = sum;
-  return `${voters} voters - ${down} not healthy - ${taken} to be taken = ${stay}, and quorum needs ${needed}`;
+export function describeSum({ voters, down, taken, needed }: QuorumSum): string {
+  return `${voters - down - taken} of ${count(voters, "voter")} would be left${already(down, "unhealthy")}, and quorum needs ${needed}`;
+}
+
+/** Such as ` (2 are already unhealthy)`; empty if none is. */
+export function already(down: number, state: string): string {
+  return down === 0 ? "" : ` (${down} ${down === 1 ? "is" : "are"} already ${state})`;
 }

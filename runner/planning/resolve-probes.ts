@@ -149,9 +149,9 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   for (const [why, some] of Map.groupBy(leftOut, (one) => one.why)) {
     // The verdict has a qualification for this.
     if (why === whyNoRequests) continue;
-    const names = listed(some.map(({ name }) => name));
-    const [who, its] = some.length > 1 ? [`probes ${names} are`, "their"] : [`probe ${names} is`, "its"];
-    found.caveats.push(`${who} left out with ${its} SLOs: ${why}`);
+    const names = listed(some.map(({ name }) => `"${name}"`));
+    const [who, its] = some.length > 1 ? [`probes ${names}`, "their"] : [`probe ${names}`, "its"];
+    found.caveats.push(`${who} can't run here, so ${its} SLOs are not tested: ${why}`);
   }
   const blind = whyNoRequests === undefined ? [] : [noRequestsWarning(whyNoRequests)];
   if (scenario.slos.length === 0 && leftOut.length + absent.length > 0)

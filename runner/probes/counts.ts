@@ -32,7 +32,8 @@ export function wantedOfThoseThere(atLeast: AtLeast | undefined, there: number):
 /** Larger counts are given as percentages, so that the same cause produces the same text. */
 const mostCounted = 100;
 
-export function countText(have: number, wanted: number, what: string): string {
+export function countText(have: number, wanted: number, what: string, all = wanted): string {
+  if (all > wanted) return `${countText(have, all, what)} (${wanted} needed)`;
   if (wanted <= mostCounted) return `${have} of ${wanted} ${what}`;
   return `${Math.floor((have / wanted) * 100)} % of ${wanted} ${what}`;
 }

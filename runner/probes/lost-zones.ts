@@ -13,10 +13,13 @@ export function withSpared({ good, unknown, spared = 0 }: Count): Count {
   return good > 0 ? { good: good + spared, unknown } : { good, unknown: unknown > 0 ? unknown + spared : 0 };
 }
 
-/** Such as `0 of 2 ready outside the lost zone`. */
-export function shortfallOf(count: Count, wanted: number, what: string): string {
+/**
+ * Such as `0 of 2 ready outside the lost zone (1 needed)`.
+ * @param all how many there should be, if `wanted` is only a threshold
+ */
+export function shortfallOf(count: Count, wanted: number, what: string, all = wanted): string {
   const { good } = withSpared(count);
-  return `${countText(good, wanted, what)}${good === 0 && count.spared ? " outside the lost zone" : ""}`;
+  return countText(good, wanted, good === 0 && count.spared ? `${what} outside the lost zone` : what, all);
 }
 
 /** @param what `tasks` */

@@ -51,7 +51,7 @@ export function eachPrediction(
   const among = (targets: readonly Target[]): Target[] =>
     targets.filter((target) => !isRefusing(target) && ids.has(target.machine ?? target.id));
   const [lost, silenced, touched] = [among(killed), among(hit.filter(isDown)), among(hit)];
-  if (touched.length === 0) return { down: "no", says: "nothing that it needs is hit" };
+  if (touched.length === 0) return { down: "no", says: "no fault hits what its probe watches" };
   if (lost.length === 0 && silenced.length > 0)
     return { down: "yes", says: `unresponsive: ${namesOf(silenced.map(({ name }) => name))}` };
   return lost.length > 0

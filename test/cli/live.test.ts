@@ -248,10 +248,17 @@ describe("the live view", () => {
       "2026-01-02T00:00:00.000Z  run run-1: A drill (seed 7, environment staging)",
       "2026-01-02T00:00:00.001Z  phase: baseline",
       "2026-01-02T00:00:02.000Z t+0.0s  phase: inject",
-      "2026-01-02T00:00:02.000Z t+0.0s  fault member: kill peer-3 [9 - 1]",
+      "2026-01-02T00:00:02.000Z t+0.0s  fault member: will kill peer-3",
       "2026-01-02T00:00:02.100Z t+0.1s  fault member: injected",
       "2026-01-02T00:00:03.000Z t+1.0s  peer-3: instance terminated",
     ]);
+  });
+
+  it("doesn't say that anything was injected in a run that only measures", () => {
+    const tell = lineTeller();
+    const work = { fault: "others", kind: "observe", says: "it will measure", sum: "", targets: [], undo: null };
+    assert.match(tell(entry(0, "fault.intent", work), 0, true)!, /s {2}it will measure$/);
+    assert.equal(tell(entry(9, "fault.injected", { fault: "others" }), 0, true), undefined);
   });
 
   it("shows a response as a response", () => {
@@ -270,7 +277,7 @@ describe("the live view", () => {
       entry(0, "fault.undone", { fault: "shift", verified: true, said: "traffic is back" }),
     ].map((item) => tell(item, 0));
     assert.deepEqual(lines, [
-      "2026-01-02T00:00:00.000Z t+0.0s  response shift to zone: move traffic away from eu-west-1a",
+      "2026-01-02T00:00:00.000Z t+0.0s  response shift to zone: will move traffic away from eu-west-1a",
       "2026-01-02T00:00:00.000Z t+0.0s  response shift: undone: traffic is back",
     ]);
   });

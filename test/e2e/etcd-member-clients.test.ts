@@ -30,7 +30,7 @@ describe("an etcd that firedrill only watches", function () {
       recovery: { timeout: "30s", stableFor: "2s" },
     };
     const running = firedrill("run", put(cwd, "drill.yaml", JSON.stringify(drill)), "--yes");
-    await running.says(/fault others: firedrill injects no fault/);
+    await running.says(/firedrill injects no fault/);
 
     const statusOf = (endpoint: string): string =>
       execFileSync("etcdctl", ["--endpoints", endpoint, "endpoint", "status"], { encoding: "utf8" });

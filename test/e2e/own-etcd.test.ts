@@ -42,7 +42,7 @@ describe("an etcd of three plain processes", function () {
 
   it("is planned and drilled without naming it again, and the report shows its leader back", async () => {
     const { stdout } = await expect(0, "plan", "etcd-leader-paused");
-    assert.match(stdout, /quorum {9}3 voters - 0 not healthy - 1 to be taken = 2, and quorum needs 2: kept/);
+    assert.match(stdout, /quorum {9}kept: 2 of 3 voters would be left, and quorum needs 2/);
     const file = textAt(cwd, "environments/default.yaml");
     put(cwd, "environments/elsewhere.yaml", `${file}\nlock: { file: ../nowhere/it.lock }\n`);
     const { stderr } = await expect(2, "plan", "etcd-leader-paused", "--env", "environments/elsewhere.yaml");

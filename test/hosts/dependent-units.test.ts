@@ -59,7 +59,7 @@ describe("a fault on a unit that etcd's unit depends on", () => {
       ] as const) {
         await depend(hosts, "m1", `${key}=keys.service`, restart);
         const { stdout } = await user.expectExit(0, "plan", onKeys(user, fault, { names: ["m1"] }));
-        const isCounted = /(\d) to be taken/.exec(stdout)![1] === "1";
+        const isCounted = /^quorum +kept: 2 of 3 voters/m.test(stdout);
         const before = await pidOn(hosts, "m1");
         await hosts.sh(
           "m1",

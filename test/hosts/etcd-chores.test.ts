@@ -125,7 +125,7 @@ describe("etcd's chores, with the manual's script", function () {
     const before = await ids();
     const hasJoined = () => ctl("member list | grep 'started, spare, .*false'");
     await Promise.all([hasJoined(), run(0, drill("etcd-member-add"), "remove-after=6s")]);
-    assert.equal(user.runs.report().faults[0]!.sum, "4 voters - 0 not healthy - 1 to be taken = 3, and quorum needs 3");
+    assert.equal(user.runs.report().faults[0]!.sum, "3 of 4 voters would be left, and quorum needs 3");
     assert.deepEqual(await ids(), before);
     const running = user.start("run", drill("etcd-member-add"), "--yes");
     await hasJoined();

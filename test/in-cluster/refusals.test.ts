@@ -199,7 +199,7 @@ const refused: [what: string, environment: () => object, drill: Drill, says: Reg
     "a lost quorum",
     () => ({}),
     { faults: ["id: f, kind: instance-terminate, select: { role: etcd, pick: 5 }"] },
-    /etcd would lose quorum: 9 voters - 0 not healthy - 5 to be taken = 4/,
+    /etcd would lose quorum: 4 of 9 voters would be left/,
   ],
 ];
 

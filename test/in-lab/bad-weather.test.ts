@@ -60,7 +60,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
   it("wrong answers about whether a call succeeded are not trusted, and everything is restored", async () => {
     const drill = run(writeSmallDrill(runs, { faults: [suspend, partition, isolate] }));
     // Any earlier, and the run could end before it has changed anything.
-    await drill.says(/fault cut: cut eu-west-1b off/);
+    await drill.says(/fault cut: will cut eu-west-1b off/);
     await weather("api-wrong:20");
     const { code, stdout, stderr } = await drill.ended;
     // The lab spoils answers at random. If that fails an injection, the run is aborted; otherwise it has to hold.
@@ -84,7 +84,7 @@ describe("drills in bad weather, and beside other people, in the lab", () => {
   it("an API that fails halfway through an injection ends the run with 5, and what was done is undone", async () => {
     await weather("api-slow");
     const drill = run(writeSmallDrill(runs, { faults: [partition] }));
-    await drill.says(/fault cut: cut eu-west-1b off/);
+    await drill.says(/fault cut: will cut eu-west-1b off/);
     // A call takes at least a second, and the injection needs six of them: by now one has been made, or is under way.
     await wait(3_500);
     await weather("api-down:15");

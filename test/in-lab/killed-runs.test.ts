@@ -70,7 +70,9 @@ describe("a run that is killed with SIGKILL, in the lab", () => {
 
   it("in the middle of an injection is fully undone by recover", async () => {
     await labSabotage(lab, "api-slow", true);
-    await killed(writeSmallDrill(runs, { faults: [partition] }), /fault cut: cut eu-west-1b off/, () => wait(3_500));
+    await killed(writeSmallDrill(runs, { faults: [partition] }), /fault cut: will cut eu-west-1b off/, () =>
+      wait(3_500),
+    );
     await labSabotage(lab, "api-slow", false);
     const { stdout } = await again(0, "recover");
     assert.match(stdout, /^undone: fault cut: .*deleted our network ACL\nundone: probe writes: deleted .*\n$/);

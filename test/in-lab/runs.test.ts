@@ -15,7 +15,7 @@ describe("runs in the lab", () => {
     const args = ["plan", "etcd-zone-plus-one", "--lab", lab, "--set", "zone=eu-west-1b", "--seed", "1"];
     const { stdout } = await expectExit(0, ...args);
     assert.match(stdout, /whole zones lost: eu-west-1b/, "this lab has only etcd's machines");
-    assert.match(stdout, /9 voters - 0 not healthy - 4 to be taken = 5, and quorum needs 5: kept/);
+    assert.match(stdout, /kept: 5 of 9 voters would be left, and quorum needs 5/);
     const { plan } = JSON.parse((await expectExit(0, ...args, "--json")).stdout) as {
       plan: { faults: { targets: { id: string }[] }[] };
     };
@@ -45,10 +45,7 @@ describe("runs in the lab", () => {
     );
     const before = await instances(lab);
     const { stderr } = await expectExit(3, "run", drill, "--lab", lab, "--out", runs.path);
-    assert.match(
-      stderr,
-      /refused: etcd would lose quorum: 9 voters - 0 not healthy - 5 to be taken = 4, and quorum needs 5/,
-    );
+    assert.match(stderr, /refused: etcd would lose quorum: 4 of 9 voters would be left, and quorum needs 5/);
     assert.deepEqual(await instances(lab), before);
   });
 

@@ -172,7 +172,7 @@ describe("the OpenMetrics report", () => {
     );
   });
 
-  it("says which fault may still be in place", () => {
+  it("says which fault may still be in force", () => {
     assert.deepEqual(valuesOf(read(openmetrics.render(abortedRun)), "fault_open", { fault: "cut" }), [1]);
   });
 

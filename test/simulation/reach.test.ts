@@ -70,7 +70,7 @@ describe("what a fault reaches, in simulated time", () => {
         assert.equal(refusal, undefined);
         assert.ok(withCards.includes(plan.faults[0]!.targets[0]!.node!), `seed ${seed}`);
         assert.ok(run.faults[0]!.targets.some(({ workload }) => workload === "deployment/cards"));
-        assert.match(linksInWords(plan)[0]!, /affects pods, workload.* \(through .*deployment\/cards\)/);
+        assert.match(linksInWords(plan)[0]!, /affects probes pods, workload.* \(through .*deployment\/cards\)/);
         drawnAgain.add(plan.faults[0]!.among !== undefined);
       }
       assert.equal(drawnAgain.size, 2);
@@ -97,7 +97,7 @@ describe("what a fault reaches, in simulated time", () => {
     const fault = { kind: "pod-kill", select: { namespace: "bank", owner: "deployment/accounts", pick: 1 } };
     const { plan, run } = await tried(custom(fault, { recoversWithin: "1m" }));
     assert.equal(run!.verdict.value, "held");
-    assert.deepEqual(linksInWords(plan!), ["fault fault may affect cards"]);
+    assert.deepEqual(linksInWords(plan!), ["fault fault may affect probe cards"]);
   });
 
   for (const [limit, to, qualified] of [

@@ -25,7 +25,7 @@ export interface DayRun {
   readonly slos: readonly Pick<JudgedSlo, "name" | "verdict" | "objective" | "measured" | "margin" | "reason">[];
   /** Whether it ran to completion. */
   readonly ended: boolean;
-  /** The ids of faults that may still be in place. */
+  /** The ids of faults that may still be in force. */
   readonly open: readonly string[];
 }
 

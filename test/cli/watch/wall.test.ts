@@ -51,7 +51,7 @@ describe("what the live page shows", () => {
       source: "etcd",
     } as const;
     const { now } = wallOf(builder().milestone(back).entries);
-    assert.match(now().now, /nothing any more<\/p>\n<p class="faint">1 fault over or restored/);
+    assert.match(now().now, /nothing any more<\/p>\n<p class="faint">1 fault over or undone/);
     assert.match(now().now, /nothing: all have recovered/);
   });
 

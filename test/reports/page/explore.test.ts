@@ -157,7 +157,7 @@ describe("the events of a run", () => {
       /^phase: recover began$/,
       /^fault: zone injected: instance-terminate on peer-1, peer-4, peer-7$/,
       /^undo: cut undone: the policy is gone$/,
-      /^outage: writes is good again, after 1\.24 s ± 0\.02 s$/,
+      /^outage: writes recovered after 1\.24 s ± 0\.02 s$/,
       /^platform: peer-1: instance running \(ec2, when first observed\)$/,
       /^note: /,
       /^run: the journal ends here/,

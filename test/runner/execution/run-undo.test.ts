@@ -45,7 +45,7 @@ describe("a run", () => {
       { probes: { p: { kind: "lost" } }, faults: [{ id: "f", kind: "stop", at: 0, for: 1_000 }] },
       { probes: { lost } },
     );
-    assert.equal(of("run.ended")[0]!.reason, "every probe was good again");
+    assert.equal(of("run.ended")[0]!.reason, "every probe was good at the end");
   });
 
   it("undoes the last fault first", async () => {

@@ -65,7 +65,7 @@ describe("an SLO on recovery", () => {
       objective: "recovers within 5 s",
       measured: "1.33 s ± 0.02 s",
       margin: "3.66 s to spare",
-      reason: "stayed good for 2 s from then on",
+      reason: "recovered, and stayed good for 2 s",
     });
     says(judged({ recoversWithin: "1s" }, outOf(1_240)), { verdict: "broken", margin: "over by 312 ms" });
     says(judged({ recoversWithin: "1330ms" }, outOf(1_240)), { verdict: "inconclusive" });
@@ -166,7 +166,7 @@ describe("an SLO on recovery", () => {
     says(rolling("4s"), {
       verdict: "held",
       objective: "recovers within 4 s of fault each",
-      reason: "the worst of 3 was each/peer-2: stayed good for 1 s from then on",
+      reason: "the worst of 3 was each/peer-2: recovered, and stayed good for 1 s",
     });
     says(rolling("2s"), { verdict: "broken", margin: "over by 977 ms" });
   });
@@ -179,7 +179,7 @@ describe("an SLO on recovery", () => {
     journal.observe("writes", [...answers(-5_800, 0), ...outOf(6_000)], "writes/peer-2");
     says(judge(journal.end(1_000, endMs).entries).slos[0]!, {
       verdict: "broken",
-      reason: "probe writes/peer-2: stayed good for 2 s from then on",
+      reason: "probe writes/peer-2: recovered too late",
     });
   });
 
@@ -199,7 +199,7 @@ describe("an SLO on recovery", () => {
       ...late(19_000, 19_200),
       ...answers(19_220, endMs),
     ];
-    says(judged({ recoversWithin: "18s" }, rows), { verdict: "held", reason: "stayed good for 2 s from then on" });
+    says(judged({ recoversWithin: "18s" }, rows), { verdict: "held", reason: "recovered, and stayed good for 2 s" });
   });
 });
 

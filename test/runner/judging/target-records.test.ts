@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import page from "../../../reports/html.ts";
-import { recoveryTime } from "../../../reports/words/recoveries.ts";
+import { criticalPath, recoveryTime } from "../../../reports/words/recoveries.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import type { Absence, Milestone, TargetCheck, TargetRecord } from "../../../runner/journal/index.ts";
 import { judge } from "../../judged.ts";
@@ -131,6 +131,15 @@ describe("the record of a target", () => {
     assert.equal(run.targets[0]!.down, null);
     assert.match(recoveryTime(run.waterfall[0]!)!, /^restored after 15/);
     assert.doesNotMatch(page.render(run), /seen to be down/);
+  });
+
+  it("doesn't name a step as the slowest that ended after the recovery", () => {
+    const at = (ms: number) => ({ min: ms, max: ms });
+    const step = (name: string, ms: number) => ({ step: name, at: at(ms), tookMs: ms, source: "ec2", note: "" });
+    const steps = [step("fault", 0), step("old instance gone", 14_500)];
+    const recovery = { target: "a", zone: "z", fault: "f", steps, slowest: "old instance gone" };
+    assert.equal(criticalPath({ ...recovery, whole: at(5_400) }), null);
+    assert.equal(criticalPath({ ...recovery, whole: at(15_000) }), "old instance gone (14.5 s)");
   });
 
   it("has a frozen pod down until the undo, though its kubelet never noticed", () => {

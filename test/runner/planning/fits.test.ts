@@ -34,7 +34,7 @@ interface Layout {
 const given = { name: "here", roles: { etcd: { role: "*.etcd3" } } };
 const aws = sampleAws;
 const etcd = { endpoints: ["http://peer-1.example.com:2379"], clusterId: "cafe" };
-const allThree = "etcd would lose quorum: 3 voters - 0 not healthy - 3 to be taken = 0, and quorum needs 2";
+const allThree = "etcd would lose quorum: 0 of 3 voters would be left, and quorum needs 2";
 const fake = (): Inventory => new FakeAws().inventory();
 
 /** Three members on machines that only the environment file lists. */
@@ -126,7 +126,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     inventory: everyThird(fake()),
     fitting: ["etcd-leader-paused", "etcd-member-isolated", "etcd-leader-loss", "etcd-quorum-loss"],
     reasons: {
-      "etcd-zone-plus-one": "etcd would lose quorum: 3 voters - 0 not healthy - 2 to be taken = 1, and quorum needs 2",
+      "etcd-zone-plus-one": "etcd would lose quorum: 1 of 3 voters would be left, and quorum needs 2",
     },
   },
   "three members on machines in three zones": {

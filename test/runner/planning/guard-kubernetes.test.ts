@@ -88,14 +88,14 @@ describe("the guard, on Kubernetes", () => {
     const [refusal] = refusals(web(1, 2, 3, 4, 5, 6));
     assert.match(
       refusal!,
-      /^6 of 6 pods of deployment\/web in shop would be down \(0 not ready now \+ 6 to be taken\), leaving none; .*limits\.podsOfWorkload: all/,
+      /^6 of 6 pods of deployment\/web in shop would be down, leaving none; .*limits\.podsOfWorkload: all/,
     );
     assert.deepEqual(refusals(web(1, 2, 3, 4, 5, 6), { limits: { podsOfWorkload: "all" } }), []);
   });
 
   it("counts unready replicas as down, once each", () => {
     aws.kubernetes.get("pods", "web-6").status.conditions = [];
-    assert.match(refusals(web(1, 2, 3, 4, 5))[0]!, /6 of 6 pods .* \(1 not ready now \+ 5 to be taken\)/);
+    assert.match(refusals(web(1, 2, 3, 4, 5))[0]!, /6 of 6 pods .* \(1 is already not ready\)/);
     assert.deepEqual(refusals(web(1, 2, 3, 4, 6)), []);
   });
 
@@ -238,7 +238,7 @@ describe("the guard, on Kubernetes", () => {
       /1 zone would be lost \(eu-west-1a\)/,
       /5 instances would be hit/,
       /5 nodes would be hit/,
-      /etcd would lose quorum: 9 voters - 0 not healthy - 5 to be taken = 4/,
+      /etcd would lose quorum: 4 of 9 voters would be left/,
     ]) {
       assert.match(said, expected);
     }

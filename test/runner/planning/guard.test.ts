@@ -95,17 +95,17 @@ describe("guard", () => {
     [
       "five of nine, even where --allow-protected was passed",
       kill([1, 2, 3, 4, 5], { rules: { protected: true }, allowProtected: "staging" }),
-      /^etcd would lose quorum: 9 voters - 0 not healthy - 5 to be taken = 4, and quorum needs 5; .*quorumLoss: expected/,
+      /^etcd would lose quorum: 4 of 9 voters would be left, and quorum needs 5; .*quorumLoss: expected/,
     ],
     [
       "one more when four are down already",
       kill([9], { platform: down(1, 2, 3, 4) }),
-      /9 voters - 4 not healthy - 1 to be taken = 4, and quorum needs 5/,
+      /4 of 9 voters would be left \(4 are already unhealthy\), and quorum needs 5/,
     ],
     [
       "a member when four others follow another leader (cut off)",
       kill([9], { platform: leaderless(5, 6, 7, 8) }),
-      /9 voters - 4 not healthy - 1 to be taken = 4/,
+      /4 of 9 voters would be left \(4 are already unhealthy\)/,
     ],
     [
       "anything while etcd does not tell its members",
@@ -125,7 +125,7 @@ describe("guard", () => {
     [
       "more members down than allowed",
       kill([1, 4], { platform: down(7), limits: { etcdMembersDown: 2 } }),
-      /^3 etcd members would be down \(1 not healthy now \+ 2 to be taken\), limits.etcdMembersDown is 2/,
+      /^3 etcd members would be down \(1 is already unhealthy\), limits.etcdMembersDown is 2/,
     ],
     [
       "more than the environment allows, though the drill would",
@@ -222,7 +222,7 @@ describe("guard", () => {
     [
       "members of which nobody knows the machine, when they might be what is hit",
       kill([1, 2, 3, 4, 5], { platform: unlocated(4) }),
-      /^etcd might lose quorum: 9 voters - 0 not healthy - 1 to be taken = 8, and quorum needs 5, but 4 more voters may be on the machines to be hit, since their location is unknown/,
+      /^etcd might lose quorum: 8 of 9 voters would be left, and quorum needs 5, but 4 more voters may be on the machines to be hit, since their location is unknown/,
     ],
     [
       "members of which nobody knows the machine, where members down are counted",
@@ -237,12 +237,12 @@ describe("guard", () => {
     [
       "more of a group than a drill allows",
       kill([1, 2], { platform: grouped(), limits: half }),
-      /^2 of 3 instances of group workers would be down \(0 not in service now \+ 2 to be taken\), limits\.groupPercent is 50% in drill drill; select less/,
+      /^2 of 3 instances of group workers would be down, limits\.groupPercent is 50% in drill drill; select less/,
     ],
     [
       "one of a group in which another is not in service",
       kill([1], { platform: grouped({ lifecycle: "Pending" }), limits: half }),
-      /^2 of 3 instances .* \(1 not in service now \+ 1 to be taken\)/,
+      /^2 of 3 instances .* \(1 is already out of service\)/,
     ],
     [
       "one of a group in which another is not healthy",
@@ -257,12 +257,12 @@ describe("guard", () => {
     [
       "one of a group that lacks one, where instances have weights",
       kill([1], { platform: grouped({}, 8, 2), limits: { groupPercent: "49%" } }),
-      /^4 of 8 units of group workers would be down \(2 not in service now \+ 2 to be taken\)/,
+      /^4 of 8 units of group workers would be down \(2 are already out of service\)/,
     ],
     [
       "one of a group that has lost one to this drill and has not noticed yet",
       kill([1], { platform: grouped(), limits: half, unproven: { away: new Set(["i-2"]), serving: new Map() } }),
-      /^2 of 3 instances .* \(1 not in service now \+ 1 to be taken\)/,
+      /^2 of 3 instances .* \(1 is already out of service\)/,
     ],
     [
       "a group of one, which is lost whole",

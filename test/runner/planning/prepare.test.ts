@@ -56,7 +56,10 @@ describe("the health check before a drill", () => {
     const { looks, down, refusals } = await prepareWith(1);
     assert.equal(looks, 3);
     assert.equal(down, 2);
-    assert.match(refusals.join("\n"), /etcd would lose quorum: 3 voters - 2 not healthy/);
+    assert.match(
+      refusals.join("\n"),
+      /etcd would lose quorum: \d of 3 voters would be left \(2 are already unhealthy\)/,
+    );
   });
 });
 

@@ -205,7 +205,10 @@ describe("a probe that names a Service", () => {
       scenario.slos.map(({ probe }) => probe),
       ["pay"],
     );
-    assert.match(caveats.join(), /requests is left out .* port 5432 of Service web doesn't speak HTTP/);
+    assert.match(
+      caveats.join(),
+      /"requests" can't run here, so its SLOs are not tested: port 5432 of Service web doesn't speak HTTP/,
+    );
   });
 
   it("doesn't take a mesh's own 403 for an answer of the application", async () => {
@@ -271,7 +274,7 @@ describe("the probes of a plan", () => {
       [Object.keys(scenario.probes), scenario.slos.map(({ probe }) => probe), refusals],
       [["slow", "pay"], ["slow", "pay"], []],
     );
-    assert.match(caveats!.join("\n"), /^probe fast is left out .* 35\/s together.*$/);
+    assert.match(caveats!.join("\n"), /^probe "fast" can't run here, .* 35\/s together.*$/);
     assert.match(warnings!.join(), /probe pods is left out: .* no section kubernetes/);
     await assert.rejects(
       planned({ web: { kind: "http", service: "shop/web", optional: true } }),

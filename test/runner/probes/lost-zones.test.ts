@@ -59,7 +59,7 @@ for (const [fault, fate] of Object.entries({
           loseZone(fate),
           "good",
           remove("web-3"),
-          /0 of 1 ready/,
+          /0 of 3 ready.* \(1 needed\)/,
         ],
       });
     }

@@ -83,7 +83,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
         const wanted = wantedOfThoseThere(atLeast, Math.min(service.serving, service.desired, desired));
         if (good >= wanted) return { value: "good" };
         if (good + unknown < wanted)
-          return { value: "bad", why: `${service.name}: ${shortfallOf(count, wanted, "tasks serving")}` };
+          return { value: "bad", why: `${service.name}: ${shortfallOf(count, wanted, "tasks serving", desired)}` };
         const why = lost.length > 0 ? servesInLostZone("tasks", lost) : "a fault is being injected";
         return { value: "unknown", why: `${service.name}: ${why}` };
       });

@@ -95,6 +95,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
     const selected = requireGroups(all, select, name, world);
     let groups = (await groupsWithTargets(client, selected, select, name)).map(({ group, healthy }) => ({
       group,
+      all: healthy.length,
       wanted: wantedOfThoseThere(atLeast, healthy.length),
     }));
     const standings = new TargetStandings(context);
@@ -131,7 +132,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
       groups = groups.filter((one) => one.group !== group);
       watched.delete(group.arn);
       if (next !== "retired") {
-        groups.push({ group: next.group, wanted: wantedOfThoseThere(atLeast, next.healthy) });
+        groups.push({ group: next.group, all: next.healthy, wanted: wantedOfThoseThere(atLeast, next.healthy) });
         watched.add(next.group.arn);
       }
       context.note(
@@ -174,7 +175,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
         if (others.length === 0 || others.includes("good")) return own;
         return others.every((one) => one === "bad") ? "bad" : "unknown";
       });
-    const judgeOne = ({ group, wanted }: (typeof groups)[number]): Answer => {
+    const judgeOne = ({ group, wanted, all }: (typeof groups)[number]): Answer => {
       const seen = looks.get(group.arn);
       if (!seen) return { value: "unknown", why: `${group.name} is yet to be read` };
       const each = standing(seen);
@@ -182,7 +183,7 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
       const counts = { good: count("good"), unknown: count("unknown"), spared: count("spared") };
       const { good, unknown } = withSpared(counts);
       if (good >= wanted) return { value: "good" };
-      const says = `${group.name}: ${shortfallOf(counts, wanted, "targets healthy")}`;
+      const says = `${group.name}: ${shortfallOf(counts, wanted, "targets healthy", all)}`;
       const isOrderly = seen.targets.every(
         (one, index) => each[index] === "good" || isDeregistered(one) || one.state === "initial",
       );

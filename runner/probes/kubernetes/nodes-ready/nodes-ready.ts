@@ -89,7 +89,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       excused = excused.slice(0, Math.max(0, atFirst - count.good));
       const left = atFirst - excused.length;
       const wanted = atFirst > 0 && left === 0 ? 0 : wantedOfThoseThere(spec.atLeast, left);
-      return answerOf(count, wanted, "ready", standings.why);
+      return answerOf(count, wanted, "ready", standings.why, left);
     };
     return {
       streams: [

@@ -125,7 +125,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
       const levels = workloads?.levels() ?? [];
       const isWaking = levels.some(({ level }) => level.desired > 0);
       const wanted = (first > 0 || isWaking) && there === 0 ? 0 : wantedOfThoseThere(spec.atLeast, there);
-      const answer = answerOf(count, wanted, "ready", tally.why);
+      const answer = answerOf(count, wanted, "ready", tally.why, there);
       if (answer.value === "bad") return { ...answer, why: [answer.why, ...tally.reasons()].join("; ") };
       const all = [answer, ...levels.map(({ workload, level }) => answerAtLevel(workload.ref, level, spec.atLeast))];
       return all.find(({ value }) => value === "unknown") ?? all.find(({ inProgress }) => inProgress) ?? answer;

@@ -281,12 +281,12 @@ function grouped<T>(entries: readonly (readonly [string, T])[]): ReadonlyMap<str
 
 export type { Count };
 
-export function answerOf(count: Count, wanted: number, what: string, whyUnknown: string): Answer {
+export function answerOf(count: Count, wanted: number, what: string, whyUnknown: string, all = wanted): Answer {
   const { good, unknown } = withSpared(count);
   if (good >= wanted) return { value: "good" };
   return good + unknown >= wanted
     ? { value: "unknown", why: whyUnknown }
-    : { value: "bad", why: shortfallOf(count, wanted, what) };
+    : { value: "bad", why: shortfallOf(count, wanted, what, all) };
 }
 
 export function countOf(standings: Iterable<Standing>): Count {

@@ -209,8 +209,8 @@ function stateOf(
 ): Answer {
   const bad = (what: string): Answer => ({ value: "bad", why: `${ref}: ${what}` });
   const wanted = wantedOf(atLeast, desired);
-  if (ready < wanted) return bad(countText(ready, wanted, "ready"));
-  if (available < wanted) return bad(countText(available, wanted, "available"));
-  const stands = answerOf(count ?? { good: available, unknown: 0 }, wanted, "ready", whyUnknown);
+  if (ready < wanted) return bad(countText(ready, wanted, "ready", desired));
+  if (available < wanted) return bad(countText(available, wanted, "available", desired));
+  const stands = answerOf(count ?? { good: available, unknown: 0 }, wanted, "ready", whyUnknown, desired);
   return stands.value === "bad" ? bad(stands.why!) : stands;
 }

@@ -94,7 +94,7 @@ describe("etcd-space", () => {
       const { aws } = underTest(etcdSpace);
       const expected = { quorumLoss: "expected", zones: 0, instances: 0 } as const;
       assert.equal(await refusals(aws, { limits: expected }), "");
-      assert.match(await refusals(aws, {}), /^etcd would lose quorum: 9 voters - 0 not healthy - 9 to be taken = 0/);
+      assert.match(await refusals(aws, {}), /^etcd would lose quorum: 0 of 9 voters would be left/);
       assert.match(
         await refusals(aws, { limits: expected, allowed: { quorumLoss: "never" } }),
         /environment staging says limits\.quorumLoss: never/,

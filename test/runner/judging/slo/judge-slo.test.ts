@@ -247,7 +247,10 @@ describe("a run's expected result", () => {
     };
     const { expected, surprise } = judged(stays);
     assert.equal(expected, "held (8 of 9 voters are left, and 5 are needed)");
-    assert.equal(surprise, "1.24 s ± 0.03 s, longer than expected: 8 of 9 voters are left, and 5 are needed");
+    assert.equal(
+      surprise,
+      "1.24 s ± 0.03 s, although the plan expected no outage (8 of 9 voters are left, and 5 are needed)",
+    );
   });
 
   it("is omitted if there was none", () => {

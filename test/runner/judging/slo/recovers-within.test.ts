@@ -317,7 +317,7 @@ describe("a recovery from a fault that hits its targets one by one", () => {
     } as const;
     const held = judgedWith(hits, "3s");
     assert.deepEqual([held.verdict, held.measured], ["held", "1.9 s ± 0.02 s"]);
-    assert.equal(held.reason, "the worst of 2 was drain, when it hit web-2, web-3: stayed good for 1 s from then on");
+    assert.equal(held.reason, "the worst of 2 was drain, when it hit web-2, web-3: recovered, and stayed good for 1 s");
     assert.equal(judgedWith(hits, "1s").verdict, "broken");
   });
 

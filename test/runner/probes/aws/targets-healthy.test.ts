@@ -158,7 +158,7 @@ describe("targets-healthy", () => {
       state("i-2", "unhealthy"),
       "good",
       state("i-3", "unhealthy"),
-      "web: 1 of 2 targets healthy",
+      "web: 1 of 4 targets healthy (2 needed)",
     ],
   });
 

@@ -47,7 +47,7 @@ describe("workload-available", () => {
       reports({ ready: 2, updated: 1 }),
       "good",
       reports({ ready: 1 }),
-      "deployment/web: 1 of 2 ready",
+      "deployment/web: 1 of 3 ready (2 needed)",
     ],
   });
 

@@ -1,0 +1,52 @@
+// The lines of a plan that say what is measured, how the faults end, and how long the run takes.
+import { expectationText } from "../../reports/words/expectations.ts";
+import { objectiveOf } from "../../reports/words/slos.ts";
+import { isKill, listed, roughTime, time, type Expectation, type Plan } from "../../runner/core/index.ts";
+import { longestDrillMs, shortestDrillMs, withLag } from "../../runner/planning/index.ts";
+import { runsOnce } from "../../scenarios/once.ts";
+import { sloForms, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
+
+export function sloLines({ slos, probes }: Scenario): string[] {
+  return slos.map((slo) => {
+    const form = sloForms.find((one) => slo[one] !== undefined)!;
+    const limit = objectiveOf({ form, slo, counts: "answers", noun: "record" }, runsOnce(probes[slo.probe]));
+    return `"${slo.name}": ${limit} (probe ${slo.probe})`;
+  });
+}
+
+/** Leaves out predictions without a verdict, which only repeat what is hit. */
+export function expectationLines(expects: readonly Expectation[]): string[] {
+  const telling = expects.filter(({ verdict, runs }) => verdict !== undefined || runs > 0);
+  return [...Map.groupBy(telling, expectationText)].map(
+    ([says, some]) => `${listed(some.map(({ slo }) => `"${slo}"`))}: ${says}`,
+  );
+}
+
+export function undoLines(scenario: Scenario, { faults }: Plan): string[] {
+  const byEnd = Map.groupBy(faults, (fault) => {
+    if (isKill(fault)) return "none; the platform has to recover by itself";
+    const spec = scenario.faults.find(({ id }) => id === fault.id);
+    if (spec?.for !== undefined) return `after ${time(spec.for)}`;
+    if (!fault.hold) return "when the last fault ends";
+    const { minMs, maxMs } = fault.hold;
+    if (minMs === 0) return `once every probe is good, or after ${time(maxMs)} at the latest`;
+    return `after ${time(minMs)}${maxMs > minMs ? `, or up to ${time(maxMs)} while a probe is failing` : ""}`;
+  });
+  return [...byEnd].map(([end, some]) => `${some.map(({ id }) => id).join(", ")}: ${end}`);
+}
+
+export function earlyUndoLines(scenario: Scenario): string[] {
+  const names = uptimeSlos(scenario).map(({ name }) => `"${name}"`);
+  if (scenario.undoEarly === undefined || names.length === 0) return [];
+  return [
+    scenario.undoEarly
+      ? `the faults end as soon as ${names.join(" or ")} is broken; --no-undo-early keeps them`
+      : "off: the faults stay for their full time, even once an SLO is broken",
+  ];
+}
+
+export function durationLine(scenario: Scenario, { faults, responses = [] }: Plan, lagMs: number | undefined): string {
+  const acts = [...faults, ...responses];
+  const longestMs = longestDrillMs(withLag(scenario, { lagMs }), acts);
+  return `about ${roughTime(shortestDrillMs(scenario, acts))}, plus the time to recover; up to ${roughTime(longestMs, "up")} if every wait times out`;
+}
