@@ -33,4 +33,4 @@ limits: { zones: 1, instances: 6, nodes: 2, etcdMembersDown: 3, quorumLoss: refu
 recovery: { timeout: 5m, stableFor: 3s }
 
 failsWhen:
-  - { sabotage: one-zone-endpoint, slo: every zone can write again within 5 s, because: "couldn't write to etcd" }
+  - { sabotage: one-zone-endpoint, slo: every zone can write again within 5 s, because: etcd writes failed }

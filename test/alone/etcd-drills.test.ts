@@ -65,6 +65,6 @@ async function expectHalfAJournalToTell(run: string): Promise<void> {
   mkdirSync(half);
   put(half, "journal.ndjson", journal.subarray(0, journal.length / 2));
   const { stdout } = await expectExit(4, "report", half);
-  assert.match(stdout, /did not end/);
-  assert.match(textAt(half, "report.html"), /did not end/);
+  assert.match(stdout, /run has not ended/);
+  assert.match(textAt(half, "report.html"), /run has not ended/);
 }

@@ -8,6 +8,7 @@ import { expectExit, root } from "../e2e/firedrill.ts";
 import { runToVerdict } from "../e2e/run-to-verdict.ts";
 import { sharedSpecimenLab } from "../e2e/shared-lab.ts";
 import { waiter } from "../eventually.ts";
+import { verdictText } from "../verdict-text.ts";
 
 const program = join(root, "test/e2e/ask-through-proxy.ts");
 
@@ -105,8 +106,8 @@ describe("a lab with the specimen", function () {
     await runToVerdict(1, { lab: cluster.lab, runs: cluster.runs, drill, sabotage: ["wall-opens-on-recovery"] });
     const { verdict, slos } = cluster.runs.report();
     assert.match(
-      verdict.headline,
-      /^Breach: \S*worker\S* .*reached vault .*on port (22|8200) at .* after the first fault/,
+      verdictText(verdict),
+      /^Broken: A forbidden connection got through .* after the first fault[^]*Cause: \S*worker\S* .*reached vault .*on port (22|8200) at /,
     );
     assert.deepEqual(
       slos.map(({ name, verdict: value }) => `${name}: ${value}`),

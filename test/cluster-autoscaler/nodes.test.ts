@@ -3,6 +3,7 @@ import { eventually } from "../eventually.ts";
 import { zoneKey } from "../kwok/cloud.ts";
 import { useMoto, zones } from "../moto/moto.ts";
 import type { Raw } from "../raw.ts";
+import { verdictText } from "../verdict-text.ts";
 import { startCluster, type Cluster } from "./platform.ts";
 
 const keptKey = "cluster-autoscaler.kubernetes.io/scale-down-disabled";
@@ -109,7 +110,10 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
       deleteDrainedNode(),
     ]);
     assert.equal(code, 4, output);
-    assert.match(cluster.user.runs.report().verdict.summary, new RegExp(`Not everything was back .*${name}`));
+    assert.match(
+      verdictText(cluster.user.runs.report().verdict),
+      new RegExp(`Not everything had recovered [^]*Recovery: not recovered .*${name}`),
+    );
   });
 
   it("node-drain breaks if the evicted pod gets no node", async () => {

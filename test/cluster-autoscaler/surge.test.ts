@@ -5,6 +5,7 @@ import { autoscale, ratePerPod } from "../kwok/pod-autoscaler.ts";
 import { useMoto } from "../moto/moto.ts";
 import { startService, surgeDrill } from "../moto/surged-service.ts";
 import type { Raw } from "../raw.ts";
+import { verdictText } from "../verdict-text.ts";
 import { startCluster } from "./platform.ts";
 
 describe("a surge that needs a node from real Cluster Autoscaler", () => {
@@ -33,7 +34,7 @@ describe("a surge that needs a node from real Cluster Autoscaler", () => {
     const { run, report } = await setUp(15, 1);
     const { code, output, added } = await run();
     assert.equal(code, 1, output);
-    assert.match(report().verdict.summary, /no node fits the new pods.*Insufficient cpu/);
+    assert.match(verdictText(report().verdict), /Cause: no node fits the new pods.*Insufficient cpu/);
     assert.deepEqual(added, []);
   });
 

@@ -6,6 +6,7 @@ import { enforcePolicies, enforcerProgram } from "../kubelets/cluster/enforcer.t
 import { kubectl, onNode, run, until, type User } from "../kubelets/cluster/index.ts";
 import { noteUntested } from "../notes.ts";
 import { afterTest, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { createDatabase, nameOf, type Database } from "./platform/database.ts";
 import { scaleOperator, useOperator } from "./platform/operator.ts";
 import { startWitness } from "./platform/witness.ts";
@@ -29,7 +30,7 @@ describe("on CloudNativePG", () => {
     if (process.env.FIREDRILL_TEST_SHOW)
       console.log(`${ended.stdout}${ended.stderr}witness: gap ${seen.longestGapMs} ms, primary ${before} to ${after}`);
     expectEnded(exitCode, args, ended);
-    return { ...seen, before, after, stderr: ended.stderr, headline: () => user.report().verdict.headline };
+    return { ...seen, before, after, stderr: ended.stderr, verdict: () => verdictText(user.report().verdict) };
   }
   const drill = (exitCode: number, name: string, ...more: string[]) =>
     witnessed(exitCode, "run", name, "--yes", ...more);
@@ -51,7 +52,10 @@ describe("on CloudNativePG", () => {
 
   it("primary-pod-kill holds, and names the new primary", async () => {
     const seen = await drill(0, "primary-pod-kill");
-    assert.match(seen.headline(), new RegExp(`moved from ${seen.before} to ${seen.after}`));
+    assert.match(
+      seen.verdict(),
+      new RegExp(`Fault: pod ${seen.before} [^]*Recovery: ${seen.after} became the primary`),
+    );
     assert.ok(seen.longestGapMs < 60_000);
     assert.equal(await seen.countLost(), 0);
   });
@@ -94,7 +98,7 @@ describe("on CloudNativePG", () => {
     await nft(`add table ip stall { chain stall { type filter hook forward priority 0; ${rule}; }; }`);
     afterTest(() => nft("delete table ip stall"));
     const seen = await drill(1, "primary-pod-kill", "--recovery-timeout", "100s");
-    assert.match(seen.headline(), /acknowledged writes were lost/);
+    assert.match(seen.verdict(), /acknowledged writes were lost/);
     assert.ok((await seen.countLost()) > 0);
   });
 
@@ -131,13 +135,13 @@ describe("on CloudNativePG", () => {
     const primary = await db.primary();
     await retire(primary.spec!.nodeName!);
     const seen = await switchOver(4, `delete pod ${nameOf(primary)}`);
-    assert.match(seen.headline(), /2 of 3 pods/);
+    assert.match(seen.verdict(), /2 of 3 pods/);
   });
 
   it("primary-pod-cut-off does not hold where nothing enforces policies", async () => {
     const seen = await drill(4, "primary-pod-cut-off", ...briefly);
     assert.equal(seen.after, seen.before);
-    assert.match(seen.headline(), /enforce/);
+    assert.match(seen.verdict(), /enforce/);
   });
 
   // The operator promotes nobody until the instance manager, which is not frozen, has shut PostgreSQL down.
@@ -149,7 +153,7 @@ describe("on CloudNativePG", () => {
       /ANY/.test(await db.namespace.kubectl("exec", primary, ...show)),
     );
     const seen = await drill(1, "primary-pod-frozen");
-    assert.match(seen.headline(), /until firedrill undid the fault/);
+    assert.match(seen.verdict(), /until firedrill undid the fault/);
     assert.ok(seen.longestGapMs > 60_000);
     assert.equal(await seen.countLost(), 0);
   });
@@ -162,7 +166,7 @@ describe("on CloudNativePG", () => {
       await enforcePolicies(enforcer, db.namespace);
       const seen = await drill(4, "primary-pod-cut-off", ...briefly);
       assert.equal(seen.after, seen.before);
-      assert.match(seen.headline(), /Nobody took over .* cuts open connections/);
+      assert.match(seen.verdict(), /Recovery: nobody took over [^]*Next: .* cuts open connections/);
     });
 
   it("primary-pod-kill is refused for a single instance, and for a hibernated one", async () => {

@@ -5,6 +5,7 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import type { Failure, Scenario } from "../../scenarios/schema.ts";
+import { verdictText } from "../verdict-text.ts";
 import type { LabSort } from "./shared-lab.ts";
 
 const vocabulary = await loadKinds();
@@ -74,14 +75,19 @@ export function expectReasons(
     if (undo === undefined)
       assert.ok(
         named.length > 0,
-        [verdict.headline, ...slos.map((one) => `${one.verdict}: ${one.name}: ${one.reason}`)].join("\n"),
+        [verdictText(verdict), ...slos.map((one) => `${one.verdict}: ${one.name}: ${one.reason}`)].join("\n"),
       );
-    else assert.match(verdict.headline, new RegExp(`fault ${undo}: .*by hand:`), "what a human must do is told");
-    // The headline also mentions responses that had no effect.
+    else
+      assert.match(
+        verdictText(verdict),
+        new RegExp(`the undo of “${undo}” failed: .*by hand:`),
+        "what a human must do is told",
+      );
+    // The verdict also mentions responses that had no effect.
     const told = [
       ...named.flatMap(({ reason, cause = "" }) => [reason, cause]),
       ...(undo !== undefined || named.some(({ name }) => basis?.code === "slo" && basis.slo === name)
-        ? [verdict.headline]
+        ? [verdictText(verdict)]
         : []),
     ];
     assert.ok(

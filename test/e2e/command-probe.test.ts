@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { exitCodes } from "../../runner/core/index.ts";
 import { eventually } from "../eventually.ts";
 import { put, setVariable, tempFolder, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { expectEnded, expectExit, RunsFolder, startFiredrill } from "./firedrill.ts";
 import { answers } from "./in-process.ts";
 
@@ -125,7 +126,10 @@ describe("commands as probes and responses", function () {
 
   it("undoes the fault when the runbook fails", async () => {
     await run(exitCodes.aborted, { faults: fault("down", "10m"), respond: respond("outdated") });
-    assert.match(runs.report().verdict.headline, /esponse runbook failed: outdated exited with code 1: no such host/);
+    assert.match(
+      verdictText(runs.report().verdict),
+      /Cause: response runbook failed: outdated exited with code 1: no such host/,
+    );
     assert.equal(has("down"), false);
   });
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { startServer } from "../runner/platform/http/server.ts";
 import { afterTest, put, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { startSmallService } from "./small-service.ts";
 
 /** An API with tokens of 4 s, which echoes them. @param trouble what goes wrong at the fault */
@@ -75,7 +76,7 @@ describe("a drill of an API behind a login", () => {
     const { url, run, report, seen } = await startApi("401s meanwhile");
     const load = { users: { rate: "10/s", endpoints: { home: { url } } } };
     await run(1, { probe: { observers: ["here", observer] }, more: { load } });
-    assert.match(report().verdict.headline, /401/);
+    assert.match(verdictText(report().verdict), /Cause: .*401/);
     assert.equal(seen.expired, 0);
   });
 
@@ -84,7 +85,7 @@ describe("a drill of an API behind a login", () => {
       "a fixed token expires",
       "401s for good",
       { login: { token: "canary-fixed-1" } },
-      /401 until the end; check credentials.*token/,
+      /401 until the end[^]*Next: check credentials.*token/,
     ],
     [
       "the drill's own token expires",
@@ -96,14 +97,14 @@ describe("a drill of an API behind a login", () => {
       "an observer gets no new token",
       "issuer down",
       { probe: { observers: [observer] } },
-      /answered 503; check credentials.*oauth2/,
+      /answered 503[^]*Next: check credentials.*oauth2/,
     ],
   ] as const)
     it(`is inconclusive if ${when}`, async () => {
       const { run, report } = await startApi(trouble);
       await run(4, options);
       const { verdict, slos } = report();
-      assert.match(verdict.headline, says);
+      assert.match(verdictText(verdict), says);
       assert.equal(slos[0]!.verdict, "inconclusive");
     });
 

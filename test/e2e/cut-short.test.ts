@@ -77,7 +77,7 @@ commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e
     const plan = await expectAnswer(0, ["plan", drill("5m"), "--env", env, "--skip-probes"], folder);
     assert.match(plan.stdout, /early undo +the faults end as soon as "the shop stays up" is broken/);
     const { stdout } = await expectExit(1, "run", drill("5m"), ...flags());
-    assert.match(stdout, /The fault was undone early, .* --no-undo-early/);
+    assert.match(stdout, /Not tested +the rest of the drill, .* already broken; add --no-undo-early/);
     const report = runs.report();
     assert.ok(lastFailureMs(report) > report.run.undoneEarly!.atMs && lastFailureMs(report) < report.run.endMs);
   });
@@ -85,7 +85,7 @@ commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e
   it("goes on until a stop condition with --no-undo-early, and is then watched until it ends", async () => {
     const abort = [{ probe: "shop", badFor: "1500ms" }];
     const { stdout } = await expectExit(5, "run", drill("5m", { abort }), ...flags(), "--no-undo-early");
-    assert.match(stdout, /The service was back within .* of the abort/);
+    assert.match(stdout, /Recovery +everything had recovered .* after the fault began/);
     const { basis } = runs.report().verdict;
     assert.ok(basis?.code === "ended-early" && basis.watched?.back);
     const failedMs = lastFailureMs(runs.report());

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import type { JudgedRun } from "../../runner/judging/index.ts";
 import { put, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { env, originals, project, run } from "./fault-plugin-project.ts";
 
 const plan = ["plan", "drill.yaml", ...env];
@@ -14,7 +16,10 @@ describe("a fault from a plugin", function () {
     await exits(0, "gate", "drill.yaml", "--yes", ...env);
     assert.deepEqual(switches(), originals);
     const report = textAt(runFiles().find((path) => /own[^/]*\/report\.json$/.test(path))!);
-    assert.match(/"headline": .*/.exec(report)![0], /Held: Switches a and b were turned off for/);
+    assert.match(
+      verdictText((JSON.parse(report) as JudgedRun).verdict),
+      /^Held: .*\nFault: switches a and b .*were turned off for/,
+    );
   });
 
   it("is listed, explained and validated", async () => {
@@ -97,7 +102,7 @@ describe("a fault from a plugin", function () {
       "isActive loops",
       { isActive: "while (isOff && isUndoing);" },
       4,
-      /couldn't be checked that the fault stayed in force.*isActive/,
+      /could not confirm that .* stayed in force.*Cause .*isActive/,
     ],
     [
       "a target disappears",
@@ -124,7 +129,7 @@ describe("a fault from a plugin", function () {
     const running = await healed.inForce();
     put(healed.outside, "a", "on-a");
     assert.equal((await running.ended).code, 0);
-    assert.match(await project(kill).exits(4, ...run), /a east not seen to recover/);
+    assert.match(await project(kill).exits(4, ...run), /Recovery +not recovered when the run ended: .*switch a/);
   });
 
   for (const [what, id, isDead, exitCode] of [

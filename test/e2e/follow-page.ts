@@ -91,7 +91,7 @@ export function isShown(shown: string, output: string): boolean {
   const plain = (text: string): string =>
     text
       .replaceAll(/\d+(?:[.,]\d+)*(?: (?:µs|ms|s|min)\b)?/g, "#")
-      .replaceAll(/(?:at least |at most |none longer than )?#(?: ± #| to #| \(# to #\))?/g, "#")
+      .replaceAll(/(?:about |at least |at most |none longer than )?#(?: ± #| to #| \(# to #\))?/g, "#")
       .replaceAll(/\s+/g, " ")
       .trim();
   const parts = shown.split("…").map((part) => escaped(plain(part)));

@@ -186,6 +186,6 @@ describe("the kube-object probe, beside kubectl", function () {
       }),
     );
     const ended = await expectExit(0, "run", drill(main), "--env", env, "--out", tempFolder());
-    assert.match(ended.stdout, /HELD.*only sees what Kubernetes reports/);
+    assert.match(ended.stdout, /HELD[^]*Not tested [^]*only sees what Kubernetes reports/);
   });
 });

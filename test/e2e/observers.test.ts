@@ -60,7 +60,7 @@ describe("an observer on a machine", () => {
     service.environment({ ...platform, observers: { node: "/no/node" } });
     assert.match(
       (await service.expect(3, "run", "short.json", ...flags)).stdout,
-      /Refused: .*m\d needs Node.*observers\.node/s,
+      /stopped by a safety check.*m\d needs Node.*observers\.node/s,
     );
     service.environment({ ...platform, observers: undefined, deny: { names: ["m1"] } });
     assert.match(

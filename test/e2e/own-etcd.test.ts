@@ -176,7 +176,7 @@ describe("an etcd of three plain processes", function () {
     assert.equal(code, 4, stdout);
     assert.match(
       stdout,
-      /INCONCLUSIVE Fault pause was ended by somebody else after at most [\d.]+ s of 15 s: etcd \S+ on \S+: process \d+ is running/,
+      /INCONCLUSIVE .* ended before firedrill undid it.*\n.*something else ended that within [\d.]+ m?s\n[^]*Cause +etcd \S+ on \S+: process \d+ is running/,
     );
   });
 

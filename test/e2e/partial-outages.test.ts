@@ -5,6 +5,7 @@ import { createServer, type Server } from "node:http";
 import { join } from "node:path";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { listen, put, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
 const failoverMs = 6_000;
@@ -57,6 +58,6 @@ describe("a store that loses one of three shards until its replica takes over", 
       const { length, partial } = outages.find((outage) => outage.length.min > 3_000)!;
       assert.ok(length.min <= failoverMs, `at least ${length.min} ms`);
       assert.ok(partial && partial.share > 0.1 && partial.share < 0.6, JSON.stringify(partial));
-      assert.match(report.verdict.summary, /of the keys were affected|it affected \d+% of the requests/);
+      assert.match(verdictText(report.verdict), /Impact: .*(of the keys were affected|during it, .* failed)/);
     });
 });

@@ -94,7 +94,7 @@ describe("a plugin, on the command line", function () {
     )!;
     const { stdout } = await exits(0, "report", join("runs", journal, ".."), "--format", "json");
     assert.match(stdout, /it answered 421/);
-    assert.match(stdout, /"headline": "Held: .*Smtp checks failed for/);
+    assert.match(stdout, /"headline": "Held: .*smtp checks failed/i);
   });
 
   it("gets its password setting, which stays out of the output and the run's files", async () => {

@@ -73,7 +73,7 @@ commands:
     assert.match(said, /○ The only run held; no requests in states/);
     const { verdict } = JSON.parse(written("*-states-*/report.json")) as { verdict: Record<string, unknown> };
     assert.deepEqual(verdict["qualifications"], [{ code: "no-requests" }]);
-    assert.match(String(verdict["headline"]), /^Held: No requests were measured, because /);
+    assert.match(String(verdict["headline"]), /^Held: No requests were measured, /);
     assert.match(written("*-states-*/report.md"), /^# ○ HELD \(NO REQUESTS\)/);
     for (const page of ["*-states-*/*.html", "*-gate-*/*.html"]) assert.match(written(page), /class="hero qualified"/);
     assert.match(textAt(cwd, "gate.xml"), /<skipped [^>]*No requests were measured/);
@@ -106,7 +106,7 @@ commands:
   it("says first that the command of during failed", async () => {
     const options = ["--env", "env.yaml", "--probe", `http ${url}`, "--objective", "longestOutage: 20s"];
     const said = await output(7, "during", ...options, "--", "sh", "-c", "sleep 1; exit 9");
-    assert.match(said, /○ HELD The command failed with exit code 9\./);
+    assert.match(said, /○ HELD Your command failed with exit code 9,/);
     assert.match(await output(0, "history"), /○ held \(command failed\) 7/);
   });
 

@@ -50,7 +50,7 @@ describe("a surge, as its server sees it,", () => {
       await untilRate(20);
       return run.ended;
     });
-    assert.match(expectEnded(0, [], ended).stdout, /load rose from 20 to 60/);
+    assert.match(expectEnded(0, [], ended).stdout, /load was raised from 20 to 60/);
   });
 
   it("sends nothing if its peak is above the limit", async () => {

@@ -10,6 +10,7 @@ import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import { eventually, settlesAt } from "../eventually.ts";
 import { afterTest, listen, put, setVariable, tempFolder, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { openWire } from "./cut-connections.ts";
 import { startFiredrill } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
@@ -150,7 +151,7 @@ describe("a run whose set-up fails", function () {
     const web = { kind: "http", url: "http://127.0.0.1:9/", rate: "1/s", observers: { pods: 1 } };
     const running = start({}, { probes: { api: { kind: "kube-api" }, web } });
     await Promise.race([running, eventually("the observer", async () => (await held()).jobs[0], 60_000)]);
-    assert.match((await running).verdict.headline, /observer/);
+    assert.match(verdictText((await running).verdict), /Cause: .*observer/);
     assert.equal(await heard(), "done");
     await settlesAt(nothing, held);
   });
@@ -162,7 +163,7 @@ describe("a run whose set-up fails", function () {
       { kinds: { ...kinds, probes } },
       { probes: { api: { kind: "kube-api" }, nodes: { kind: "nodes-ready" } } },
     );
-    assert.match(verdict.headline, /it fails here/);
+    assert.match(verdictText(verdict), /it fails here/);
     assert.equal(await heard(), "done");
     await settlesAt(nothing, held);
   });

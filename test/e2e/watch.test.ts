@@ -176,11 +176,14 @@ describe("firedrill watch --serve in a real browser", function () {
       await page.getByRole("button", { name: "Stop and undo" }).click();
       assert.equal((await run.ended).code, 130);
       for (const one of [page, another]) {
-        await one.locator("#headline").filter({ hasText: "Interrupted" }).waitFor({ timeout: 60_000 });
+        await one.locator("#headline").filter({ hasText: "The run was interrupted" }).waitFor({ timeout: 60_000 });
         assert.match(await one.locator("#word").innerText(), /^(inconclusive|broken)$/);
       }
       assert.deepEqual(complaints, []);
-      assert.match(await page.locator("#headline").innerText(), /All faults were undone/);
+      assert.match(
+        await page.locator("#fields").innerText(),
+        /Fault\s[^]*Recovery\s+(everything had recovered|not needed|not confirmed|not recovered when)/,
+      );
       assert.equal(service.isDown(), false);
       await Promise.all([page.close(), another.close()]);
     } finally {

@@ -82,7 +82,7 @@ describe("a probe that writes, on the command line", function () {
     it(`names exactly the lost and the doubled payments, with ${how}`, async () => {
       const { api, exits, onFault, reported } = await project({ environment });
       onFault(() => Object.assign(api, { honoursKeys: false, failAfterBooking: 2 }).failOver(3));
-      assert.match(await exits(1, ...args), /3 acknowledged payments were lost/);
+      assert.match(await exits(1, ...args), /3 of \d+ acknowledged payments were lost/);
       assert.deepEqual(reported(), [api.lost(), api.doubled()]);
       assert.equal(api.doubled().length, 2);
     });
@@ -90,7 +90,7 @@ describe("a probe that writes, on the command line", function () {
   it("is refused before the fault if it reads one payment for each id, which can't show duplicates", async () => {
     const { exits, has } = await project({ read: "/payments/{{uuid}}" });
     const said = await exits(3, ...run);
-    assert.match(said, /"none twice" could never be decided, .* let read.url list all .* Nothing was broken/);
+    assert.match(said, /no fault was injected.*"none twice" could never be decided, .* let read.url list all/s);
     assert.ok(!has("was-broken"));
   });
 

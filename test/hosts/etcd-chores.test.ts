@@ -5,6 +5,7 @@ import { parse } from "yaml";
 import { etcds } from "../e2e/etcds.ts";
 import { eventually } from "../eventually.ts";
 import { put, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { addresses, etcdctlVariables, etcdEndpoints, etcdPki, members, newUser, startHosts } from "./platform/index.ts";
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
@@ -60,7 +61,7 @@ async function setUp({
     ownKeys: () => ctl("get --prefix firedrill/ --keys-only"),
     async run(code: number, file: string, ...set: string[]): Promise<string> {
       await user.expectExit(code, "run", file, "--yes", ...set.flatMap((one) => ["--set", one]));
-      return user.runs.report().verdict.headline;
+      return verdictText(user.runs.report().verdict);
     },
   };
 }
@@ -80,7 +81,10 @@ describe("etcd's chores, with the manual's script", function () {
           ),
     });
     const before = await ids();
-    assert.match(await run(0, drill("etcd-member-replace")), /1 of 3 etcd members was replaced within \d/);
+    assert.match(
+      await run(0, drill("etcd-member-replace")),
+      /Fault: etcd member \S+ \((1 of 3|the leader)\) was replaced at .*; it took \d/,
+    );
     const after = await ids();
     assert.equal(after.length, 3);
     assert.deepEqual(
@@ -88,10 +92,10 @@ describe("etcd's chores, with the manual's script", function () {
       user.runs.report().faults[0]!.targets.map(({ id }) => id),
     );
 
-    const headline = await run(0, drill("etcd-restore"), "snapshot-age=1s");
+    const told = await run(0, drill("etcd-restore"), "snapshot-age=1s");
     const clusterId = BigInt(/"ClusterID" : (\d+)/.exec(await ctl("endpoint status -w fields"))![1]!).toString(16);
-    assert.match(headline, /etcd was restored from a snapshot within \d.* acknowledged etcd writes were lost/i);
-    assert.ok(headline.includes(`set etcd.clusterId to ${clusterId}`), headline);
+    assert.match(told, /etcd was restored from a snapshot at .*; it took \d[^]* acknowledged etcd writes were lost/);
+    assert.ok(told.includes(`set etcd.clusterId to ${clusterId}`), told);
     const idsIn = async (file: string): Promise<string[]> =>
       (await hosts.sh("laptop", `cat /run/${file}`)).match(/(?<=\/writes\/).+/g)!;
     const [written, restored] = [await idsIn("before-stop"), await idsIn("restored")];
@@ -115,7 +119,10 @@ describe("etcd's chores, with the manual's script", function () {
     const sizes = async () => (await ctl("endpoint status -w fields")).match(/(?<="DBSize" : )\d+/g)!.map(Number);
     assert.ok(Math.min(...(await sizes())) > 3e6);
     const leader = members[(await ctl("endpoint status")).split("\n").findIndex((line) => line.includes("true"))];
-    assert.match(await run(0, drill("etcd-defrag")), /All 3 etcd members were defragmented one at a time, each within/);
+    assert.match(
+      await run(0, drill("etcd-defrag")),
+      /Fault: .*etcd members .*were defragmented one at a time, .*; each took \d/,
+    );
     assert.ok(Math.max(...(await sizes())) < 1e6);
     assert.equal(user.runs.report().faults.at(-1)!.id, `defrag/${leader}`);
   });
@@ -141,9 +148,9 @@ describe("etcd's chores, with the manual's script", function () {
       settings: { RESTORE_FLAGS: "--bump-revision 1000000000 --mark-compacted" },
       edit: (script) => script.replace("umask 077", `umask 077; PATH=${programs}:\\$PATH`),
     });
-    const headline = await run(1, drill("etcd-restore"), "rpo=2s");
-    assert.match(headline, /restored from a snapshot within \d.* lost/);
-    assert.doesNotMatch(headline, /clusterId|broken too/);
+    const told = await run(1, drill("etcd-restore"), "rpo=2s");
+    assert.match(told, /restored from a snapshot at .*; it took \d[^]*Impact: .* lost/);
+    assert.doesNotMatch(told, /clusterId|also broken/);
     assert.match(await ctl("endpoint status -w fields"), /"Revision" : 1\d{9}/);
     assert.equal(await ownKeys(), "");
   });
@@ -213,7 +220,7 @@ describe("etcd's chores, with the manual's script", function () {
     assert.equal((await running.ended).code, 6);
     const { verdict, faults } = user.runs.report();
     assert.match(
-      verdict.headline,
+      verdictText(verdict),
       /etcd has 2 voters, and quorum needs 2: .* was added as a learner, but has not started/,
     );
     await hosts.sh(

@@ -44,7 +44,7 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
     assert.ok(witness.failedOver && witness.lost.length > 0);
     assert.deepEqual(writes.lost.ids.toSorted(), witness.lost);
     assert.deepEqual([verdicts["lossless"], verdicts["duplicates"], witness.twice], ["broken", "held", []]);
-    assert.match(stdout, new RegExp(`${witness.lost.length} acknowledged payments were lost`));
+    assert.match(stdout, new RegExp(`${witness.lost.length} of \\d+ acknowledged payments were lost`));
   });
 
   it("finds none lost with synchronous replication", async () => {

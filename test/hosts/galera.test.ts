@@ -1,5 +1,6 @@
 // The witnesses are the mariadb client and the API's own log. Every run has to list exactly the ids that they find lost.
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { galeraHealthChecks as healthChecks, lostPayments, runWitnessed, startGalera } from "./platform/index.ts";
 
 // The API starts out on m1.
@@ -9,8 +10,8 @@ const server = { select, process: { unit: "mariadb.service" } };
 
 describe("MariaDB with Galera, behind a payments API", () => {
   it("holds when a node is cut off, and rejoins", async () => {
-    const { verdict } = await runWitnessed(await startGalera(), 0, lostPayments(cut), { healthChecks });
-    assert.match(verdict.headline, /health check synced passed/);
+    const { targets } = await runWitnessed(await startGalera(), 0, lostPayments(cut), { healthChecks });
+    assert.partialDeepStrictEqual(targets, [{ state: "back", before: [{ code: "health-check", name: "synced" }] }]);
   });
 
   it("names the payments that a crashed node loses from a table that isn't replicated", async () => {
@@ -40,14 +41,14 @@ describe("MariaDB with Galera, behind a payments API", () => {
       const drill = lostPayments(cut, { timeout: "30s" });
       const { verdict, seen } = await runWitnessed(await start(), 4, drill, { healthChecks, lockedOut: "m1" });
       assert.deepEqual([seen.outside, seen.lost], [["m1"], []]);
-      assert.match(verdict.headline, /m1 fails health check synced/);
+      assert.match(verdictText(verdict), /Recovery: .*m1 fails health check synced/);
     });
 
     it("is not held without one either, as it has no connection to its peers", async () => {
       const drill = lostPayments(cut, { timeout: "30s" });
       const { verdict, seen } = await runWitnessed(await start(), 4, drill, { lockedOut: "m1" });
       assert.deepEqual(seen.outside, ["m1"]);
-      assert.match(verdict.headline, /m1 has not reconnected to its peers on port 4567/);
+      assert.match(verdictText(verdict), /Recovery: .*m1 has not reconnected to its peers on port 4567/);
     });
   });
 });

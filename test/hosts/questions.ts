@@ -57,7 +57,7 @@ const held = (says = /HELD/) => ({ exit: 0, says });
 const broken = (says: RegExp) => ({ exit: 1, says });
 const rto = (fault: object): Question => ({
   drill: drill(fault, { pay }, { longestOutage: "30s" }),
-  answer: held(/Writes failed for/),
+  answer: held(/Impact .*writes failed; the (longest .*)?outages? lasted/),
   timesOutage: true,
 });
 
@@ -74,7 +74,7 @@ export const questions: Readonly<Record<string, Question>> = {
   },
   "do they go on while etcd has no quorum for 20 s": {
     drill: quorumLoss,
-    answer: broken(/Writes failed for/),
+    answer: broken(/BROKEN .*writes failed for/i),
     timesOutage: true,
   },
   "what is the RTO if the primary is powered off": rto({ kind: "command", run: "power-off", select }),
@@ -82,7 +82,7 @@ export const questions: Readonly<Record<string, Question>> = {
   "what is the RTO if the primary is cut off": rto(cut),
   "what is the RPO": {
     drill: drill(cut, { rows: { kind: "postgres-writes", maxLag: "3s" } }, { rpo: "1s" }),
-    answer: broken(/acknowledged writes were lost/),
+    answer: broken(/of \d+ acknowledged writes were lost/),
   },
   "are there two primaries while Patroni hangs": {
     drill: drill(
@@ -141,7 +141,7 @@ export const questions: Readonly<Record<string, Question>> = {
   },
   "what does our own probe in TypeScript see": {
     drill: drill(freeze, { own: { kind: "bank-health" } }, always),
-    answer: broken(/probe own/),
+    answer: broken(/BROKEN .*the SLO “own” does not allow/),
   },
   "does the alert fire in time": {
     drill: drill(
@@ -149,7 +149,7 @@ export const questions: Readonly<Record<string, Question>> = {
       { page: { kind: "prometheus", alert: "EtcdMemberDown" } },
       { firesWithin: "30s" },
     ),
-    answer: held(/fired/),
+    answer: held(/the alert fired/),
   },
   "what does a switchover cost": {
     drill: drill(undefined, { pay }, { longestOutage: "30s" }, { observe: "1m" }),
@@ -169,7 +169,7 @@ export const questions: Readonly<Record<string, Question>> = {
       "--force",
       "bank",
     ],
-    answer: held(/Writes failed for/),
+    answer: held(/Impact .*writes failed; the (longest .*)?outages? lasted/),
     timesOutage: true,
   },
   "for how long may etcd lose its quorum": {

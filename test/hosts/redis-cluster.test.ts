@@ -74,6 +74,6 @@ describe("Redis Cluster, when one of three masters stops", function () {
       );
       assert.equal(new Set(posts).size, posts.length, "a payment was sent twice");
       // The shorter outage may have too few follow-ups to rule out chance.
-      if (replicas === 0) assert.match(stdout.replaceAll(/\s+/g, " "), /Only about .{3,9} of the keys were affected/);
+      if (replicas === 0) assert.match(stdout.replaceAll(/\s+/g, " "), /only about .{3,9} of the keys were affected/);
     });
 });

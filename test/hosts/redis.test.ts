@@ -7,6 +7,7 @@ import {
   runWitnessed,
   startRedis,
 } from "./platform/index.ts";
+import { verdictText } from "../verdict-text.ts";
 
 const stop = { id: "stop", kind: "service-stop", for: "20s", process: { unit: "redis-server.service" } };
 
@@ -14,14 +15,14 @@ describe("Redis with Sentinel, behind a payments API", () => {
   it("names the payments that a former master drops only after the cut, with the manual's first drill", async () => {
     const { verdict, seen } = await runWitnessed(await startRedis(), 1, lostPayments({ for: "20s" }));
     assert.ok(seen.lost.length > 0);
-    assert.match(verdict.headline, new RegExp(`${seen.lost.length} acknowledged payments were lost`));
+    assert.match(verdictText(verdict), new RegExp(`\\b${seen.lost.length} of \\d+ acknowledged payments were lost`));
   });
 
   it("holds in that drill if the API waits for a replica, and names both masters", async () => {
     const redis = await startRedis({ waitsForReplica: true });
     const { verdict, seen } = await runWitnessed(redis, 0, lostPayments({ for: "20s" }), { healthChecks });
     assert.notDeepEqual(seen.primaries, ["m1"]);
-    assert.match(verdict.headline, new RegExp(`moved from m1 to ${seen.primaries[0]}`));
+    assert.match(verdictText(verdict), new RegExp(`Fault: .*m1 [^]*Recovery: ${seen.primaries[0]} became the primary`));
   });
 
   it("is not held if no replica may take over, although no write fails", async () => {
@@ -30,7 +31,7 @@ describe("Redis with Sentinel, behind a payments API", () => {
     const set = [`write-url=${paymentsUrl}`, `read-url=${paymentsUrl}`, "timeout=10s", "cut-for=15s"];
     const { verdict, seen } = await runWitnessed(redis, 4, "primary-cut-off", { set });
     assert.deepEqual([seen.primaries, seen.lost], [["m1"], []]);
-    assert.match(verdict.headline, /Nobody took over from m1/);
+    assert.match(verdictText(verdict), /Recovery: nobody took over from m1/);
   });
 
   it("holds when the master is stopped, and rejoins as a replica", async () => {
@@ -47,14 +48,13 @@ describe("Redis with Sentinel, behind a payments API", () => {
       const drill = lostPayments(stop, { timeout: "50s" });
       const { verdict, seen } = await runWitnessed(await start(), 4, drill, { healthChecks, lockedOut: "m1" });
       assert.deepEqual([seen.outside, seen.lost], [["m1"], []]);
-      assert.match(verdict.headline, /m1 fails health check replication/);
+      assert.match(verdictText(verdict), /Recovery: .*m1 fails health check replication/);
     });
 
     it("says without one that it didn't ask, and how it would", async () => {
-      const { stdout, seen } = await runWitnessed(await start(), 0, lostPayments(stop), { lockedOut: "m1" });
+      const { verdict, seen } = await runWitnessed(await start(), 0, lostPayments(stop), { lockedOut: "m1" });
       assert.deepEqual(seen.outside, ["m1"]);
-      assert.match(stdout, /m1.*healthChecks/);
-      assert.doesNotMatch(stdout, /back to normal/);
+      assert.match(verdictText(verdict), /Not tested: the health of .*m1.*healthChecks/);
     });
   });
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { addresses, members, newUser, startDatabase, startHosts, type Hosts } from "./platform/index.ts";
 
 const env = ["--env", "environments/default.yaml"];
@@ -33,7 +34,7 @@ describe("a role that is looked up on real hosts", () => {
       faults: [{ id: "cut", kind: "network-cut", for: "3s", select, peers, failover: "optional" }],
     });
     await user.expectExit(0, "run", drill, ...env, "--yes");
-    assert.match(user.runs.report().verdict.headline, /The primary \(m2\) was cut off/);
+    assert.match(verdictText(user.runs.report().verdict), /Fault: machine m2 \(the primary\) was cut off/);
 
     await hosts.sh("m3", "rm /var/recovery");
     const { stderr } = await user.expectExit(3, "plan", drill, ...env);
@@ -58,7 +59,10 @@ describe("a role that is looked up on real hosts", () => {
         [second, await primaryByCurl(bank)],
       ],
     );
-    assert.match(one!.verdict.headline, new RegExp(`the primary \\(${first}\\) was stopped.*${first} could not`));
-    assert.match(two!.verdict.headline, new RegExp(`the primary \\(${second}\\) was stopped`));
+    assert.match(
+      verdictText(one!.verdict),
+      new RegExp(`${first} \\(the primary\\) was stopped[^]*Not tested: whether ${first} acted as a second primary`),
+    );
+    assert.match(verdictText(two!.verdict), new RegExp(`${second} \\(the primary\\) was stopped`));
   });
 });

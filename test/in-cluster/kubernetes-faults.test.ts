@@ -3,6 +3,7 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit } from "../e2e/firedrill.ts";
 import { insideLab } from "../e2e/inside-lab.ts";
 import { textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 
 /** The kinds that no catalogue drill uses. Each must leave nothing behind on a real cluster. */
 describe("faults of Kubernetes, in the lab", () => {
@@ -215,7 +216,10 @@ describe("faults of Kubernetes, in the lab", () => {
     assert.match(notes(), /was not evicted: its disruption budget refused \d+ times/);
     const drain = await run("id: drain, kind: node-drain, at: 0s, within: 3s, select: { pick: 1 }").ended;
     assert.equal(drain.code, 1, drain.stdout + drain.stderr);
-    assert.match(cluster.runs.report().verdict.headline, /could not be drained: disruption budget strict refused/);
+    assert.match(
+      verdictText(cluster.runs.report().verdict),
+      /could not be drained[^]*Cause: disruption budget strict refused/,
+    );
     await cluster.apply({ ...budget, metadata: { name: "second", namespace: "shop" } });
     const { code, stderr } = await run(`id: evict, kind: pod-evict, at: 0s, ${web}, pick: 1 }`).ended;
     assert.equal(code, 3, stderr);

@@ -131,7 +131,7 @@ describe("a harness's permissions in a cluster, in the lab", () => {
     assert.equal(code, 5, `${stdout}\n${stderr}`);
     assert.match(
       stdout,
-      /fault pod could not be injected: Kubernetes: delete pods web-\S+ in namespace shop is not allowed for these credentials \(403\): grant it, see firedrill permissions/,
+      /fault “pod” could not be injected[^]*Cause +Kubernetes: delete pods web-\S+ in namespace shop is not allowed for these credentials \(403\): grant it, see firedrill permissions/,
     );
     assert.equal(await cluster.kubectl("-n", "shop", "get", "pods", "-o", "name"), before);
   });

@@ -7,6 +7,7 @@ import { clusterUnderTest } from "../e2e/cluster-under-test.ts";
 import { expectExit, root, startFiredrill } from "../e2e/firedrill.ts";
 import { eventually, patiently } from "../eventually.ts";
 import { put } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 
 describe("observers in pods, in the lab", () => {
   const cluster = clusterUnderTest();
@@ -37,7 +38,9 @@ describe("observers in pods, in the lab", () => {
     try {
       await cluster.run(1, "zones-split");
       // With the leader in zone b, the member that all connections end at has lost it too, so other zones may fail.
-      assert.match(cluster.runs.report().verdict.headline, /(eu-west-1b.*|All 3 zones) couldn't write to etcd for /);
+      const { verdict, observers } = cluster.runs.report();
+      assert.match(verdict.headline, /etcd writes failed for /);
+      assert.match(observers!.outages.flatMap(({ by }) => by).join(), /eu-west-1b/);
       const blind = join(cluster.runs.drills(), "blind.yaml");
       const text = readFileSync(join(root, "scenarios/catalogue/zones-split.yaml"), "utf8");
       writeFileSync(blind, text.replaceAll(", observers: each-zone", ""));
@@ -105,7 +108,7 @@ describe("observers in pods, in the lab", () => {
       );
       await expectExit(3, "run", drill("{ pods: 2 }"), ...(await withObservers(observers)));
       const { verdict, faults } = cluster.runs.report();
-      assert.match(verdict.headline, says);
+      assert.match(verdictText(verdict), says);
       assert.deepEqual(faults, []);
     });
 

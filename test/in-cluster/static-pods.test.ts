@@ -10,6 +10,7 @@ import { sharedKubernetesLab } from "../e2e/shared-lab.ts";
 import { expectInside, insideLab } from "../e2e/inside-lab.ts";
 import { put } from "../scratch.ts";
 import { waiter } from "../eventually.ts";
+import { verdictText } from "../verdict-text.ts";
 
 const manifests = "/var/lib/kubelet/manifests";
 
@@ -146,7 +147,10 @@ describe("static pods of the lab", function () {
     // It has to be recreated by hand: the manifest was on the machine's disk.
     await expectExit(4, "run", drill, "--env", environment, "--out", runs.path);
     const { faults, slos, verdict } = runs.report();
-    assert.match(verdict.headline, /Not everything was back .*: etcd member eu-west-1. does not answer/);
+    assert.match(
+      verdictText(verdict),
+      /Not everything had recovered [^]*Recovery: not recovered when the run ended: .*etcd member eu-west-1. does not answer/,
+    );
     assert.equal(slos[0]!.verdict, "held");
 
     const [fault] = faults;

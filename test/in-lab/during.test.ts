@@ -72,7 +72,7 @@ describe("firedrill during, in the lab", function () {
     assert.equal(code, 7, stderr);
     const report = runs.report();
     expectAgreement(report, "writes", testimony);
-    assert.match(report.verdict.headline, /The command failed with exit code 1\.$/);
+    assert.match(report.verdict.headline, /^Held: Your command failed with exit code 1,/);
     assert.match(
       textAt(runs.path, report.run.id, "report.xml"),
       /<testcase name="the command succeeds: [^"]*"[^>]*>\s*<failure message="it failed, with exit code 1"/,

@@ -1,5 +1,6 @@
 // Apache's client is the witness: no run may hold while it finds a replica out of sync.
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { addresses, brokers, members, newUser, runWitnessed, useKafka, type Kafka } from "./platform/index.ts";
 
 const among = { role: "kafka" };
@@ -33,12 +34,18 @@ describe("drills on Kafka's brokers", () => {
   beforeEach(() => kafka.createTopic("drills.events"));
 
   it("broker-frozen freezes a partition's leader, and names the next one", async () => {
-    const { verdict } = await runWitnessed(kafka, newUser(kafka, { roleLookups }), 0, "broker-frozen");
+    const { verdict, failovers, targets } = await runWitnessed(
+      kafka,
+      newUser(kafka, { roleLookups }),
+      0,
+      "broker-frozen",
+    );
     const { partitions } = await kafka.state();
     const { leader } = partitions.find(({ topic, partition }) => topic === "drills.events" && partition === 1)!;
-    assert.match(verdict.headline, new RegExp(`topic-leader moved from m2 to ${leader}`));
-    assert.match(verdict.headline, /the brokers were in sync/);
-    assert.doesNotMatch(verdict.headline, /A second/);
+    assert.partialDeepStrictEqual(failovers, [{ role: "topic-leader", from: "m2", to: leader }]);
+    assert.match(verdictText(verdict), new RegExp(`Recovery: ${leader} became the topic-leader`));
+    assert.ok(targets.some(({ before }) => before.some((one) => one.code === "in-sync" && !one.isIndirect)));
+    assert.doesNotMatch(verdictText(verdict), /acted as a second/);
     assert.deepEqual(verdict.unchecked, []);
   });
 
@@ -46,7 +53,10 @@ describe("drills on Kafka's brokers", () => {
     const before = await kafka.controller();
     const set = ["role=controller"];
     const { verdict } = await runWitnessed(kafka, newUser(kafka, { roleLookups }), 0, "broker-cut-off", { set });
-    assert.match(verdict.headline, new RegExp(`controller moved from ${before} to m`));
+    assert.match(
+      verdictText(verdict),
+      new RegExp(`${before} \\(the controller\\) [^]*Recovery: m\\d became the controller`),
+    );
   });
 
   it("is held up by a replaced leader for as long as Apache's producer with its defaults", async () => {
@@ -102,7 +112,7 @@ describe("drills on Kafka's brokers", () => {
         during: (run) => run.says(/broker: injected/).then(() => kafka.sh("laptop", fill)),
       });
       assert.deepEqual(seen.unsettled, ["m1 is not in sync on orders-0"]);
-      assert.match(verdict.headline, /broker 1 is not in sync on orders/);
+      assert.match(verdictText(verdict), /Recovery: .*broker 1 is not in sync on orders/);
       const plan = await user.expectExit(0, "plan", "drill.yaml");
       assert.match(plan.stdout + plan.stderr, /replicas on broker 1 are already out of sync/);
       const { stdout } = await newUser(kafka, { events: { kafka: { brokers } } }).start("forecast").ended;
@@ -115,7 +125,7 @@ describe("drills on Kafka's brokers", () => {
       const drill = drillWith({ kind: "command", run: "restart", rolling: true, select: among }, "60s");
       const user = newUser(kafka, withRestart(kafka, fill));
       const { verdict } = await runWitnessed(kafka, user, 4, drill, { mayStayBroken: true });
-      assert.match(verdict.headline, /broker 1 is not in sync on orders/);
+      assert.match(verdictText(verdict), /Recovery: .*broker 1 is not in sync on orders/);
       assert.equal(await pidOnM2(), before);
     });
   });

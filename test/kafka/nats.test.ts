@@ -4,6 +4,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { addresses, bootHosts, members, newUser, service, type Hosts, type User } from "../hosts/platform/index.ts";
 import { put } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 
 const stream = JSON.stringify({ name: "orders", subjects: ["orders.>"], num_replicas: 3 });
 
@@ -59,8 +60,8 @@ describe("drills on NATS, after init", () => {
     await user.expectExit(0, "run", "broker-kill", "--yes");
     assert.equal(await hosts.sh(before, "systemctl show --value --property NRestarts nats"), "1");
     assert.equal(await groupSeenBy(await leader(), ".replicas | map(select(.current)) | length"), "2");
-    const { verdict } = user.runs.report();
-    assert.match(verdict.headline, /the brokers were in sync/);
+    const { verdict, targets } = user.runs.report();
+    assert.ok(targets.some(({ before }) => before.some((one) => one.code === "in-sync" && !one.isIndirect)));
     assert.deepEqual(
       verdict.unchecked?.map(({ code }) => code),
       ["controllers"],
@@ -72,7 +73,7 @@ describe("drills on NATS, after init", () => {
     await hosts.sh(before, "sed -i /jetstream/d /var/config/nats.conf");
     await user.expectExit(4, "run", "broker-kill", "--yes", "--recovery-timeout", "45s");
     assert.match(
-      user.runs.report().verdict.headline,
+      verdictText(user.runs.report().verdict),
       new RegExp(`nats-${before} (is not in sync on orders|has not rejoined)`),
     );
   });

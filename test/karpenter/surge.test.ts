@@ -5,6 +5,7 @@ import { autoscale, ratePerPod } from "../kwok/pod-autoscaler.ts";
 import { useMoto } from "../moto/moto.ts";
 import { startService, surgeDrill } from "../moto/surged-service.ts";
 import type { Raw } from "../raw.ts";
+import { verdictText } from "../verdict-text.ts";
 import { bootMs, poolPath, startCluster } from "./platform.ts";
 
 /** kubectl gets each event on a connection of its own, and has to print it. */
@@ -63,6 +64,6 @@ describe("a surge that needs a node from real Karpenter", () => {
   it("says that no node fits if the pool is at its limit", async () => {
     const { api, surge } = await setUp();
     await api.call("PATCH", poolPath, { spec: { limits: { cpu: "2" } } });
-    assert.match((await surge(1, 20)).verdict.summary, /no node fits the new pods.*Insufficient cpu/);
+    assert.match(verdictText((await surge(1, 20)).verdict), /Cause: no node fits the new pods.*Insufficient cpu/);
   });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { api, until } from "../kubelets/cluster/index.ts";
 import type { Raw } from "../raw.ts";
+import { verdictText } from "../verdict-text.ts";
 import { useKeda } from "./platform/install.ts";
 import { addShopImages, createShop, type Shop } from "./platform/shop.ts";
 import { runWitnessed } from "./platform/witness.ts";
@@ -51,7 +52,10 @@ describe("a worker that real KEDA scales on its backlog in NATS", () => {
       ${endCooldown}`,
     );
     assert.equal(code, 4, output);
-    assert.match(output, /INCONCLUSIVE .* was scaled down with 0 of 1 ready, and no pod has become ready since/);
+    assert.match(
+      output,
+      /INCONCLUSIVE [^]*Recovery .* was scaled down with 0 of 1 ready, and no pod has become ready since/,
+    );
     assert.deepEqual([desired, ready].map(String), ["1,0", "1,0"]);
   });
 
@@ -82,6 +86,6 @@ describe("a worker that real KEDA scales on its backlog in NATS", () => {
     const { code, output, desired } = await runWitnessed(shop, user, "worker", ["run", "backlog", "--yes", ...sets]);
     assert.equal(code, 0, output);
     assert.deepEqual(desired.slice(0, 3), [1, 0, 1]);
-    assert.match(user.report().verdict.summary, /an autoscaler restored it/);
+    assert.match(verdictText(user.report().verdict), /Fault: .*; the platform reversed that by itself/);
   });
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { isGood } from "../kubelets/cluster/client.ts";
 import { kubectl, until, type User } from "../kubelets/cluster/index.ts";
 import { afterTest } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { adapter, kedaNamespace, useKeda } from "./platform/install.ts";
 import { addShopImages, createShop, type Shop } from "./platform/shop.ts";
 import { runWitnessed } from "./platform/witness.ts";
@@ -39,20 +40,20 @@ describe("a service that real KEDA scales on its requests", () => {
         [],
       );
     }
-    return { ...seen, summary: report.verdict.summary, scaling: report.scaling![0]! };
+    return { ...seen, told: verdictText(report.verdict), scaling: report.scaling![0]! };
   }
 
   it("holds in a surge, with the pods that kubectl saw", async () => {
     await shop.startWeb();
-    const { summary, scaling, ready } = await overload(0, "traffic-surge", surge);
-    assert.match(summary, new RegExp(`The autoscaler took web from 1 to ${Math.max(...ready)} pods`));
+    const { told, scaling, ready } = await overload(0, "traffic-surge", surge);
+    assert.match(told, new RegExp(`the autoscaler scaled web from 1 to ${Math.max(...ready)} pods`));
     assert.equal(scaling.autoscaler, "scaledobject/web");
   });
 
   it("breaks at its maximum", async () => {
     await shop.startWeb({ maxReplicaCount: 2 });
-    const { summary, ready } = await overload(1, "traffic-surge", [...inVain, "to=6x", "max-duration=40s"]);
-    assert.match(summary, /the autoscaler is at its maximum of 2/);
+    const { told, ready } = await overload(1, "traffic-surge", [...inVain, "to=6x", "max-duration=40s"]);
+    assert.match(told, /the autoscaler is at its maximum of 2/);
     assert.deepEqual(ready, [1, 2]);
   });
 
@@ -73,22 +74,22 @@ describe("a service that real KEDA scales on its requests", () => {
     await shop.untilCondition("web", "Fallback");
     await until("the fallback's pods", async () => (await shop.pods("app=web")).length === 2);
     await shop.rolledOut("web");
-    const { summary, desired } = await overload(1, "traffic-surge", [...inVain, "to=6x"]);
-    assert.match(summary, /stopped at 2 pods: KEDA gets no metric, and uses its fallback replicas/);
+    const { told, desired } = await overload(1, "traffic-surge", [...inVain, "to=6x"]);
+    assert.match(told, /left web at 2 pods[^]*Cause: KEDA gets no metric, and uses its fallback replicas/);
     assert.deepEqual(desired, [2]);
   });
 
   it("scales on one trigger of two", async () => {
     await shop.startWeb({ triggers: [shop.rateTrigger("missing"), shop.rateTrigger()] });
-    const { summary, output, ready } = await overload(0, "traffic-surge", surge);
-    assert.match(summary, new RegExp(`The autoscaler took web from 1 to ${Math.max(...ready)} pods`));
+    const { told, output, ready } = await overload(0, "traffic-surge", surge);
+    assert.match(told, new RegExp(`the autoscaler scaled web from 1 to ${Math.max(...ready)} pods`));
     assert.doesNotMatch(output, /inactive|gets no metric/);
   });
 
   it("gets lost capacity back", async () => {
     await shop.startWeb({}, 3);
-    const { summary, desired } = await overload(0, "capacity-loss-under-load", ["rate=15/s", "availability=10%"]);
-    assert.match(summary, /The autoscaler took web from 1 to 3 pods/);
+    const { told, desired } = await overload(0, "capacity-loss-under-load", ["rate=15/s", "availability=10%"]);
+    assert.match(told, /the autoscaler scaled web from 1 to 3 pods/);
     assert.deepEqual(desired, [3, 1, 3]);
   });
 
@@ -99,7 +100,7 @@ describe("a service that real KEDA scales on its requests", () => {
     const { code, output, ready } = await run(user, "traffic-surge", [...surge, "service=hub", "path=/forward"]);
     assert.equal(code, 0, output);
     assert.equal(ready[0], 0);
-    assert.match(user.report().verdict.summary, new RegExp(`took web from 1 to ${Math.max(...ready)} pods`));
+    assert.match(verdictText(user.report().verdict), new RegExp(`scaled web from 1 to ${Math.max(...ready)} pods`));
   });
 
   it("breaks without KEDA's metrics server, which comes back", async () => {
@@ -113,8 +114,8 @@ describe("a service that real KEDA scales on its requests", () => {
       `metrics-namespace=${kedaNamespace}`,
       `metrics-server=deployment/${adapter}`,
     ];
-    const { summary } = await overload(1, "traffic-surge-without-metrics", [...inVain, ...server], user);
-    assert.match(summary, /the autoscaler gets no metric \(unable to fetch metrics from external metrics API: /);
+    const { told } = await overload(1, "traffic-surge-without-metrics", [...inVain, ...server], user);
+    assert.match(told, /the autoscaler gets no metric \(unable to fetch metrics from external metrics API: /);
     assert.equal(await inKeda("get", `deployment/${adapter}`, "--output=jsonpath={.status.readyReplicas}"), "1");
   });
 });

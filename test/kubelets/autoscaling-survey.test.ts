@@ -6,6 +6,7 @@ import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
 import type { Forecast } from "../../runner/forecast/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { autoscalerOf, baseRate, deployAutoscaled, useAutoscaling } from "./autoscaling/index.ts";
 import {
   api,
@@ -89,7 +90,7 @@ describe("Kubernetes' own autoscaler:", function () {
       recovery: { timeout: "2m", stableFor: "3s" },
     });
     await user.expectExit(0, "run", drill, "--yes");
-    assert.match(user.report().verdict.summary, /an autoscaler restored it/);
+    assert.match(verdictText(user.report().verdict), /Fault: .*; the platform reversed that by itself/);
     assert.match(await shop.kubectl("events", "--for=hpa/checkout"), /New size: 2; reason: .*MinReplicas/);
     assert.doesNotMatch(await shop.kubectl("get", "deployment/checkout", "--output=yaml"), /firedrill\.dev/);
   });
@@ -110,8 +111,8 @@ describe("Kubernetes' own autoscaler:", function () {
       ["capped broken stopped", "fixed not-run not-applicable", "idle held not-needed", "sound held scaled"],
     );
     assert.partialDeepStrictEqual(cells[0]!.causes, [{ code: "scaling-stopped", obstacle: { code: "at-maximum" } }]);
-    assert.match(cells[0]!.headline!, /its maximum of 1/);
-    assert.match(cells[2]!.headline!, /Autoscaling wasn't tested/);
+    assert.match(String(cells[0]!.fields?.cause), /its maximum of 1/);
+    assert.match(String(cells[2]!.fields?.notTested), /autoscaling, as /);
     assert.match((await user.expectExit(1, "report", survey)).stdout, /^idle +○ no scaling/m);
     const rescaled = await shop.kubectl("get", "events", "--field-selector=reason=SuccessfulRescale");
     assert.deepEqual(new Set(rescaled.match(/(?<=horizontalpodautoscaler\/)\w+/g)), new Set(["sound"]));

@@ -3,6 +3,7 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { afterTest } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { baseRate, deployAutoscaled, useAutoscaling, type AutoscaledOptions } from "./autoscaling/index.ts";
 import { usageRise, watchScaling } from "./autoscaling/witness.ts";
 import { createNamespace, images, newUser, nodes, until, type Namespace } from "./cluster/index.ts";
@@ -76,19 +77,22 @@ describe("traffic-surge on real kubelets", function () {
   it("holds for a sound autoscaler, with the times that kubectl saw", async () => {
     const shop = await newShop("sound");
     const witness = await watchScaling(shop, "checkout");
-    const [{ report, stdout }, rise] = await Promise.all([
+    const [{ report }, rise] = await Promise.all([
       surge(shop, 0, { "carried-within": "100s" }),
       usageRise(shop, "checkout", 78),
     ]);
-    assert.match(report.verdict.summary, /The autoscaler took checkout from 1 to [34] pods/);
-    assert.match(stdout, /^ {2}metric rose .* · autoscaler decided .* · pod ready /m);
+    assert.match(verdictText(report.verdict), /Recovery: the autoscaler scaled checkout from 1 to [34] pods/);
+    assert.match(
+      verdictText(report.verdict),
+      /time for each step: metric rose .* · autoscaler decided .* · pod ready /,
+    );
     assertSteps(report, witness, rise);
   });
 
   it("breaks if a node comes late, and shows the wait", async () => {
     const shop = await blockedShop("late");
     const witness = await watchScaling(shop, "checkout");
-    const [{ report, stdout }, rise] = await Promise.all([
+    const [{ report }, rise] = await Promise.all([
       surge(shop, 1, { "carried-within": "20s", "max-duration": "150s" }),
       usageRise(shop, "checkout", 78),
       until("a pod to wait for 15 s", () => Date.now() - (witness.desiredMs(2) ?? Infinity) > 15_000, 300_000).then(
@@ -96,10 +100,13 @@ describe("traffic-surge on real kubelets", function () {
       ),
     ]);
     assert.match(
-      report.verdict.summary,
-      /^checkout needed .* to carry three times its load \(limit 20 s\), and \d+ requests failed\./,
+      verdictText(report.verdict),
+      /^Broken: The service took .* to carry the higher load \(limit 20 s\)\.[^]*Impact: \d+ of \d+ requests failed/,
     );
-    assert.match(stdout, /^ {2}metric rose .* · autoscaler decided .* · waiting for a node .* · pod ready /m);
+    assert.match(
+      verdictText(report.verdict),
+      /time for each step: metric rose .* · autoscaler decided .* · waiting for a node .* · pod ready /,
+    );
     assert.equal(report.scaling![0]!.stoppedBy, undefined);
     assertSteps(report, witness, rise);
   });
@@ -107,8 +114,8 @@ describe("traffic-surge on real kubelets", function () {
   async function expectObstacle(shop: Namespace, code: string, words: RegExp, settings: Record<string, string>) {
     const { report } = await surge(shop, 1, { "carried-within": "10s", "settles-within": "60s", ...settings });
     assert.equal(report.scaling![0]!.stoppedBy?.code, code);
-    assert.match(report.verdict.summary, /^checkout still didn't carry three times its load/);
-    assert.match(report.verdict.summary, words);
+    assert.match(report.verdict.summary, /^The service still could not carry the higher load/);
+    assert.match(String(report.verdict.fields?.cause), words);
   }
 
   it("names a missing resource request", async () => {

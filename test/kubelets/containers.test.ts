@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { V1Pod } from "@kubernetes/client-node";
 import { knockedIn, knockingScript } from "../../runner/platform/machines/knocking.ts";
 import { commandsIn } from "../printed-commands.ts";
+import { verdictText } from "../verdict-text.ts";
 import { clusterAdmin } from "./cluster/layout.ts";
 import {
   createNamespace,
@@ -109,7 +110,7 @@ describe("faults on containers", function () {
       until("the freeze", () => isFrozen(before)),
     ]);
     assert.match(stdout, /container app of web-.* from an ephemeral container/s);
-    assert.match(user.report().verdict.headline, /container app in a pod of web was frozen/i);
+    assert.match(verdictText(user.report().verdict), /Fault: container app in pod web-\S+ .*was frozen/);
     await expectNothingLeft();
 
     await user.expectExit(0, "run", ...drill({ signal: "KILL", container: "side" }), "--yes");
@@ -202,7 +203,7 @@ describe("faults on containers", function () {
       until("the lower limit", async () => (await limit()) === "50m"),
     ]);
     assert.equal(await limit(), "100m");
-    assert.match(user.report().verdict.headline, /container side in a pod of web had its CPU throttled/i);
+    assert.match(verdictText(user.report().verdict), /Fault: container side in pod web-\S+ .*had its CPU throttled/);
   });
 
   it("from a meshed pod, takes no closed port for a breach, though the proxy accepts the connection", async () => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { verdictText } from "../verdict-text.ts";
 import { api, createNamespace, newUser, requireNoRequests, until, useCluster } from "./cluster/index.ts";
 import type { Namespace } from "./cluster/namespace.ts";
 import { canaryRollout, databaseCluster, searchIndex, type Custom } from "./operators.ts";
@@ -28,7 +29,7 @@ describe("workloads that custom resources own", function () {
     assert.match((await user.expectExit(2, ...run("pod-kill", "canery"))).stderr, /did you mean canary\?/);
     await user.expectExit(0, ...run("pod-kill", "rollout/canary"));
     const { verdict, slos } = user.report();
-    assert.match(verdict.headline, /pods? of canary was killed/);
+    assert.match(verdictText(verdict), /Fault: pod canary-\S+ .*was killed/);
     assert.equal(slos.length, 5);
   });
 
@@ -50,7 +51,7 @@ describe("workloads that custom resources own", function () {
       "--recovery-timeout",
       "15s",
     );
-    assert.match(user.report().verdict.headline, /cluster\/pg.* 1 of 2/);
+    assert.match(verdictText(user.report().verdict), /cluster\/pg.* 1 of 2/);
     assert.equal((await team.pods("app=pg")).length, 1);
   });
 
@@ -61,7 +62,7 @@ describe("workloads that custom resources own", function () {
     assert.ok((await user.firedrill("forecast")).stdout.includes(`${team.name}/search `));
     await user.expectExit(0, ...run("pod-kill", `${team.name}/search`));
     const { verdict, slos } = user.report();
-    assert.match(verdict.headline, /pods? of search was killed/);
+    assert.match(verdictText(verdict), /Fault: pod search-\S+ .*was killed/);
     assert.equal(slos.length, 5);
   });
 

@@ -15,6 +15,7 @@ import {
   useCluster,
   type workload,
 } from "./cluster/index.ts";
+import { verdictText } from "../verdict-text.ts";
 import { installMesh } from "./mesh/index.ts";
 
 /** `/call/<host>` asks that host over a kept-alive connection, and answers `new`, `reused` or the error's code. */
@@ -164,10 +165,10 @@ describe("a pod's dependency", function () {
   it("proves nothing if only firedrill's check tried it, or a new pod could use it", async () => {
     const { shop, user, drill, fault, during } = await setUp();
     await user.expectExit(4, "run", ...drill({ mode: "hang", for: "5s" }), "--yes");
-    assert.match(user.report().verdict.headline, /nothing has tried to use it/);
+    assert.match(verdictText(user.report().verdict), /nothing has tried to use it/);
     assert.equal(fault().undone!.dependencyUse![0]!.attempts, 0);
     await during({ requireUse: false, for: "12s" }, () => shop.kubectl("scale", "deployment/web", "--replicas=2"), 4);
-    assert.match(user.report().verdict.headline, /started meanwhile, and could reach Service db/);
+    assert.match(verdictText(user.report().verdict), /started meanwhile, and could reach Service db/);
   });
 
   for (const [start, env] of Object.entries({ ready: [], crashed: [{ name: "NEEDS", value: "db" }] }))
@@ -211,7 +212,7 @@ describe("a pod's dependency", function () {
   it("is left alone, with the way out, if its name, the image or Pod Security doesn't fit", async () => {
     const { shop, user, environment, drill, expectNothingLeft } = await setUp();
     await user.expectExit(5, "run", ...drill({ to: { host: `dv.${shop.name}.svc.cluster.local.` } }), "--yes");
-    assert.match(user.report().verdict.headline, /does not resolve there even without the fault/);
+    assert.match(verdictText(user.report().verdict), /does not resolve there even without the fault/);
     user.write("env.yaml", { ...environment, observers: { networkImage: images.busybox } });
     await user.expectExit(5, "run", ...drill(), "--yes");
     assert.match(user.report().faults[0]!.error!, /the image has no bash.*observers.networkImage/s);

@@ -1,5 +1,6 @@
 // Outside AWS, nodes name no machine, and an environment file may call their machines anything.
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { clusterAdmin, nodes } from "./cluster/layout.ts";
 import { createNamespace, newUser, onNode, run, until, useCluster } from "./cluster/index.ts";
 
@@ -72,7 +73,7 @@ describe("a machine that the environment file calls something else than its node
     await shop.kubectl("label", "pods", "--selector=app=db", "synced-");
     // The pod that reached the node is deleted after the journal is closed.
     assert.doesNotMatch((await running).stderr, /undo records have no copy/);
-    assert.match(user.report().verdict.headline, /fails health check synced/);
+    assert.match(verdictText(user.report().verdict), /Recovery: .*fails health check synced/);
     assert.ok(!(await isThrottled()));
   });
 });

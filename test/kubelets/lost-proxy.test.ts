@@ -1,5 +1,6 @@
 // Pods that start without their proxy: after a crash, in other workloads, and under `during`.
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { createNamespace, images, kubectl, newUser, useCluster } from "./cluster/index.ts";
 import { hasProxy, installMesh } from "./mesh/index.ts";
 
@@ -62,10 +63,11 @@ describe("a pod without its proxy", function () {
         kubectl -n ${shop.name} scale deployment web --replicas=3
         kubectl -n ${shop.name} rollout status deployment/web`;
     await user.expectExit(1, "during", "--probe=nodes-ready", "--", "sh", "-c", script);
-    const { headline } = user.report().verdict;
     assert.match(
-      headline,
-      new RegExp(`^Broken: Pod ${(await unproxied()).join()} .* without its proxy.*\\s+kubectl .* delete pod web-`),
+      verdictText(user.report().verdict),
+      new RegExp(
+        `^Broken: Pods started without their mesh proxy[^]*pod ${(await unproxied()).join()} .* without its proxy.*\\s+kubectl .* delete pod web-`,
+      ),
     );
   });
 });

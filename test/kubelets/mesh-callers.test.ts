@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { V1Deployment } from "@kubernetes/client-node";
+import { verdictText } from "../verdict-text.ts";
 import { api, createNamespace, images, newUser, until, useCluster } from "./cluster/index.ts";
 import { installMesh, isRealLinkerd, meshedClient } from "./mesh/index.ts";
 
@@ -61,7 +62,10 @@ describe("real callers in a mesh", function () {
     // They go on for 20 s after the command.
     const denied = await during(1, 403, 100);
     assert.deepEqual([denied.counted, denied.witnessed], [{ 403: 100 }, 100]);
-    assert.match(denied.verdict.headline, new RegExp(`^Broken: 100 of \\d+ calls from pod \\S+/${client.pod} .* 403`));
+    assert.match(
+      verdictText(denied.verdict),
+      new RegExp(`^Broken: Real calls [^]*Impact: 100 of \\d+ real calls from pod \\S+/${client.pod} .* 403`),
+    );
 
     const sound = await during(0, 403, 0);
     assert.deepEqual([sound.counted, sound.witnessed], [{}, 0]);
@@ -137,9 +141,9 @@ describe("real callers in a mesh", function () {
     const [downMs] = await Promise.all([failCallerWhileDown(), user.expectExit(1, "run", ...drill, "--yes")]);
     const { run, verdict } = user.report();
     console.log(
-      `      ${verdict.headline}\n      The issuer stayed down for ${downMs} ms after the caller began to fail.`,
+      `      ${verdictText(verdict)}\n      The issuer stayed down for ${downMs} ms after the caller began to fail.`,
     );
-    assert.equal(run.undoneEarly?.caller?.pod, `${shop.name}/${client.pod}`, verdict.headline);
+    assert.equal(run.undoneEarly?.caller?.pod, `${shop.name}/${client.pod}`, verdictText(verdict));
     assert.ok(downMs < 60_000);
   });
 

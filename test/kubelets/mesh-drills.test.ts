@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { until, useCluster } from "./cluster/index.ts";
 import { isRealLinkerd, type Kind } from "./mesh/index.ts";
 import { argsOf, replacePods, runDrill, setUp, type Drill, type Platform, type PlatformOptions } from "./mesh/trial.ts";
@@ -198,7 +199,7 @@ const rows: Row[] = [
     exitCode: 0,
     check(seen, { verdict }) {
       assert.deepEqual(restarted(seen), ["linkerd-proxy"]);
-      assert.match(verdict.headline, /the platform restarted it by itself within/);
+      assert.match(verdictText(verdict), /Fault: .*; the platform reversed that by itself within/);
       assert.ok(verdict.basis?.code === "held" && verdict.basis.withinMs! < 90_000);
     },
   },
@@ -211,7 +212,7 @@ const rows: Row[] = [
     check(seen, report) {
       foreseen(seen, report);
       assert.ok(longestOutageMs(seen) > 5000);
-      assert.match(report.verdict.headline, /early/);
+      assert.match(verdictText(report.verdict), /Not tested: the rest of the drill/);
     },
     remedy: { names: /default inbound policy/ },
   },
@@ -267,7 +268,7 @@ const rows: Row[] = [
     mesh: { failurePolicy: "Ignore", placement: "first" },
     exitCode: 1,
     check: (seen, { verdict }) =>
-      assert.match(verdict.headline, new RegExp(`${unmeshed(seen)!.metadata!.name}.* without its proxy`)),
+      assert.match(verdictText(verdict), new RegExp(`${unmeshed(seen)!.metadata!.name}.* without its proxy`)),
     remedy: { names: /failurePolicy: Fail/i, apply: ({ mesh }) => mesh.configure({ failurePolicy: "Fail" }) },
   },
   { ...restart, ...stopsOldPodsFirst, kinds: ["linkerd"], exceedsPodLimit: true },

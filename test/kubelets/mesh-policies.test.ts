@@ -23,6 +23,7 @@ import {
   type Namespace,
   type User,
 } from "./cluster/index.ts";
+import { verdictText } from "../verdict-text.ts";
 import { installMesh, meshedClient } from "./mesh/index.ts";
 import { isRealLinkerd } from "./mesh/linkerd.ts";
 
@@ -139,10 +140,13 @@ describe("drills under Linkerd's policies", function () {
     await client.served();
     const sinceMs = Date.now();
     await user.expectExit(5, "run", "--yes", ...slow);
-    assert.match(user.report().verdict.headline, /may not list Servers/);
+    assert.match(verdictText(user.report().verdict), /may not list Servers/);
     await user.expectExit(4, "run", "--yes", ...slow, "--set", "path=/cart");
-    assert.match(user.report().verdict.headline, /within [\d.]+ s,.*an authorization policy of the mesh/);
-    assert.doesNotMatch(user.report().verdict.headline, /credentials/);
+    assert.match(
+      verdictText(user.report().verdict),
+      /No fault was injected[^]*Next: if a policy of the mesh denies these requests/,
+    );
+    assert.doesNotMatch(verdictText(user.report().verdict), /credentials/);
     assert.equal((await client.seen(sinceMs)).failed, 0);
   });
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { createNamespace, newUser, until, useCluster, type WorkloadOptions } from "./cluster/index.ts";
 
 /** Three commands: `init`, the opt-in that it prints, and `run`. @returns the failures that each side counted */
@@ -29,7 +30,7 @@ describe("a new user, with the admin role in one namespace and only the API serv
 
   it("learns that a sound service survives a killed pod, as an independent client confirms", async () => {
     const { sent, seen, verdict } = await firstDrill({}, 0);
-    assert.match(verdict.headline, /Requests only ask for \/healthz; .*--set path=/);
+    assert.match(verdictText(verdict), /Not tested: requests only ask for \/healthz; .*--set path=/);
     assert.ok(seen.failed < 0.1 * sent, JSON.stringify(seen.outcomes));
   });
 

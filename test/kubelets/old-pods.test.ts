@@ -5,6 +5,7 @@ import { findProgram } from "../../lab/programs.ts";
 import { expectEnded, RunsFolder } from "../e2e/firedrill.ts";
 import { retryAfterStall } from "../e2e/retry.ts";
 import { witnessed, type Witness } from "../witness/witnessed.ts";
+import { verdictText } from "../verdict-text.ts";
 import { addImages, createNamespace, newUser, useCluster, type Namespace, type Seen } from "./cluster/index.ts";
 
 const image = "docker.io/test/nginx:1";
@@ -93,15 +94,15 @@ describe("a rollout whose old pods stop late", () => {
       witnessed(await startWitness(service), runs, () => user.firedrill(...args)),
     );
     expectEnded(exitCode, args, ended);
-    return { seen, headline: runs.report().verdict.headline };
+    return { seen, told: verdictText(runs.report().verdict) };
   }
 
   it("is held once they are gone, if they finish their requests", async () => {
     // SIGQUIT is nginx's graceful stop. The hook ends with the container.
     await deployWeb("kill -QUIT 1; sleep 30");
     await deployFront();
-    const { headline } = await rollOut("front", 0);
-    assert.doesNotMatch(headline, /grace period/);
+    const { told } = await rollOut("front", 0);
+    assert.doesNotMatch(told, /grace period/);
   });
 
   it("is broken if they drop requests when they finally stop", async () => {
@@ -117,7 +118,7 @@ describe("a rollout whose old pods stop late", () => {
       container: nginx(slowPage, { exec: false }),
       pod: { terminationGracePeriodSeconds: preStopSeconds },
     });
-    const { headline } = await rollOut("web", 0);
-    assert.match(headline, /2 pods were killed at the end of their grace period/);
+    const { told } = await rollOut("web", 0);
+    assert.match(told, /Impact: 2 pods did not shut down within the grace period, and were killed/);
   });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { verdictText } from "../verdict-text.ts";
 import { createNamespace, newUser, until, useCluster, type Namespace, type User } from "./cluster/index.ts";
 import { installMesh } from "./mesh/index.ts";
 
@@ -52,7 +53,7 @@ describe("pod-starts, with one namespace's rights", function () {
       slos.map((one) => one.verdict),
       ["held", "broken"],
     );
-    assert.match(verdict.headline, /not pulled: Container image "test\/app:missing" is not present/);
+    assert.match(verdictText(verdict), /not pulled: Container image "test\/app:missing" is not present/);
     await nothingLeft(shop);
   });
 
@@ -103,7 +104,7 @@ describe("pod-starts, with one namespace's rights", function () {
     await user.expectExit(0, ...during(user, shop, { idle: once }, "true"));
     await controlPlane.kubectl("delete", "deployment", deployments.injector, "--cascade=foreground");
     await user.expectExit(1, ...during(user, shop, { idle: once }, "true"));
-    assert.match(user.report().verdict.headline, /not meshed: it started without its Linkerd proxy/);
+    assert.match(verdictText(user.report().verdict), /not meshed: it started without its Linkerd proxy/);
   });
 
   it("leaves nothing after SIGKILL: by recover, by a sweep, or by its deadline", async () => {
@@ -125,7 +126,7 @@ describe("pod-starts, with one namespace's rights", function () {
       await running.ended;
     };
     await user.expectExit(1, ...during(user, shop, { idle: { ...once, timeout: "8s" } }, "true"));
-    assert.match(user.report().verdict.headline, /not scheduled: 0\/3 nodes are available/);
+    assert.match(verdictText(user.report().verdict), /not scheduled: 0\/3 nodes are available/);
     await nothingLeft(shop);
 
     await kill("20m");

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { verdictText } from "../verdict-text.ts";
 import { createNamespace, newUser, requireNoRequests, until, useCluster } from "./cluster/index.ts";
 
 describe("a killed pod that was the primary", () => {
   useCluster();
 
-  it("is not back while its replacement is ready but out of sync, and the headline names its successor", async () => {
+  it("is not back while its replacement is ready but out of sync, and the verdict names its successor", async () => {
     const bank = await createNamespace("roles", { labels: { drills: "allowed" } });
     await bank.deploy("db");
     const listPods = async (): Promise<string[]> => (await bank.pods("app=db")).map(({ metadata }) => metadata!.name!);
@@ -44,7 +45,11 @@ describe("a killed pod that was the primary", () => {
     await bank.kubectl("label", "pod", second, "role=primary");
     await running;
     const replacement = (await listPods()).find((name) => name !== second)!;
-    const { headline } = user.report().verdict;
-    assert.match(headline, new RegExp(`${replacement} fails health check synced.*moved from ${first} to ${second}`));
+    assert.match(
+      verdictText(user.report().verdict),
+      new RegExp(
+        `Fault: pod ${first} [^]*${replacement} fails health check synced[^]*Recovery: ${second} became the primary`,
+      ),
+    );
   });
 });

@@ -181,7 +181,7 @@ describe("failing and slow requests in a mesh", function () {
     await until("failed requests", async () => (await harmSeenBy(client)).failed > 10);
     await route.revert();
     await reverted;
-    assert.match(user.report().verdict.headline, /ended .*by somebody else/);
+    assert.match(user.report().verdict.headline, /ended before firedrill undid it/);
     assert.equal(await route.read(), before);
   });
 });

@@ -133,7 +133,7 @@ describe("a survey of dependencies on real kubelets", function () {
     await switchTo("strict");
     await gate(1);
     await switchTo("unused");
-    assert.match((await gate(4)).stdout, /Nothing\s+tried\s+to\s+reach/);
+    assert.match((await gate(4)).stdout, /nothing\s+tried\s+to\s+reach/);
   });
 
   it("breaks the cell of a service that its liveness check restarts", async () => {

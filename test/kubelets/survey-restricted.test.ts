@@ -129,7 +129,7 @@ describe("a survey with only the admin role of a restricted namespace", function
     allowAllPods();
     const { cell, dependency } = await survey(4, "without-reviews");
     assert.deepEqual([cell("without-reviews").state, dependency("reviews").strength], ["inconclusive", "unknown"]);
-    assert.match(cell("without-reviews").headline!, /doesn't enforce the policy/);
+    assert.match(String(cell("without-reviews").fields?.cause), /doesn't enforce the policy/);
     assert.equal(await policies(), "");
   });
 
@@ -149,7 +149,7 @@ describe("a survey with only the admin role of a restricted namespace", function
       [soft.dependency("reviews").strength, soft.dependency("stock").strength, soft.failed],
       ["soft", "unknown", 0],
     );
-    assert.match(soft.cell("without-stock").headline!, /keeps \d+ open connection/);
+    assert.match(String(soft.cell("without-stock").fields?.cause), /keeps \d+ open connection/);
     const hard = await witnessed(0, "without-payments");
     assert.partialDeepStrictEqual(hard.dependency("payments"), { strength: "hard", recovered: "by-itself" });
     assert.ok(hard.failed > 0);

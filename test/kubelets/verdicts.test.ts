@@ -16,6 +16,7 @@ import {
   type Namespace,
   type User,
 } from "./cluster/index.ts";
+import { verdictText } from "../verdict-text.ts";
 
 const isReady = (pod: V1Pod): boolean =>
   (pod.status?.conditions ?? []).some(({ type, status }) => type === "Ready" && status === "True");
@@ -73,7 +74,7 @@ function verdicts(): void {
 
     it("is not held when a killed pod is never replaced", async () => {
       await user.expectExit(4, "run", drill("pg", kill({ pick: 1 }), "50%", "10s"), "--yes");
-      assert.match(user.report().verdict.headline, /database\/pg|pg-\d/);
+      assert.match(verdictText(user.report().verdict), /Recovery: not recovered .*(database\/pg|pg-\d)/);
       assert.equal((await readyPods()).length, 2);
     });
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import type { Outage } from "../../runner/judging/index.ts";
 import { afterTest } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { isGood, type Seen } from "./cluster/client.ts";
 import { createNamespace, from, newUser, run, until, useCluster, workload } from "./cluster/index.ts";
 import type { Namespace, WorkloadOptions } from "./cluster/index.ts";
@@ -116,7 +117,7 @@ describe("the ways in which users reach a Service", function () {
     const { probes, verdict } = near.report();
     const lost = nodes.flatMap(({ name }, index) => (seen[index]!.failed > 20 ? `${name}:${nodePort}` : []));
     assert.deepEqual(assertAgrees(probes[0]!.streams[0]!.outages, seen).partial?.clients, lost);
-    assert.match(said, new RegExp(`Only ${lost[0]} was affected`));
+    assert.match(said, new RegExp(`only ${lost[0]} was affected`));
     assert.deepEqual(
       verdict.unchecked?.filter(({ code }) => code === "ways"),
       [],
@@ -150,11 +151,11 @@ describe("the ways in which users reach a Service", function () {
     const team = await teamOf(shop, "laptop", {
       observers: { nodeSelector: { "topology.kubernetes.io/zone": last!.zone } },
     });
-    const said = await team.run(1, {}, await killOn(shop, second!.name));
+    await team.run(1, {}, await killOn(shop, second!.name));
     const seen = await Promise.all(clients.map((client) => client.stop()));
     const { partial } = assertAgrees(team.report().probes[0]!.streams[0]!.outages, seen);
     assert.deepEqual(partial?.clients, [`${second!.name}:${nodePort}`]);
-    assert.match(said, /Not checked: .* via its node ports from outside the cluster/);
+    assert.match(verdictText(team.report().verdict), /Not tested: .* via its node ports from outside the cluster/);
   });
 
   it("finds that the clients of one node lose every request with internalTrafficPolicy: Local", async () => {
@@ -181,7 +182,7 @@ describe("the ways in which users reach a Service", function () {
       ],
     );
     assertAgrees(observers!.outages, [seen[1]!]);
-    assert.match(said, /Clients of node-b couldn't reach Service/);
+    assert.match(said, /Impact .*seen (only )?from clients of node-b/);
     assert.deepEqual(
       verdict.unchecked?.filter(({ code }) => code === "ways"),
       [],
@@ -207,7 +208,7 @@ describe("the ways in which users reach a Service", function () {
     afterTest(() => shop.kubectl("uncordon", drained));
 
     const team = await teamOf(shop, "laptop", { isAdmin: true });
-    const said = await team.run(0, {}, { kind: "node-drain", select: { node: drained }, for: "10s" });
+    await team.run(0, {}, { kind: "node-drain", select: { node: drained }, for: "10s" });
     const seen = await Promise.all(clients.map((client) => client.stop()));
     // Only a client that a drain can't remove is left without a pod.
     assert.deepEqual(
@@ -218,7 +219,10 @@ describe("the ways in which users reach a Service", function () {
       team.report().observers!.all.map(({ node }) => node),
       names.filter((name) => name !== drained),
     );
-    assert.match(said, new RegExp(`Not checked: .* via clients of ${drained} .the drill hits that node itself`));
+    assert.match(
+      verdictText(team.report().verdict),
+      new RegExp(`Not tested: .* via clients of ${drained} .the drill hits that node itself`),
+    );
   });
 
   it("holds when a command drains a node, and its clients leave with their observer", async () => {
@@ -300,7 +304,7 @@ describe("the ways in which users reach a Service", function () {
       for: "8s",
       select: { namespace: shop.name, names: [metadata!.name] },
     }));
-    const said = await team.run(1, { rate: "20/s", path: "/" }, ...freezes);
+    await team.run(1, { rate: "20/s", path: "/" }, ...freezes);
     const seen = await Promise.all(clients.map((client) => client.stop()));
     const { streams } = team.report().probes[0]!;
     // Each of the eight sources stays with one pod, and so has one of the two outages.
@@ -312,7 +316,7 @@ describe("the ways in which users reach a Service", function () {
       streams.flatMap(({ outages }) => outages),
       seen,
     );
-    assert.match(said, /Not checked: .*8 sources miss a given pod in about 1% of runs/);
+    assert.match(verdictText(team.report().verdict), /Not tested: .*8 sources miss a given pod in about 1% of runs/);
   });
 
   for (const [how, probe] of [

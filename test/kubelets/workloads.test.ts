@@ -14,6 +14,7 @@ import {
   type Namespace,
   type User,
 } from "./cluster/index.ts";
+import { verdictText } from "../verdict-text.ts";
 import { inPrograms } from "./cluster/layout.ts";
 
 const labels = { drills: "allowed" };
@@ -79,7 +80,10 @@ describe("a controller that elects its leader through a Lease", function () {
 
       const { faults, elections, verdict, waterfall } = user.report();
       assert.equal(faults[0]!.targets[0]!.name, leader.split("_")[0]);
-      assert.match(verdict.headline, /held Lease \S+controller, and nobody led deployment\/controller for \d+ s/);
+      assert.match(
+        verdictText(verdict),
+        /Recovery: deployment\/controller had no leader for .* \(Lease \S+controller\)/,
+      );
       // By the electors' own stamps. The fault came up to one period after the last renewal.
       const gapMs = Date.parse(String((await lease())!.acquireTime)) - Date.parse(String(last.renewTime));
       const { min, max } = elections![0]!.leaderless!;
@@ -241,9 +245,9 @@ describe("node-drain on a node that others share", function () {
       );
       await user.expectExit(1, "run", ...drill(), "--yes");
       assert.match(
-        user.report().verdict.headline,
+        verdictText(user.report().verdict),
         new RegExp(
-          `^Broken: Node ${node} could not be drained: disruption budget strict refused the eviction of pod ${app}-\\S+ in ${owner.name} for 8 s`,
+          `^Broken: Node ${node} could not be drained[^]*Cause: disruption budget strict refused the eviction of pod ${app}-\\S+ in ${owner.name} for 8 s`,
         ),
       );
       assert.deepEqual(await podsOnNode(), ["agent", app]);

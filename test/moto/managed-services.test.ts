@@ -35,7 +35,7 @@ describe("managed services in moto", () => {
         });
     }
     const output = await run(0, { kind: "rds-failover", select: { zone: zones[0], optedIn: true } }, "1m");
-    assert.match(output, /Database orders was made to fail over/);
+    assert.match(output, /Fault database orders was made to fail over/);
     const { DBClusters } = await boto3<{ DBClusters: { DBClusterMembers: Record<string, unknown>[] }[] }>(
       "rds",
       "describe_db_clusters",

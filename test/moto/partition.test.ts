@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { afterTest } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { createAccount, tagsFor, useMoto, zones } from "./moto.ts";
 
 describe("partitions, against moto, which accepts ACLs and drops nothing", () => {
@@ -64,7 +65,7 @@ describe("partitions, against moto, which accepts ACLs and drops nothing", () =>
       "env.yaml",
       "--yes",
     );
-    assert.match(user.runs.report().verdict.headline, /still answers firedrill on port \d+/);
+    assert.match(verdictText(user.runs.report().verdict), /still answers firedrill on port \d+/);
     assert.doesNotMatch(stdout, /etcd/);
     assert.deepEqual(await subnetsCut(), []);
   });

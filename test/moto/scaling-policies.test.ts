@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { eventually } from "../eventually.ts";
 import type { Raw } from "../raw.ts";
+import { verdictText } from "../verdict-text.ts";
 import { createAccount, useMoto } from "./moto.ts";
 import { startService, surgeDrill } from "./surged-service.ts";
 
@@ -67,7 +68,7 @@ describe("a group's scaling policies, against moto", () => {
       assert.equal(code, expected, stdout);
       if (process.env["FIREDRILL_TEST_SHOW"]) console.log(stdout);
       const { verdict, scaling } = user.runs.report();
-      return { headline: verdict.summary, ...scaling![0]! };
+      return { told: verdictText(verdict), ...scaling![0]! };
     };
     return { service, user, ended };
   }
@@ -86,8 +87,8 @@ describe("a group's scaling policies, against moto", () => {
     await eventually("later failures", () => /"ready":5(?:[^]*?"b","5xx"){3}/.test(user.runs.journal()));
     service.capacity = 20;
     await setAlarm("high", "OK");
-    const { headline, autoscaler, stages } = await ended(0);
-    assert.match(headline, /took app from 3 to 5 machines/);
+    const { told, autoscaler, stages } = await ended(0);
+    assert.match(told, /Recovery: the autoscaler scaled app from 3 to 5 machines/);
     assert.equal(autoscaler, "policy out");
     assert.deepEqual(
       stages.map(({ stage }) => stage),
@@ -100,7 +101,7 @@ describe("a group's scaling policies, against moto", () => {
     await boto3("autoscaling", "update_auto_scaling_group", { ...group, MaxSize: 3 });
     const { ended } = await startSurge(8, 5);
     await setAlarm("high", "ALARM");
-    assert.match((await ended(1)).headline, /at its maximum of 3/);
+    assert.match((await ended(1)).told, /at its maximum of 3/);
   });
 
   it("names an alarm without data", async () => {
@@ -112,13 +113,13 @@ describe("a group's scaling policies, against moto", () => {
     );
     await setAlarm("high", "INSUFFICIENT_DATA");
     const { ended } = await startSurge(8, 5);
-    assert.match((await ended(1)).headline, /no metric.*alarm high has insufficient data/);
+    assert.match((await ended(1)).told, /no metric.*alarm high has insufficient data/);
   });
 
   it("says that autoscaling wasn't tested if only the alarm for scaling in fires", async () => {
     await addPolicy("cpu", tracking, "high", "low");
     const { ended } = await startSurge(100, 5);
-    assert.match((await ended(0)).headline, /Autoscaling wasn't tested/);
+    assert.match((await ended(0)).told, /Not tested: autoscaling, as /);
   });
 
   it("doesn't plan for a group that can only shrink", async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { settlesAt } from "../eventually.ts";
+import { verdictText } from "../verdict-text.ts";
 import { createAccount, tagsFor, useMoto, zones } from "./moto.ts";
 
 describe("aws-zone-loss against moto", () => {
@@ -59,7 +60,7 @@ describe("aws-zone-loss against moto", () => {
     assert.doesNotMatch(forecast.stdout, /database orders|risk was found/);
   });
 
-  it("holds once the group has refilled elsewhere, and says in headline and evidence what it spared", async () => {
+  it("holds once the group has refilled elsewhere, and says in verdict and evidence what it spared", async () => {
     const { instances, subnets, bastion, group, launch } = await ordinaryAccount();
     const user = moto.newUser();
     const running = user.start("run", ...drill, "--yes", "--set", "power-is-back-after=20s");
@@ -83,7 +84,7 @@ describe("aws-zone-loss against moto", () => {
     await replace(elsewhere, subnets[0]!);
     const { code, stdout } = await running.ended;
     assert.equal(code, 0, stdout);
-    assert.match(user.runs.report().verdict.headline, spared);
+    assert.match(verdictText(user.runs.report().verdict), spared);
     type Clusters = {
       DBClusters: [{ DBClusterMembers: { DBInstanceIdentifier: string; IsClusterWriter: boolean }[] }];
     };

@@ -30,6 +30,7 @@ import {
   type MeshedClient,
   type MeshOptions,
 } from "./index.ts";
+import { verdictText } from "../../verdict-text.ts";
 import { meshWitness, type Witnessed } from "./witness.ts";
 
 export interface Platform {
@@ -85,7 +86,7 @@ export function runDrill(platform: Platform, drill: Drill, exitCode: number): Pr
     const account = `The witness: ${JSON.stringify(seen.requests.outcomes)}`;
     assert.deepEqual([ended.code, contradictions], [exitCode, []], [ended.stdout, ended.stderr, account].join("\n"));
     const report = user.report();
-    console.log(`      ${report.verdict.headline}\n      ${account}`);
+    console.log(`      ${verdictText(report.verdict).replaceAll("\n", "\n      ")}\n      ${account}`);
     return [seen, report];
   });
 }
