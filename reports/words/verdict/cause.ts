@@ -6,6 +6,7 @@ import { commonErrorInWords } from "../errors.ts";
 import { actsOf } from "../faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
+import { missingAtEnd } from "./recovery.ts";
 import type { Result } from "./result.ts";
 
 export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): string[] {
@@ -17,10 +18,12 @@ export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): 
     ? [decisive ?? [], run.slos.filter(({ verdict }) => verdict === "broken"), run.slos].flat()
     : [];
   const [cause] = slos.flatMap(({ causedBy }) => causedBy ?? []);
-  const [error] =
-    value === "broken" && cause?.code !== "etcd-alarm"
-      ? said(...slos.filter(isAboutFailures).map(({ probe }) => commonErrorInWords(run, probe)))
-      : [];
+  const failing = value === "broken" && cause?.code !== "etcd-alarm" ? slos.filter(isAboutFailures) : [];
+  const [error] = said(
+    ...failing.map(({ probe }) => commonErrorInWords(run, probe)),
+    // The field Recovery has the reasons of probes that were still failing.
+    ...(cause || run.verdict.breach || missingAtEnd(run).length > 0 ? [] : failing.map(reportedState)),
+  );
   return said(
     ...failedUndos(run),
     ...why,
@@ -35,6 +38,11 @@ export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): 
 function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {
   const counted = ["answers", "check", "share", "outage", "recovery", "no-recovery", "budget"];
   return verdict === "broken" && form !== "never" && counted.includes(measure.code);
+}
+
+/** A probe of a state has no errors to count, but it says what was wrong, such as why a pod did not start. */
+function reportedState({ probe, basis }: SloFacts): Maybe {
+  return "why" in basis && basis.why && `probe ${probe} reported “${basis.why}”`;
 }
 
 /** A failed undo says how to do it by hand. */
