@@ -3,7 +3,7 @@ import { allowProtected, command, env, envFrom, lab, lockTimeout, out, set, verb
 export const during = command({
   takes: "[command...]",
   usage: "[options] -- <command> [arguments]\n       firedrill during [options] --for <time>",
-  help: "measure what is down, and for how long, while a command runs or while others work; breaks nothing",
+  help: "measure what is down, and for how long, while a command runs or while others work; injects no fault",
   completes: "drills",
   runsDrills: true,
   troubleshoots: true,

@@ -3,14 +3,14 @@ import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 
 export function confirmBreaking(environment: Environment, what: string, stop?: AbortSignal): Promise<void> {
-  return askForName(environment, "go on", `breaking environment ${environment.name}`, what, stop);
+  return askForName(environment, "go on", `injecting faults in environment ${environment.name}`, what, stop);
 }
 
 /**
  * Asks a human to type the environment's name.
  *
  * @param to what typing it does: `go on`
- * @param doing for the error without a terminal: `breaking environment staging`
+ * @param doing for the error without a terminal: `injecting faults in environment staging`
  * @param what shown first; ends in a newline
  * @throws ExpectedError without a terminal, on any other answer, on Ctrl-C or Ctrl-D, or when `stop` aborts
  */

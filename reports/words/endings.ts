@@ -127,7 +127,7 @@ export function absenceInWords(absence: Absence): string {
     case "host":
       return `machine ${absence.name} does not answer${aside(absence.why)}`;
     case "container":
-      return `${absence.name} in ${absence.namespace} came back without container ${absence.container} in ${absence.of - absence.has} of ${count(absence.of, "pod")}`;
+      return `${absence.name} in ${absence.namespace} is missing container ${absence.container} in ${absence.of - absence.has} of ${count(absence.of, "pod")}`;
     case "old-pods":
       return `${absence.pods.length === 1 ? `pod ${absence.pods[0]!} in ${absence.namespace} is` : `pods ${listedInProse(absence.pods)} in ${absence.namespace} are`} still shutting down`;
     case "role":

@@ -113,7 +113,7 @@ describe("firedrill gate, on the command line", () => {
     [
       "a run without a terminal to confirm on",
       () => ["gate", "suite.yaml", "--env", "nothing.yaml"],
-      /breaking environment nothing needs a confirmation, and there is no terminal to ask on; nothing was done\. Add --yes/,
+      /injecting faults in environment nothing needs a confirmation, and there is no terminal to ask on; nothing was done\. Add --yes/,
     ],
     [
       "one platform under two names",

@@ -19,7 +19,10 @@ describe("firedrill margin breaks nothing", () => {
   });
 
   it("before its highest value is confirmed", async () => {
-    assert.match((await service.expect(2, ...margin)).stderr, /breaking environment small needs a confirmation/);
+    assert.match(
+      (await service.expect(2, ...margin)).stderr,
+      /injecting faults in environment small needs a confirmation/,
+    );
   });
 
   it("where the requests that bring a service back would pass the environment's limit", async () => {

@@ -108,7 +108,7 @@ describe("a killed pod", () => {
   it("is not back while its replacement lacks a container or a native sidecar", () => {
     for (const meshed of [{ containers: ["proxy", "app"] }, { sidecars: ["proxy"] }])
       assert.deepEqual(check(target, cluster(pods("ab", meshed)), cluster([pod("b", meshed), pod("d")])).missing, [
-        "cluster/pg in shop came back without container proxy in 1 of 2 pods",
+        "cluster/pg in shop is missing container proxy in 1 of 2 pods",
       ]);
   });
 
