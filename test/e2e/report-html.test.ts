@@ -11,15 +11,12 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { dayHtml } from "../../reports/gameday/html.ts";
 import html from "../../reports/html.ts";
-import { indexPage } from "../../reports/past/index-page.ts";
-import { trendPage } from "../../reports/past/trend-page.ts";
-import { listingOf, trendOf } from "../../runner/history/index.ts";
 import { judgeDay } from "../judged.ts";
 import { hostileTexts, runFullOf } from "../reports/any-run.ts";
 import { sampleDay } from "../reports/gameday/sample-day.ts";
+import { pastPages } from "../reports/sample/past-pages.ts";
 import { nodesRun } from "../reports/sample/requests.ts";
 import { sampleRuns } from "../reports/sample-runs.ts";
-import { summed } from "../runner/history/many-runs.ts";
 import { tempFolder } from "../scratch.ts";
 import { launchBrowser } from "./browser.ts";
 
@@ -45,16 +42,12 @@ const overlappingTimes = `[...document.querySelectorAll('.axis svg')].flatMap((a
 const unfold = (page: Page): Promise<unknown> =>
   page.evaluate("document.querySelectorAll('details').forEach((details) => { details.open = true; })");
 
-const pastRuns = [summed(1), summed(2, { verdict: "broken", exitCode: 1, drill: "a_long_name_".repeat(8) })];
-const listed = pastRuns.map((summary) => ({ summary, folder: summary.run, hasPage: true, problems: [] }));
-
 const pages: Readonly<Record<string, string>> = {
   ...Object.fromEntries(Object.entries(sampleRuns).map(([name, run]) => [name, html.render(run)])),
   ...Object.fromEntries(hostileTexts.map((text) => [`full of ${JSON.stringify(text)}`, html.render(runFullOf(text))])),
   "several nodes": html.render(nodesRun),
   "a game day": dayHtml(judgeDay(sampleDay("/srv/platform/game-days/drills/lose-the-leader.yaml · seed 3093350482"))),
-  history: indexPage(listingOf(listed, {}, {})),
-  trend: trendPage(trendOf(pastRuns[0]!.drill, pastRuns)),
+  ...pastPages,
   "long names": html.render(runFullOf("a-very-long-name-without-a-place-to-break-".repeat(12))),
 };
 
@@ -119,17 +112,6 @@ describe("the HTML report in a real browser", () => {
           assert.deepEqual(await page.evaluate(overlappingTimes), [], `times overlap at ${width} px`);
       }
       assert.deepEqual(complaints, []);
-    });
-  }
-
-  for (const name of ["history", "trend"]) {
-    it(`shows every column on a phone, without scrolling: ${name}`, async () => {
-      const { page } = await opened(name, 390, "light");
-      await unfold(page);
-      const outside = `[...document.querySelectorAll('tbody td, tbody th')]
-        .filter((cell) => cell.offsetWidth === 0 || cell.getBoundingClientRect().right > 390).map((cell) => cell.textContent)`;
-      assert.ok((await page.locator("tbody td").count()) > 0);
-      assert.deepEqual(await page.evaluate(outside), []);
     });
   }
 

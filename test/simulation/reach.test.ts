@@ -88,7 +88,7 @@ describe("what a fault reaches, in simulated time", () => {
   it("drains that node for a drill that requires the workload to be unaffected", async () => {
     const { plan, run } = await tried(custom({ select: { node: without } }, { always: true }));
     assert.equal(run!.verdict.value, "held");
-    assert.deepEqual(linksInWords(plan!), ["fault fault does not affect cards"]);
+    assert.deepEqual(linksInWords(plan!), ["fault fault does not affect probe cards"]);
     assert.equal(run!.verdict.qualifications![0]!.code, "not-reached");
     assert.match(run!.verdict.headline, new RegExp(`^Held: No SLO watches ${without}, .* or noticed the fault`));
   });
