@@ -133,7 +133,7 @@ export function worthInWords(run: JudgedRun): string[] {
   const counterparts = responses.counterparts.filter((one) => one.well.length > 0);
   const [own, others] = leftOut ? ["without the response", "with it"] : ["with the response", "without it"];
   const all = wellOf(well);
-  const said = `All was well ${wellInWords(all)} ${own}`;
+  const said = `The service ${wellInWords(all)} ${own}`;
   if (counterparts.length === 0)
     return [
       `${said}. There is nothing to compare that with yet, as there is no run ${others} here; ${leftOut ? "to make one, run the same command without --without-responses" : `make one: ${run.run.command} --without-responses`}`,
@@ -172,9 +172,9 @@ function together(runs: readonly Well[]): Well {
 }
 
 function wellInWords({ minMs, maxMs, onceUndone }: Well): string {
-  if (maxMs === undefined) return "not before the end of the run";
-  if (maxMs === 0) return "all the time";
-  return `${onceUndone ? "only when the drill had undone the fault, " : ""}after ${measuredTime({ min: minMs, max: maxMs })}`;
+  if (maxMs === undefined) return "did not recover";
+  if (maxMs === 0) return "stayed up";
+  return `recovered after ${measuredTime({ min: minMs, max: maxMs })}${onceUndone ? " (only once the fault was undone)" : ""}`;
 }
 
 function soonerInWords(response: Well, nothing: Well): string {
@@ -197,6 +197,6 @@ function eachProbe({ well, counterparts, leftOut }: JudgedResponses): string[] {
   if (suffered.length < 2) return [];
   return suffered.map(
     ({ one, other }) =>
-      `${one.probe}: well ${wellInWords(one)}, and ${wellInWords(other)} ${leftOut ? "with the response" : "without it"}: ${leftOut ? soonerInWords(other, one) : soonerInWords(one, other)}`,
+      `${one.probe}: ${wellInWords(one)}, and ${wellInWords(other)} ${leftOut ? "with the response" : "without it"}: ${leftOut ? soonerInWords(other, one) : soonerInWords(one, other)}`,
   );
 }

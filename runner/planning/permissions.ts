@@ -347,7 +347,7 @@ function inCluster(rbac: Rights["rbac"]): string[] {
       ...(running.length === 0
         ? []
         : [
-            `${running.join(", ")} ${where} can run any code as the service accounts there, and as root on nodes where privileged pods are allowed`,
+            `the right to ${running.join(", ")} ${where} allows running any code as the service accounts there, and as root on nodes where privileged pods are allowed`,
           ]),
       ...ofChaosMesh,
     ];

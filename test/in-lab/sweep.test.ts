@@ -115,7 +115,7 @@ describe("recover --sweep, in the lab", () => {
 
   it("undoes a zone power loss that was interrupted halfway", async () => {
     await labSabotage(lab, "api-slow", true);
-    await lost([power], /fault power: cut the power/);
+    await lost([power], /fault power: will cut the power/);
     await labSabotage(lab, "api-slow", false);
     await sweep(0);
     await expectAccount(lab, before);

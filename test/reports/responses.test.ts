@@ -31,37 +31,37 @@ describe("the wording of a response's benefit", () => {
     [
       "says how much sooner the platform recovered",
       worth(quick, [[well(12_200, 12_400)]]),
-      "All was well after 4.1 s ± 0.1 s with the response, and after 12.3 s ± 0.1 s without it (run run-1): 8.2 s ± 0.2 s sooner",
+      "The service recovered after 4.1 s ± 0.1 s with the response, and recovered after 12.3 s ± 0.1 s without it (run run-1): 8.2 s ± 0.2 s sooner",
     ],
     [
       "combines several runs",
       worth(quick, [[well(12_000, 12_200)], [well(14_000, 14_200)]]),
-      "All was well after 4.1 s ± 0.1 s with the response, and after 13.1 s ± 1.1 s without it (2 runs, the last run-1): 9 s ± 1.2 s sooner",
+      "The service recovered after 4.1 s ± 0.1 s with the response, and recovered after 13.1 s ± 1.1 s without it (2 runs, the last run-1): 9 s ± 1.2 s sooner",
     ],
     [
       "gives a lower bound if only the undo ended the outage",
       worth(quick, [[well(40_000, 40_400, { onceUndone: true })]]),
-      "All was well after 4.1 s ± 0.1 s with the response, and only when the drill had undone the fault, after 40.2 s ± 0.2 s without it (run run-1): at least 35.8 s sooner",
+      "The service recovered after 4.1 s ± 0.1 s with the response, and recovered after 40.2 s ± 0.2 s (only once the fault was undone) without it (run run-1): at least 35.8 s sooner",
     ],
     [
       "claims nothing that lies within the error bars",
       worth([well(4_000, 9_000)], [[well(8_000, 12_000)]]),
-      "All was well after 6.5 s ± 2.5 s with the response, and after 10 s ± 2 s without it (run run-1): no measurable difference",
+      "The service recovered after 6.5 s ± 2.5 s with the response, and recovered after 10 s ± 2 s without it (run run-1): no measurable difference",
     ],
     [
       "claims nothing for a response after which nothing got better",
       worth([well(40_000, 40_400, { onceUndone: true })], [[well(40_000, 40_400, { onceUndone: true })]]),
-      "All was well only when the drill had undone the fault, after 40.2 s ± 0.2 s with the response, and only when the drill had undone the fault, after 40.2 s ± 0.2 s without it (run run-1): the response did not help",
+      "The service recovered after 40.2 s ± 0.2 s (only once the fault was undone) with the response, and recovered after 40.2 s ± 0.2 s (only once the fault was undone) without it (run run-1): the response did not help",
     ],
     [
       "says how to make the missing run",
       worth(quick, []),
-      "All was well after 4.1 s ± 0.1 s with the response. There is nothing to compare that with yet, as there is no run without it here; make one: firedrill run d --seed 7 --without-responses",
+      "The service recovered after 4.1 s ± 0.1 s with the response. There is nothing to compare that with yet, as there is no run without it here; make one: firedrill run d --seed 7 --without-responses",
     ],
     [
       "compares the other way round for a run without them",
       worth([well(12_200, 12_400)], [quick], { leftOut: true }),
-      "All was well after 12.3 s ± 0.1 s without the response, and after 4.1 s ± 0.1 s with it (run run-1): 8.2 s ± 0.2 s sooner",
+      "The service recovered after 12.3 s ± 0.1 s without the response, and recovered after 4.1 s ± 0.1 s with it (run run-1): 8.2 s ± 0.2 s sooner",
     ],
   ];
   for (const [what, said, expected] of table) it(what, () => assert.deepEqual(said, [expected]));
@@ -73,8 +73,8 @@ describe("the wording of a response's benefit", () => {
       [[well(12_200, 12_400), well(41_100, 41_400, targets)]],
     );
     assert.deepEqual(said.slice(1), [
-      "customers: well after 4.1 s ± 0.1 s, and after 12.3 s ± 0.1 s without it: 8.2 s ± 0.2 s sooner",
-      "targets: well after 41.25 s ± 0.25 s, and after 41.25 s ± 0.15 s without it: no measurable difference",
+      "customers: recovered after 4.1 s ± 0.1 s, and recovered after 12.3 s ± 0.1 s without it: 8.2 s ± 0.2 s sooner",
+      "targets: recovered after 41.25 s ± 0.25 s, and recovered after 41.25 s ± 0.15 s without it: no measurable difference",
     ]);
   });
 });

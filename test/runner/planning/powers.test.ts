@@ -26,7 +26,7 @@ describe("rights that amount to root, or to a role", () => {
     [
       "container-signal",
       {},
-      /^patch pods, create pods\/exec in namespace shop can run any code as the service accounts there/,
+      /^the right to patch pods, create pods\/exec in namespace shop allows running any code as the service accounts there/,
     ],
     ["asg-launch-failure", {}, /root on new machines.*\niam:PassRole .* only for those under aws\.passRoles/],
     ["asg-launch-failure", { aws: { ...sampleAws, passRoles: ["peer"] } }, /all permissions of peer$/],
