@@ -33,7 +33,8 @@ export async function reportedRun(folder: string): Promise<JudgedRun | undefined
   try {
     const report = parseReport(await readFile(join(folder, "report.json"), "utf8"));
     if (report.verdict.fields) return report;
-    const { summary = report.verdict.headline } = report.verdict;
+    // The first versions had no summary.
+    const summary = report.verdict.summary || report.verdict.headline;
     return (await judgedRun(folder)) ?? { ...report, verdict: { ...report.verdict, summary } };
   } catch (error) {
     // None was written: it died, was refused, or the disk is full.

@@ -41,7 +41,7 @@ export function gateText(result: GateResult, style: Style = plainStyle): string 
   const sections = [table(result, style), compared(result, style), lacking(result, style), verdict(result, style)];
   return `${sections
     .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join("\n"))
+    .map((lines) => lines.join("\n").trimEnd())
     .join("\n\n")}\n`;
 }
 
@@ -101,7 +101,7 @@ function explanation(runs: readonly EndedRun[], style: Style): string[] {
     const { summary, fields } = verdictOf(run);
     const title = `${gateLook(run).sign} ${visible(nameOfRun(run))}: ${visibleMessage(summary)}`;
     const isInRow = run === worstOf(runs);
-    return [...(isInRow ? [] : sentenceLines(title, style.columns)), ...fieldLines(fields, style)];
+    return [...(isInRow ? [] : sentenceLines(title, style.columns)), ...fieldLines(fields, style), ""];
   });
 }
 

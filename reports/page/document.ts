@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { html, Markup, type Content } from "./markup.ts";
 import { phoneStyle } from "./phone-style.ts";
+import { fieldStyle } from "../fields/style.ts";
 
 /** So that nothing is conveyed by colour alone. The last ones are the failure kinds of `requests.ts`. */
 const hatchings = [
@@ -95,19 +96,6 @@ b.bad { font-weight: 650; }
 .hero .sign { width: 60px; height: 60px; flex: none; }
 .hero .headline { font-size: 19px; line-height: 1.4; font-weight: 500; text-wrap: pretty; }
 .hero .odd { margin-top: 6px; }
-.fields > div { display: grid; grid-template-columns: 6.2em minmax(0, 1fr); gap: 2px 14px; padding: 2px 0; }
-.fields dt { color: var(--faint); font-weight: 600; }
-.fields dd { grid-column: 2; max-width: 100ch; overflow-wrap: anywhere; font-weight: 400; }
-.fields code.paste { width: fit-content; max-width: 100%; background: var(--ground); border: 1px solid var(--line); }
-.verdict-card { background: var(--card); border-radius: 12px; box-shadow: inset 0 0 0 1px var(--line); }
-.verdict-card .hero:not(:last-child) { border-radius: 12px 12px 0 0; }
-.verdict-card .hero.qualified { background: var(--off); box-shadow: none; } .verdict-card .hero.qualified small { color: inherit; }
-.verdict-card .headline { font-size: 23px; line-height: 1.3; font-weight: 600; }
-.verdict-card .fields { padding: 8px 32px; font-size: 16px; }
-.verdict-card .fields > div { padding: 10px 0; } .verdict-card .fields > div + div { border-top: 1px solid var(--hair); }
-.views + .scroll { margin-top: 10px; }
-.in-row { margin: 0; } .in-row > summary { color: inherit; font-weight: 400; } .in-row > summary::marker { color: var(--accent); }
-.in-row > p:not(:last-child), .in-row[open] > summary { font-weight: 600; margin-bottom: 4px; }
 .hero .command { background: #0002; border: 0; padding: 8px 12px; }
 .hero .exit { margin-top: 8px; font-size: 14px; }
 .hero .exit span::before { content: '· '; }
@@ -276,7 +264,7 @@ td.why { color: var(--bad-text); }
 .reach { table-layout: fixed; } .reach th:first-child { width: 184px; } .reach td, .reach th { padding-right: 8px; } .reach small.bad { color: var(--bad-text); font-weight: 600; }
 .plain { font-size: 13.5px; }
 .plain td, .plain th { padding-top: 6px; padding-bottom: 6px; }
-.plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; } .runs .result { width: 46%; } .runs td:nth-child(3) { white-space: normal; min-width: 6.6rem; }
+.plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; }
 .differences { font-size: 13px; padding-left: 18px; }
 .row { display: block; }
 details { margin-top: 12px; }
@@ -332,7 +320,7 @@ kbd { font-family: var(--mono); font-size: 0.9em; border: 1px solid var(--contro
   .columns { grid-template-columns: minmax(0, 1fr); }
   .hero { grid-template-columns: minmax(0, 1fr); padding: 22px 24px; }
 }
-${phoneStyle}
+${phoneStyle}${fieldStyle}
 @media print {
   :root {
     --ground: #ffffff; --card: #ffffff; --ink: #000000; --faint: #444444; --line: #bbbbbb; --hair: #dddddd;

@@ -4,8 +4,6 @@ export const phoneStyle = `@media (max-width: 720px) {
   .part { padding: 16px 14px; }
   h1 { font-size: 22px; }
   .hero { padding: 18px 16px; } .hero h2 { font-size: min(42px, 9.6vw); } .hero .word { gap: 8px; } .hero .sign { width: 38px; height: 38px; } .hero .headline { font-size: 17px; }
-  .fields > div { display: block; padding: 4px 0; } .fields dt { font-size: 13px; } .fields dd + dd { margin-top: 4px; }
-  .verdict-card .headline { font-size: 19px; } .verdict-card .fields { padding: 4px 16px; font-size: 15px; }
   .figures { grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 8px; } .figures > div { padding: 10px 12px; } .figures > :last-child:nth-child(odd) { grid-column: 1 / -1; } .figures b { font-size: 18px; }
   .lane, .lane-group { grid-template-columns: minmax(0, 1fr); }
   .lane { margin-top: 6px; }

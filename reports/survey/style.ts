@@ -104,4 +104,18 @@ const times = `
 @media (max-width: 720px) { .times li:not([hidden]) { grid-template-columns: minmax(0, 1fr); } }
 `;
 
-export const overviewStyle = frame + grid + findings + times + graph;
+/** A run's verdict has a second line to itself, since its fields need the width. */
+const runs = `
+.views + .scroll { margin-top: 10px; }
+.runs .result { width: 42%; }
+@media (min-width: 1000px) {
+  .runs, .runs thead, .runs tbody { display: block; }
+  .runs tr { display: grid; grid-template-columns: 9.5rem minmax(0, 1.5fr) 10rem 7rem minmax(0, 1fr) 6rem 3.2rem; grid-template-rows: auto 1fr; }
+  .runs tbody tr { padding: 4px 0; } .runs tbody tr > :nth-child(-n + 2) { grid-row: span 2; }
+  .plain.runs th[scope='row'] { white-space: normal; }
+  .runs .result { grid-area: 2 / 3 / auto / -1; width: auto; padding-top: 0; }
+  .runs thead th:nth-child(7) { position: absolute; width: 1px; padding: 0; overflow: hidden; clip-path: inset(50%); }
+}
+`;
+
+export const overviewStyle = frame + runs + grid + findings + times + graph;

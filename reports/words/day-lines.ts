@@ -100,6 +100,7 @@ export const dayWords = (plan: DayWords["plan"], recoverCommand: (run: string | 
   approved: (by) => `Approved by ${by}`,
   skipped: drillLines.skipped,
   ended: drillEndLine,
+  fieldLines: ({ run }) => fieldLines(run?.verdict.fields),
   mayBeLeft: (run) => `A fault may still be in force. Undo it, and check by hand: ${recoverCommand(run)}`,
   restored: (run) => `All faults that run ${run} had left are undone`,
   stopped: (stop) => stopInWords(stop, "game day"),

@@ -17,7 +17,7 @@ import { surveyMarkdown } from "../../reports/survey/markdown.ts";
 import { surveyPage } from "../../reports/survey/page.ts";
 import { surveyText } from "../../reports/survey/text.ts";
 import { closingSummary } from "../../reports/terminal/closing.ts";
-import { closingLines } from "../../reports/words/day-lines.ts";
+import { closingLines, dayWords } from "../../reports/words/day-lines.ts";
 import { noticeWords } from "../../reports/words/live.ts";
 import { fieldLabels } from "../../reports/words/verdict/fields.ts";
 import { evidenceOf, testedRun } from "../../runner/campaigns/evidence.ts";
@@ -37,6 +37,7 @@ import { verdictJournals } from "../reports/verdict-journals.ts";
 import { tested } from "../runner/campaigns/evidence/tested-runs.ts";
 import { endedRun, gateDrill, gateResult } from "../runner/campaigns/gate/sample-gate.ts";
 import { simulatedClock } from "../runner/simulated-clock.ts";
+import { whyOf } from "../../reports/words/gate.ts";
 
 const [formats, kinds] = await Promise.all([loadFormats(), loadKinds()]);
 const journal = verdictJournals["broken: an outage that was too long"];
@@ -111,6 +112,8 @@ const asText: Renderers = {
   "a gate in the terminal": (run) => gateText(gateOf(run)),
   "a gate's annotations": (run) => annotations(gateOf(run)).join("\n"),
   "a game day in the terminal": (run) => closingLines(dayOf(run), "").join("\n"),
+  "the end of a game day's drill": (run) =>
+    dayWords(String, String).fieldLines({ code: 1, signal: null, run: dayRunOf(run), said: [] }).join("\n"),
   "a survey in the terminal": (run) => surveyText(surveyWith(run)),
   "a webhook's text": (run) => verdictNotice(run, noticeWords).says,
 };
@@ -152,6 +155,13 @@ describe("a verdict's fields", () => {
     wall.picture();
     const { fields } = JSON.parse(wall.now()) as { fields: string };
     assert.match(fields, /<dt>Fault<\/dt><dd><bdi>etcd member peer-3 [^]*<dt>Impact<\/dt>/);
+  });
+
+  it("give the reason where a campaign reports a refusal", () => {
+    const refused = { ...gateOf(run).runs[0]!, exitCode: 3, judged: { ...run, verdict: { ...run.verdict, value: "inconclusive", exitCode: 3 } } } as const;
+    const detail = "first of cause; second of cause";
+    assert.deepEqual(cellOfRun(row("web").cells[0]!, refused).skipped, { code: "refused", detail });
+    assert.equal(whyOf(refused), `${run.verdict.summary} Cause: ${detail}.`);
   });
 
   it("are escaped", () => {

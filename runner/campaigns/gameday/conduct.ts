@@ -49,7 +49,9 @@ export interface DayWords {
   unapproved(state: ApprovalState): string;
   approved(by: string): string;
   skipped(why: string): string;
+  /** One line, which a question or the reason for a stop may quote. */
   ended(title: string, end: DrillEnd): string;
+  fieldLines(end: DrillEnd): string[];
   mayBeLeft(run: string | null): string;
   restored(run: string): string;
   stopped(stop: Stop): string;
@@ -189,7 +191,7 @@ export async function conduct(campaign: Campaign, input: ConductInput): Promise<
   async function conclude(step: number, end: DrillEnd, run: string | null): Promise<void> {
     await journal.append("drill.ended", { step, ...end });
     const told = words.ended((steps[step] as PlannedDrill).title, end);
-    people.say(told);
+    people.say([told, ...words.fieldLines(end)].join("\n"));
     // Its journal exists before anything is broken.
     const mayBeLeft = end.run ? end.run.open.length > 0 : end.code === null && run !== null;
     if (mayBeLeft) people.say(words.mayBeLeft(run));

@@ -44,7 +44,7 @@ export function traceOf(run: JudgedRun): SpanOf {
       "firedrill.exit_code": run.verdict.exitCode,
       "firedrill.headline": run.verdict.headline,
       ...Object.fromEntries(
-        Object.entries(run.verdict.fields ?? {}).map(([key, lines = []]) => [
+        Object.entries(run.verdict.fields ?? {}).map(([key, lines]) => [
           `firedrill.fields.${key.replace(/[A-Z]/, "_$&").toLowerCase()}`,
           lines.join("; "),
         ]),

@@ -178,6 +178,7 @@ describe("a margin", () => {
     assert.match(found.capacity!, /2\.\d times today's peak of 2\/s/);
     assert.match(found.gaveOut!, /the first to give out was probe requests/);
     const page = marginPage(found);
+    assert.equal(page.match(/<dl class="fields">/g)?.length, found.trials.length + 1);
     const points = found.trials.reduce((sum, { isOverloaded }) => sum + (isOverloaded ? 1 : 3), 0);
     assert.equal(page.match(/<a href="\.\.\/run-1\/report\.html"><title>/g)?.length, points);
     assert.ok(page.includes("Slow &lt;b&gt;down") && !/NaN|undefined|null/.test(page));
