@@ -96,7 +96,6 @@ b.bad { font-weight: 650; }
 .hero .sign { width: 60px; height: 60px; flex: none; }
 .hero .headline { font-size: 19px; line-height: 1.4; font-weight: 500; text-wrap: pretty; }
 .hero .odd { margin-top: 6px; }
-.hero .command { background: #0002; border: 0; padding: 8px 12px; }
 .hero .exit { margin-top: 8px; font-size: 14px; }
 .hero .exit span::before { content: '· '; }
 .sign { fill: none; stroke: currentColor; stroke-width: 3.2; stroke-linecap: round; stroke-linejoin: round; }

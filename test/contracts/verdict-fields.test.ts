@@ -113,7 +113,9 @@ const asText: Renderers = {
   "a gate's annotations": (run) => annotations(gateOf(run)).join("\n"),
   "a game day in the terminal": (run) => closingLines(dayOf(run), "").join("\n"),
   "the end of a game day's drill": (run) =>
-    dayWords(String, String).fieldLines({ code: 1, signal: null, run: dayRunOf(run), said: [] }).join("\n"),
+    dayWords(String, String)
+      .fieldLines({ code: 1, signal: null, run: dayRunOf(run), said: [] })
+      .join("\n"),
   "a survey in the terminal": (run) => surveyText(surveyWith(run)),
   "a webhook's text": (run) => verdictNotice(run, noticeWords).says,
 };
@@ -158,7 +160,11 @@ describe("a verdict's fields", () => {
   });
 
   it("give the reason where a campaign reports a refusal", () => {
-    const refused = { ...gateOf(run).runs[0]!, exitCode: 3, judged: { ...run, verdict: { ...run.verdict, value: "inconclusive", exitCode: 3 } } } as const;
+    const refused = {
+      ...gateOf(run).runs[0]!,
+      exitCode: 3,
+      judged: { ...run, verdict: { ...run.verdict, value: "inconclusive", exitCode: 3 } },
+    } as const;
     const detail = "first of cause; second of cause";
     assert.deepEqual(cellOfRun(row("web").cells[0]!, refused).skipped, { code: "refused", detail });
     assert.equal(whyOf(refused), `${run.verdict.summary} Cause: ${detail}.`);
