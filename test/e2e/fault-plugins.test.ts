@@ -129,7 +129,10 @@ describe("a fault from a plugin", function () {
     const running = await healed.inForce();
     put(healed.outside, "a", "on-a");
     assert.equal((await running.ended).code, 0);
-    assert.match(await project(kill).exits(4, ...run), /Recovery +not recovered when the run ended: .*switch a/);
+    assert.match(
+      await project(kill).exits(4, ...run),
+      /Recovery +not recovered when the run ended: off is in effect on a/,
+    );
   });
 
   for (const [what, id, isDead, exitCode] of [
