@@ -120,7 +120,7 @@ const HAS_SENTENCES = [
   // Help, and what is wrong with a command line or a file.
   /^cli\/(?:[\w-]+|terminal\/.*|.*\/command|watch\/server)\.ts$|\/read-journal\.ts$/,
   // Prompts, and the styles and scripts of pages.
-  /^cli\/gameday\/people\.ts$|^reports\/(?:page\/document|wall\/script|wall\/style)\.ts$/,
+  /^cli\/gameday\/people\.ts$|^reports\/(?:page\/document|page\/phone-style|wall\/script|wall\/style)\.ts$/,
 ];
 
 /** Errors, the answer to a second Ctrl-C, names, and how schemas, formats and metrics describe themselves. */

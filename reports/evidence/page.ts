@@ -133,7 +133,7 @@ function runTable(runs: readonly TestedRun[], folderOf: RunFolder): Markup {
       (run) => html`<tr role="row">
 ${cell([badge(lookOfRow(run)), html`<small>${linked(run, utcOf(run.startedAt).slice(0, 16), folderOf)}</small>`])}
 ${rowHead(html`<code>${run.drill}</code>${run.record.changes.length > 0 && html`<small class="bad">${evidenceWords.changed}</small>`}`)}
-${cell([verdictInRow(run.headline, run.fields, run.verdict === "held"), run.faults.length === 0 ? html`<small>no fault was injected</small>` : [...run.faults.map(({ says }) => html`<small>${name(says)}</small>`), ...sparedByZone(run).map((what) => html`<small><b>not hit</b> ${name(what)}</small>`)]])}
+${cell([verdictInRow(run.headline, run.fields, run.verdict === "held"), ...run.faults.map(({ says }) => html`<small>${name(says)}</small>`), ...sparedByZone(run).map((what) => html`<small><b>not hit</b> ${name(what)}</small>`)])}
 ${cell([name(ranBy(run)), html`<small>drill: ${name(drillFileOf(run))}</small>`])}
 ${cell([name(approvedBy(run)), run.planHash !== null && html`<small>plan <code>${run.planHash.replace(/(-[0-9a-f]{16})[0-9a-f]+$/, "$1…")}</code></small>`])}
 </tr>`,
