@@ -86,9 +86,10 @@ function usersOf(run: RunFacts): Harm[] {
       const isBlocked = run.slos.some(
         ({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts"),
       );
-      return (
-        !expectsAlert && !isBlocked && !traits.isSecurityCheck && (measuresRequests(traits) || traits.wording?.fine)
-      );
+      // A probe that doesn't say what it watches is taken to watch a service, but only its failures show anything.
+      const isOfUsers =
+        measuresRequests(traits) || traits.wording?.fine || (!traits.wording && isHarmed(harmOf(name, run)));
+      return !expectsAlert && !isBlocked && !traits.isSecurityCheck && isOfUsers;
     })
     .map(({ name }) => harmOf(name, run))
     .filter((harm) => total(harm.probe, "good") + harm.bad > 0)

@@ -16,7 +16,7 @@ const maxMissing = 2;
 /** The first line says whether it is over. */
 export function recoveryField(run: RunFacts): string[] {
   if (run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
-  const differences = said(...notRestored(run), ...goneForGood(run));
+  const differences = said(...notRestored(run), ...goneForGood(run), unbalanced(run));
   return said(
     stateOf(run, differences.length > 0),
     ...differences,
@@ -196,18 +196,21 @@ function untilUndo(run: RunFacts): Maybe {
   );
 }
 
-/** Groups that are whole, but not as they were. */
-function newSizes({ targets, capacity = [] }: RunFacts): Maybe[] {
+/** Groups that are whole at another size. */
+function newSizes({ targets }: RunFacts): string[] {
+  return targets
+    .flatMap(({ resized = [] }) => resized)
+    .map(({ name, from, to, byDemand }) =>
+      byDemand
+        ? `pool ${name} now has ${count(to, "machine")} instead of ${from}, and every pod has a node`
+        : `the size of ${name} was lowered from ${from} to ${to} meanwhile`,
+    );
+}
+
+function unbalanced({ capacity = [] }: RunFacts): Maybe {
   const uneven = capacity.filter(({ state }) => state === "not-rebalanced" || state === "rebalancing-suspended");
-  return [
-    ...targets
-      .flatMap(({ resized = [] }) => resized)
-      .map(({ name, from, to, byDemand }) =>
-        byDemand
-          ? `pool ${name} now has ${count(to, "machine")} instead of ${from}, and every pod has a node`
-          : `the size of ${name} was lowered from ${from} to ${to} meanwhile`,
-      ),
+  return (
     uneven.length > 0 &&
-      `${uneven.length === 1 ? `group ${uneven[0]!.group} was` : `${uneven.length} groups were`} not yet balanced across zones`,
-  ];
+    `${uneven.length === 1 ? `group ${uneven[0]!.group} was` : `${uneven.length} groups were`} not yet balanced across zones`
+  );
 }
