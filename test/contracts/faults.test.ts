@@ -54,7 +54,7 @@ function honours(kind: string, fault: Fault): void {
 
   // Only the environment knows what a command does.
   if (!fault.needs?.includes("commands"))
-    it("has words for headlines", () => {
+    it("has words for a verdict", () => {
       const { participle, clause } = fault.traits?.wording ?? {};
       assert.match(participle ?? clause ?? "", /^(?:[\w /']|\{targets\}|\{[\w ]+\|[\w ]+\})+$/);
     });

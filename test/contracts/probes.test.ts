@@ -61,7 +61,7 @@ function honours(kind: string, probe: Probe): void {
     );
   });
 
-  // Without `fine`, a held headline would leave out its outage if another probe had none.
+  // Without `fine`, a held verdict would leave out its outage if another probe had none.
   if (probe.isClient) it("has words for what its users noticed", () => assert.ok(probe.traits?.wording?.fine));
 
   it("repeats no common key", () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
 import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
+import { verdictText } from "../verdict-text.ts";
 import { someTargets } from "./some-targets.ts";
 import { liveThrough, type Life } from "./whole-life.ts";
 import { awsError } from "../runner/faults/fake-errors.ts";
@@ -147,7 +148,7 @@ function eachPod(
 }
 
 function assertNotHeld({ run: { verdict } }: Life): void {
-  assert.notEqual(verdict.value, "held", verdict.headline);
+  assert.notEqual(verdict.value, "held", verdictText(verdict));
 }
 
 describe("a drill whose service is never affected", () => {
@@ -162,8 +163,8 @@ describe("a drill whose service is never affected", () => {
       it("is held when the fault took effect and was undone; a response had nothing to fix", async () => {
         const { run, done } = await liveThrough({ fault, spec });
         const isSeen = done!.effect?.value === "seen" && !fault.responds;
-        assert.equal(run.verdict.value, isSeen ? "held" : "inconclusive", run.verdict.headline);
-        if (fault.responds) assert.match(run.verdict.headline, /had nothing to fix/);
+        assert.equal(run.verdict.value, isSeen ? "held" : "inconclusive", verdictText(run.verdict));
+        if (fault.responds) assert.match(verdictText(run.verdict), /had nothing to fix/);
         const { effect } = done!;
         assert.ok(
           effect?.value === "seen" || effect?.value === "unobservable",
@@ -185,7 +186,7 @@ describe("a drill whose service is never affected", () => {
 
       it("is not held, and needs a human, when the injection is allowed and the undo is denied", async () => {
         const { run } = await liveThrough({ fault, spec, beforeUndo: (aws) => (aws.meddle = notAllowed) });
-        assert.equal(run.verdict.exitCode, 6, run.verdict.headline);
+        assert.equal(run.verdict.exitCode, 6, verdictText(run.verdict));
       });
 
       if (fault.leavesTrace) {
@@ -196,7 +197,7 @@ describe("a drill whose service is never affected", () => {
             lastsMs: 3_000,
             before: (aws, clock) => aws.tellsLate({ ms: 15_000 }, clock),
           });
-          assert.equal(run.verdict.value, "held", run.verdict.headline);
+          assert.equal(run.verdict.value, "held", verdictText(run.verdict));
         });
       }
 
@@ -205,7 +206,7 @@ describe("a drill whose service is never affected", () => {
           await liveThrough({ fault, spec }),
           await liveThrough({ fault, spec, before: (aws, clock) => aws.tellsLate({ ms: 240_000 }, clock) }),
         ];
-        assert.equal(late.done!.undone?.verified, true, late.run.verdict.headline);
+        assert.equal(late.done!.undone?.verified, true, verdictText(late.run.verdict));
         assert.deepEqual(late.aws.state(), prompt.aws.state());
       });
 
@@ -215,7 +216,7 @@ describe("a drill whose service is never affected", () => {
           : "is not held when others have replaced meanwhile what it has hit",
         async () => {
           const life = await liveThrough({ fault, spec, meanwhile: replaceAll });
-          if (outlives[kind]) assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
+          if (outlives[kind]) assert.equal(life.done!.undone?.verified, true, verdictText(life.run.verdict));
           else assertNotHeld(life);
         },
       );
@@ -226,11 +227,11 @@ describe("a drill whose service is never affected", () => {
           : "is not held when others have ended it before its time",
         async () => {
           const life = await liveThrough({ fault, spec, endedMeanwhile: true });
-          assert.equal(life.done!.undone?.verified, true, life.run.verdict.headline);
+          assert.equal(life.done!.undone?.verified, true, verdictText(life.run.verdict));
           assert.equal(
-            /^Inconclusive: Fault f was ended (early )?by somebody else/.test(life.run.verdict.headline),
+            /^Inconclusive: The fault ended before firedrill undid it/.test(verdictText(life.run.verdict)),
             mayEnd[kind] === undefined,
-            life.run.verdict.headline,
+            verdictText(life.run.verdict),
           );
         },
       );
@@ -250,8 +251,8 @@ describe("a drill whose service is never affected", () => {
         });
         assertNotHeld(life);
         assert.match(
-          life.run.verdict.headline,
-          /^Inconclusive: (Not everything could be restored to how it was: |Fault f was ended by somebody else .*; )|^Not undone, a human is needed: .* somebody has removed its ownership tags; restore it by hand/,
+          verdictText(life.run.verdict),
+          /^Inconclusive: .*\n(Recovery: not restored: |Cause: the undo of “f” failed: .* somebody has removed its ownership tags; restore it by hand)/s,
         );
         assert.deepEqual(settings(life.aws), theirs);
       });

@@ -7,6 +7,7 @@ import { judge } from "../judged.ts";
 import { unpack } from "../released/stored-runs.ts";
 import { answers, drill, instance, JournalBuilder } from "../runner/journal-builder.ts";
 import { tempFolder, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { checked } from "./invariants.ts";
 
 const stored = (name: string): Entry[] => parseJournal(textAt(unpack(name, tempFolder()), "journal.ndjson"), name);
@@ -20,6 +21,9 @@ function runWith(kind: string, first: readonly RawObservation[], slo: object = {
     .end(1_000, 10_000);
   return checked(judge(entries));
 }
+
+const impactOf = ({ verdict }: JudgedRun): string => verdict.fields!.impact!.join("\n");
+const recoveryOf = ({ verdict }: JudgedRun): string => verdict.fields!.recovery!.join("\n");
 
 const waiting = (fromMs: number): RawObservation[] => answers(fromMs, 1_000).map(([start]) => [start, 1_000, "g"]);
 
@@ -42,17 +46,17 @@ describe("a probe's lane, in the report and on the live page", () => {
   });
 });
 
-describe("a headline that says that everything is back", () => {
+describe("a verdict that says that everything has recovered", () => {
   it("counts the outage of a probe without an SLO", () => {
     const probe = { kind: "etcd-write", every: "20ms", timeout: "1s" };
     const slos = [{ name: "it goes on", probe: "judged", longestOutage: "5s" }];
     const downFor = (ms: number) => [...answers(-5_000, 0), ...answers(0, ms, "b"), ...answers(ms, 20_000)];
     const { entries } = new JournalBuilder(drill({ probes: { judged: probe, other: probe }, slos }))
-      .fault(0, "zone")
+      .fault(0, "zone", [])
       .observe("judged", downFor(1_000))
       .observe("other", downFor(7_000))
       .end(1_000, 20_000);
-    assert.match(checked(judge(entries)).verdict.summary, /Within 7\.1 s/);
+    assert.match(recoveryOf(checked(judge(entries))), /^everything had recovered 7\.1 s after/);
   });
 
   it("doesn't stand above “gone for good” in an interrupted run", () => {
@@ -60,51 +64,54 @@ describe("a headline that says that everything is back", () => {
       .fault(0, "zone", [{ ...instance(3), group: undefined, etcdMember: undefined }])
       .observe("writes", answers(-5_000, 10_000))
       .end(1_000, 10_000, "interrupted", "Ctrl-C");
-    assert.match(checked(judge(entries)).verdict.summary, /nothing to undo; machine peer-3 is gone for good/);
+    assert.match(recoveryOf(checked(judge(entries))), /^not needed: nothing else was seen to go down\npeer-3 is gone for good/);
   });
 });
 
-describe("the headline of a run with too few good requests", () => {
-  const summaryOf = (downMs: number) => {
+describe("the verdict of a run with too few good requests", () => {
+  const verdictOf = (downMs: number) => {
     const probes = { p: { kind: "http", every: "20ms", timeout: "2s" } };
     const { entries } = new JournalBuilder(drill({ probes, slos: [{ name: "up", probe: "p", availability: "99%" }] }))
       .fault(0, "zone", [instance(3)])
       .observe("p", [...answers(-5_000, 0), ...answers(0, downMs, "b"), ...answers(downMs, 20_000)])
       .end(1_000, 20_000);
-    return checked(judge(entries)).verdict.summary;
+    return verdictText(checked(judge(entries)).verdict);
   };
 
   it("says how long their outage lasted", () => {
-    assert.match(summaryOf(12_000), /99% should have\. Requests failed for 12 s in a row\./);
+    assert.match(verdictOf(12_000), /\(99% required\)\.\n.*\nImpact: .* requests failed; the outage lasted 12 s\n/);
   });
 });
 
-describe("what a headline says that users noticed", () => {
+describe("what a verdict says that users noticed", () => {
   it("is no failure if there only was a gap in the data", () => {
     assert.match(
-      runWith("http", []).verdict.summary,
-      /No request failed, but an outage of up to 1\.1 s could have been/,
+      verdictText(runWith("http", []).verdict),
+      /^Held: No request failed\..*\nNot tested: outages of up to 1\.1 s, which probe p could have missed/s,
     );
   });
 
-  it("adds up the failed requests of several probes, as a survey's table does", () => {
+  it("has the failed requests of each probe", () => {
     const probe = { kind: "http", every: "20ms", timeout: "1s" };
     const slos = ["requests", "entry-pay"].map((name) => ({ name, probe: name, always: true }));
     const downFor = (ms: number) => [...answers(-5_000, 0), ...answers(0, ms, "b"), ...answers(ms, 10_000)];
-    const summaryWith = (entryMs: number): string => {
+    const impactWith = (entryMs: number): string => {
       const { entries } = new JournalBuilder(drill({ probes: { requests: probe, "entry-pay": probe }, slos }))
         .fault(0, "zone", [instance(3)])
         .observe("requests", downFor(80))
         .observe("entry-pay", downFor(entryMs))
         .end(1_000, 10_000);
-      return checked(judge(entries)).verdict.summary;
+      return impactOf(checked(judge(entries)));
     };
-    assert.match(summaryWith(200), /In all, 14 requests failed: 4 of probe requests, 10 of probe entry-pay\./);
-    assert.doesNotMatch(summaryWith(0), /In all/);
+    assert.match(
+      impactWith(200),
+      /^probe entry-pay: 10 of 750 requests failed.*\nprobe requests: 4 of 750 requests failed/,
+    );
+    assert.match(impactWith(0), /^probe requests: 4 of 750 requests failed.*\nprobe entry-pay: no request failed/);
   });
 
   it("is a stall if answers were only late", () => {
-    assert.match(runWith("kube-api", waiting(0)).verdict.headline, /^Held: .* The API stalled for 1[^,]*\./);
+    assert.match(runWith("kube-api", waiting(0)).verdict.headline, /^Held: The API stalled for 1 s,/);
     assert.match(
       runWith("etcd-write", waiting(0), { longestOutage: "500ms" }).verdict.headline,
       /^Broken: etcd writes stalled/,
@@ -117,7 +124,8 @@ describe("what a headline says that users noticed", () => {
       run.probes[0]!.streams[0]!.outages.map(({ length }) => length.min),
       [0],
     );
-    assert.match(run.verdict.summary, /etcd writes stalled for \d+ ms at most, if at all\./);
+    assert.match(impactOf(run), /^no etcd write failed \(\d+ succeeded\)$/);
+    assert.match(run.verdict.fields!.notTested!.join(), /outages of up to \d+ ms/);
   });
 
   it("isn't given as one outage if there were several, however short", () => {
@@ -126,27 +134,27 @@ describe("what a headline says that users noticed", () => {
         if (times.includes(check[0])) return [[check[0], check[0] + 200, "b"]];
         return times.some((ms) => check[0] > ms && check[0] < ms + 200) ? [] : [check];
       });
-      return runWith("etcd-write", checks).verdict.summary;
+      return impactOf(runWith("etcd-write", checks));
     };
-    assert.match(failingAt(100, 700), /writes failed for up to \d+ ms at a time/);
-    assert.match(failingAt(100), /writes failed for \d+ ms at most/);
+    assert.match(failingAt(100, 700), /writes failed; the longest of 2 outages lasted at most \d+ ms/);
+    assert.match(failingAt(100), /writes failed; the outage lasted at most \d+ ms/);
   });
 
   it("isn't given as all that there was if late answers could hide more", () => {
-    const checks: RawObservation[] = [...answers(0, 200, "b"), ...answers(200, 800), ...waiting(800).slice(0, 2)];
+    const checks: RawObservation[] = [...answers(0, 100, "b"), ...answers(100, 800), ...waiting(800).slice(0, 2)];
     const run = runWith("etcd-write", checks);
     assert.deepEqual(
       run.probes[0]!.streams[0]!.outages.map(({ length }) => length.min > 0),
       [true, false],
     );
-    assert.match(run.verdict.summary, /writes failed for up to \d+ ms at a time/);
+    assert.match(verdictText(run.verdict), /the outage lasted about 100 ms\n.*Not tested: outages of up to 2\d0 ms/s);
   });
 
   it("doesn't put scattered failures into an outage", () => {
     const blip = [...answers(0, 100), ...answers(100, 120, "b"), ...answers(120, 600)];
     const run = runWith("http", [...blip, ...answers(600, 1_000, "b")]);
     assert.equal(run.probes[0]!.streams[0]!.outages.length, 1);
-    assert.match(run.verdict.summary, /21 of \d+ requests failed, some in an outage of \d+ ms/);
+    assert.match(impactOf(run), /^21 of \d+ requests failed; the longest outage lasted (about )?\d+ ms/);
   });
 
   it("only counts scattered failures if no outage is certain", () => {
@@ -156,23 +164,27 @@ describe("what a headline says that users noticed", () => {
       run.probes[0]!.streams[0]!.outages.map(({ length }) => length.min),
       [0],
     );
-    assert.match(run.verdict.summary, / 2 of \d+ requests failed\./);
+    assert.match(impactOf(run), /^2 of \d+ requests failed$/);
   });
 
   it("has how long requests failed, besides how many", () => {
     assert.match(
-      judge(stored("outage-ended-by-undo")).verdict.summary,
-      /16 of 42 requests failed, in an outage of [\d.]+ s/,
+      impactOf(judge(stored("outage-ended-by-undo"))),
+      /16 of 42 requests failed; the outage lasted about [\d.]+ s/,
     );
   });
 
   it("is over no sooner than its longest outage", () => {
-    const { summary } = judge(stored("zones-split")).verdict;
-    assert.match(summary, /for up to 18 s\. eu-west-1a noticed nothing\..* Within 18 s/);
-    assert.doesNotMatch(summary, /No etcd write failed/);
+    const run = judge(stored("zones-split"));
+    assert.match(
+      impactOf(run),
+      /^probe members: .* lasted about 16 s; it was seen only from eu-west-1c and eu-west-1b$/m,
+    );
+    assert.match(recoveryOf(run), /^everything had recovered 17 s after/);
+    assert.match(impactOf(run), /^probe writes: no etcd write failed/m);
   });
 
-  it("is not “nothing” for a zone that saw an outage with another probe", () => {
+  it("names the observers of each probe's outage apart", () => {
     const withElection = (row: RawObservation): RawObservation =>
       row[0] > 19_000 && row[0] < 21_000 ? [row[0], row[1], "b", "no leader"] : row;
     const entries = stored("zones-split").map((entry) =>
@@ -180,8 +192,8 @@ describe("what a headline says that users noticed", () => {
         ? { ...entry, raw: entry.raw.map(withElection) }
         : entry,
     );
-    const { summary } = checked(judge(entries)).verdict;
-    assert.match(summary, /All 3 zones couldn't write to etcd for up to 2\.\d s\. eu-west-1c couldn't/);
-    assert.doesNotMatch(summary, /noticed nothing/);
+    const lines = checked(judge(entries)).verdict.fields!.impact!;
+    assert.match(lines[0]!, /^probe members: .* seen only from/);
+    assert.match(lines[1]!, /^probe writes: \d+ of \d+ etcd writes failed; the outage lasted [^;]*$/);
   });
 });

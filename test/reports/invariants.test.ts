@@ -21,15 +21,14 @@ const contradictions: Record<keyof typeof invariants, () => JudgedRun | Promise<
   laneIsNotGoodDuringOutage: () => released("etcd-zone-plus-one"),
   outageHasBadAnswerOrIsStall: () => released("etcd-zone-plus-one"),
   estimateIsWithinErrorBar: () => released("etcd-zone-plus-one"),
-  failedOnlyWithBadAnswer: () => edited("frozen-pod", [/No etcd write failed/g, "etcd writes failed for 1 s at most"]),
+  failedOnlyWithBadAnswer: () => edited("frozen-pod", [/no etcd write failed/g, "1 of 22 etcd writes failed"]),
   noneFailedOnlyWithoutBadAnswer: () => edited("frozen-pod", [/"bad":0/g, '"bad":1']),
-  heldHeadlineGivesOutageLength: () => released("outage-ended-by-undo"),
-  writesAreCalledEtcdWrites: () => released("etcd-zone-plus-one"),
-  quietObserverSawNoOutage: () => edited("zones-split", [/1a noticed/g, "1c noticed"]),
-  outageFitsIntoRecovery: () => released("zones-split"),
+  heldVerdictGivesOutageLength: () => edited("outage-ended-by-undo", [/; the outage lasted [^"]*/g, ""]),
+  writesAreCalledEtcdWrites: () => edited("etcd-zone-plus-one", [/etcd writes failed/g, "writes failed"]),
+  quietObserverSawNoOutage: () => edited("zones-split", [/only from eu-west-1c/g, "only from eu-west-1a"]),
+  outageFitsIntoRecovery: () => edited("zones-split", [/lasted about 16 s/g, "lasted about 26 s"]),
   heldSloHasNoLongerOutage: () => edited("outage-too-long", [/"broken"/g, '"held"']),
   heldSloHasNoLongerGap: () => edited("zones-split", [/"longestUnknownMs":0/g, '"longestUnknownMs":6000']),
-  sumOfGapsIsCalledTotal: () => edited("zones-split", [/1b for 1 s/g, "1b for 4 s"]),
   heldRunHasOnlyHeldSlos: () => edited("outage-too-long", [/"value":"broken"/g, '"value":"held"']),
   downTargetIsNotDrawnAsUp: async () => ({
     ...(await edited("etcd-zone-plus-one")),
@@ -38,14 +37,17 @@ const contradictions: Record<keyof typeof invariants, () => JudgedRun | Promise<
   tableAgreesWithRecord: () => edited("frozen-pod", [/"whole":\{.*?\}/g, '"whole":{"min":0,"max":0}']),
   heldRunHasEverythingBack: () =>
     edited("member-not-replaced", [/"inconclusive"/g, '"held"'], [/"rules":2/g, '"rules":3']),
-  heldHeadlineNamesLosses: () => edited("frozen-pod", [/"state":"back"/g, '"state":"gone-for-good"']),
-  headlineNamesLostWrites: () => ({
+  heldVerdictNamesLosses: () => edited("frozen-pod", [/"state":"back"/g, '"state":"gone-for-good"']),
+  verdictNamesLostWrites: () => ({
     ...judge(journalOfWrites(payments((ms) => ms === 100 && { copies: 0 }))),
     verdict: judge(journalOfWrites(payments())).verdict,
   }),
-  normalOnlyAfterUndo: () => edited("frozen-pod", [/Within \S+/g, "Within 1.6"]),
-  normalOnlyWithEverythingBack: () => edited("frozen-pod", [/"whole":/g, '"forGood":"nothing replaces it","whole":']),
-  normalOnlyAfterLastOutage: () => edited("zones-split", [/Within \S+/g, "Within 10"]),
+  sentenceIsShort: () => edited("frozen-pod", [/No etcd write failed\./g, "No etcd write failed. ".repeat(7)]),
+  faultLastedAsLongAsSaid: () => edited("frozen-pod", [/was frozen at/g, "was frozen for 45 s, starting at"]),
+  recoveredOnlyAfterUndo: () => edited("frozen-pod", [/had recovered \S+/g, "had recovered 1.6"]),
+  lossIsNotCalledRecovered: () => edited("frozen-pod", [/"state":"back"/g, '"state":"gone-for-good"']),
+  recoveredOnlyWithEverythingBack: () => edited("frozen-pod", [/"whole":\{.*?\}/g, '"whole":{"min":9000,"max":9000}']),
+  recoveredOnlyAfterLastOutage: () => edited("zones-split", [/had recovered \S+/g, "had recovered 10"]),
 };
 
 describe("the invariants of a report", () => {

@@ -24,9 +24,10 @@ export const invariants = {
   verdictNamesLostWrites,
   sentenceIsShort,
   faultLastedAsLongAsSaid,
-  normalOnlyAfterUndo,
-  normalOnlyWithEverythingBack,
-  normalOnlyAfterLastOutage,
+  recoveredOnlyAfterUndo,
+  lossIsNotCalledRecovered,
+  recoveredOnlyWithEverythingBack,
+  recoveredOnlyAfterLastOutage,
 } satisfies Record<string, (run: JudgedRun) => string[]>;
 
 export function contradictionsIn(run: JudgedRun): string[] {
@@ -260,15 +261,24 @@ function faultLastedAsLongAsSaid({ faults, responses, measured, verdict }: Judge
 }
 
 /** A fault that something else ended, as a kubelet does a frozen container, was only in force until then. */
-function normalOnlyAfterUndo(run: JudgedRun): string[] {
+function recoveredOnlyAfterUndo(run: JudgedRun): string[] {
   const withinMs = recoveredMs(run) ?? Infinity;
   return run.faults
     .filter(({ healedWithinMs, effect, surge }) => healedWithinMs === undefined && !effect?.over && !surge)
     .filter(({ undone, open }) => (open && withinMs < Infinity) || (undone && undone.atMs > withinMs + epsilonMs))
-    .map(({ id }) => `all was normal within ${withinMs} ms, while fault ${id} was in force`);
+    .map(({ id }) => `everything had recovered within ${withinMs} ms, while fault ${id} was in force`);
 }
 
-function normalOnlyWithEverythingBack(run: JudgedRun): string[] {
+/** Nothing replaces a node without a group, or what a smaller size made redundant, and nothing is missing then. */
+function lossIsNotCalledRecovered({ targets, verdict }: JudgedRun): string[] {
+  const isWhole = /^(everything had recovered|not needed: nothing was)/.test(verdict.fields?.recovery?.[0] ?? "");
+  return targets
+    .filter(({ notReplaced }) => notReplaced !== "node-without-group" && notReplaced !== "scaled-down")
+    .filter(({ state }) => isWhole && state === "gone-for-good")
+    .map(({ name }) => `the verdict has everything recovered, and ${name} is gone for good`);
+}
+
+function recoveredOnlyWithEverythingBack(run: JudgedRun): string[] {
   const withinMs = recoveredMs(run);
   if (withinMs === undefined) return [];
   return run.waterfall
@@ -280,14 +290,14 @@ function normalOnlyWithEverythingBack(run: JudgedRun): string[] {
     );
 }
 
-function normalOnlyAfterLastOutage(run: JudgedRun): string[] {
-  const normalMs = recoveredMs(run) ?? Infinity;
+function recoveredOnlyAfterLastOutage(run: JudgedRun): string[] {
+  const withinMs = recoveredMs(run) ?? Infinity;
   return streamsOf(
     run.probes.filter(
       ({ name }) =>
         !run.slos.some(({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts")),
     ),
   )
-    .filter(({ outages }) => outages.some(({ late, end }) => !late && end && end.min > normalMs))
-    .map(({ name }) => `all was normal at ${normalMs}, before an outage of ${name} ended`);
+    .filter(({ outages }) => outages.some(({ late, end }) => !late && end && end.min > withinMs))
+    .map(({ name }) => `everything had recovered at ${withinMs}, before an outage of ${name} ended`);
 }

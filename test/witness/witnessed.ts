@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import type { RunsFolder } from "../e2e/firedrill.ts";
+import { verdictText } from "../verdict-text.ts";
 
 /** Watches a platform without any of the runner's code. */
 export interface Witness<Seen> {
@@ -33,7 +34,7 @@ export async function witnessed<T, Seen>(
 ): Promise<{ ended: T; seen: Seen }> {
   const { ended, seen, contradictions } = await compareWithWitness(witness, runs, run);
   if (contradictions.length > 0)
-    assert.fail([`the witness contradicts “${runs.report().verdict.headline}”`, ...contradictions].join("\n- "));
+    assert.fail([`the witness contradicts “${verdictText(runs.report().verdict)}”`, ...contradictions].join("\n- "));
   return { ended, seen };
 }
 

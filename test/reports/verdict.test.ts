@@ -7,14 +7,15 @@ import { roughTime } from "../../runner/core/durations.ts";
 import { judge as factsOf } from "../../runner/judging/judge.ts";
 import { judge } from "../judged.ts";
 import { answers, instance, JournalBuilder } from "../runner/journal-builder.ts";
+import { verdictText } from "../verdict-text.ts";
 import { verdictJournals } from "./verdict-journals.ts";
 
-describe("headlines", () => {
+describe("verdicts", () => {
   it("are unchanged for every kind of verdict (UPDATE_GOLDEN=1 rewrites them)", () => {
-    const file = new URL("./golden/headlines.txt", import.meta.url);
+    const file = new URL("./golden/verdicts.txt", import.meta.url);
     const text = Object.entries(verdictJournals)
-      .map(([name, entries]) => `${name}\n    ${judge(entries).verdict.headline}\n`)
-      .join("");
+      .map(([name, entries]) => `# ${name}\n${verdictText(judge(entries).verdict).trimEnd()}\n`)
+      .join("\n");
     if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(file, text);
     assert.equal(text, readFileSync(file, "utf8"));
   });
@@ -25,17 +26,19 @@ describe("headlines", () => {
       JSON.stringify(entries).replaceAll('"served"', '"x"').replaceAll("customers are served", "y"),
     ) as typeof entries;
     for (const journal of [entries, renamed])
-      assert.equal(
-        judge(journal).verdict.summary,
-        "1 of 6 pods of web was killed and replaced within 2.3 s. No request failed.",
-      );
+      assert.deepEqual(verdictText(judge(journal).verdict).split("\n"), [
+        "Held: No request failed.",
+        "Fault: pod web-86d77fdf8f-hmppf (1 of 6) was killed at 10:21:39 UTC",
+        "Impact: no request failed (750 succeeded)",
+        "Recovery: everything had recovered 2.3 s after the fault",
+      ]);
   });
 
   it("name what is still down, and why", () => {
-    assert.equal(
-      judge(verdictJournals["broken: no recovery"]).verdict.summary,
-      "4 of 9 members were still down 3 min after the fault: peer-4, peer-7, peer-8, peer-9. No replacement for peer-4, peer-7, peer-8 and peer-9 was seen in EC2.",
-    );
+    const { summary, fields } = judge(verdictJournals["broken: no recovery"]).verdict;
+    assert.equal(summary, "Members were still down 3 min after the fault (limit 2 min).");
+    assert.match(fields!.recovery![0]!, /^not recovered when the run ended: /);
+    assert.match(fields!.cause!.join(), /no replacement .*peer-4, peer-7, peer-8 and peer-9/);
   });
 
   it("have a tile that doesn't count another zone's target as part of the lost zone", () => {
@@ -51,11 +54,11 @@ describe("headlines", () => {
     }
   });
 
-  it("say within by the upper end of the error bar", () => {
+  it("give the time of a recovery by the upper end of the error bar", () => {
     const seenLate = verdictJournals["held: nobody noticed"].map((entry) =>
       entry.type === "milestone" && entry.state === "ready" ? { ...entry, seen: entry.seen + 2_000 } : entry,
     );
-    assert.match(judge(seenLate).verdict.summary, /replaced within 4\.3 s\./);
+    assert.deepEqual(judge(seenLate).verdict.fields?.recovery, ["everything had recovered 4.3 s after the fault"]);
   });
 
   it("never round a bound the wrong way", () => {
@@ -67,7 +70,7 @@ describe("headlines", () => {
   });
 });
 
-describe("the facts behind a headline", () => {
+describe("the facts behind a verdict", () => {
   const expected = {
     "held: a short outage": ["held", "outage", "longest-outage"],
     "broken: no recovery": ["slo", "no-recovery", "not-recovered"],
