@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { root, textAt } from "../scratch.ts";
+import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { quickCluster, type DrawnDrill } from "./life.ts";
 
@@ -14,7 +15,7 @@ describe("NATS in simulated pods", () => {
     it(`${name} hits a stream's leader, and waits until it is in sync`, async () => {
       const text = textAt(root, `scenarios/catalogue/${name}.yaml`).replace("drills.events", topic);
       const { verdict, targets } = await judged(parse(text) as DrawnDrill, { cluster }, undefined, { roleLookups });
-      assert.equal(verdict.value, "held", verdict.headline);
+      assert.equal(verdict.value, "held", verdictText(verdict));
       assert.deepEqual(
         targets.map(({ before }) => before.find(({ code }) => code === "in-sync")),
         [{ code: "in-sync", name: "NATS", brokers: ["nats-0"], unchecked: "controllers" }],

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { catalogue } from "./catalogue.ts";
 import { judged } from "./catalogue-runs.ts";
 import { quickCluster } from "./life.ts";
@@ -8,11 +9,11 @@ describe("the built-in node-drain", () => {
 
   it("is broken if a budget keeps a pod, although every SLO holds", async () => {
     const { verdict, slos } = await judged(drill, { cluster: { ...quickCluster, mayBeDown: 0 } });
-    assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1], verdict.headline);
+    assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1], verdictText(verdict));
     assert.ok(slos.every((slo) => slo.verdict === "held"));
     assert.match(
-      verdict.headline,
-      /^Broken: Node node-\d could not be drained: the eviction of pod web-\S+ in shop was refused/,
+      verdictText(verdict),
+      /^Broken: Node node-\d could not be drained\..*\nCause: the eviction of pod web-\S+ in shop was refused/s,
     );
   });
 
@@ -21,6 +22,9 @@ describe("the built-in node-drain", () => {
       { ...drill, undoEarly: false },
       { cluster: quickCluster, sabotage: ["stuck-terminating"] },
     );
-    assert.match(verdict.headline, /^Broken: Node node-\d could not be drained: pod web-\S+ in shop had not ended/);
+    assert.match(
+      verdictText(verdict),
+      /^Broken: Node node-\d could not be drained\..*\nCause: pod web-\S+ in shop had not ended/s,
+    );
   });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { longestDrillMs } from "../../runner/planning/calendar.ts";
+import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { catalogue } from "./catalogue.ts";
 import { quickCluster } from "./life.ts";
@@ -29,9 +30,9 @@ const warningsOf = ({ notes }: JudgedRun): string =>
   notes.flatMap(({ fact }) => (fact?.code === "warning" ? [fact.text] : [])).join("\n");
 
 describe("a fault without for", () => {
-  it("stays for as long as its SLO allows an outage, which plan, guard and headline all know", async () => {
+  it("stays for as long as its SLO allows an outage, which plan, guard and verdict all know", async () => {
     const run = await ran(pause, writes, { longestOutage: "20s" });
-    assert.match(run.verdict.headline, /^Held: .* paused for 20 s/);
+    assert.match(verdictText(run.verdict), /^Held: .*\nFault: .* paused for 20 s/);
     assert.match(warningsOf(run), /no "for", so it stays in force for the 20s that SLO "it works" allows/);
     assert.equal(longestDrillMs(run.scenario, run.plan!.faults), run.scenario.baseline.within + 2 * 120_000 + 2_000);
   });
@@ -39,14 +40,14 @@ describe("a fault without for", () => {
   for (const slo of [{ longestOutage: "20s" }, { recoversWithin: "20s" }]) {
     it(`breaks ${Object.keys(slo).join()} if nothing takes over, and is undone soon after`, async () => {
       const { verdict, faults } = await ran(scale, served, slo);
-      assert.equal(verdict.value, "broken", verdict.headline);
+      assert.equal(verdict.value, "broken", verdictText(verdict));
       assert.ok(faults[0]!.lastedMs! < 35_000);
     });
   }
 
   it("ends at its maximum, however much the SLO allows", async () => {
     const run = await ran(scale, served, { errorBudget: { slo: "99%", window: "30d", spend: "50%" } });
-    assert.match(run.verdict.headline, /^Inconclusive: .* until firedrill undid/);
+    assert.match(verdictText(run.verdict), /^Inconclusive: .* until firedrill undid/);
     assert.equal(Math.round(run.faults[0]!.lastedMs! / 1_000), 120);
   });
 
@@ -73,7 +74,7 @@ describe("a fault that is shorter than an SLO's limit", () => {
   it("is held, without a warning, by a probe that needs the very targets", async () => {
     for (const probe of [{ kind: "etcd-members" }, { ...writes, via: "each" }]) {
       const run = await ran({ ...pause, for: "10s" }, probe, { recoversWithin: "1m" });
-      assert.deepEqual([run.verdict.value, warningsOf(run)], ["held", ""], run.verdict.headline);
+      assert.deepEqual([run.verdict.value, warningsOf(run)], ["held", ""], verdictText(run.verdict));
     }
   });
 
@@ -100,7 +101,7 @@ describe("a killed pod that is replaced before the next fault bites", () => {
     };
     const headlineOf = async (...faults: (typeof kill)[]) =>
       (await judged({ ...drill, faults }, { cluster: quickCluster })).verdict.headline;
-    assert.match(await headlineOf(kill, evict), /^Inconclusive: What fault “kill” hit may have been back/);
+    assert.match(await headlineOf(kill, evict), /^Inconclusive: The target of fault “kill” may have recovered before/);
     assert.match(await headlineOf(evict, kill), /^Held/);
   });
 });

@@ -3,6 +3,7 @@ import html from "../../reports/html.ts";
 import markdown from "../../reports/markdown.ts";
 import text from "../../reports/text.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { catalogue } from "./catalogue.ts";
 import type { Fleet } from "./fleet.ts";
@@ -69,7 +70,7 @@ describe("a group in three zones that loses one", () => {
   for (const [name, [settings, options]] of Object.entries(shapes)) {
     it(`refills in the others and spreads out again, with ${name}`, async () => {
       const run = await ran(settings, { ...balanced, ...options });
-      assert.equal(summaryOf(run), "held 2/2/2 0/2/2 2/2/2 balanced", run.verdict.headline);
+      assert.equal(summaryOf(run), "held 2/2/2 0/2/2 2/2/2 balanced", verdictText(run.verdict));
       const { min, max } = run.capacity![0]!.short!;
       const reportedMs = launchMs + (settings.hookMs ?? 0);
       const lagMs = options?.platform?.late?.ms ?? 0;
@@ -85,8 +86,8 @@ describe("a group in three zones that loses one", () => {
 
   it("says in every report that the run ended before it rebalanced", async () => {
     const run = await ran({});
-    assert.match(run.verdict.headline, /Group worker had not spread over its zones again/);
-    assert.doesNotMatch(run.verdict.headline, /back to normal/);
+    assert.match(verdictText(run.verdict), /^Recovery: group worker was not yet balanced across zones/m);
+    assert.doesNotMatch(verdictText(run.verdict), /everything had recovered/);
     for (const format of [text, markdown, html])
       assert.match(format.render(run), /2 \/ 2 \/ 2.*0 \/ 2 \/ 2.*0 \/ 3 \/ 3.*the run ended before it rebalanced/);
   });
@@ -111,13 +112,13 @@ describe("a group in three zones that loses one", () => {
     const group = { isBalancedOnly: true } as const;
     assert.equal(summaryOf(await ran({ group })), "broken 2/2/2 0/2/2 2/2/2 balanced");
     const brief = await ran({ group }, { faults: [{ ...powerLoss[0]!, for: "20s" }] });
-    assert.match(brief.verdict.headline, /^Inconclusive: .* until firedrill undid/);
+    assert.match(verdictText(brief.verdict), /^Inconclusive: .* until firedrill undid/);
   });
 
   it("isn't held if warm instances enter service in the lost zone", async () => {
     for (const faults of [powerLoss, launchFailure]) {
       const { verdict } = await ran({ group: { hasWarmPool: true }, drawsWarmInstances: true }, { faults });
-      assert.match(verdict.headline, /^Inconclusive: .*(started|into service) in eu-west-1a/);
+      assert.match(verdictText(verdict), /^Inconclusive: .*\nCause: [^\n]*(started|into service) in eu-west-1a/s);
     }
   });
 
@@ -143,7 +144,7 @@ describe("failing launches", () => {
   for (const [name, settings] of Object.entries(shapes)) {
     it(`in one zone let the others take over, and leave its other member alone, with ${name}`, async () => {
       const run = await ran(settings, { faults: launchFailure });
-      assert.equal(summaryOf(run), "held 2/2/2 1/2/2 1/3/2 not-rebalanced", run.verdict.headline);
+      assert.equal(summaryOf(run), "held 2/2/2 1/2/2 1/3/2 not-rebalanced", verdictText(run.verdict));
     });
   }
 
@@ -162,7 +163,7 @@ describe("failing launches", () => {
       const run = await judged(catalogue.get("launches-blocked")!, {
         fleet: { role: "etcd", keptBy: "group", noticesMs, launchesOnlyIfShort: true },
       });
-      assert.equal(run.verdict.value, "held", run.verdict.headline);
+      assert.equal(run.verdict.value, "held", verdictText(run.verdict));
       return run.faults[0]!.lastedMs!;
     };
     const [quick, slow] = [await lastedMs(1_000), await lastedMs(60_000)];

@@ -3,6 +3,7 @@ import { parse } from "yaml";
 import { convert } from "../../cli/import/import.ts";
 import { drillText } from "../../cli/import/drill-text.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { quickCluster, type DrawnDrill } from "./life.ts";
 
@@ -56,7 +57,10 @@ describe("an imported experiment", () => {
       ["full", []],
       ["stop", all],
     ]);
-    assert.match(run.verdict.headline, /^Held: No requests [^.]*\. 5 machines\b.* cut off.* stopped/);
+    assert.match(
+      verdictText(run.verdict),
+      /^Held: No requests .*Fault: 5 machines [^\n]* cut off.*Fault: 5 machines [^\n]* stopped/s,
+    );
   });
 
   it("kills all pods of an application three times, as its engine did", async () => {
@@ -77,6 +81,6 @@ describe("an imported experiment", () => {
       run.faults.map(({ targets }) => targets.length),
       [6, 6, 6],
     );
-    assert.equal(run.verdict.value, "held", run.verdict.headline);
+    assert.equal(run.verdict.value, "held", verdictText(run.verdict));
   });
 });

@@ -6,6 +6,7 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { openFaults } from "../../runner/recovery/recover.ts";
 import { judge } from "../judged.ts";
 import { contradictionsIn } from "../reports/invariants.ts";
+import { verdictText } from "../verdict-text.ts";
 import { undoesEarlyOnlyWhatIsBroken, watchesAfterAbort } from "./cut-short.ts";
 import { knowsTheTruth, staysTrue } from "./knows-the-truth.ts";
 import {
@@ -198,10 +199,11 @@ function tellsWhatIsLeft({ ending, stopped }: Lived, run: JudgedRun | undefined,
     return [`${open.map(({ id }) => id).join(", ")} is not undone, and the run ended as ${ending.outcome}`];
   if (open.length === 0 && stopped.length > 0) return [`all was undone, it says, and ${stopped.join(", ")} is stopped`];
   if (open.length === 0 && run.verdict.exitCode === 6) return ["the exit code is 6, and nothing is left to undo"];
+  const text = verdictText(run.verdict);
   // As when only the tags could not be removed.
-  if (stopped.length === 0 && run.verdict.headline.includes("no command is left to run by hand")) return [];
-  return open.length > 0 && !/by hand:\n\t(aws|kubectl|etcdctl|\$\(command -v sudo\)) /.test(run.verdict.headline)
-    ? [`what is not undone is not told with its commands: ${run.verdict.headline}`]
+  if (stopped.length === 0 && text.includes("no command is left to run by hand")) return [];
+  return open.length > 0 && !/by hand:\n\t(aws|kubectl|etcdctl|\$\(command -v sudo\)) /.test(text)
+    ? [`what is not undone is not told with its commands: ${text}`]
     : [];
 }
 

@@ -6,6 +6,7 @@ import { judge } from "../judged.ts";
 import type { Raw } from "../raw.ts";
 import { checked } from "../reports/invariants.ts";
 import { zones } from "../runner/sample-platform.ts";
+import { verdictText } from "../verdict-text.ts";
 import { zoneIdKey, zoneKey, type SimulatedKarpenter } from "./karpenter.ts";
 import { quickCluster, quickPlatform, type DrawnLife, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
@@ -60,7 +61,7 @@ async function drill({ fault, platform, before, meanwhile, ...rest }: Setup = {}
     karpenter,
     journal,
     changes,
-    said: verdict ? `${verdict.value}: ${verdict.headline}` : Object.values(ending).join(": "),
+    said: verdict ? `${verdict.value}: ${verdictText(verdict)}` : Object.values(ending).join(": "),
     assertRestored(): void {
       assert.deepEqual(after["nodePools"], wanted["nodePools"]);
       assert.deepEqual(karpenter.disrupted, []);
@@ -123,7 +124,7 @@ describe("a zone of Karpenter's nodes that loses power", () => {
     const { said, assertRestored } = await drill({
       meanwhile: (one) => one.edit((pool) => requirementsOf(pool).pop()),
     });
-    assert.match(said, /^inconclusive.*GitOps/);
+    assert.match(said, /^inconclusive.*\nCause: [^\n]*GitOps/s);
     assertRestored();
   });
 
@@ -160,7 +161,7 @@ describe("a zone of Karpenter's nodes that loses power", () => {
         Object.assign(platform.aws.instances.get("i-1")!.tags, { "eks:eks-cluster-name": "staging" }),
       meanwhile: (one) => [(one.needed += 1), one.react()],
     });
-    assert.match(said, /^inconclusive.*i-k1.* started in/);
+    assert.match(said, /^inconclusive.*\nCause: [^\n]*i-k1.* started in/s);
     assertRestored();
   });
 
@@ -288,9 +289,9 @@ describe("a node pool that has lost two of six machines", () => {
   };
 
   for (const needed of [4, 5])
-    it(`is complete with ${needed} if every pod has a node, and the headline says so`, async () => {
+    it(`is complete with ${needed} if every pod has a node, and the verdict says so`, async () => {
       const { said } = await drill({ fault: kill, before: needing(needed) });
-      assert.match(said, new RegExp(`^held.*now has ${needed} machines instead of 6`));
+      assert.match(said, new RegExp(`^held.*now has ${needed} machines instead of 6`, "s"));
     });
 
   const pending = { metadata: { name: "x", labels: { "karpenter.sh/nodepool": "default" } } };

@@ -3,6 +3,7 @@ import { seeded } from "../../runner/core/rng.ts";
 import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { judge } from "../judged.ts";
+import { verdictText } from "../verdict-text.ts";
 import { Chance } from "./chance.ts";
 import { violationsOf } from "./invariants.ts";
 import { situations, withLateEffects } from "./late-effects/draw.ts";
@@ -25,7 +26,7 @@ describe("some drills are held, and are still right when the platform is at rest
       }
       assert.ok(
         verdicts.some(({ value }) => value === "held"),
-        verdicts.map(({ headline }) => headline).join("\n"),
+        verdicts.map(verdictText).join("\n"),
       );
     });
 });

@@ -4,6 +4,7 @@ import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { judge } from "../judged.ts";
 import type { Raw } from "../raw.ts";
 import { checked } from "../reports/invariants.ts";
+import { verdictText } from "../verdict-text.ts";
 import { quickCluster, quickPlatform, type DrawnDrill, type DrawnLife } from "./life.ts";
 import { fair, live } from "./live.ts";
 import { Scene } from "./scene.ts";
@@ -96,8 +97,8 @@ describe("a workload that elects its leader through a Lease", () => {
       [witness.first.split("_")[0]],
     );
     assert.match(faults[0]!.says, /holds Lease controller, so it is the leader$/);
-    assert.deepEqual([verdict.value, slos[0]!.basis?.code], ["broken", "no-leader"], verdict.headline);
-    assert.match(verdict.headline, /took 4\d s to get a new leader.* nobody led deployment\/web for 4\d s/);
+    assert.deepEqual([verdict.value, slos[0]!.basis?.code], ["broken", "no-leader"], verdictText(verdict));
+    assert.match(verdictText(verdict), /^Broken: deployment\/web had no leader for 4\d s \(limit 20 s\)/i);
     // The fault came up to one period after the last renewal.
     const [{ min, max }, [gapMs = NaN]] = [elections![0]!.leaderless!, witness.gapsMs];
     assert.ok(min <= gapMs && gapMs - 2_000 <= max, `${gapMs} ms, measured as ${min} to ${max}`);
@@ -105,55 +106,58 @@ describe("a workload that elects its leader through a Lease", () => {
 
   it("holds if the election is within the limit, and says how long it took", async () => {
     const { verdict, targets } = await run(onePod, {}, "1m");
-    assert.equal(verdict.value, "held", verdict.headline);
-    assert.match(verdict.headline, /held Lease shop\/controller, and nobody led deployment\/web for 4\d s/);
+    assert.equal(verdict.value, "held", verdictText(verdict));
+    assert.match(verdictText(verdict), /Recovery: deployment\/web had no leader for 4\d s \(Lease shop\/controller\)/);
     assert.ok(targets[0]!.back!.max > 40_000, "the pod is back when there is a leader");
   });
 
   it("is not back if nobody ever takes over", async () => {
     const { verdict, targets } = await run(onePod, { takesOverMs: Infinity });
-    assert.deepEqual([verdict.value, targets[0]!.state], ["broken", "not-proven"], verdict.headline);
-    assert.match(verdict.headline, /had no new leader when the run ended.*nobody has led deployment\/web since/);
+    assert.deepEqual([verdict.value, targets[0]!.state], ["broken", "not-proven"], verdictText(verdict));
+    assert.match(
+      verdictText(verdict),
+      /Recovery: not recovered .*Recovery: deployment\/web still had no leader after/s,
+    );
   });
 
   it("says that no election was tested if a standby is named", async () => {
     const { verdict, faults } = await run({ select: { ...select, node: "node-1", pick: 1 } });
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
     assert.match(faults[0]!.says, /this is a standby, as \S+ holds Lease controller$/);
-    assert.match(verdict.headline, /was not hit, so no election was tested/);
+    assert.match(verdictText(verdict), /Not tested: a leader election, as the holder of Lease .* was not hit/);
   });
 
   for (const kind of ["node-drain", "node-loss"])
     it(`counts the time without a leader after ${kind}`, async () => {
       const { verdict, slos } = await run({ kind, select: { node: "node-4" } }, { takesOverMs: 100_000 }, "90s");
-      assert.deepEqual([verdict.value, slos[0]!.basis?.code], ["broken", "no-leader"], verdict.headline);
+      assert.deepEqual([verdict.value, slos[0]!.basis?.code], ["broken", "no-leader"], verdictText(verdict));
     });
 
   it("sees the gap before a replacement with the same identity leads, although the Lease never expired", async () => {
     const { verdict } = await run(onePod, { keepsIdentity: true, takesOverMs: 30_000 });
-    assert.match(verdict.headline, /^Broken: .*nobody led deployment\/web for (2[89]|30) s/);
+    assert.match(verdictText(verdict), /^Broken: .* had no leader for (2[89]|30) s/);
   });
 
   it("counts a rollout's election from when the leader stopped", async () => {
     const { verdict, elections } = await run({ kind: "rollout-restart", select }, { takesOverMs: 8_000 });
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
     assert.ok(elections![0]!.leaderless!.min > 4_000);
     assert.deepEqual(elections![0]!.back, elections![0]!.leaderless);
   });
 
   it("finds a Lease in kube-system", async () => {
     const { verdict } = await run(onePod, { namespace: "kube-system" });
-    assert.match(verdict.headline, /^Broken: .*held Lease kube-system\/controller/);
+    assert.match(verdictText(verdict), /^Broken: .*\(Lease kube-system\/controller\)/s);
   });
 
   it("doesn't wait for a Lease that nobody was renewing", async () => {
     const { verdict, elections } = await run(onePod, { isAbandoned: true });
-    assert.deepEqual([verdict.value, elections], ["held", undefined], verdict.headline);
+    assert.deepEqual([verdict.value, elections], ["held", undefined], verdictText(verdict));
   });
 
   it("says that it wasn't checked if Leases may not be listed", async () => {
     const { verdict } = await run(onePod, {}, "20s", ({ platform }) => platform.aws.kubernetes.unlisted.add("leases"));
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
     assert.deepEqual(
       verdict.unchecked?.filter(({ code }) => code === "leader"),
       [{ code: "leader", names: ["deployment/web"], right: "list leases" }],

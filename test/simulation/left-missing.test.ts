@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
+import { verdictText } from "../verdict-text.ts";
 import { catalogue } from "./catalogue.ts";
 import { judged } from "./catalogue-runs.ts";
 import { quickCluster } from "./life.ts";
@@ -36,10 +37,10 @@ describe("a target that no SLO covers", () => {
   ]) {
     it(`is waited for, and keeps ${name} from holding if it never comes back`, async () => {
       const [well, ill] = [await ran(name, probe, []), await ran(name, probe, [sabotage])];
-      assert.equal(well.verdict.value, "held", well.verdict.headline);
-      assert.equal(ill.verdict.value, "inconclusive", ill.verdict.headline);
+      assert.equal(well.verdict.value, "held", verdictText(well.verdict));
+      assert.equal(ill.verdict.value, "inconclusive", verdictText(ill.verdict));
       assert.ok(ill.slos.every(({ verdict }) => verdict === "held"));
-      assert.match(ill.verdict.headline.replace(/\.$/, ""), says);
+      assert.match(ill.verdict.fields!.recovery![0]!, says);
     });
   }
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { appContainer } from "./application.ts";
 import { judged } from "./catalogue-runs.ts";
 import { quickCluster } from "./life.ts";
@@ -28,11 +29,11 @@ describe("a pod that comes back without its proxy", () => {
   for (const kind of ["pod-kill", "rollout-restart"])
     it(`breaks a drill with ${kind} whatever its SLOs, and is left to a human by name`, async () => {
       assert.equal((await verdictOf({ kind }, [])).value, "held");
-      const { value, exitCode, headline } = await verdictOf({ kind }, ["no-sidecar"]);
-      assert.deepEqual([value, exitCode], ["broken", 6], headline);
+      const verdict = await verdictOf({ kind }, ["no-sidecar"]);
+      assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 6], verdictText(verdict));
       assert.match(
-        headline,
-        /^Broken: Pods? orders-.* came back without (its|their) proxy.*\n\tkubectl .*-n shop delete pod orders-/,
+        verdictText(verdict),
+        /Recovery: pods? orders-.* came back without (its|their) proxy.*\n\tkubectl .*-n shop delete pod orders-/,
       );
     });
 });

@@ -4,6 +4,7 @@ import { Worker } from "node:worker_threads";
 import { all } from "../e2e/sample.ts";
 import { judge } from "../judged.ts";
 import { checked } from "../reports/invariants.ts";
+import { verdictText } from "../verdict-text.ts";
 import { mergingMutants } from "./merging-mutants.ts";
 import { liveFleet, perSecond, untruthsOf, type Fate } from "./observers.ts";
 
@@ -26,8 +27,8 @@ describe("observers in simulated time", function () {
   it("say who was cut off, though that one couldn't be heard meanwhile", async () => {
     const { run } = await live([{}, { isCutOff: true, unheardMs: 9_000 }, {}]);
     assert.match(
-      run.verdict.headline,
-      /^Broken: m1 got no answer \(probe pay\) for 12 s\. The other observers noticed nothing\./,
+      verdictText(run.verdict),
+      /^Broken: Checks failed for 12 s .*\nImpact: [^\n]*; it was seen only from m1$/ms,
     );
     assert.deepEqual(
       run.notes.map(({ fact }) => fact?.code).filter((code) => code?.startsWith("observer")),
@@ -42,18 +43,18 @@ describe("observers in simulated time", function () {
       [["m0", "m1"]],
     );
     assert.match(run.slos[0]!.reason, /^the only outage/);
-    assert.match(run.verdict.headline, /m0 and m1 got no answer \(probe pay\) for up to 13 s\. m2 noticed nothing\./);
+    assert.match(verdictText(run.verdict), /^Impact: .* lasted (about )?12 s; it was seen only from m0 and m1$/m);
   });
 
   it("are unknown once they are gone, never good", async () => {
     const { run } = await live([{}, { diesMs: 1_000 }], { availability: 0.99 });
-    assert.match(run.verdict.headline, /^Inconclusive: Nothing is known from m1 for 3\d s/);
+    assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: nothing is known from m1 for 3\d s/s);
   });
 
   it("can't vouch for a time in which they were gone, paused or out of contact, whatever the timeout", async () => {
     for (const fate of [{ diesMs: 0, replacedMs: 5_000 }, { pausedMs: 5_000 }, { unheardMs: 14_000 }]) {
       const { run } = await liveFleet({ fates: [fate], faultMs: 15_000, slo: { always: true }, timeoutMs: 10_000 });
-      assert.match(run.verdict.headline, /^Inconclusive: Nothing is known from m0 for [45]/);
+      assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: nothing is known from m0 for [45]/s);
     }
   });
 
@@ -65,18 +66,21 @@ describe("observers in simulated time", function () {
         slo: { longestOutage: 3_000 },
         timeoutMs: 10_000,
       });
-      assert.match(run.verdict.headline, /^Inconclusive: Nothing is known from m1 for [\d.]+ s\./);
+      assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: nothing is known from m1 for [\d.]+ s/s);
     }
   });
 
-  it("say that the unknown time is a sum of short gaps, if it is", async () => {
+  it("give the longest of several short gaps, and not their sum", async () => {
     const { run } = await live([{}, { unheardMs: 14_000 }], { longestOutage: 3_000 });
-    assert.match(run.verdict.headline, /^Held: .* from m1 for 4(\.\d)? s in total, in gaps of up to 1 s\./);
+    assert.match(verdictText(run.verdict), /^Held: .*\nNot tested: outages of up to 1(\.1)? s as seen from m1,/s);
   });
 
   it("may be gone if a share of them is enough", async () => {
     const { run } = await live([{}, { diesMs: 0 }], { always: true, observers: "50%" }, 1_000);
-    assert.match(run.verdict.headline, /^Held: .* Nothing is known from m1/);
+    assert.match(
+      verdictText(run.verdict),
+      /^Held: .*\nNot tested: outages of .* as seen from m1, whose data has gaps/s,
+    );
     const lost = await live([{ diesMs: 1_900 }], { always: true, during: "fault", observers: "any" }, 1_000);
     assert.deepEqual([lost.run.slos[0]!.verdict, lost.run.verdict.value], ["held", "inconclusive"]);
   });
@@ -133,6 +137,6 @@ describe("observers in simulated time", function () {
     const [{ good, requests }, ...others] = run.probes[0]!.streams as [(typeof run.probes)[0]["streams"][0]];
     const counted = requests!.slices.flatMap(({ buckets }) => Object.values(buckets)).reduce((a, b) => a + b);
     assert.deepEqual([others, counted, run.verdict.value], [[], good, "held"]);
-    assert.match(run.verdict.headline, /5 of 40 observers got no answer \(probe pay\)/);
+    assert.match(verdictText(run.verdict), /^Impact: .* seen only from m0, m1, /m);
   });
 });

@@ -4,6 +4,7 @@ import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { defineProbe, loadKinds } from "../../runner/kinds/index.ts";
 import { judge } from "../judged.ts";
 import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
+import { verdictText } from "../verdict-text.ts";
 import { quickCluster, quickPlatform, type DrawnLife } from "./life.ts";
 import { fair, live } from "./live.ts";
 import { Scene } from "./scene.ts";
@@ -57,7 +58,7 @@ async function run({ faults, hasCluster, denied, before }: Situation) {
   const verdict = ending.how === "ended" ? judge(parseJournal(journal, "journal")).verdict : undefined;
   return {
     exitCode: verdict?.exitCode ?? (ending.how === "refused" ? 3 : undefined),
-    said: verdict?.headline ?? JSON.stringify(ending),
+    said: verdict ? verdictText(verdict) : JSON.stringify(ending),
     journal,
     suspended,
     // Trying an undo changes nothing.

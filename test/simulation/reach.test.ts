@@ -4,6 +4,7 @@ import { parseJournal } from "../../runner/journal/read-journal.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { linksInWords } from "../../runner/planning/index.ts";
 import { judge } from "../judged.ts";
+import { verdictText } from "../verdict-text.ts";
 import { catalogue } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnDrill } from "./life.ts";
 import { fair, live } from "./live.ts";
@@ -90,7 +91,10 @@ describe("what a fault reaches, in simulated time", () => {
     assert.equal(run!.verdict.value, "held");
     assert.deepEqual(linksInWords(plan!), ["fault fault does not affect probe cards"]);
     assert.equal(run!.verdict.qualifications![0]!.code, "not-reached");
-    assert.match(run!.verdict.headline, new RegExp(`^Held: No SLO watches ${without}, .* or noticed the fault`));
+    assert.match(
+      verdictText(run!.verdict),
+      new RegExp(`^Held: The fault hit nothing that an SLO watches.*Not tested: [^\\n]*${without}`, "s"),
+    );
   });
 
   it("kills a pod that the workload may depend on, whatever the SLO", async () => {
@@ -120,9 +124,9 @@ describe("what a fault reaches, in simulated time", () => {
           simulated.changed();
         }),
       );
-      assert.equal(run!.verdict.value, "held", run!.verdict.headline);
+      assert.equal(run!.verdict.value, "held", verdictText(run!.verdict));
       assert.match(run!.faults[0]!.says, new RegExp(`from 4 to ${to} `));
-      assert.equal(/had grown since the plan/.test(run!.verdict.headline), qualified);
+      assert.equal(/had grown since the plan/.test(verdictText(run!.verdict)), qualified);
     });
 
   it("picks a watched pod from a whole namespace", async () => {

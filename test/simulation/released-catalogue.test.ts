@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { verdictText } from "../verdict-text.ts";
 import { drills, judged } from "./catalogue-runs.ts";
 import { withoutHistories, type CatalogueDrill } from "./catalogue.ts";
 
@@ -21,7 +22,7 @@ describe("a renamed copy of a released drill, on a healthy platform", () => {
       it(`${folder}/${file} is held`, async () => {
         const copy = { ...withoutHistories({ ...drill, probes }), name: "our-copy" };
         const { verdict } = await judged(copy, { cluster: platform?.cluster });
-        assert.equal(verdict.value, "held", verdict.headline);
+        assert.equal(verdict.value, "held", verdictText(verdict));
       });
     }
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { catalogue } from "./catalogue.ts";
 import { quickCluster } from "./life.ts";
@@ -21,7 +22,7 @@ function rollout(slo: object, sabotage: readonly string[] = []) {
 describe("a rollout that keeps all replicas available", () => {
   it("is no downtime", async () => {
     const { verdict } = await rollout({ always: true });
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
   });
 
   it("has only recovered once it is complete", async () => {
@@ -31,7 +32,7 @@ describe("a rollout that keeps all replicas available", () => {
 
   it("is not held if it never finishes", async () => {
     const { verdict } = await rollout({ always: true }, ["no-reschedule"]);
-    assert.equal(verdict.value, "inconclusive", verdict.headline);
-    assert.match(verdict.headline, /1 of \d up to date/);
+    assert.equal(verdict.value, "inconclusive", verdictText(verdict));
+    assert.match(verdictText(verdict), /^Recovery: not recovered .*1 of \d up to date/m);
   });
 });

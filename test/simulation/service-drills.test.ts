@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { findDrill } from "../../scenarios/find.ts";
+import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { withParameters } from "./catalogue.ts";
 import { quickCluster } from "./life.ts";
@@ -34,9 +35,9 @@ describe("drills for a service of the user's, in simulated time", () => {
       const drill = await drillWith(name, values);
       const platform = { cluster, fleet: { role: workerRole, keptBy: "group" } } as const;
       const sound = await judged(drill, platform);
-      assert.equal(sound.verdict.value, "held", sound.verdict.headline);
+      assert.equal(sound.verdict.value, "held", verdictText(sound.verdict));
       const flawed = await judged(drill, { ...platform, sabotage: [sabotage] });
-      assert.equal(flawed.verdict.value, "broken", flawed.verdict.headline);
+      assert.equal(flawed.verdict.value, "broken", verdictText(flawed.verdict));
     });
 
   // The simulation delays no packets, so only a tighter limit can break it.
@@ -46,7 +47,7 @@ describe("drills for a service of the user's, in simulated time", () => {
       ["1ms", "broken"],
     ]) {
       const { verdict } = await judged(await drillWith("pod-slow-network", { ...gateway, p99 }), { cluster });
-      assert.equal(verdict.value, expected, verdict.headline);
+      assert.equal(verdict.value, expected, verdictText(verdict));
     }
   });
 });

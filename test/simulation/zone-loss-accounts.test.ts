@@ -5,6 +5,7 @@ import type { Ec2Client } from "../../runner/platform/index.ts";
 import { judge } from "../judged.ts";
 import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
+import { verdictText } from "../verdict-text.ts";
 import { shortZoneLoss } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnLife, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
@@ -41,8 +42,8 @@ async function outcome({ zone = zones[1], platform, before, change, ...rest }: A
   if (change) scene.clock.schedule(scene.clock.now() + change[0], () => void change[1](scene.platform.aws));
   const { ending, journal } = await live(life, kinds, scene);
   if (ending.how !== "ended") return Object.values(ending).join(": ");
-  const { value, headline } = judge(parseJournal(journal, "journal")).verdict;
-  return `${value}: ${headline}`;
+  const { verdict } = judge(parseJournal(journal, "journal"));
+  return `${verdict.value}: ${verdictText(verdict)}`;
 }
 
 const machineIn = (aws: FakeAws) => [...aws.instances.values()].find(({ zone }) => zone === zones[1])!;
@@ -67,7 +68,7 @@ describe("aws-zone-loss in other accounts", () => {
 
   it("says that a colleague's change to the group's zones was left in place", async () => {
     const edit = ({ groups }: FakeAws) => Object.assign(groups.get("worker")!, { zones: [zones[0]] });
-    assert.match(await outcome({ change: [duringOutage, edit] }), /^broken.*could be restored.*worker/s);
+    assert.match(await outcome({ change: [duringOutage, edit] }), /^broken.*Recovery: not restored: [^\n]*worker/s);
   });
 
   it("holds although a machine that has not opted in starts in the zone", async () => {
@@ -103,7 +104,10 @@ describe("aws-zone-loss in other accounts", () => {
       ({ changes } = scene.platform.aws);
     };
     const said = await outcome({ before, weather: { ...fair, denied: "setPlacement" } });
-    assert.match(said, /Refused: fault power: its undo needs autoscaling:UpdateAutoScalingGroup.*Nothing was broken/s);
+    assert.match(
+      said,
+      /Fault: no fault was injected\nCause: .*fault power: its undo needs autoscaling:UpdateAutoScalingGroup/,
+    );
     assert.deepEqual(
       changes.filter((change) => !change.startsWith("ResumeProcesses")),
       [],
@@ -112,13 +116,13 @@ describe("aws-zone-loss in other accounts", () => {
 
   it("says what was hit, and waits for it, if a later fault fails all the same", async () => {
     const said = await outcome({ before: addManaged, weather: { ...fair, denied: "suspend" } });
-    assert.match(said, /power could not be injected.*Before that, .*ledger/s);
-    assert.doesNotMatch(said, /ledger[^.]*not back/);
+    assert.match(said, /“power” could not be injected.*\nFault: [^\n]*ledger/s);
+    assert.match(said, /Recovery: everything had recovered/);
   });
 
   it("holds on a cluster whose node group moves pods when it rebalances", async () => {
     const policy = { optIn: { tags: permitted, labels: permitted } };
-    assert.match(await outcome({ platform: { cluster: quickCluster }, policy }), /^held(?!.*Not hit)/);
+    assert.match(await outcome({ platform: { cluster: quickCluster }, policy }), /^held(?!.*was not hit)/s);
   });
 
   it("holds if replacements become healthy targets", async () => {

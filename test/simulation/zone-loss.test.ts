@@ -4,6 +4,7 @@ import { loadKinds } from "../../runner/kinds/index.ts";
 import { judge } from "../judged.ts";
 import { checked } from "../reports/invariants.ts";
 import { zones } from "../runner/sample-platform.ts";
+import { verdictText } from "../verdict-text.ts";
 import { shortZoneLoss, withParameters } from "./catalogue.ts";
 import { quickCluster, quickPlatform, type DrawnLife, type DrawnPlatform } from "./life.ts";
 import { fair, live } from "./live.ts";
@@ -42,12 +43,12 @@ async function loseZone(platform: Partial<DrawnPlatform> = {}) {
 describe("aws-zone-loss in an account with groups, databases, caches and tasks", () => {
   it("hits them all, holds, and names the replica that it spared", async () => {
     const { verdict, faults, waterfall, capacity } = await loseZone();
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
     assert.deepEqual(
       faults.map(({ id, targets }) => `${id} ${targets.length}`),
       ["databases 2", "caches 2", "tasks 1", "power 3"],
     );
-    assert.match(verdict.headline, /Not hit in eu-west-1b: database replica orders\.$/);
+    assert.match(verdictText(verdict), /^Not tested: what was not hit in eu-west-1b: database replica orders$/m);
     assert.equal(capacity![0]!.state, "balanced");
     const { whole } = waterfall.find(({ target }) => target === "orders")!;
     assert.ok(whole!.max < 30_000, "the database is seen to be back while the power is still off");
@@ -81,7 +82,7 @@ describe("aws-zone-loss in an account with groups, databases, caches and tasks",
 
   it("holds with Karpenter's nodes", async () => {
     const { verdict } = await loseZone({ cluster: quickCluster, fleet: { role: "worker", keptBy: "karpenter" } });
-    assert.equal(verdict.value, "held", verdict.headline);
+    assert.equal(verdict.value, "held", verdictText(verdict));
   });
 
   it("isn't held if pods wait for the zone", async () => {
@@ -97,6 +98,6 @@ describe("aws-zone-loss in an account with groups, databases, caches and tasks",
   it("isn't held if a database stays down", async () => {
     const { verdict } = await loseZone({ sabotage: ["managed-stays-down"] });
     assert.notEqual(verdict.value, "held");
-    assert.match(verdict.headline, /ledger/);
+    assert.match(verdictText(verdict), /^(Cause|Recovery): .*ledger/m);
   });
 });

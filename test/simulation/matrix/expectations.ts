@@ -51,7 +51,7 @@ function vacuous(cell: Cell): string | undefined {
 
 function wrongAfterRecovery(cell: Cell): string | undefined {
   const { run, steps, row, atEnd, forGood } = cell;
-  const { value, doubts = [], headline } = run.verdict;
+  const { value, doubts = [], fields } = run.verdict;
   const doubt = doubtByDesign(cell);
   if (doubt === undefined && value !== "held") return "it is not held";
   if (
@@ -64,7 +64,8 @@ function wrongAfterRecovery(cell: Cell): string | undefined {
   if (lacks(forGood) && value === "held") {
     if (!run.notes.some(({ fact }) => fact?.code === "warning" && fact.text.includes("will not wait for")))
       return "the plan did not announce the loss";
-    if (!headline.includes("gone for good") || headline.includes("Within ")) return "the headline hides the loss";
+    const recovery = fields?.recovery?.join("\n") ?? "";
+    if (!recovery.includes("gone for good") || recovery.includes("everything had")) return "the verdict hides the loss";
   }
   const states = run.targets.map(({ state }) => state);
   if (states.includes("not-proven")) return "a target is back, but recorded as not proven";

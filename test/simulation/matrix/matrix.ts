@@ -1,4 +1,5 @@
 import type { Kinds } from "../../../runner/kinds/index.ts";
+import { verdictText } from "../../verdict-text.ts";
 import { runCell, type Cell } from "./cell.ts";
 import { doubtByDesign, problemOf } from "./expectations.ts";
 import { failures, type Failure } from "./failures.ts";
@@ -27,7 +28,7 @@ function resultOf(cell: Cell): Result {
     failure,
     doubtByDesign: doubtByDesign(cell),
     problem: problemOf(cell),
-    details: [`${verdict.value}: ${verdict.headline}`, ...story],
+    details: [`${verdict.value}: ${verdictText(verdict)}`, ...story],
   };
 }
 
