@@ -229,6 +229,7 @@ function judgedFault(fault: FaultHistory, history: History): FaultFacts {
     undone,
     open: isOpen(fault),
     ...(lastsMs !== undefined && { lastsMs }),
+    ...(injectedMs !== null && { began: faultBar(fault) }),
     ...(fault.undoingMs !== undefined &&
       injectedMs !== null && { lastedMs: Math.max(0, fault.undoingMs - injectedMs) }),
     ...(faultTraits(kind, history.started).isChore &&

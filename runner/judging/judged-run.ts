@@ -154,7 +154,8 @@ const fault = part({
   facts: {
     spared: sparedSchema.describe("The targets that weren't hit after all"),
     lastsMs: number.optional().describe("How long it was meant to last"),
-    lastedMs: number.optional().describe("How long it was in force: from its injection until its undo began"),
+    began: bar.optional().describe("When it began to take effect"),
+    lastedMs: number.optional().describe("How long it was in force at least: from its injection until its undo began"),
     healedWithinMs: number.optional().describe("The platform ended it by itself, at most this long after it began"),
     tookMs: number.optional().describe("For a chore: from its start until it was seen to be done"),
     surge: sentSurgeSchema.optional(),

@@ -23,6 +23,8 @@ interface FailureAtUndo {
   readonly downShare: number;
   /** Whether some users had an outage, rather than failures that the drill tolerates. */
   readonly isOutage: boolean;
+  /** False if its outage may have ended long before, while nobody was looking. */
+  readonly isSeen: boolean;
 }
 
 /** A shorter failure just before the undo is a hiccup, unless the fault was hardly longer. */
@@ -47,7 +49,9 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
     const isFailing =
       down.length > 0 || probe.streams.some((stream) => failingSinceMs(stream, inForce, stableFor) <= beganByMs);
     const downShare = down.filter(({ partial }) => !partial).length / probe.streams.length;
-    return isFailing ? [{ fault: fault.id, inForce, downShare, isOutage: down.length > 0 }] : [];
+    const lastLookMs = inForce.toMs - 2 * (probe.everyMs + probe.timeoutMs);
+    const isSeen = down.length === 0 || down.some(({ end }) => !end || end.min >= lastLookMs);
+    return isFailing ? [{ fault: fault.id, inForce, downShare, isOutage: down.length > 0, isSeen }] : [];
   });
 }
 
@@ -109,7 +113,7 @@ export function allowingForUndo(
   const hasEnded = !recoveryOf(probe, windowOf(history), started.scenario.recovery.stableFor)?.endsBad;
   if (!hasEnded) return facts;
   const untilUndo = { fault: failure.fault, isPartial: failure.downShare === 0 };
-  return unproven && verdict === "held"
-    ? { ...facts, untilUndo, verdict: "inconclusive", used: null, basis: { code: "until-undo" } }
-    : { ...facts, untilUndo };
+  if (unproven && verdict === "held")
+    return { ...facts, untilUndo, verdict: "inconclusive", used: null, basis: { code: "until-undo" } };
+  return failure.isSeen || rules < 5 ? { ...facts, untilUndo } : facts;
 }

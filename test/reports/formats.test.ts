@@ -212,7 +212,7 @@ describe("the text on the terminal", () => {
 
   it("ends its verdict with what may still be in force, and what to type", () => {
     const text = render("text", abortedRun);
-    assert.match(text, /Recovery +not recovered: fault “cut” may still be in force/);
+    assert.match(text, /Recovery +not confirmed: fault “cut” may still be in force/);
     assert.match(text, /firedrill recover 20261123T123000Z-zone-partition-91ee/);
     assert.doesNotMatch(render("text", heldRun), /still be in force/);
   });

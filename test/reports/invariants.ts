@@ -146,11 +146,16 @@ function writesAreCalledEtcdWrites({ verdict, writes }: JudgedRun): string[] {
 function quietObserverSawNoOutage(run: JudgedRun): string[] {
   return impactOf(run).flatMap((line) => {
     const [, probe, names] = /^(?:probe (\S+): )?.*seen only from (?!.* more$)(.+)/.exec(line) ?? [];
-    return (run.observers?.outages ?? [])
-      .filter((one) => names !== undefined && one.length.min > 0 && (probe ?? one.probe) === one.probe)
-      .filter((one) => probe !== undefined || run.probes.length === 1)
-      .flatMap(({ by }) => by.filter((name) => name !== "here" && !names!.includes(name)))
-      .map((name) => `${name} is said to have seen nothing, and saw an outage`);
+    const outages = (run.observers?.outages ?? []).filter(
+      (one) => names !== undefined && one.length.min > 0 && (probe ?? one.probe) === one.probe,
+    );
+    // A line without a label may be about any of the probes.
+    const unnamed = [...Map.groupBy(outages, (one) => one.probe).values()].map((some) =>
+      some.flatMap(({ by }) => by.filter((name) => name !== "here" && !names!.includes(name))),
+    );
+    return unnamed.some(({ length }) => length === 0)
+      ? []
+      : unnamed.flat().map((name) => `${name} is said to have seen nothing, and saw an outage`);
   });
 }
 

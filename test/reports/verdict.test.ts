@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import fc from "fast-check";
-import page from "../../reports/html.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { judge as factsOf } from "../../runner/judging/judge.ts";
@@ -41,17 +40,16 @@ describe("verdicts", () => {
     assert.match(fields!.cause!.join(), /no replacement .*peer-4, peer-7, peer-8 and peer-9/);
   });
 
-  it("have a tile that doesn't count another zone's target as part of the lost zone", () => {
-    const blastRadius = { instances: 2, zonesLost: ["eu-west-1b"], etcdMembersDown: 2 };
-    const spared = [{ zone: "eu-west-1b", resources: [], unknown: [] }];
-    for (const zone of ["eu-west-1b", "eu-west-1c"]) {
+  it("name a zone only if every target is in it", () => {
+    const faultWith = (zone: string): string => {
       const { entries } = new JournalBuilder()
-        .add(-20, "plan", { plan: { faults: [], blastRadius, quorum: null, zones: {}, spared } })
         .fault(0, "zone", [instance(1, "eu-west-1b"), instance(2, zone)])
         .observe("writes", answers(-5_800, 5_000))
         .end(1_000, 5_000);
-      assert.match(page.render(judge(entries)), zone === "eu-west-1b" ? />all of </ : />including all of </);
-    }
+      return judge(entries).verdict.fields!.fault![0]!;
+    };
+    assert.match(faultWith("eu-west-1b"), /peer-1 and peer-2 in eu-west-1b were/);
+    assert.match(faultWith("eu-west-1c"), /peer-1 and peer-2 were/);
   });
 
   it("give the time of a recovery by the upper end of the error bar", () => {

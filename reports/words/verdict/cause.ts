@@ -6,7 +6,7 @@ import { commonErrorInWords } from "../errors.ts";
 import { actsOf } from "../faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
-import { missingAtEnd } from "./recovery.ts";
+import { isSeenDown, missingAtEnd } from "./recovery.ts";
 import type { Result } from "./result.ts";
 
 export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): string[] {
@@ -17,7 +17,10 @@ export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): 
   const slos = isTested
     ? [decisive ?? [], run.slos.filter(({ verdict }) => verdict === "broken"), run.slos].flat()
     : [];
-  const [cause] = slos.flatMap(({ causedBy }) => causedBy ?? []);
+  const [cause] = slos.flatMap(({ causedBy }) =>
+    // A step that is missing from the journal is no evidence by itself: the run may have stopped looking.
+    causedBy?.code === "stuck" && !isSeenDown(run) ? [] : (causedBy ?? []),
+  );
   const failing = value === "broken" && cause?.code !== "etcd-alarm" ? slos.filter(isAboutFailures) : [];
   const [error] = said(
     ...failing.map(({ probe }) => commonErrorInWords(run, probe)),

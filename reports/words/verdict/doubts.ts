@@ -6,6 +6,7 @@ import type { Doubt, RunFacts } from "../../../runner/judging/index.ts";
 import { actsOf, allSpared, effectOf, faultName } from "../faults.ts";
 import { qualificationInWords } from "../looks.ts";
 import type { Maybe } from "../sentences.ts";
+import { isSeenDown } from "./recovery.ts";
 
 interface Said {
   readonly says: string;
@@ -88,7 +89,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
     // The field Recovery says what is missing.
     case "left-missing":
       return {
-        says: `not everything had recovered ${roughTime(doubt.afterMs, "down")} after the ${run.measured ? "start" : "fault"}`,
+        says: `${isSeenDown(run) ? "not everything had recovered" : "the recovery was still not confirmed"} ${roughTime(doubt.afterMs, "down")} after the ${run.measured ? "start" : "fault"}`,
         why:
           doubt.unsteady &&
           run.notes.some(({ fact }) => fact.code === "stalls") &&

@@ -23,18 +23,33 @@ export function faultField(run: RunFacts): string[] {
     const prefix = "to" in steps[0]! ? "in response, " : "";
     const done = steps.filter(({ injectedMs }) => injectedMs !== null);
     const failed = steps.find(({ injectedMs }) => injectedMs === null);
-    return said(
-      done.length > 0 && prefix + deedOf(id, done, run),
-      failed &&
-        `${prefix}fault “${failed.id}” ${failed.error === null ? "was being injected when the run ended" : "could not be injected"}`,
-    );
+    return said(done.length > 0 && prefix + deedOf(id, done, run), failed && prefix + attemptOf(failed, run));
   });
 }
 
-const timeOf = (run: RunFacts, atMs: number): string => `${clock(run, Math.max(0, atMs)).slice(0, 8)} UTC`;
+/** An injection that did not finish may have been carried out in part, or in full with its answer lost. */
+function attemptOf(fault: FaultFacts, run: RunFacts): string {
+  const { who } = subjectOf(mainTargets([fault]), fault, run);
+  const end = fault.error === null ? "was being injected when the run ended" : "could not be injected";
+  return `fault “${fault.id}” ${end}; it may have ${who ? `hit ${who}` : "taken effect"}`;
+}
+
+/** A time or a duration that is known this closely is given as one figure. */
+const exactWithinMs = 2_000;
+
+const timeOf = (run: RunFacts, atMs: number): string => clock(run, Math.max(0, atMs)).slice(0, 8);
+
+function startOf(
+  { intentMs, began: { min, max } = { min: intentMs, max: intentMs } }: FaultFacts,
+  run: RunFacts,
+): string {
+  return max - Math.max(0, min) <= exactWithinMs
+    ? `at ${timeOf(run, min)} UTC`
+    : `between ${timeOf(run, min)} and ${timeOf(run, max)} UTC`;
+}
 
 function workInWords({ of, fromMs, toMs, exitCode }: NonNullable<RunFacts["measured"]>, run: RunFacts): string[] {
-  const lasted = `${toMs === null ? "" : `for ${roughTime(toMs - fromMs)} `}from ${timeOf(run, fromMs)}`;
+  const lasted = `${toMs === null ? "" : `for ${roughTime(toMs - fromMs)} `}from ${timeOf(run, fromMs)} UTC`;
   const ended =
     exitCode === undefined ? "" : exitCode === 0 ? ", and succeeded" : `, and failed with exit code ${exitCode}`;
   const removed = run.faults.flatMap(({ targets }) => targets.map(calledOf));
@@ -48,11 +63,15 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const [first] = steps as [FaultFacts];
   const targets = mainTargets(steps);
   const { who, isOne } = subjectOf(targets, first, run);
-  const at = timeOf(run, first.intentMs);
+  const at = startOf(first, run);
   const generic = `fault “${id}” (${first.kind})`;
-  if (steps.every(({ effect }) => effect?.value === "hit-nothing")) return `${generic} found nothing to hit at ${at}`;
-  if (steps.some(({ effect }) => effect?.value === "not-seen"))
-    return `${generic} was attempted${who && ` on ${who}`} at ${at}, but its effect was not seen`;
+  const attempt = (on: string): string =>
+    `${generic} was attempted${on && ` on ${on}`} at ${timeOf(run, first.intentMs)} UTC`;
+  if (steps.every(({ effect }) => effect?.value === "hit-nothing")) {
+    const spared = mainTargets(steps.map((step) => ({ targets: step.spared.map(({ target }) => target) })));
+    return `${attempt(subjectOf(spared, first, run).who)}, but found nothing to hit`;
+  }
+  if (steps.some(({ effect }) => effect?.value === "not-seen")) return `${attempt(who)}, but its effect was not seen`;
   if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at)}`;
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
@@ -77,22 +96,28 @@ function whenOf(steps: readonly FaultFacts[], at: string): string {
     const all = steps.flatMap((step) => of(step) ?? []);
     return all.length > 0 ? Math.max(...all) : undefined;
   };
-  const start = `${steps.length > 1 ? "starting " : ""}at ${at}`;
+  const start = `${steps.length > 1 ? "starting " : ""}${at}`;
   const each = steps.length > 1 ? "each " : "";
   const tookMs = longest((step) => step.tookMs);
   const healedMs = longest((step) => step.healedWithinMs);
   const overMs = longest((step) => step.effect?.over?.lastedMs);
   const lastedMs = longest((step) => step.lastedMs);
-  if (steps.some(({ open }) => open)) return `${start}; this has not been undone`;
+  if (steps.some(({ open }) => open)) return `${start}; no undo was confirmed`;
   if (tookMs !== undefined) return `${start}; ${each || "it "}took ${roughTime(tookMs, "up")}`;
   if (healedMs !== undefined)
     return `${start}; the platform reversed that by itself within ${roughTime(healedMs, "up")}`;
   if (overMs !== undefined) return `${start}; something else ended that within ${roughTime(overMs, "up")}`;
   if (steps.some(({ undone }) => undone?.hadEnded?.length)) return `${start}; something else ended that early`;
-  if (lastedMs !== undefined) return `${each}for ${roughTime(lastedMs)}, starting at ${at}`;
+  const undoneMs = longest(({ undone, intentMs, began }) =>
+    undone ? undone.atMs - Math.max(0, began?.min ?? intentMs) : undefined,
+  );
+  if (undoneMs === undefined) return start;
   // Older journals, and those that a recovery completed, only say when the undo was done.
-  const undoneMs = longest(({ undone, intentMs }) => (undone ? undone.atMs - Math.max(0, intentMs) : undefined));
-  return undoneMs === undefined ? start : `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
+  if (lastedMs === undefined || lastedMs < undoneMs / 10)
+    return `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
+  // It was also in force for an unknown part of its injection and of its undo.
+  const isExact = undoneMs - lastedMs <= Math.max(exactWithinMs, lastedMs / 10);
+  return `${each}for ${isExact ? "" : "at least "}${roughTime(lastedMs)}, starting ${at}`;
 }
 
 /** The planned rate is only stated if it was reached, and its requests were really sent. */
@@ -122,7 +147,7 @@ const nouns: Readonly<Record<Target["kind"], string>> = {
   interface: "network interface",
 };
 
-function mainTargets(steps: readonly FaultFacts[]): Target[] {
+function mainTargets(steps: readonly Pick<FaultFacts, "targets">[]): Target[] {
   // Several steps may have hit the same target.
   const all = new Map(steps.flatMap(({ targets }) => targets).map((target) => [`${target.id} ${target.name}`, target]));
   const kind = Object.keys(nouns).find((one) => [...all.values()].some((target) => target.kind === one));

@@ -1,6 +1,7 @@
 // The field Recovery: whether it is over, and how the platform got there.
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
+import type { Absence } from "../../../runner/journal/index.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
 import { absenceInWords, troubleInWords } from "../endings.ts";
 import { actsOf, faultName } from "../faults.ts";
@@ -12,6 +13,7 @@ import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
 import { lengthInWords } from "../times.ts";
 
 const maxMissing = 2;
+const unsteady = "the probes had not passed for long enough";
 
 /** The first line says whether it is over. */
 export function recoveryField(run: RunFacts): string[] {
@@ -35,13 +37,13 @@ export function recoveryField(run: RunFacts): string[] {
 function stateOf(run: RunFacts, hasDifferences: boolean): string {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
-    return `not recovered: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
-  if (run.verdict.basis.code === "not-undone") return "not recovered: a fault may still be in force";
+    return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
+  if (run.verdict.basis.code === "not-undone") return "not confirmed: a fault may still be in force";
   if (run.run.outcome === null) return "unknown, as the run has not ended";
   const missing = missingAtEnd(run);
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
-    return `not recovered when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
+    return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
   }
   const unseen = unconfirmed(run);
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
@@ -76,19 +78,36 @@ export function unconfirmed({ targets }: RunFacts): string[] {
 
 /** What was still down when the run ended or, failing that, which probes were still failing; a clause each. */
 export function missingAtEnd(run: RunFacts): string[] {
+  return [...new Set(accountsOf(run, "all").find(({ length }) => length > 0))];
+}
+
+/** Otherwise the run only lacks the evidence of a recovery. */
+export function isSeenDown(run: RunFacts): boolean {
+  return accountsOf(run, "seen").flat().length > 0;
+}
+
+const unknowns = new Set<Absence["code"]>(["unchecked", "unprovable", "lease-unconfirmed", "target-unconfirmed"]);
+
+function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[] {
+  const isAll = which === "all";
+  // The checks count the targets of a failed injection as lost, although it may not have reached them.
+  const wasHit = ({ fault }: { readonly fault: string }): boolean =>
+    run.faults.some(({ id, injectedMs }) => id === fault && injectedMs !== null);
   const { ending } = run.run;
   const doubt = run.verdict.doubts.find((one) => one.code === "left-missing");
   const absent = [
     ...(ending && "absent" in ending ? ending.absent : []),
     ...(doubt?.absent ?? []),
-    ...run.targets.flatMap((target) => (target.state === "not-proven" ? (target.absent ?? []) : [])),
+    ...run.targets.flatMap((target) => (target.state === "not-proven" && wasHit(target) ? (target.absent ?? []) : [])),
   ];
   const troubles = !ending ? [] : ending.code === "recovered" ? ending.lost : "absent" in ending ? ending.troubles : [];
-  const accounts = [
-    absent.map(absenceInWords),
-    doubt?.missing ?? [],
-    troubles.map((one) => troubleInWords(one, "still")),
-    said(...failingAtEnd(run)),
+  return [
+    absent.filter(({ code }) => isAll || !unknowns.has(code)).map(absenceInWords),
+    absent.length > 0 ? [] : (doubt?.missing ?? []),
+    troubles.filter(({ value }) => isAll || value === "bad").map((one) => troubleInWords(one, "still")),
+    said(...(absent.length + troubles.length > 0 ? [] : failingAtEnd(run))).filter(
+      (text) => isAll || text !== unsteady,
+    ),
     said(
       ...(run.callers?.calls ?? []).map(
         ({ pod, finding }) => finding?.code === "still-failing" && `calls from pod ${pod} were still failing`,
@@ -97,7 +116,6 @@ export function missingAtEnd(run: RunFacts): string[] {
         "pods were still running without their proxy",
     ),
   ];
-  return [...new Set(accounts.find(({ length }) => length > 0))];
 }
 
 /** For a run that did not record why it stopped waiting. */
@@ -112,7 +130,7 @@ function failingAtEnd(run: RunFacts): Maybe[] {
     const isUnsteady =
       about.ending?.code === "recovery-timeout" ||
       slos.some(({ probe, basis }) => probe === name && basis.code === "not-recovered" && !basis.untilSurgeEnd);
-    return isUnsteady && "the probes had not passed for long enough";
+    return isUnsteady && unsteady;
   });
 }
 

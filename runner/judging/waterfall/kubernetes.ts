@@ -25,7 +25,7 @@ const source = "kubernetes";
 export function podSteps(target: Target, begun: Bar, input: WaterfallInput): WayBack {
   const { milestones } = input;
   const hadAddress = milestones.some(({ facet, detail }) => facet === "endpoint" && detail?.["uid"] === target.id);
-  if (target.survives) return survivorSteps(target, begun, milestones);
+  if (target.survives) return survivorSteps(target, begun, input);
   const gone = find(milestones, target.id, "pod", "gone", begun.min);
   const steps = [stepOf("gone", gone, begun, source)];
   if (target.workload === undefined) return { steps, last: "gone", notReplaced: "no-workload" };
@@ -67,11 +67,14 @@ const answerStep = "answers";
 /** A pod is first checked as soon as it is ready, but another watch may report that. */
 const firstCheckMs = 100;
 
-function survivorSteps(target: Target, begun: Bar, milestones: readonly Milestone[]): WayBack {
+function survivorSteps(target: Target, begun: Bar, { milestones, rules }: WaterfallInput): WayBack {
   const lost = find(milestones, target.id, "pod", "not ready", begun.min);
-  const back = lost && find(milestones, target.id, "pod", "ready", lost.seen);
+  // A pod's first report can have the same time as its failure, and comes before it in the journal.
+  const after = (one: Milestone): readonly Milestone[] =>
+    rules >= 5 ? milestones.slice(milestones.indexOf(one)) : milestones;
+  const back = lost && find(after(lost), target.id, "pod", "ready", lost.seen);
   const off = find(milestones, target.id, "endpoint", "not ready", begun.min);
-  const on = off && find(milestones, target.id, "endpoint", "ready", off.seen);
+  const on = off && find(after(off), target.id, "endpoint", "ready", off.seen);
   return {
     steps: [
       ...(lost ? [stepOf("not ready", lost, begun, source), stepOf("ready", back, begun, source)] : []),

@@ -16,9 +16,9 @@
     </properties>
     <testcase name="writes are back within 5 s" classname="zone-partition" time="0.000">
       <failure message="longest outage at most 5 s: at least 60.0 s (over by 55 s at least)" type="broken">Broken: A fault was not undone, and may still be in force.
-  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; no undo was confirmed
   Impact      etcd writes were down for at least 60 s
-  Recovery    not recovered: fault “cut” may still be in force
+  Recovery    not confirmed: fault “cut” may still be in force
   Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
   Not tested  the SLO “every group is whole again”, which the run could not decide
   Next        undo it now with:
@@ -32,9 +32,9 @@ run: 20261123T123000Z-zone-partition-91ee, seed 4207849484</failure>
     </testcase>
     <testcase name="every group is whole again" classname="zone-partition" time="0.000">
       <error message="good again within 60 s: the run was aborted before" type="inconclusive">Broken: A fault was not undone, and may still be in force.
-  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; no undo was confirmed
   Impact      etcd writes were down for at least 60 s
-  Recovery    not recovered: fault “cut” may still be in force
+  Recovery    not confirmed: fault “cut” may still be in force
   Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
   Not tested  the SLO “every group is whole again”, which the run could not decide
   Next        undo it now with:
@@ -47,18 +47,18 @@ run: 20261123T123000Z-zone-partition-91ee, seed 4207849484</error>
     </testcase>
     <testcase name="the run comes to its end, and everything is undone" classname="zone-partition" time="0.000">
       <error message="A fault was not undone, and may still be in force." type="not-undone">Broken: A fault was not undone, and may still be in force.
-  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; no undo was confirmed
   Impact      etcd writes were down for at least 60 s
-  Recovery    not recovered: fault “cut” may still be in force
+  Recovery    not confirmed: fault “cut” may still be in force
   Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
   Not tested  the SLO “every group is whole again”, which the run could not decide
   Next        undo it now with:
                 firedrill recover 20261123T123000Z-zone-partition-91ee</error>
     </testcase>
     <system-out>Broken: A fault was not undone, and may still be in force.
-  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone
+  Fault       3 machines in eu-west-1b were cut off at 10:21:38 UTC; no undo was confirmed
   Impact      etcd writes were down for at least 60 s
-  Recovery    not recovered: fault “cut” may still be in force
+  Recovery    not confirmed: fault “cut” may still be in force
   Cause       the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times
   Not tested  the SLO “every group is whole again”, which the run could not decide
   Next        undo it now with:

@@ -82,9 +82,9 @@ export const abortedRun: JudgedRun = {
     headline: "Broken: A fault was not undone, and may still be in force.",
     summary: "A fault was not undone, and may still be in force.",
     fields: {
-      fault: ["3 machines in eu-west-1b were cut off at 10:21:38 UTC; this has not been undone"],
+      fault: ["3 machines in eu-west-1b were cut off at 10:21:38 UTC; no undo was confirmed"],
       impact: ["etcd writes were down for at least 60 s"],
-      recovery: ["not recovered: fault “cut” may still be in force"],
+      recovery: ["not confirmed: fault “cut” may still be in force"],
       cause: ["the undo of “cut” failed: ReplaceNetworkAclAssociation: RequestLimitExceeded, 5 times"],
       notTested: ["the SLO “every group is whole again”, which the run could not decide"],
       next: ["undo it now with:\n\tfiredrill recover 20261123T123000Z-zone-partition-91ee\n"],

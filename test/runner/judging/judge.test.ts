@@ -203,7 +203,7 @@ describe("the verdict on a run", () => {
     assert.equal(told.faults[0]?.open, true);
     assert.match(
       verdictText(told.verdict),
-      /has not been undone.*^Cause: the undo of “zone” failed: subnet-1 still has acl-2$/ms,
+      /no undo was confirmed.*^Cause: the undo of “zone” failed: subnet-1 still has acl-2$/ms,
     );
 
     const later = judge(failed.undone(endMs + 60_000, "zone", "acl-1 is back (by firedrill recover)").entries);
@@ -235,7 +235,7 @@ describe("a truncated journal", () => {
     assert.equal(verdict.exitCode, 6);
     assert.match(
       verdictText(verdict),
-      /^Recovery: not recovered: the fault may still be in force.*\tfiredrill recover \S+$/ms,
+      /^Recovery: not confirmed: the fault may still be in force.*\tfiredrill recover \S+$/ms,
     );
   });
 

@@ -77,7 +77,7 @@ describe("a run whose objectives were met", () => {
     );
     assert.deepEqual(
       [slos[0]!.verdict, verdict.value, verdict.fields?.recovery],
-      ["held", "inconclusive", ["not recovered when the run ended: the probes had not passed for long enough"]],
+      ["held", "inconclusive", ["not confirmed when the run ended: the probes had not passed for long enough"]],
     );
   });
 
