@@ -162,7 +162,8 @@ export function throughWeather<T extends object>(client: T, input: CallsInput): 
         gate.pass();
         if (token && action === "createSecurityGroup")
           throw named("InvalidGroup.Duplicate", "The security group already exists for VPC vpc-1");
-        if (token && action.startsWith("create")) return token.answer;
+        // As in the real client, a retry doesn't take the machines that it terminated for somebody else's doing.
+        if (token && (action.startsWith("create") || action === "terminate")) return token.answer;
         token = { answer: await make() };
         gate.done();
         return token.answer;

@@ -68,6 +68,8 @@ export class SimulatedEtcd {
   /** The members that have raised NOSPACE. */
   readonly #outOfSpace = new Set<string>();
   raised = 0;
+  /** When any had. */
+  readonly alarms: Span[] = [];
   readonly #pauses: Span[] = [];
   readonly #absences: Span[] = [];
   readonly #lags: Span[] = [];
@@ -175,6 +177,7 @@ export class SimulatedEtcd {
     if (isRaised) this.#outOfSpace.add(id);
     else this.#outOfSpace.delete(id);
     this.raised += isRaised ? 1 : 0;
+    note(this.alarms, this.#outOfSpace.size > 0, this.#clock.now());
     this.#tell(`etcd ${isRaised ? "is told that it is" : "is not any more"} out of space`);
     this.#notePause();
     this.#elected();

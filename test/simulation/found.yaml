@@ -1307,3 +1307,149 @@
       web: { kind: workload-available, every: 500ms, select: { namespace: shop, owner: deployment/web } }
     faults: [ { id: f1, kind: container-signal, signal: STOP, at: 0s, for: 2m, select: { namespace: shop, owner: deployment/web, pick: 1 } } ]
     slos: [ { probe: web, name: outages are short, longestOutage: 60s } ]
+
+- shows: a container that is killed as its pod is first seen has not recovered at once
+  seed: 214
+  hasWatchdog: true
+  accidents:
+    - { what: killed, withItsMachine: false, atChange: 2, when: after }
+  platform:
+    membersByZone: [ 3, 3, 3 ]
+    electionMs: 1841
+    bootMs: 11108
+    launchMs: 18272
+    healthCheckMs: 25775
+    unhealed: [ 1, 4 ]
+    cluster:
+      startMs: 10477
+      silentMs: 12272
+      evictAfterMs: 16132
+      mayBeDown: 0
+      enforcesPolicies: true
+      resizes: done
+      restartsFrozen: false
+      hasMesh: false
+    sabotage: []
+    oddities:
+      - first processes handle no signals
+      - nodes have pods that nothing makes anew
+      - marks of an earlier run have come back
+  weather:
+    answersWithinMs: 33
+    expiredForMs: 60000
+  drill:
+    probes:
+      writes: { kind: etcd-write, every: 668ms, timeout: 1s }
+      requests: { kind: http, url: http://web.shop/, rate: 12/s, every: 1s, timeout: 5s }
+    faults:
+      - { id: f1, kind: container-signal, signal: KILL, at: 0s, for: 57s, select: { namespace: shop, owner: deployment/web, pick: 1 } }
+      - { id: f2, kind: pod-evict, within: 1m, at: 16s, select: { namespace: shop, owner: deployment/web, pick: 1 } }
+    slos:
+      - { probe: writes, name: writes go on, longestOutage: 1192ms }
+      - { probe: requests, name: requests succeed, longestOutage: 4147ms }
+
+- shows: an outage whose end nobody saw is not said to have lasted until the undo
+  seed: 591
+  drill:
+    limits: { quorumLoss: expected, bystanders: [ etcd, worker ] }
+    probes:
+      writes: { kind: etcd-write, every: 767ms, timeout: 1s }
+      members: { kind: etcd-members, every: 1s, timeout: 1s }
+    faults:
+      - { id: f1, kind: asg-suspend, processes: [ Terminate ], at: 0s, select: { role: etcd, pick: 1 } }
+      - { id: f2, kind: asg-suspend, processes: [ Launch, HealthCheck ], at: 19s, for: 14s, select: { role: etcd, notZone: eu-west-1c, pick: 2 } }
+    slos: [ { probe: members, name: every member is back, recoversWithin: 120s } ]
+  weather:
+    answersWithinMs: 69
+    slowShare: 0.05
+    lostShare: 0.3
+  platform:
+    membersByZone: [ 2, 2, 3 ]
+    electionMs: 201
+    bootMs: 11940
+    launchMs: 16750
+    healthCheckMs: 26728
+  accidents:
+    - { what: machine lost, machine: 7, atMs: 27974 }
+    - { what: asleep, forMs: 421463, atMs: 44162 }
+
+- shows: a recovery that nobody watched is not said to have stalled
+  seed: 58
+  accidents:
+    - { what: stalled, forMs: 183625, atChange: 0, when: meanwhile }
+    - { what: asleep, forMs: 502274, atChange: 0, when: after }
+  platform:
+    membersByZone: [ 3, 3, 3 ]
+    electionMs: 963
+    bootMs: 9294
+    launchMs: 11110
+    healthCheckMs: 39960
+    unhealed: [ 7 ]
+    deletesDisks: [ 1, 8 ]
+    late: { ms: 6301 }
+    sabotage: []
+    oddities: [ a network ACL denies a range ]
+  weather:
+    answersWithinMs: 316
+    expiredForMs: 3600000
+  drill:
+    probes:
+      writes: { kind: etcd-write, every: 398ms, timeout: 1s }
+      members: { kind: etcd-members, every: 1s, timeout: 1s }
+      groups: { kind: asg-capacity, every: 1s, select: { role: etcd } }
+    faults: [ { id: f1, kind: instance-terminate, how: crash, at: 0s, select: { role: etcd, zone: eu-west-1a, pick: 2 } } ]
+    slos:
+      - { probe: writes, name: writes go on, longestOutage: 1913ms }
+      - { probe: members, name: every member is back, recoversWithin: 170s }
+      - { name: all groups are there, probe: groups, longestOutage: 9740ms }
+      - { name: it stays up, probe: groups, longestOutage: 2s }
+    limits: { quorumLoss: refuse, bystanders: [ etcd, worker ] }
+    undoEarly: true
+    abort: [ { probe: groups, badFor: 14s } ]
+
+- shows: a drain that evicted nothing names the node that it cordoned
+  seed: 649
+  hasWatchdog: true
+  accidents:
+    - { what: interrupted, atMs: 7835 }
+  platform:
+    membersByZone: [ 3, 3, 3 ]
+    hasLearner: true
+    electionMs: 1839
+    bootMs: 15264
+    launchMs: 20040
+    healthCheckMs: 29634
+    unhealed: [ 2, 8 ]
+    deletesDisks: [ 3, 6, 9 ]
+    late: { ms: 15281 }
+    cluster:
+      startMs: 1321
+      silentMs: 20916
+      evictAfterMs: 5487
+      mayBeDown: 0
+      enforcesPolicies: true
+      resizes: Infeasible
+      restartsFrozen: false
+      hasMesh: true
+    sabotage: []
+    oddities:
+      - a network ACL denies a range
+      - first processes handle no signals
+      - a Job has pods beside the others
+      - marks of an earlier run have come back
+  weather:
+    answersWithinMs: 302
+    expiredForMs: 60000
+  policy:
+    {}
+  drill:
+    probes:
+      writes: { kind: etcd-write, every: 760ms, timeout: 1s }
+      web: { kind: workload-available, every: 1s, select: { namespace: shop, owner: deployment/web } }
+      requests: { kind: http, url: http://api-gateway.bank/accounts/acc_1, via: node-local, select: {}, rate: 18/s, every: 1s, timeout: 5s }
+    faults: [ { id: f1, kind: node-drain, within: 90s, at: 0s, for: 16s, select: { zone: any, pick: 1 } } ]
+    slos:
+      - { probe: writes, name: writes go on, longestOutage: 9171ms }
+      - { probe: web, name: the service is back, recoversWithin: 519ms }
+      - { probe: requests, name: requests succeed, longestOutage: 5982ms }
+    limits: { quorumLoss: expected, bystanders: [ etcd, worker ], podsOfWorkload: all }

@@ -19,6 +19,7 @@ import { isFair } from "./life.ts";
 import { stalledAtMs, type Lived } from "./live.ts";
 import { mindsOddities } from "./minds-oddities.ts";
 import { endsFaultsOnWaking, isNotKilledForSleeping } from "./sleep.ts";
+import { verdictIsTrue } from "./verdict-is-true.ts";
 
 /** A fault that others ended early hasn't shown what the drill claims, provided that the undo could notice. */
 function showsWhatItSays(
@@ -130,6 +131,7 @@ const invariants: readonly Invariant[] = [
   holdsOnlyAfterFailover,
   overlapsFaults,
   reportAgreesWithItself,
+  verdictIsTrue,
   holdsOnlyWhatWasSeen,
   isNotBetterWhenCut,
   isJudgedTheSameAgain,

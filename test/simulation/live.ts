@@ -15,6 +15,7 @@ import { undoWithinMs } from "../../runner/undoing/undo.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isAt, letHappen, letHappenAt, type Victims } from "./accidents.ts";
+import { DamageLog, type Ailment, type Damage } from "./damage.ts";
 import { edits } from "./edits.ts";
 import type { EventFate } from "./events/fates.ts";
 import { watchHeld } from "./held.ts";
@@ -24,7 +25,7 @@ import type { DrawnLife, Weather } from "./life.ts";
 import type { SimulatedPlatform } from "./platform.ts";
 import { folder, Scene, type Ending } from "./scene.ts";
 import { hasWhatDiffers, type Settings } from "./settings.ts";
-import type { Span, Truth } from "./truth.ts";
+import type { SentRequest, Span, Truth } from "./truth.ts";
 import { undoLeft } from "./undo-left.ts";
 import { SimulatedWatchdog } from "./watchdog.ts";
 import { ofEtcdGroups } from "./watched-besides.ts";
@@ -108,6 +109,8 @@ export interface Lived {
   readonly asked: readonly string[];
   /** On the machine's clock, when the run began. */
   readonly beganMs: number;
+  /** The same on the wall clock. */
+  readonly beganAtMs: number;
   /** How many changes were made before the run began. */
   readonly changesInPlan: number;
   /** What existed throughout, but the plan didn't know. */
@@ -134,6 +137,11 @@ export interface Lived {
   /** When some member was down, or had not caught up. */
   readonly lags: readonly Span[];
   readonly truths: ReadonlyMap<string, Truth>;
+  /** On the run's clock too: what calls did, what didn't work, the probes' requests, and who became the primary. */
+  readonly damages: readonly Damage[];
+  readonly ailments: readonly Ailment[];
+  readonly requests: readonly SentRequest[];
+  readonly promotions: readonly { readonly name: string; readonly atMs: number }[];
   /** The fates of the probes' events, by id. */
   readonly events: ReadonlyMap<string, EventFate>;
   readonly late: LateTruth | undefined;
@@ -173,6 +181,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     changedMs: () => scene.changedMs(),
     looksWithinMs: scene.looksWithinMs(weather),
   });
+  const log = new DamageLog(platform, () => clock.now());
 
   let watchdog: SimulatedWatchdog | undefined;
   const victims: Victims = { harness: () => harness, watchdog: () => watchdog };
@@ -181,6 +190,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
   );
   letHappen(accidents, scene, victims);
   let journalBeganMs = scene.startMs;
+  let beganAtMs = clock.wall();
   let unwritten = "";
   let longestMs = 0;
   let changesInPlan = 0;
@@ -210,6 +220,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
       openSink: async (path) => (basename(path) === journalFileName ? disk : scene.recorded).openFor(process),
     });
     journalBeganMs = clock.now();
+    beganAtMs = clock.wall();
     const acts = [...prepared.plan.faults, ...(prepared.plan.responses ?? [])];
     longestMs = longestDrillMs(scenario, prepared.plan.faults) + acts.length * actedWithinMs + stalledAtMs(life);
     if (acts.some(({ undo }) => undo !== null)) await lock.mayBreak();
@@ -291,8 +302,9 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     // Either may have come last.
     if (hasWhatDiffers(after, theirs, wanted)) Object.assign(wanted, theirs);
   }
-  const onRunsClock = (spans: readonly Span[] = []): Span[] =>
-    spans.map(({ fromMs, toMs }) => ({ fromMs: fromMs - journalBeganMs, toMs: toMs - journalBeganMs }));
+  const onRunsClock = <T extends Span>(spans: readonly T[] = []): T[] =>
+    spans.map((span) => ({ ...span, fromMs: span.fromMs - journalBeganMs, toMs: span.toMs - journalBeganMs }));
+  const alarms = platform.etcd.alarms.map((span): Damage => ({ ...span, of: "other", names: [], how: "out of space" }));
   const truths = new Map(
     [...(platform.cluster?.truths() ?? []), [ofEtcdGroups, platform.groups] as const].map(
       ([of, { fails, mayFail }]) => [of, { fails: onRunsClock(fails), mayFail: onRunsClock(mayFail) }],
@@ -329,6 +341,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     hits: broken,
     asked: platform.aws.changes,
     beganMs: journalBeganMs,
+    beganAtMs,
     breaches: hits.breaches,
     heldBytes,
     changesInPlan,
@@ -343,11 +356,18 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     absences: onRunsClock(platform.etcd.absences()),
     lags: onRunsClock(platform.etcd.lags()),
     truths,
+    damages: onRunsClock([...log.damages, ...alarms]),
+    ailments: onRunsClock(log.ailments),
+    requests: onRunsClock(platform.cluster?.traffic.requests),
+    promotions: (lateEffects?.database?.promotions ?? []).map(({ name, atMs }) => ({
+      name,
+      atMs: atMs - journalBeganMs,
+    })),
     events,
     late: lateEffects && {
       pending,
       lostWrites: lateEffects.database?.lostWrites() ?? 0,
-      failovers: lateEffects.database?.failovers ?? 0,
+      failovers: lateEffects.database?.promotions.length ?? 0,
       absences: lateEffects.absences,
     },
     calls: scene.calls,

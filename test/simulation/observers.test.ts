@@ -48,13 +48,13 @@ describe("observers in simulated time", function () {
 
   it("are unknown once they are gone, never good", async () => {
     const { run } = await live([{}, { diesMs: 1_000 }], { availability: 0.99 });
-    assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: nothing is known from m1 for 3\d s/s);
+    assert.match(verdictText(run.verdict), /^Inconclusive: .*\nNot tested: outages of up to 3\d s as seen from m1,/s);
   });
 
   it("can't vouch for a time in which they were gone, paused or out of contact, whatever the timeout", async () => {
     for (const fate of [{ diesMs: 0, replacedMs: 5_000 }, { pausedMs: 5_000 }, { unheardMs: 14_000 }]) {
       const { run } = await liveFleet({ fates: [fate], faultMs: 15_000, slo: { always: true }, timeoutMs: 10_000 });
-      assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: nothing is known from m0 for [45]/s);
+      assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: no (data|answer) from probe pay\/m0 for [45]/s);
     }
   });
 
@@ -66,7 +66,10 @@ describe("observers in simulated time", function () {
         slo: { longestOutage: 3_000 },
         timeoutMs: 10_000,
       });
-      assert.match(verdictText(run.verdict), /^Inconclusive: .*\nCause: nothing is known from m1 for [\d.]+ s/s);
+      assert.match(
+        verdictText(run.verdict),
+        /^Inconclusive: .*\nNot tested: outages of up to [\d.]+ s as seen from m1,/s,
+      );
     }
   });
 

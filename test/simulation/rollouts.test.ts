@@ -33,6 +33,9 @@ describe("a rollout that keeps all replicas available", () => {
   it("is not held if it never finishes", async () => {
     const { verdict } = await rollout({ always: true }, ["no-reschedule"]);
     assert.equal(verdict.value, "inconclusive", verdictText(verdict));
-    assert.match(verdictText(verdict), /^Recovery: not recovered .*1 of \d up to date/m);
+    assert.match(
+      verdictText(verdict),
+      /^Recovery: not recovered .*the rollout of deployment\/web in shop still has \d old pods/m,
+    );
   });
 });

@@ -6,7 +6,7 @@ import type { HttpClient } from "../../runner/platform/http/client.ts";
 import type { Outcome } from "../../runner/platform/http/request.ts";
 import type { FakeKubernetes } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import type { Raw } from "../raw.ts";
-import { note, type Truth } from "./truth.ts";
+import { note, type SentRequest, type Truth } from "./truth.ts";
 import type { SimulatedProcess } from "./process.ts";
 import type { Sabotage } from "./sabotage.ts";
 import { containerOf, isRunning } from "./workloads.ts";
@@ -99,6 +99,8 @@ export class SimulatedTraffic {
   readonly #balancer: Proxy = { pod: undefined, underWay: new Map(), heard: undefined };
   /** Including dead ones, which a sabotaged load balancer keeps using. */
   readonly #everEndpoints = new Map<string, Map<string, Endpoint>>();
+  /** Those of the probes. */
+  readonly requests: SentRequest[] = [];
   #turn = 0;
   /** By the container that they run in. */
   readonly #statements = new Map<string, Statements>();
@@ -170,14 +172,23 @@ export class SimulatedTraffic {
           send: (done) => {
             let isOver = false;
             const isRefusalWanted = expect.status === 403;
+            const sent: SentRequest = { fromMs: process.clock.now(), toMs: Infinity };
+            this.requests.push(sent);
             const tell: Told = (outcome) =>
-              void process.clock.schedule(process.clock.now() + legMs, () => void (isOver || done(outcome)));
+              void process.clock.schedule(process.clock.now() + legMs, () => {
+                if (isOver) return;
+                Object.assign(sent, { toMs: process.clock.now(), outcome });
+                done(outcome);
+              });
             if (node === undefined && this.#input.refuses(headers)) tell(isRefusalWanted ? "ok" : "403, expected 2xx");
             else
               this.#ask(node, request, (outcome) =>
                 tell(outcome === "ok" && isRefusalWanted ? "200, expected 403" : outcome),
               );
-            return () => void (isOver = true);
+            return () => {
+              isOver = true;
+              sent.toMs = Math.min(sent.toMs, process.clock.now());
+            };
           },
           close: () => {},
         };

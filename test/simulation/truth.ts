@@ -16,3 +16,9 @@ export interface Truth {
   readonly fails: Span[];
   readonly mayFail: Span[];
 }
+
+/** It ends with its answer, or when its sender gives up. */
+export interface SentRequest extends Span {
+  /** `ok`, or how it failed; undefined without an answer. */
+  readonly outcome?: string;
+}

@@ -117,12 +117,13 @@ describe("aws-zone-loss in other accounts", () => {
   it("says what was hit, and waits for it, if a later fault fails all the same", async () => {
     const said = await outcome({ before: addManaged, weather: { ...fair, denied: "suspend" } });
     assert.match(said, /“power” could not be injected.*\nFault: [^\n]*ledger/s);
-    assert.match(said, /Recovery: everything had recovered/);
+    assert.match(said, /Recovery: not confirmed: the run ended without seeing [^\n]*worker-3/);
+    assert.doesNotMatch(said, /Recovery: [^\n]*ledger/);
   });
 
   it("holds on a cluster whose node group moves pods when it rebalances", async () => {
     const policy = { optIn: { tags: permitted, labels: permitted } };
-    assert.match(await outcome({ platform: { cluster: quickCluster }, policy }), /^held(?!.*was not hit)/s);
+    assert.match(await outcome({ platform: { cluster: quickCluster }, policy }), /^held(?!.*the fault spared)/s);
   });
 
   it("holds if replacements become healthy targets", async () => {

@@ -48,7 +48,7 @@ describe("aws-zone-loss in an account with groups, databases, caches and tasks",
       faults.map(({ id, targets }) => `${id} ${targets.length}`),
       ["databases 2", "caches 2", "tasks 1", "power 3"],
     );
-    assert.match(verdictText(verdict), /^Not tested: what was not hit in eu-west-1b: database replica orders$/m);
+    assert.match(verdictText(verdict), /^Not tested: what the fault spared in eu-west-1b: database replica orders$/m);
     assert.equal(capacity![0]!.state, "balanced");
     const { whole } = waterfall.find(({ target }) => target === "orders")!;
     assert.ok(whole!.max < 30_000, "the database is seen to be back while the power is still off");

@@ -38,7 +38,8 @@ interface Member {
 
 /** Like Redis under Sentinel: clients stay with a former primary until it steps down, and drops what it took. */
 export class SimulatedDatabase {
-  failovers = 0;
+  /** The replicas that took over. */
+  readonly promotions: { readonly name: string; readonly atMs: number }[] = [];
   readonly #drawn: DrawnDatabase;
   readonly #input: DatabaseInput;
   readonly #members: readonly Member[];
@@ -121,7 +122,7 @@ export class SimulatedDatabase {
     if (!successor) return;
     successor.rows = this.#elected.rows.slice(0, this.#replicated);
     this.#elected = successor;
-    this.failovers += 1;
+    this.promotions.push({ name: successor.name, atMs: this.#input.clock.now() });
     this.#become(successor, "primary");
   }
 
