@@ -64,7 +64,7 @@ describe("a run whose kinds are not there when it is judged", () => {
 
   it("names the probe and the fault if they declare nothing", async () => {
     const told = judge(await journalOf({})).verdict;
-    assert.match(verdictText(told), /checks failed for .* \(probe p, /i);
+    assert.match(verdictText(told), /Impact: probe p: \d+ of \d+ checks failed/);
     assert.match(verdictText(told), /fault “f” \(stop\) was injected on machine svc/);
   });
 
