@@ -17,7 +17,7 @@ import {
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { Journal, JournalWords, Milestone, RunNote } from "../journal/index.ts";
-import { leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts";
+import { isNodeOf, leasesOfNodes, type Kinds, type ProbeContext } from "../kinds/index.ts";
 import { focusOf, rightsOf, undecidableRefusals, withZones } from "../planning/index.ts";
 import {
   mayWe,
@@ -63,7 +63,7 @@ export interface WatchingInput {
   hit(): readonly Target[];
   /** If firedrill breaks nothing itself: what others may take down. */
   readonly others?: TakenByOthers | undefined;
-  /** Takes each change of a node, if a fault hits nodes and they may be watched. */
+  /** Takes each change of a node, if a fault hits nodes or their machines, and they may be watched. */
   readonly onNode?: (node: WatchedNode) => void;
   changes(): readonly Change[];
   readonly inForce: ProbeContext["inForce"];
@@ -146,7 +146,10 @@ export async function startWatching(input: WatchingInput): Promise<Watching> {
       note: tell,
     });
     teardown.defer("the watch of targets", unfollow);
-    const hitsNodes = planned.some(({ kind }) => kind === "node");
+    const hitsNodes = planned.some(
+      (one) =>
+        one.kind === "node" || (one.survives && inventory?.kubernetes?.nodes.some((node) => isNodeOf(one, node))),
+    );
     const nodes = hitsNodes ? await unlessForbidden(kubernetes.open({ collection: "nodes" })) : undefined;
     if (nodes)
       teardown.defer(

@@ -19,7 +19,7 @@ export interface Snapshot {
   readonly failingGroups: ReadonlySet<string>;
   /** The node pools that have fewer machines than before, and need no more. */
   readonly shrunkPools?: ReadonlySet<string>;
-  /** The uids of the nodes that an autoscaler has chosen to remove while they worked. */
+  /** The ids of the nodes that an autoscaler has chosen to remove while they worked, and of their machines. */
   readonly scaledIn?: ReadonlySet<string>;
   /** Whether the etcd member with this id needn't keep it. */
   readonly mayBeReplaced?: (id: string) => boolean;

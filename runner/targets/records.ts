@@ -230,10 +230,15 @@ export class TargetRecords {
     return record;
   }
 
-  /** Takes each change of a node. An autoscaler may remove one that a fault has only emptied, before any check. */
+  /**
+   * Takes each change of a node. An autoscaler may remove one that a fault has only emptied, before any check, and one
+   * that was down once it is proven back.
+   */
   sawNode(node: WatchedNode): void {
-    const isHarmed = ({ target }: Hit): boolean => (!target.survives || !!target.silenced) && isNodeOf(target, node);
-    this.#scaledIn = scaledInNodes(this.#scaledIn, [node], ({ ready }) => ready && !this.#hits().some(isHarmed));
+    const hits = this.#hits().filter(({ target }) => isNodeOf(target, node));
+    const isHarmed = hits.some(({ target, tracked }) => (!target.survives || !!target.silenced) && !isBack(tracked));
+    const known = [node, ...hits.map(({ target }) => ({ ...node, uid: target.id }))];
+    this.#scaledIn = scaledInNodes(this.#scaledIn, known, ({ ready }) => ready && !isHarmed);
   }
 
   unproven(): Unproven {

@@ -5,12 +5,13 @@ import { sampleTarget } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 
 describe("a node that is gone after its fault", () => {
-  const node = { name: "n1", uid: "u1", zone: "a", instanceId: undefined, ready: true, labels: {} };
+  const node = { name: "n1", uid: "u1", zone: "a", instanceId: "i-1", ready: true, labels: {} };
 
-  async function absencesAfter(change: Partial<WatchedNode>, more: Partial<Target> = {}): Promise<string[]> {
-    const cluster = { uid: "k", nodes: [], namespaces: [], pods: [], workloads: [] };
+  /** @param wasBack whether a check has found the node before it changed */
+  async function absencesAfter(change: Partial<WatchedNode>, more: Partial<Target> = {}, wasBack = false) {
     const nodes = [{ ...node, unschedulable: false, annotations: {} }];
-    const inventory = { instances: [], groups: [], volumes: [], etcd: undefined, kubernetes: { ...cluster, nodes } };
+    const cluster = { uid: "k", nodes, namespaces: [], pods: [], workloads: [] };
+    const inventory = { instances: [], groups: [], volumes: [], etcd: undefined, kubernetes: { ...cluster } };
     const records = new TargetRecords({
       world: { environment: { kubernetes: {} }, kubernetes: async () => ({ cluster: async () => cluster }) },
       kinds: { faults: {} },
@@ -22,6 +23,8 @@ describe("a node that is gone after its fault", () => {
     const target = sampleTarget("node", "n1", { id: "u1", node: "n1", survives: true, ...more });
     const fault = { hit: () => [target], isOver: () => true, missing: async () => [] };
     records.open({ id: "f", kind: "node-drain", targets: [target], undo: {} } as never, {} as never, inventory, fault);
+    if (wasBack) await records.check(new AbortController().signal);
+    cluster.nodes = [];
     records.sawNode({ ...node, namespace: "", version: "1", terminating: false, ...change });
     await records.check(new AbortController().signal);
     return records.absent().map(({ code }) => code);
@@ -29,6 +32,13 @@ describe("a node that is gone after its fault", () => {
 
   it("is not waited for if an autoscaler removed it once it was empty", async () =>
     assert.deepEqual(await absencesAfter({ isMarkedForRemoval: true }), []));
+
+  it("is not waited for if an autoscaler removed it after its machine had come back, and only then", async () => {
+    const stopped = { kind: "instance", id: "i-1", silenced: true } as const;
+    assert.deepEqual(await absencesAfter({ isMarkedForRemoval: true }, stopped, true), []);
+    assert.deepEqual(await absencesAfter({ isMarkedForRemoval: true }, stopped), ["node"]);
+    assert.deepEqual(await absencesAfter({}, stopped, true), ["node"]);
+  });
 
   it("is missed if it was down or cut off by then, or if no autoscaler removed it", async () => {
     assert.deepEqual(await absencesAfter({ isMarkedForRemoval: true, ready: false }), ["node"]);
