@@ -28,7 +28,7 @@ describe("on CloudNativePG", () => {
     const seen = await witness.stop();
     const after = (await db.namespace.pods("cnpg.io/instanceRole=primary")).map(nameOf).join();
     if (process.env.FIREDRILL_TEST_SHOW)
-      console.log(`${ended.stdout}${ended.stderr}witness: gap ${seen.longestGapMs} ms, primary ${before} to ${after}`);
+      console.log(`${ended.stdout}${ended.stderr}witness: ${JSON.stringify(seen)}, primary ${before} to ${after}`);
     expectEnded(exitCode, args, ended);
     return { ...seen, before, after, stderr: ended.stderr, verdict: () => verdictText(user.report().verdict) };
   }
@@ -49,6 +49,22 @@ describe("on CloudNativePG", () => {
     await kubectl("taint", "node", node, "retired:NoSchedule");
   }
   const replicas = () => db.namespace.pods("cnpg.io/instanceRole=replica");
+
+  // The operator promotes nobody until the instance manager, which is not frozen, has shut PostgreSQL down.
+  it("primary-pod-frozen is broken, but loses nothing with synchronous replication", async () => {
+    await setSpec({ postgresql: { synchronous: { method: "any", number: 1 } } }, { postgresql: { synchronous: null } });
+    const show = ["--container=postgres", "--", "psql", "-XAtc", "show synchronous_standby_names"];
+    const primary = nameOf(await db.primary());
+    await until("synchronous replication", async () =>
+      /ANY/.test(await db.namespace.kubectl("exec", primary, ...show)),
+    );
+    const seen = await drill(1, "primary-pod-frozen");
+    const [outage] = user.report().slos;
+    assert.deepEqual([outage!.verdict, outage!.untilUndo?.fault], ["broken", "freeze"]);
+    // The outage goes on while only some writes fail, so it can be longer than psql's gap. psql waits up to 3 s.
+    assert.ok(seen.longestGapMs > 60_000 && seen.longestGapMs < outage!.times![0]!.length.max + 5_000);
+    assert.equal(await seen.countLost(), 0);
+  });
 
   it("primary-pod-kill holds, and names the new primary", async () => {
     const seen = await drill(0, "primary-pod-kill");
@@ -142,20 +158,6 @@ describe("on CloudNativePG", () => {
     const seen = await drill(4, "primary-pod-cut-off", ...briefly);
     assert.equal(seen.after, seen.before);
     assert.match(seen.verdict(), /enforce/);
-  });
-
-  // The operator promotes nobody until the instance manager, which is not frozen, has shut PostgreSQL down.
-  it("primary-pod-frozen is broken, but loses nothing with synchronous replication", async () => {
-    await setSpec({ postgresql: { synchronous: { method: "any", number: 1 } } }, { postgresql: { synchronous: null } });
-    const show = ["--container=postgres", "--", "psql", "-XAtc", "show synchronous_standby_names"];
-    const primary = nameOf(await db.primary());
-    await until("synchronous replication", async () =>
-      /ANY/.test(await db.namespace.kubectl("exec", primary, ...show)),
-    );
-    const seen = await drill(1, "primary-pod-frozen");
-    assert.match(seen.verdict(), /until firedrill undid the fault/);
-    assert.ok(seen.longestGapMs > 60_000);
-    assert.equal(await seen.countLost(), 0);
   });
 
   const enforcer = enforcerProgram;

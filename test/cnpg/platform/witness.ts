@@ -8,6 +8,8 @@ import { password, type Database } from "./database.ts";
 export interface Seen {
   /** Between two acknowledged rows, or from the last one to the end. */
   readonly longestGapMs: number;
+  /** From the start of the first attempt that failed to the end of the last one. */
+  readonly failingMs: number;
   /** Waits until the database answers. @returns how many acknowledged rows it lacks */
   countLost(): Promise<number>;
 }
@@ -28,12 +30,14 @@ export async function startWitness({ url }: Database): Promise<{ stop(): Promise
   await until("the witness's table", async () => (await psql("create table if not exists witness (id text)")) === "");
 
   const acknowledged: { id: string; atMs: number }[] = [];
+  const failed: { fromMs: number; toMs: number }[] = [];
   let isWriting = true;
   const writing = (async () => {
     for (let count = 0; isWriting; count += 1) {
       const id = `${witness}-${count}`;
-      const pause = wait(1000);
+      const [pause, fromMs] = [wait(1000), Date.now()];
       if ((await psql(`insert into witness values ('${id}')`)) === "") acknowledged.push({ id, atMs: Date.now() });
+      else failed.push({ fromMs, toMs: Date.now() });
       await pause;
     }
   })();
@@ -43,6 +47,7 @@ export async function startWitness({ url }: Database): Promise<{ stop(): Promise
     const times = [...acknowledged.map(({ atMs }) => atMs), Date.now()];
     return {
       longestGapMs: Math.max(...times.slice(1).map((atMs, index) => atMs - times[index]!)),
+      failingMs: (failed.at(-1)?.toMs ?? 0) - (failed[0]?.fromMs ?? 0),
       async countLost() {
         const rows = await until("the rows", async () => (await psql("select id from witness"))?.split("\n"));
         return acknowledged.filter(({ id }) => !rows.includes(id)).length;
