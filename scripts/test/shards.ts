@@ -330,8 +330,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   ...needing(programsFor.kwok, {
     karpenter: oneStep("a zone's loss and new nodes, on real Karpenter with kwok", restOf("karpenter")),
     "node-autoscaler": oneStep(
-      "surges, drains and lost nodes, on real Cluster Autoscaler with kwok",
+      "the drills for surges, drains, lost nodes and a lost zone, on real Cluster Autoscaler with kwok",
       restOf("cluster-autoscaler"),
+      2,
     ),
   }),
   ...needing(programsFor.keda, {

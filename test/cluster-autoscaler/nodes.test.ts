@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
-import { eventually } from "../eventually.ts";
+import { eventually, settlesAt } from "../eventually.ts";
 import { zoneKey } from "../kwok/cloud.ts";
 import { useMoto, zones } from "../moto/moto.ts";
 import type { Raw } from "../raw.ts";
-import { verdictText } from "../verdict-text.ts";
 import { startCluster, type Cluster } from "./platform.ts";
 
 const keptKey = "cluster-autoscaler.kubernetes.io/scale-down-disabled";
 
-const run = ({ runWitnessed }: Cluster, drill: string, ...settings: string[]) =>
-  runWitnessed("run", drill, "--yes", ...["namespace=default", ...settings].map((one) => `--set=${one}`));
+const web = "namespace=default";
+const drain = [web, "addresses=2"];
 
 const nodesOf = async ({ get }: Cluster): Promise<Raw[]> => (await get("/api/v1/nodes")).items;
 
@@ -23,12 +22,22 @@ async function endBatchAfterLoss(cluster: Cluster): Promise<void> {
   await cluster.kubectl("scale", "deployment/batch", "--replicas=0");
 }
 
+/** A new pod of `web` only becomes available 20 s after its start, and a drain lasts until then. */
+async function delayAvailability({ kubectl, get }: Cluster): Promise<void> {
+  await kubectl("patch", "deployment/web", '--patch={"spec":{"minReadySeconds":20}}');
+  const areAvailable = async () => {
+    const { status } = await get("/apis/apps/v1/namespaces/default/deployments/web");
+    return status.observedGeneration === 2 && status.availableReplicas === 3;
+  };
+  await eventually("available pods", areAvailable, { withinMs: 60_000, everyMs: 500 });
+}
+
 describe("drills on nodes beside real Cluster Autoscaler:", () => {
   const moto = useMoto();
 
   it("node-loss holds once the node is replaced", async () => {
     const cluster = await startCluster(moto, { replicas: 3 });
-    const { code, output, lost, added } = await run(cluster, "node-loss");
+    const { code, output, lost, added } = await cluster.run("node-loss", web);
     assert.equal(code, 0, output);
     assert.deepEqual([lost.length, added.length, await cluster.readyPods()], [1, 1, 3]);
   });
@@ -36,7 +45,7 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
   it("node-loss holds although an idle node is removed meanwhile", async () => {
     const cluster = await startCluster(moto, { replicas: 3, batch: true });
     const [{ code, output, lost, added, scaledIn }] = await Promise.all([
-      run(cluster, "node-loss"),
+      cluster.run("node-loss", web),
       endBatchAfterLoss(cluster),
     ]);
     assert.equal(code, 0, output);
@@ -47,9 +56,8 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
   it("node-loss breaks without capacity, and an idle node's removal doesn't excuse that", async () => {
     const cluster = await startCluster(moto, { replicas: 3, batch: true });
     for (const zone of zones) cluster.deadZones.add(zone);
-    const drill = cluster.user.drill(nodeLoss({ pick: 1 }, 30));
     const [{ code, output, lost, added, scaledIn }] = await Promise.all([
-      cluster.runWitnessed("run", drill, "--yes"),
+      cluster.run("node-loss", web, "recovers-within=30s", "--recovery-timeout=45s"),
       endBatchAfterLoss(cluster),
     ]);
     assert.equal(code, 1, output);
@@ -57,29 +65,24 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
     assert.equal(cluster.user.runs.report().slos.find(({ probe }) => probe === "nodes")?.verdict, "broken");
   });
 
-  it("a zone's loss holds once the other zones have made up for it", async () => {
+  it("aws-zone-loss holds if the other zones make up for it, although its node is idle afterwards and removed", async () => {
     const cluster = await startCluster(moto, { replicas: 3 });
     const zone = (await nodesOf(cluster))[0].metadata.labels[zoneKey];
     cluster.deadZones.add(zone);
-    const { code, output } = await cluster.runWitnessed("run", cluster.user.drill(nodeLoss({ zone }, 180)), "--yes");
+    const settings = [`zone=${zone}`, "power-is-back-after=40s", "refill-within=30s", "recovers-within=90s"];
+    const { code, output, lost } = await cluster.run("aws-zone-loss", ...settings, "--recovery-timeout=90s");
     assert.equal(code, 0, output);
-    const nodes = await nodesOf(cluster);
-    assert.equal(nodes.filter(({ metadata }) => metadata.labels[zoneKey] !== zone).length, 3);
+    assert.equal(lost.length, 1);
+    assert.equal(cluster.user.runs.report().slos.find(({ probe }) => probe === "deployments")?.verdict, "held");
+    const areElsewhere = async () => (await nodesOf(cluster)).map(({ metadata }) => metadata.labels[zoneKey] !== zone);
+    await settlesAt([true, true, true], areElsewhere, 30_000);
   });
 
   it("node-drain holds when the drained node is replaced", async () => {
     const cluster = await startCluster(moto, { replicas: 3 });
     // The autoscaler has time to remove the empty node before it is uncordoned.
-    await cluster.kubectl("patch", "deployment/web", '--patch={"spec":{"minReadySeconds":20}}');
-    await eventually(
-      "available pods",
-      async () => {
-        const { status } = await cluster.get("/apis/apps/v1/namespaces/default/deployments/web");
-        return status.observedGeneration === 2 && status.availableReplicas === 3;
-      },
-      { withinMs: 60_000, everyMs: 500 },
-    );
-    const { code, output, added, scaledIn } = await run(cluster, "node-drain", "addresses=2");
+    await delayAvailability(cluster);
+    const { code, output, added, scaledIn } = await cluster.run("node-drain", ...drain);
     assert.equal(code, 0, output);
     assert.deepEqual([added.length, scaledIn.length], [1, 1]);
     assert.deepEqual(
@@ -88,16 +91,10 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
     );
   });
 
-  it("a drain doesn't hold if somebody else deletes the node", async () => {
+  it("node-drain doesn't hold if somebody else deletes the node", async () => {
     const cluster = await startCluster(moto, { replicas: 3 });
     await cluster.kubectl("annotate", "nodes", "--all", `${keptKey}=true`);
-    const drill = cluster.user.drill({
-      probes: { workload: { kind: "workload-available", select: { namespace: "default" } } },
-      baseline: { for: "3s" },
-      faults: [{ id: "drain", kind: "node-drain", for: "25s", select: { pick: 1 } }],
-      slos: [{ name: "the pods run elsewhere", probe: "workload", recoversWithin: "25s" }],
-      recovery: { timeout: "25s", stableFor: "3s" },
-    });
+    await delayAvailability(cluster);
     async function deleteDrainedNode(): Promise<string> {
       const replaced = async () => (await nodesOf(cluster)).length > 3;
       await eventually("a node for the evicted pod", replaced, { withinMs: 300_000, everyMs: 500 });
@@ -106,21 +103,19 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
       return name;
     }
     const [{ code, output }, name] = await Promise.all([
-      cluster.runWitnessed("run", drill, "--yes"),
+      cluster.run("node-drain", ...drain, "recovers-within=40s", "--recovery-timeout=40s"),
       deleteDrainedNode(),
     ]);
     assert.equal(code, 4, output);
-    assert.match(
-      verdictText(cluster.user.runs.report().verdict),
-      new RegExp(`Not everything had recovered [^]*Recovery: not recovered .*${name}`),
-    );
+    const doubts = cluster.user.runs.report().verdict.doubts ?? [];
+    assert.partialDeepStrictEqual(doubts, [{ code: "left-missing", absent: [{ code: "node", name, state: "gone" }] }]);
   });
 
   it("node-drain breaks if the evicted pod gets no node", async () => {
     const cluster = await startCluster(moto, { replicas: 3 });
     for (const zone of zones) cluster.deadZones.add(zone);
     await cluster.kubectl("annotate", "nodes", "--all", `${keptKey}=true`);
-    const { code, output, added } = await run(cluster, "node-drain", "addresses=2", "recovers-within=20s");
+    const { code, output, added } = await cluster.run("node-drain", ...drain, "recovers-within=20s");
     assert.equal(code, 1, output);
     assert.deepEqual(added, []);
   });
@@ -140,17 +135,3 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
     assert.deepEqual([scaledIn.length, await cluster.readyPods()], [1, 2]);
   });
 });
-
-/** `node-loss` from the catalogue, for other nodes and with less patience. */
-function nodeLoss(select: object, withinSeconds: number): object {
-  const recoversWithin = `${withinSeconds}s`;
-  const web = { namespace: "default", owner: "deployment/web" };
-  const probes = { workload: { kind: "workload-available", select: web }, nodes: { kind: "nodes-ready" } };
-  return {
-    probes,
-    baseline: { for: "3s" },
-    faults: [{ id: "node", kind: "node-loss", select }],
-    slos: Object.keys(probes).map((probe) => ({ name: `${probe} recovers`, probe, recoversWithin })),
-    recovery: { timeout: `${withinSeconds + 15}s`, stableFor: "3s" },
-  };
-}

@@ -1,6 +1,9 @@
 // Real Cluster Autoscaler with its kwok provider. It has a group `app` in each zone, and one for the pods of `batch`.
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { cpSync } from "node:fs";
 import { basename, join } from "node:path";
+import * as dns from "dns-packet";
 import { settlesAt } from "../eventually.ts";
 import { givenFolder } from "../given.ts";
 import { watch } from "../kubelets/autoscaling/witness.ts";
@@ -9,10 +12,12 @@ import { zoneKey, type Reconcile } from "../kwok/cloud.ts";
 import { deployment, startKwokCluster } from "../kwok/cluster.ts";
 import { optIn, zones } from "../moto/account.ts";
 import type { Moto } from "../moto/moto.ts";
+import { startService } from "../moto/surged-service.ts";
 import type { Raw } from "../raw.ts";
 import { afterTest } from "../scratch.ts";
 
 const nodesPath = "/api/v1/nodes";
+const clusterIP = "127.96.0.80";
 
 function nodeTemplate(pool: string, zone: string): object {
   const group = `${pool}-${zone.at(-1)!}`;
@@ -48,15 +53,23 @@ function workload(name: string, pool: string, replicas: number, cpu = "1200m"): 
   return { ...object, spec: { ...object.spec, minReadySeconds: 5 } };
 }
 
-/** As on AWS, a lost instance takes its node with it, and a deleted node its instance. */
+/** As on AWS, a lost instance takes its node with it, and a deleted node its instance. One that starts again rejoins. */
 function matchNodesToInstances({ boto3 }: Moto): Reconcile {
   const joined = new Set<string>();
+  const away = new Map<string, object>();
   return async (api, { running, lost }) => {
+    for (const instance of running.filter((one) => away.has(one))) {
+      await api.call("POST", nodesPath, away.get(instance));
+      away.delete(instance);
+    }
     const { items }: Raw = await api.call("GET", nodesPath);
-    const nodes = new Map<string, string>(items.map((one: Raw) => [basename(one.spec.providerID), one.metadata.name]));
-    for (const [instance, name] of nodes) {
+    const nodes = new Map<string, Raw>(items.map((one: Raw) => [basename(one.spec.providerID), one]));
+    for (const [instance, { metadata, spec, status }] of nodes) {
       joined.add(instance);
       if (!lost.includes(instance)) continue;
+      const { name, labels, annotations } = metadata;
+      const { capacity, allocatable } = status;
+      away.set(instance, { metadata: { name, labels, annotations }, spec, status: { capacity, allocatable } });
       await api.call("DELETE", `${nodesPath}/${name}`);
       // Kubernetes would take over a minute to delete the pods of a node that is gone.
       const onNode = `fieldSelector=spec.nodeName%3D${name}&gracePeriodSeconds=0`;
@@ -67,25 +80,39 @@ function matchNodesToInstances({ boto3 }: Moto): Reconcile {
   };
 }
 
+/** Stands in for the cluster's DNS, and only knows one name. @returns its address */
+async function startNameServer(name: string, data: string): Promise<string> {
+  const socket = createSocket("udp4").on("message", (bytes, from) => {
+    const { id, questions = [] } = dns.decode(bytes);
+    const answers = questions.flatMap((one) =>
+      one.name === name && one.type === "A" ? { name, type: one.type, data } : [],
+    );
+    socket.send(dns.encode({ type: "response", id, questions, answers }), from.port, from.address);
+  });
+  await once(socket.bind(0, "127.0.0.1"), "listening");
+  afterTest(() => socket.close());
+  return `127.0.0.1:${socket.address().port}`;
+}
+
 interface Options {
   /** Of `web`. */
   readonly replicas: number;
-  readonly cpu?: string;
   /** Adds the Deployment `batch`, with one pod on a node of its own. */
   readonly batch?: boolean;
+  /** Adds the Deployment `metrics`, with one pod that fits on any node. */
+  readonly metrics?: boolean;
   readonly maxNodes?: number;
 }
 
 /** A cluster for one test, whose Deployment `web` is ready. FIREDRILL_TEST_KEEP=<folder> keeps its user's runs. */
-export async function startCluster(moto: Moto, { replicas, cpu, batch = false, maxNodes = 0 }: Options) {
+export async function startCluster(moto: Moto, { replicas, batch = false, metrics = false, maxNodes = 0 }: Options) {
   const given = givenFolder("FIREDRILL_CLUSTER_AUTOSCALER", ["cluster-autoscaler", "kwok", "stage-fast.yaml"]);
   const cluster = await startKwokCluster(moto, given, matchNodesToInstances(moto));
   const { api, access, create, get } = cluster;
-  const service = { selector: { app: "web" }, ports: [{ port: 80 }] };
   await create(
     ...providerSettings(),
-    workload("web", "app", replicas, cpu),
-    { apiVersion: "v1", kind: "Service", metadata: { name: "web" }, spec: service },
+    workload("web", "app", replicas),
+    ...(metrics ? [workload("metrics", "app", 1, "0")] : []),
     ...(batch ? [workload("batch", "batch", 1)] : []),
   );
   const flags = {
@@ -106,10 +133,25 @@ export async function startCluster(moto: Moto, { replicas, cpu, batch = false, m
     );
   await settlesAt([], unavailable, 180_000);
 
-  const user = moto.newUser({ ...cluster.environment, limits: { zones: 1, instances: 3, nodes: 2 } });
+  const witnessCommand = (...args: string[]): Command => ["kubectl", ...access, ...args];
+  /** @returns how many ready pods kubectl last printed */
+  async function watchReady(name: string): Promise<() => number> {
+    const lines = await watch(witnessCommand, ["deployment", name], [".status.readyReplicas"]);
+    return () => Number(lines.at(-1)!.fields[0]);
+  }
+  // Any pod carries any load, until a test lowers the capacity.
+  const service = await startService(1_000, { host: clusterIP, replicas: await watchReady("web") });
+  const spec = { clusterIP, selector: { app: "web" }, ports: [{ name: "http", port: service.port }] };
+  await create({ apiVersion: "v1", kind: "Service", metadata: { name: "web" }, spec });
+
+  const user = moto.newUser({
+    ...cluster.environment,
+    dns: { server: await startNameServer("web.default.svc", clusterIP) },
+    traffic: { hosts: ["*.default.svc"], maxRate: "40/s", maxRequests: 100_000 },
+    limits: { zones: 1, instances: 3, nodes: 2, podsOfWorkload: "all" },
+  });
   const keep = process.env["FIREDRILL_TEST_KEEP"];
   if (keep) afterTest(() => cpSync(user.home, join(keep, basename(user.home)), { recursive: true }));
-  const witnessCommand = (...args: string[]): Command => ["kubectl", ...access, ...args];
 
   /** Runs firedrill beside `kubectl get nodes --watch`. */
   async function runWitnessed(verb: string, ...args: string[]) {
@@ -129,7 +171,11 @@ export async function startCluster(moto: Moto, { replicas, cpu, batch = false, m
     return { code, output: stdout + stderr, ...nodes };
   }
 
-  return { ...cluster, user, witnessCommand, runWitnessed };
+  /** Runs a drill of the catalogue. Each setting is a parameter, such as `rate=4/s`, or an option. */
+  const run = (drill: string, ...settings: string[]) =>
+    runWitnessed("run", drill, "--yes", ...settings.map((one) => (one.startsWith("--") ? one : `--set=${one}`)));
+
+  return { ...cluster, user, service, watchReady, runWitnessed, run };
 }
 
 export type Cluster = Awaited<ReturnType<typeof startCluster>>;

@@ -31,7 +31,7 @@ export async function serve(api: LocalApiServer, answer: (url: string, body: Raw
 export type Reconcile = (api: LocalApiServer, instances: { running: string[]; lost: string[] }) => Promise<void>;
 
 export async function startCloud(api: LocalApiServer, { boto3 }: Moto, reconcile: Reconcile) {
-  /** No machine there ever joins the cluster. */
+  /** No new machine there ever joins the cluster. */
   const deadZones = new Set<string>();
   const instances = new Map<string, Promise<string>>();
   const launch = async (labels: Raw): Promise<string> => {
@@ -50,10 +50,10 @@ export async function startCloud(api: LocalApiServer, { boto3 }: Moto, reconcile
   /** Appends the instance's id to the provider id. */
   const admit = async (object: Raw): Promise<object> => {
     const { labels } = object.metadata;
-    if (object.kind === "Node" && deadZones.has(labels[zoneKey])) return { allowed: false };
     const part = object.kind === "Node" ? "spec" : "status";
     const id: string | undefined = object[part]?.providerID;
     if (!id || id.includes("/i-")) return { allowed: true };
+    if (object.kind === "Node" && deadZones.has(labels[zoneKey])) return { allowed: false };
     if (!instances.has(id)) instances.set(id, launch(labels));
     const patch = [{ op: "replace", path: `/${part}/providerID`, value: `${id}/${await instances.get(id)}` }];
     return { allowed: true, patchType: "JSONPatch", patch: btoa(JSON.stringify(patch)) };

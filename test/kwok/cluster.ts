@@ -34,8 +34,10 @@ export function deployment(name: string, replicas: number, pod: object = {}) {
  */
 export async function startKwokCluster(moto: Moto, given: (file: string) => string, reconcile: Reconcile) {
   const home = tempFolder();
-  // kwok's watches need the progress notifications of a newer etcd. As in real clusters, every kind is cached.
-  const api = await startLocalApiServer(etcds.at(-1)!.program, { "watch-cache-sizes": "" });
+  // As in real clusters, every kind is cached. A test can listen on a Service's cluster IP.
+  const flags = { "watch-cache-sizes": "", "service-cluster-ip-range": "127.96.0.0/16" };
+  // kwok's watches need the progress notifications of a newer etcd.
+  const api = await startLocalApiServer(etcds.at(-1)!.program, flags);
   afterTest(() => api.close());
   const { kubeconfig, port } = api;
   const access = ["--kubeconfig", kubeconfig, "--cache-dir", home];

@@ -5,8 +5,13 @@ import type { KwokCluster } from "./cluster.ts";
 
 export const ratePerPod = 8;
 
-/** Kubernetes' own autoscaler scales `web` on its requests, which it gets as an external metric, as from KEDA. */
-export async function autoscale({ api, create, get }: KwokCluster, rate: () => number): Promise<void> {
+/**
+ * Kubernetes' own autoscaler scales `web` on its requests, which it gets as an external metric, as from KEDA.
+ *
+ * @param rate throws while there is no metric
+ * @param behavior replaces keys of the autoscaler's own
+ */
+export async function autoscale({ api, create, get }: KwokCluster, rate: () => number, behavior = {}): Promise<void> {
   const [group, version] = ["external.metrics.k8s.io", "v1beta1"];
   const apiVersion = `${group}/${version}`;
   const port = await serve(api, (url) => {
@@ -40,7 +45,7 @@ export async function autoscale({ api, create, get }: KwokCluster, rate: () => n
         scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" },
         maxReplicas: 4,
         metrics: [{ type: "External", external }],
-        behavior: { scaleDown: { stabilizationWindowSeconds: 20 } },
+        behavior: { scaleDown: { stabilizationWindowSeconds: 20 }, ...behavior },
       },
     },
   );

@@ -1,15 +1,22 @@
+import { once } from "node:events";
 import { createServer } from "node:http";
-import { afterTest, listen } from "../scratch.ts";
+import type { AddressInfo } from "node:net";
+import { afterTest } from "../scratch.ts";
 
-/** A service on loopback, for machines or pods that run nothing. It answers 503 beyond `capacity` requests a second. */
-export async function startService(capacity: number) {
+/**
+ * A service on loopback, for machines or pods that run nothing. It answers 503 beyond `capacity` requests a second for
+ * each of its replicas.
+ */
+export async function startService(capacity: number, { host = "127.0.0.1", replicas = (): number => 1 } = {}) {
   const arrivals: number[] = [];
   const rate = (): number => arrivals.filter((ms) => ms > performance.now() - 3_000).length / 3;
   const server = createServer((_, response) => {
     arrivals.push(performance.now());
-    response.writeHead(rate() > service.capacity ? 503 : 200).end();
+    response.writeHead(rate() > service.capacity * replicas() ? 503 : 200).end();
   });
-  const service = { capacity, rate, url: `http://127.0.0.1:${await listen(server)}/` };
+  await once(server.listen(0, host), "listening");
+  const { port } = server.address() as AddressInfo;
+  const service = { capacity, rate, port, url: `http://${host}:${port}/` };
   afterTest(() => server.close().closeAllConnections());
   return service;
 }
