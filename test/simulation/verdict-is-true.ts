@@ -170,9 +170,9 @@ function beganThen({ input: line }: RegExpExecArray, lived: Lived): string | fal
 function lastedThatLong(said: RegExpExecArray, lived: Lived): string | false {
   const [, isLeast, text] = said;
   const [saidMs, damages] = [msOf(text!), damagesIn(said, lived)];
-  // A machine that is terminated while it is off stays off.
+  // A machine that is terminated while it is off or out of reach stays so.
   const staysOff = ({ how, names, toMs }: Damage): boolean =>
-    /stopped|powered off/.test(how) &&
+    /^(stopped|powered off|cut off|closed)$/.test(how) &&
     lived.ailments.some((one) => one.how === "not replaced" && one.names[0] === names[0] && one.fromMs === toMs);
   const fits = (one: Damage): boolean =>
     (lengthOf(one) >= saidMs - roundingOf(saidMs) || staysOff(one)) &&

@@ -86,7 +86,17 @@ export function isSeenDown(run: RunFacts): boolean {
   return accountsOf(run, "seen").flat().length > 0;
 }
 
-const unknowns = new Set<Absence["code"]>(["unchecked", "unprovable", "lease-unconfirmed", "target-unconfirmed"]);
+/** These say that a recovery is not yet certain, and not that anything is down. */
+const unknowns = new Set<Absence["code"]>([
+  "unchecked",
+  "unprovable",
+  "lease-unconfirmed",
+  "target-unconfirmed",
+  "role-moved",
+  "failback",
+  "candidate",
+  "brokers-silent",
+]);
 
 function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[] {
   const isAll = which === "all";
