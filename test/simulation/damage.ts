@@ -197,7 +197,13 @@ export class DamageLog {
 
   /** How many pods of each app are ready, and really answer. */
   #workingPods(): Map<string, number> {
-    const pods = this.#all("pods").filter((pod) => isReady(pod) && this.#platform.cluster!.answers(pod.metadata));
+    // Nothing here replaces a Job's pods.
+    const pods = this.#all("pods").filter(
+      (pod) =>
+        pod.metadata.ownerReferences?.[0]?.kind !== "Job" &&
+        isReady(pod) &&
+        this.#platform.cluster!.answers(pod.metadata),
+    );
     return new Map(
       [...Map.groupBy(pods, ({ metadata }) => metadata.labels.app)].map(([app, all]) => [app, all.length]),
     );

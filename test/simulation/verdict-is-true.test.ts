@@ -106,7 +106,7 @@ describe("the comparison of a verdict with the simulation's truth", () => {
     const { fields } = await ran([{ id: "f", kind: "instance-terminate", select: { names: ["peer-1"] } }], {
       platform,
     });
-    assert.match(fields.cause!.join(), claims["no replacement"]![1]);
+    assert.match(fields.cause!.join(), claims["refused launch"]![1]);
     assert.match(fields.recovery![0]!, /^not recovered/);
   });
 
@@ -137,6 +137,7 @@ describe("the comparison of a verdict with the simulation's truth", () => {
       statuses: () => "the server answered HTTP 503 to 500 requests",
       alarm: () => "etcd refused writes (alarm NOSPACE)",
       "no replacement": () => "no replacement for peer-1 was seen in EC2",
+      "refused launch": () => "Auto Scaling could not launch a machine for peer-1",
       "no volume": () => "EC2 reports the volume of peer-1 as “available”, not attached",
       "kept pod": () => "pod web-abc-1 couldn't be deleted",
       "stalled recovery": () => "the recovery of web-abc-1 stalled between “gone” and “created”",

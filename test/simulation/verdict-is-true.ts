@@ -42,13 +42,14 @@ export const claims: Record<string, readonly [field: keyof VerdictFields, says: 
   timeouts: ["cause", /^(\d+) requests? timed out/, happenedThatOften(/^$|timeout|no answer/)],
   refusals: ["cause", /^(\d+) connections? \w+ refused/, happenedThatOften(/refused/)],
   resets: ["cause", /^(\d+) requests? lost \w+ connection/, happenedThatOften(/reset|closed/)],
-  statuses: ["cause", /answered HTTP \w+ to (\d+) request/, happenedThatOften(/^\d{3}/)],
+  statuses: ["cause", /answered HTTP \w+ to (\d+) request/, happenedThatOften(/^\d\w\w\b/)],
   alarm: [
     "cause",
     /NOSPACE/,
     (_, { damages }) => !damages.some(({ how }) => how === "out of space") && "etcd had space",
   ],
-  "no replacement": ["cause", /(?:no replacement|could not launch a machine) (.*)/, wasSoAtEnd(/not replaced/)],
+  "no replacement": ["cause", /no replacement (.*)/, wasSoAtEnd(/not replaced/)],
+  "refused launch": ["cause", /could not launch a machine/, refusedLaunch],
   "no volume": ["cause", /volumes? of (.*) not attached/, wasSoAtEnd(/out of service/)],
   "kept pod": ["cause", /pods? (.*) (?:couldn't be deleted|had not ended)/, wasSoAtEnd(/shutting down/)],
   "stalled recovery": ["cause", /^the recovery of .* (?:never reached|stalled)/, hadNotRecovered],
@@ -194,7 +195,10 @@ function hadEndedByThen(said: RegExpExecArray, lived: Lived): string | false {
 function failedThatOften([, failed = "0", all, good]: RegExpExecArray, lived: Lived): string | false {
   const { requests, life, ending, tookMs, scenario } = lived;
   // Only then all requests are the probe's.
-  if (Object.values(scenario.probes).filter(({ kind }) => kind === "http").length !== 1 || requests.length === 0)
+  if (
+    Object.values(scenario.probes).filter(({ kind }) => kind === "http" || kind === "turned-away").length !== 1 ||
+    requests.length === 0
+  )
     return false;
   const bad = requests.filter(({ outcome }) => outcome !== "ok");
   const isWatched =
@@ -237,8 +241,13 @@ function hadRecovered([, isPartial, text]: RegExpExecArray, lived: Lived): strin
   );
 }
 
-function troublesOf({ ailments, pauses, lags, truths }: Lived): Span[] {
-  return [...ailments, ...pauses, ...lags, ...[...truths.values()].flatMap(({ mayFail }) => mayFail)];
+function troublesOf({ ailments, pauses, lags, truths, events }: Lived): Span[] {
+  const underWay = [...events.values()].map(({ sentMs, storedMs }) => ({
+    fromMs: sentMs,
+    toMs: Math.max(...[...storedMs.values()].flat()),
+  }));
+  const heldUp = underWay.filter((span) => lengthOf(span) > lagMs);
+  return [...heldUp, ...ailments, ...pauses, ...lags, ...[...truths.values()].flatMap(({ mayFail }) => mayFail)];
 }
 
 /** From when on a platform's state may be what the run saw last. */
@@ -267,6 +276,11 @@ function wasSoAtEnd(how: RegExp): Check {
     const others = namesIn(who!).filter((name) => !isSo(name));
     return others.length > 0 && `that is not so for ${others.join(", ")}`;
   };
+}
+
+function refusedLaunch(_said: RegExpExecArray, lived: Lived): string | false {
+  const isBlocked = damagesOf(lived).some(({ how }) => how === "unable to launch");
+  return !isBlocked && !lived.life.platform.sabotage?.includes("no-replacement") && "nothing hindered launches";
 }
 
 function lastedUntilUndo(_said: RegExpExecArray, lived: Lived): string | false {
