@@ -273,7 +273,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
   const broken =
     platform.aws.changes.filter((change) => !/Tags|leases/.test(change)).length +
     platform.etcd.raised +
-    (platform.cluster?.events?.strange() ?? 0);
+    (platform.cluster?.events?.strange().length ?? 0);
   const stopped = platform.stopped();
 
   let leftByWatchdog: readonly string[] = [];
@@ -305,6 +305,13 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
   const onRunsClock = <T extends Span>(spans: readonly T[] = []): T[] =>
     spans.map((span) => ({ ...span, fromMs: span.fromMs - journalBeganMs, toMs: span.toMs - journalBeganMs }));
   const alarms = platform.etcd.alarms.map((span): Damage => ({ ...span, of: "other", names: [], how: "out of space" }));
+  const poison = (platform.cluster?.events?.strange() ?? []).map((atMs): Damage => ({
+    fromMs: atMs,
+    toMs: atMs,
+    of: "other",
+    names: [],
+    how: "poisoned",
+  }));
   const truths = new Map(
     [...(platform.cluster?.truths() ?? []), [ofEtcdGroups, platform.groups] as const].map(
       ([of, { fails, mayFail }]) => [of, { fails: onRunsClock(fails), mayFail: onRunsClock(mayFail) }],
@@ -356,7 +363,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     absences: onRunsClock(platform.etcd.absences()),
     lags: onRunsClock(platform.etcd.lags()),
     truths,
-    damages: onRunsClock([...log.damages, ...alarms]),
+    damages: onRunsClock([...log.damages, ...alarms, ...poison]),
     ailments: onRunsClock(log.ailments),
     requests: onRunsClock(platform.cluster?.traffic.requests),
     promotions: (lateEffects?.database?.promotions ?? []).map(({ name, atMs }) => ({

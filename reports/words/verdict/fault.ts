@@ -101,7 +101,10 @@ function whenOf(steps: readonly FaultFacts[], at: string): string {
   const tookMs = longest((step) => step.tookMs);
   const healedMs = longest((step) => step.healedWithinMs);
   const overMs = longest((step) => step.effect?.over?.lastedMs);
-  const lastedMs = longest((step) => step.lastedMs);
+  // On a target that was gone or changed by the undo, it may have ended at any time before.
+  const lastedMs = steps.some(({ undone }) => undone?.notAsBefore?.length)
+    ? undefined
+    : longest((step) => step.lastedMs);
   if (steps.some(({ open }) => open)) return `${start}; no undo was confirmed`;
   if (tookMs !== undefined) return `${start}; ${each || "it "}took ${roughTime(tookMs, "up")}`;
   if (healedMs !== undefined)

@@ -86,8 +86,8 @@ export class SimulatedEvents {
     return this.#fates.all();
   }
 
-  /** How many of the harness's events belong to no probe. */
-  strange(): number {
+  /** When the harness sent events that belong to no probe. */
+  strange(): readonly number[] {
     return this.#fates.strange;
   }
 

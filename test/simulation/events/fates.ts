@@ -17,8 +17,8 @@ export function eventIn(text: string): string | undefined {
 export class EventFates {
   readonly #fates = new Map<string, EventFate & { readonly storedMs: Map<string, number[]> }>();
 
-  /** How many were sent without a probe's number, and so can't be tracked. */
-  strange = 0;
+  /** When those were sent that lack a probe's number, and so can't be tracked. */
+  readonly strange: number[] = [];
 
   all(): ReadonlyMap<string, EventFate> {
     return this.#fates;
@@ -26,7 +26,7 @@ export class EventFates {
 
   sent(text: string, nowMs: number): void {
     const event = eventIn(text);
-    if (event === undefined) this.strange += 1;
+    if (event === undefined) this.strange.push(nowMs);
     else this.#fates.set(event, { sentMs: nowMs, ackedMs: Infinity, storedMs: new Map(), goneFrom: [] });
   }
 

@@ -82,7 +82,7 @@ function watched(fault: Fault, { platform }: Scene, witness: Witness, steps: Ste
   const { aws, etcd, cluster, sabotage } = platform;
   const isBookkeeping = (call: string): boolean => /Tags|leases/.test(call);
   const calls = (): number =>
-    aws.changes.filter((call) => !isBookkeeping(call)).length + etcd.raised + (cluster?.events?.strange() ?? 0);
+    aws.changes.filter((call) => !isBookkeeping(call)).length + etcd.raised + (cluster?.events?.strange().length ?? 0);
   const failUndo: typeof aws.meddle = (call) => {
     if (isBookkeeping(call)) return undefined;
     steps.at(-1)!.isUndone = true;
