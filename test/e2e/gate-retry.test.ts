@@ -43,7 +43,8 @@ describe("a gate whose run is stopped for four seconds", () => {
 
     const { code, stdout } = await ended;
     assert.equal(code, 0, stdout);
-    assert.match(stdout, /^\? inconclusive .*firedrill itself stalled for .*\n {2}↻ retry 1 of 3 for short/m);
+    assert.match(stdout, /^\? inconclusive .*\n {2}↻ retry 1 of 3 for short/m);
+    assert.match(stdout, /^↻ short was retried .*firedrill itself stalled for /m);
     assert.match(stdout, /^::notice .*short was retried after a stall/m);
     assert.match(textAt(folder, "summary.md"), /↻ retried .*firedrill itself stalled/);
     assert.match(textAt(folder, "junit.xml"), /<skipped message="short was retried/);

@@ -17,6 +17,9 @@ describe("an etcd of three plain processes", function () {
   const start = (...args: string[]): Running => startFiredrill(args, { cwd });
   const expect = async (code: number, ...args: string[]): Promise<Ended> =>
     expectEnded(code, args, await start(...args).ended);
+  /** Names the environment, so that it never runs in a lab, whose process ids mean nothing on this machine. */
+  const pauseLeader = (...args: string[]): Running =>
+    start("run", "etcd-leader-paused", "--env", "environments/default.yaml", "--yes", ...args);
 
   before(async () => {
     etcd = await startLocalEtcd(3);
@@ -141,7 +144,7 @@ describe("an etcd of three plain processes", function () {
   });
 
   it("shows a drill in status from any folder, and as over in history once the run is killed", async () => {
-    const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=60s");
+    const running = pauseLeader("--no-watchdog", "--set", "continues-after=60s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
     const elsewhere = tempFolder();
     try {
@@ -169,7 +172,7 @@ describe("an etcd of three plain processes", function () {
   });
 
   it("is not held if someone else resumes its paused leader", async () => {
-    const running = start("run", "etcd-leader-paused", "--yes", "--set", "continues-after=15s");
+    const running = pauseLeader("--set", "continues-after=15s");
     const [, pid] = await running.says(/process (\d+) is stopped/);
     process.kill(Number(pid), "SIGCONT");
     const { code, stdout } = await running.ended;
@@ -181,7 +184,7 @@ describe("an etcd of three plain processes", function () {
   });
 
   it("resumes by itself when firedrill is killed without a watchdog", async () => {
-    const running = start("run", "etcd-leader-paused", "--yes", "--no-watchdog", "--set", "continues-after=2s");
+    const running = pauseLeader("--no-watchdog", "--set", "continues-after=2s");
     await running.says(/process (?<pid>\d+) is stopped/);
     running.child.kill("SIGKILL");
     const pid = /process (\d+) is stopped/.exec((await running.ended).stdout)![1];
