@@ -83,7 +83,7 @@ describe("etcd's chores, with the manual's script", function () {
     const before = await ids();
     assert.match(
       await run(0, drill("etcd-member-replace")),
-      /Fault: etcd member \S+ \((1 of 3|the leader)\) was replaced at .*; it took \d/,
+      /Fault: etcd member \S+ \((1 of 3|the leader)\) was replaced .*; it took \d/,
     );
     const after = await ids();
     assert.equal(after.length, 3);
@@ -94,7 +94,7 @@ describe("etcd's chores, with the manual's script", function () {
 
     const told = await run(0, drill("etcd-restore"), "snapshot-age=1s");
     const clusterId = BigInt(/"ClusterID" : (\d+)/.exec(await ctl("endpoint status -w fields"))![1]!).toString(16);
-    assert.match(told, /etcd was restored from a snapshot at .*; it took \d[^]* acknowledged etcd writes were lost/);
+    assert.match(told, /etcd was restored from a snapshot .*; it took \d[^]* acknowledged etcd writes were lost/);
     assert.ok(told.includes(`set etcd.clusterId to ${clusterId}`), told);
     const idsIn = async (file: string): Promise<string[]> =>
       (await hosts.sh("laptop", `cat /run/${file}`)).match(/(?<=\/writes\/).+/g)!;
@@ -149,7 +149,7 @@ describe("etcd's chores, with the manual's script", function () {
       edit: (script) => script.replace("umask 077", `umask 077; PATH=${programs}:\\$PATH`),
     });
     const told = await run(1, drill("etcd-restore"), "rpo=2s");
-    assert.match(told, /restored from a snapshot at .*; it took \d[^]*Impact: .* lost/);
+    assert.match(told, /restored from a snapshot .*; it took \d[^]*Impact: .* lost/);
     assert.doesNotMatch(told, /clusterId|also broken/);
     assert.match(await ctl("endpoint status -w fields"), /"Revision" : 1\d{9}/);
     assert.equal(await ownKeys(), "");
