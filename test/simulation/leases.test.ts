@@ -98,7 +98,7 @@ describe("a workload that elects its leader through a Lease", () => {
     );
     assert.match(faults[0]!.says, /holds Lease controller, so it is the leader$/);
     assert.deepEqual([verdict.value, slos[0]!.basis?.code], ["broken", "no-leader"], verdictText(verdict));
-    assert.match(verdictText(verdict), /^Broken: deployment\/web had no leader for 4\d s \(limit 20 s\)/i);
+    assert.match(verdictText(verdict), /^Broken: .*deployment\/web had no leader for 4\d s \(limit 20 s\)/);
     // The fault came up to one period after the last renewal.
     const [{ min, max }, [gapMs = NaN]] = [elections![0]!.leaderless!, witness.gapsMs];
     assert.ok(min <= gapMs && gapMs - 2_000 <= max, `${gapMs} ms, measured as ${min} to ${max}`);
