@@ -115,5 +115,8 @@ export function allowingForUndo(
   const untilUndo = { fault: failure.fault, isPartial: failure.downShare === 0 };
   if (unproven && verdict === "held")
     return { ...facts, untilUndo, verdict: "inconclusive", used: null, basis: { code: "until-undo" } };
-  return failure.isSeen || rules < 5 ? { ...facts, untilUndo } : facts;
+  if (rules < 5) return { ...facts, untilUndo };
+  // An outage that outlasted several undos did not end with the first.
+  const last = failures.reduce((a, b) => (b.inForce.toMs > a.inForce.toMs ? b : a));
+  return last.isSeen ? { ...facts, untilUndo: { fault: last.fault, isPartial: last.downShare === 0 } } : facts;
 }

@@ -110,7 +110,7 @@ export class DamageLog {
       const changes = [...aws.machines.inForce.keys()].filter((place) => place.startsWith(`${id} `));
       const ways =
         state === "terminated"
-          ? { [`terminated ${id}`]: true }
+          ? { [`terminated ${id}`]: !this.#platform.diedAlone(id) }
           : {
               stopped: state !== "running",
               rebooted: aws.rebooting.has(id),

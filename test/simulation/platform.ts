@@ -235,6 +235,10 @@ export class SimulatedPlatform {
     this.changed();
   }
 
+  diedAlone(id: string): boolean {
+    return this.#diedAlone.has(id);
+  }
+
   machineOf(host: string): FakeInstance | undefined {
     return [...this.aws.instances.values()].find(({ name, state }) => name === host && state === "running");
   }

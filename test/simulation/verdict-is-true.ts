@@ -286,8 +286,11 @@ function refusedLaunch(_said: RegExpExecArray, lived: Lived): string | false {
 function lastedUntilUndo(_said: RegExpExecArray, lived: Lived): string | false {
   const outages = [...troublesOf(lived), ...(lived.late ? damagesOf(lived) : [])];
   const isCovered = ({ toMs: undoneMs }: Damage): boolean =>
-    outages.some(({ fromMs, toMs }) => fromMs < undoneMs && toMs >= Math.min(undoneMs, lived.tookMs) - roundingOf(0));
-  return !damagesOf(lived).some((one) => lengthOf(one) > 0 && isCovered(one)) && "it had ended before any undo";
+    outages.some(({ fromMs, toMs }) => fromMs <= undoneMs && toMs >= Math.min(undoneMs, lived.tookMs) - roundingOf(0));
+  return (
+    !damagesOf(lived).some((one) => !/killed|terminated|rebooted|restarted/.test(one.how) && isCovered(one)) &&
+    "it had ended before any undo"
+  );
 }
 
 function tookOver([, name, bound, from, to = from]: RegExpExecArray, lived: Lived): string | false {

@@ -72,7 +72,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
     return `${attempt(subjectOf(spared, first, run).who)}, but found nothing to hit`;
   }
   if (steps.some(({ effect }) => effect?.value === "not-seen")) return `${attempt(who)}, but its effect was not seen`;
-  if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at)}`;
+  if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
   const verb =
@@ -87,11 +87,11 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
   const where =
     ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
-  return `${deed}${where}${steps.length > 1 ? " one at a time," : ""} ${whenOf(steps, at)}`;
+  return `${deed}${where}${steps.length > 1 ? " one at a time," : ""} ${whenOf(steps, at, run)}`;
 }
 
 /** The time for which it was in force ends with whatever ended it first. */
-function whenOf(steps: readonly FaultFacts[], at: string): string {
+function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string {
   const longest = (of: (step: FaultFacts) => number | undefined): number | undefined => {
     const all = steps.flatMap((step) => of(step) ?? []);
     return all.length > 0 ? Math.max(...all) : undefined;
@@ -101,10 +101,7 @@ function whenOf(steps: readonly FaultFacts[], at: string): string {
   const tookMs = longest((step) => step.tookMs);
   const healedMs = longest((step) => step.healedWithinMs);
   const overMs = longest((step) => step.effect?.over?.lastedMs);
-  // On a target that was gone or changed by the undo, it may have ended at any time before.
-  const lastedMs = steps.some(({ undone }) => undone?.notAsBefore?.length)
-    ? undefined
-    : longest((step) => step.lastedMs);
+  const lastedMs = steps.some((step) => mayHaveEnded(step, run)) ? undefined : longest((step) => step.lastedMs);
   if (steps.some(({ open }) => open)) return `${start}; no undo was confirmed`;
   if (tookMs !== undefined) return `${start}; ${each || "it "}took ${roughTime(tookMs, "up")}`;
   if (healedMs !== undefined)
@@ -121,6 +118,16 @@ function whenOf(steps: readonly FaultFacts[], at: string): string {
   // It was also in force for an unknown part of its injection and of its undo.
   const isExact = undoneMs - lastedMs <= Math.max(exactWithinMs, lastedMs / 10);
   return `${each}for ${isExact ? "" : "at least "}${roughTime(lastedMs)}, starting ${at}`;
+}
+
+/** Whether a target was gone, changed, or answering again before the undo, since a time that nobody saw. */
+function mayHaveEnded({ id, targets, undone, injectedMs, lastedMs = 0 }: FaultFacts, run: RunFacts): boolean {
+  const silenced = new Set(targets.flatMap((target) => (target.silenced ? target.id : [])));
+  const undoMs = (injectedMs ?? 0) + lastedMs;
+  return (
+    Boolean(undone?.notAsBefore?.length) ||
+    run.targets.some((one) => one.fault === id && silenced.has(one.id) && one.back && one.back.max < undoMs)
+  );
 }
 
 /** The planned rate is only stated if it was reached, and its requests were really sent. */

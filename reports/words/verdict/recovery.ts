@@ -187,7 +187,8 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
   return [
     ...failovers.map(({ fault, role, from, to, at, last }) => {
       if (to === null || !at) return run.outcome === "finished" && `nobody took over from ${from} as the ${role}`;
-      const startMs = Math.max(0, faults.find(({ id }) => id === fault)?.intentMs ?? 0);
+      const { began, intentMs = 0 } = faults.find(({ id }) => id === fault) ?? {};
+      const startMs = Math.max(0, began?.min ?? intentMs);
       const after = lengthInWords({ min: at.min - startMs, max: at.max - startMs });
       return `${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
     }),
