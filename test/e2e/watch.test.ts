@@ -180,10 +180,7 @@ describe("firedrill watch --serve in a real browser", function () {
         assert.match(await one.locator("#word").innerText(), /^(inconclusive|broken)$/);
       }
       assert.deepEqual(complaints, []);
-      assert.match(
-        await page.locator("#fields").innerText(),
-        /Fault\s[^]*Recovery\s+(everything had recovered|not needed|not confirmed|not recovered when)/,
-      );
+      assert.match(await page.locator("#fields").innerText(), /Fault\s+.*( for .*, starting |it was undone within )/);
       assert.equal(service.isDown(), false);
       await Promise.all([page.close(), another.close()]);
     } finally {
