@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { eventually, settlesAt } from "../eventually.ts";
+import { parse } from "yaml";
+import { findDrill } from "../../scenarios/find.ts";
+import { eventually } from "../eventually.ts";
 import { zoneKey } from "../kwok/cloud.ts";
 import { useMoto, zones } from "../moto/moto.ts";
 import type { Raw } from "../raw.ts";
@@ -65,17 +67,28 @@ describe("drills on nodes beside real Cluster Autoscaler:", () => {
     assert.equal(cluster.user.runs.report().slos.find(({ probe }) => probe === "nodes")?.verdict, "broken");
   });
 
-  it("aws-zone-loss holds if the other zones make up for it, although its node is idle afterwards and removed", async () => {
-    const cluster = await startCluster(moto, { replicas: 3 });
+  async function loseZone(cluster: Cluster, drill: string) {
     const zone = (await nodesOf(cluster))[0].metadata.labels[zoneKey];
     cluster.deadZones.add(zone);
     const settings = [`zone=${zone}`, "power-is-back-after=40s", "refill-within=30s", "recovers-within=90s"];
-    const { code, output, lost } = await cluster.run("aws-zone-loss", ...settings, "--recovery-timeout=90s");
-    assert.equal(code, 0, output);
-    assert.equal(lost.length, 1);
+    const seen = await cluster.run(drill, ...settings, "--recovery-timeout=90s");
+    assert.equal(seen.code, 0, seen.output);
     assert.equal(cluster.user.runs.report().slos.find(({ probe }) => probe === "deployments")?.verdict, "held");
-    const areElsewhere = async () => (await nodesOf(cluster)).map(({ metadata }) => metadata.labels[zoneKey] !== zone);
-    await settlesAt([true, true, true], areElsewhere, 30_000);
+    const elsewhere = (await nodesOf(cluster)).filter(({ metadata }) => metadata.labels[zoneKey] !== zone);
+    assert.deepEqual([seen.lost.length, elsewhere.length], [1, 3]);
+    return seen;
+  }
+
+  it("aws-zone-loss holds once the other zones have made up for it", async () => {
+    await loseZone(await startCluster(moto, { replicas: 3 }), "aws-zone-loss");
+  });
+
+  it("aws-zone-loss, if it watches for longer, doesn't miss a node that is back, idle and then removed", async () => {
+    const cluster = await startCluster(moto, { replicas: 3 });
+    const drill: Raw = parse((await findDrill("aws-zone-loss")).text);
+    drill.recovery.stableFor = "20s";
+    const { lost, scaledIn } = await loseZone(cluster, cluster.user.drill(drill));
+    assert.deepEqual(scaledIn, lost);
   });
 
   it("node-drain holds when the drained node is replaced", async () => {
