@@ -1453,3 +1453,141 @@
       - { probe: web, name: the service is back, recoversWithin: 519ms }
       - { probe: requests, name: requests succeed, longestOutage: 5982ms }
     limits: { quorumLoss: expected, bystanders: [ etcd, worker ], podsOfWorkload: all }
+
+- shows: a pod that was lost with its node is not said to have had its fault until the undo
+  seed: 1738
+  hasWatchdog: true
+  accidents:
+    - { what: machine lost, machine: 13, atMs: 17154 }
+    - { what: edited, edit: takes a machine away from drills, machine: 2, atMs: 49800 }
+  platform:
+    membersByZone: [ 3, 3, 3 ]
+    hasLearner: true
+    electionMs: 1327
+    bootMs: 18381
+    launchMs: 26220
+    healthCheckMs: 21695
+    unhealed: [ 2, 6 ]
+    deletesDisks: [ 1, 3, 7 ]
+    cluster:
+      startMs: 8622
+      silentMs: 8022
+      evictAfterMs: 25609
+      mayBeDown: 2
+      enforcesPolicies: false
+      resizes: done
+      restartsFrozen: true
+      hasMesh: true
+    sabotage: []
+    oddities: [ a network ACL denies a range, first processes handle no signals, marks of an earlier run have come back ]
+  weather:
+    answersWithinMs: 27
+    expiredForMs: 60000
+  drill:
+    probes:
+      writes: { kind: etcd-write, every: 708ms, timeout: 1s }
+      requests: { kind: http, url: http://api-gateway.bank/accounts/acc_1, via: node-local, select: {}, rate: 18/s, every: 1s, timeout: 5s }
+    faults:
+      - { id: f1, kind: mesh-latency, delay: 300ms, of: [ web.shop ], at: 0s, for: 56s, select: { namespace: mesh, owner: daemonset/linkerd, pick: 2 } }
+      - { id: f2, kind: daemon-stop, at: 16s, for: 7s, select: { namespace: mesh, owner: daemonset/linkerd, pick: 1 } }
+    slos:
+      - { probe: writes, name: writes go on, longestOutage: 1564ms }
+      - { probe: requests, name: requests succeed, longestOutage: 19495ms }
+    limits: { quorumLoss: expected, bystanders: [ etcd, worker ], podsOfWorkload: all }
+
+- shows: a failover counts from the hit, and not from the preparations for it
+  seed: 2943
+  weather:
+    answersWithinMs: 312
+    slowShare: 0.05
+    throttledShare: 0.5
+    lostShare: 0.05
+    denied: exec
+    expiredForMs: 5000
+  hasWatchdog: true
+  accidents:
+    - { what: stalled, forMs: 379447, atChange: 9, when: meanwhile }
+  platform:
+    electionMs: 931
+    bootMs: 6534
+    launchMs: 18355
+    healthCheckMs: 11178
+    unhealed: [ 2 ]
+    deletesDisks: [ 3, 4, 9 ]
+    sabotage: []
+    fleet: { role: worker, keptBy: group }
+    lateEffects: { database: { failoverMs: 7199, stepsDownMs: 5290, rejoinsMs: 23617, isSynchronous: true, hasHealthCheck: true } }
+  drill:
+    probes:
+      service: { kind: http-writes, rate: 2/s, write: { url: http://payments.example.com/, body: '{"id":"{{uuid}}"}' }, read: { url: http://payments.example.com/ } }
+    faults: [ { id: f1, kind: instance-isolate, for: 8s, select: { role: primary } } ]
+    slos: [ { probe: service, name: no write is lost, lossless: true } ]
+    limits: { bystanders: [ etcd, worker ], podsOfWorkload: all }
+    recovery: { timeout: 90s, stableFor: 2s }
+
+- shows: a replacement that an interrupted run did not see is not given as a cause
+  seed: 2751
+  hasWatchdog: true
+  accidents:
+    - { what: machine lost, machine: 1, atMs: 26556 }
+    - { what: interrupted, atMs: 51150 }
+  platform:
+    membersByZone: [ 3, 3, 3 ]
+    electionMs: 1751
+    bootMs: 6019
+    launchMs: 3209
+    healthCheckMs: 19853
+    unhealed: [ 2 ]
+    deletesDisks: [ 9 ]
+    cluster:
+      startMs: 6743
+      silentMs: 21480
+      evictAfterMs: 34960
+      mayBeDown: 1
+      enforcesPolicies: true
+      resizes: done
+      restartsFrozen: false
+      hasMesh: true
+      hasVault: true
+      hasEvents: false
+    sabotage: []
+    oddities:
+      - a network ACL denies a range
+      - machines are protected from termination
+      - first processes handle no signals
+      - a Deployment is paused
+      - nodes have pods that nothing makes anew
+      - a Job has pods beside the others
+      - marks of an earlier run have come back
+  weather:
+    answersWithinMs: 396
+    expiresAtMs: 14294
+    expiredForMs: 3600000
+  drill:
+    name: walled-machine-loss
+    title: Lose a machine behind a wall
+    why: Some parts of a platform must be reachable from one service only. When a machine there dies, its replacement must be behind the same wall from the start. That is when you find out about a security group that was changed by hand, or an extra one in a template.
+    tags: [ aws, network ]
+    lab: specimen
+    parameters:
+      role: { default: vault, description: the role behind the wall }
+      from: { default: worker, description: the role that must not reach it }
+      watched-for: { default: 30s, description: how long to keep watching after recovery; longer than a new machine's programs take to start listening }
+      recovers-within: { default: 29s, description: how long the replacement may take to start, formerly: whole-again-within }
+    probes:
+      wall: { kind: separated, select: { role: $from }, to: { role: $role }, ports: [ 22, 8200 ] }
+      rules: { kind: policy-unchanged, select: { role: $role } }
+      machines: { kind: instances-running, select: { role: $role } }
+    baseline: { for: 6s, within: 2m }
+    faults: [ { id: machine, kind: instance-terminate, at: 0s, select: { role: $role, pick: 1 } } ]
+    slos:
+      - { name: nobody gets through the wall, probe: wall, always: true }
+      - { name: the rules stay as they were, probe: rules, always: true }
+      - { name: the machine is replaced, probe: machines, recoversWithin: $recovers-within }
+    abort: [ { probe: wall, badFor: 60s } ]
+    limits: { zones: 1, instances: 1, groupPercent: 50%, etcdMembersDown: 1 }
+    recovery: { timeout: 15m, stableFor: $watched-for }
+    failsWhen:
+      - { sabotage: wall-opens-on-recovery, slo: nobody gets through the wall, because: reached vault, recoveryTimeout: 40s }
+      - { sabotage: wall-opens-on-recovery, slo: the rules stay as they were, because: launch-wizard-1 }
+      - { sabotage: no-replacement, slo: the machine is replaced, because: We currently do not have sufficient }

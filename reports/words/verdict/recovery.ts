@@ -189,7 +189,7 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
       if (to === null || !at) return run.outcome === "finished" && `nobody took over from ${from} as the ${role}`;
       const { began, intentMs = 0 } = faults.find(({ id }) => id === fault) ?? {};
       const startMs = Math.max(0, began?.min ?? intentMs);
-      const after = lengthInWords({ min: at.min - startMs, max: at.max - startMs });
+      const after = lengthInWords({ min: Math.max(0, at.min - (began?.max ?? startMs)), max: at.max - startMs });
       return `${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
     }),
     ...elections.map(({ workload, lease, leaderless }) => {
