@@ -199,6 +199,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
   switch (note.code) {
     case "recorded":
       return note.text;
+    case "cleaned-up":
+      return `the run died before its end; its record was completed by ${note.by}`;
     case "checking-once":
       return `the platform has recovered: running probe ${note.probe}`;
     case "output":
@@ -397,8 +399,6 @@ export function remarkInWords(remark: Remark): string {
       return "the watchdog goes on trying to undo what is left, until it succeeds or firedrill recover takes over";
     case "no-copy":
       return `warning: the undo records have no copy in the state folder, so don't delete the run's folder: ${remark.why}`;
-    case "cleaned-up":
-      return `the run died before its end; its record was completed by ${remark.by}`;
     case "no-marks":
       return "none of its marks is left on the platform";
     case "not-completed":

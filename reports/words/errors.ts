@@ -35,7 +35,8 @@ export function commonErrorInWords(run: RunFacts, probe: string): string | undef
 }
 
 function quote({ count: all, commonest }: ProbeError): string {
-  if (!commonest) return "";
+  // A body that is masked as a whole says nothing.
+  if (!commonest || !/[\p{L}\p{N}]/u.test(commonest.message)) return "";
   const { message, count: n, atLeast } = commonest;
   const quoted = `“${truncated(message, maxQuoted)}”`;
   return n === all ? `: ${quoted}` : `, ${atLeast ? "at least " : ""}${n} of them with ${quoted}`;

@@ -84,3 +84,14 @@ export function actsOf({ faults, responses }: RunFacts): FaultFacts[] {
 export function faultName(fault: FaultFacts, run: RunFacts): string {
   return actsOf(run).length === 1 ? "the fault" : `${"to" in fault ? "response" : "fault"} “${fault.id}”`;
 }
+
+/** False for a kill, or a command without an undo, although firedrill may clean up after them. */
+export function wasReversed({ id, undone }: FaultFacts, { plan }: RunFacts): boolean {
+  const planned = plan?.faults.find((fault) => fault.id === id.split("/")[0]);
+  return undone !== null && !planned?.maySurvive && !planned?.undoOnlyCleansUp;
+}
+
+/** The command that completed the record of a run that died, if any. */
+export function cleanedUpBy({ notes }: RunFacts): string | undefined {
+  return notes.flatMap(({ fact }) => (fact.code === "cleaned-up" ? fact.by : []))[0];
+}

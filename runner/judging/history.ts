@@ -5,7 +5,6 @@ import {
   endingSchema,
   entryOrder,
   journalVersion,
-  runNoteSchema,
   timeOf,
   type Ending,
   type Entry,
@@ -19,7 +18,7 @@ import type { JudgedChange, Note } from "./judged-run.ts";
 import { undelivered } from "./notifications.ts";
 import {
   measuresCommand,
-  noteIn,
+  factOfNote,
   whySpared,
   type EventHistory,
   type FaultHistory,
@@ -298,7 +297,7 @@ export function readHistory(entries: Iterable<Entry>): History {
         notes.push({ atMs, fact: { code: "stop-condition", reason: entry.reason, ...endingIn(entry) } });
         break;
       case "note":
-        notes.push({ atMs, fact: runNoteSchema.safeParse(entry.fact).data ?? noteIn(entry.text, hasCommand) });
+        notes.push({ atMs, fact: factOfNote(entry, hasCommand) });
         break;
       case "change": {
         const { service, action, target, requestId, outcome, from, fault = null, during = null } = entry;

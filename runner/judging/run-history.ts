@@ -12,14 +12,15 @@ import {
   type TimedSurge,
   type UndoRecord,
 } from "../core/index.ts";
-import type {
-  Blocker,
-  Detail,
-  EntryBodies,
-  Milestone,
-  PhaseName,
-  TargetCheck,
-  TargetRecord,
+import {
+  runNoteSchema,
+  type Blocker,
+  type Detail,
+  type EntryBodies,
+  type Milestone,
+  type PhaseName,
+  type TargetCheck,
+  type TargetRecord,
 } from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
 import type { NoteFact, Noticed } from "./facts/run.ts";
@@ -260,7 +261,10 @@ export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | 
 /** Each line of a measured command's output was a note that began with this. */
 const outputMark = "command: ";
 
-export function noteIn(text: string, hasCommand: boolean): NoteFact {
+export function factOfNote({ text, fact, cleanedUpBy }: EntryBodies["note"], hasCommand: boolean): NoteFact {
+  const known = runNoteSchema.safeParse(fact).data;
+  if (known) return known;
+  if (cleanedUpBy !== undefined) return { code: "cleaned-up", by: cleanedUpBy };
   return hasCommand && text.startsWith(outputMark)
     ? { code: "output", text: text.slice(outputMark.length) }
     : { code: "recorded", text };

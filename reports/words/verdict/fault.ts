@@ -4,6 +4,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
+import { cleanedUpBy, wasReversed } from "../faults.ts";
 import { countOf, plural } from "../nouns.ts";
 import { aside, calledOf, said, was } from "../sentences.ts";
 import { clock } from "../times.ts";
@@ -108,11 +109,18 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
     return `${start}; the platform reversed that by itself within ${roughTime(healedMs, "up")}`;
   if (overMs !== undefined) return `${start}; something else ended that within ${roughTime(overMs, "up")}`;
   if (steps.some(({ undone }) => undone?.hadEnded?.length)) return `${start}; something else ended that early`;
+  if (!steps.some((step) => wasReversed(step, run))) return start;
+  // The run's clock stopped when it died.
+  const isLate = cleanedUpBy(run) !== undefined || run.verdict.basis.code === "undone-later";
+  if (isLate)
+    return lastedMs === undefined
+      ? `${start}; it was undone after the run had stopped`
+      : `${each}for at least ${roughTime(lastedMs, "down")}, starting ${at}`;
   const undoneMs = longest(({ undone, intentMs, began }) =>
     undone ? undone.atMs - Math.max(0, began?.min ?? intentMs) : undefined,
   );
   if (undoneMs === undefined) return start;
-  // Older journals, and those that a recovery completed, only say when the undo was done.
+  // Older journals only say when the undo was done.
   if (lastedMs === undefined || lastedMs < undoneMs / 10)
     return `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
   // It was also in force for an unknown part of its injection and of its undo.

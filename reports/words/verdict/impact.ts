@@ -75,7 +75,8 @@ export function userImpact(run: RunFacts): string | undefined {
   if (limit?.measure.code !== "outage" || limit.measure.length.max < longest.length.min)
     return `${whoFailed(worst)} for ${lengthInWords(longest.length, longest.lengthMs)}, which the SLOs allow${aside(label)}`;
   const [{ length, bestMs }, limitMs] = [limit.measure, limit.slo.longestOutage!];
-  return `${whoFailed(worst)} for ${lengthInWords(length, bestMs, limitMs)}, within the limit of ${time(limitMs)}${aside(label)}`;
+  const lasted = lengthInWords(length.min < 0.9 * longest.length.min ? { ...length, min: 0 } : length, bestMs, limitMs);
+  return `${whoFailed(worst)} for ${lasted}, within the limit of ${time(limitMs)}${aside(label)}`;
 }
 
 /** The probes that ask a service as its users do, the worst first. */

@@ -2,9 +2,10 @@
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
+import type { Bar } from "../../../runner/core/index.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
 import { absenceInWords, troubleInWords } from "../endings.ts";
-import { actsOf, faultName } from "../faults.ts";
+import { actsOf, cleanedUpBy, faultName, wasReversed } from "../faults.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { traitsOf, watchedBy } from "../probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
@@ -39,7 +40,11 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
   if (open.length > 0)
     return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
   if (run.verdict.basis.code === "not-undone") return "not confirmed: a fault may still be in force";
-  if (run.run.outcome === null) return "unknown, as the run has not ended";
+  const cleaner = cleanedUpBy(run);
+  if (run.run.outcome === null)
+    return cleaner === undefined
+      ? "unknown, as the run has not ended"
+      : `not confirmed: ${cleaner} left no fault in force, but nobody watched the recovery`;
   const missing = missingAtEnd(run);
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
@@ -50,17 +55,19 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
   const everything = hasDifferences ? "everything else" : "everything";
-  const afterMs = recoveredMs(run);
-  if (afterMs === undefined)
-    return `not needed: ${hasDifferences ? "nothing else" : "nothing"} was seen to go down${run.faults.some(({ undone }) => undone) && !run.measured ? ", and the fault was undone" : ""}`;
+  const after = recoveredAfter(run);
+  if (!after)
+    return `not needed: ${hasDifferences ? "nothing else" : "nothing"} was seen to go down${run.faults.some((fault) => wasReversed(fault, run)) && !run.measured ? ", and the fault was undone" : ""}`;
   const since = run.measured
     ? "the start"
     : run.faults.length > 1
       ? "the first fault"
-      : run.faults[0]!.undone
+      : wasReversed(run.faults[0]!, run)
         ? "the fault began"
         : "the fault";
-  return `${everything} had recovered ${roughTime(afterMs, "up")} after ${since}`;
+  // A target is often only checked once the probes are steady, long after it recovered.
+  const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
+  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${since}`;
 }
 
 /** The probes that have to pass in the end. */
@@ -145,23 +152,26 @@ function failingAtEnd(run: RunFacts): Maybe[] {
 }
 
 /** When the last target, probe and fault were back to normal; undefined if nothing was seen to go down. */
-function recoveredMs(run: RunFacts): number | undefined {
-  const harmMs = [
-    ...run.targets.flatMap(({ back }) => back?.max ?? []),
+function recoveredAfter(run: RunFacts): Bar | undefined {
+  const exactly = (ms: number): Bar => ({ min: ms, max: ms });
+  const isInDoubt = (id: string): boolean =>
+    run.verdict.doubts.some((one) => (one.code === "no-effect" || one.code === "unnoticed") && one.fault === id);
+  const ends = [
+    ...run.targets.flatMap(({ fault, down, back }) => (back && (down || !isInDoubt(fault)) ? back : [])),
     ...watchedProbes(run)
       .flatMap(({ streams }) => streams)
       .flatMap(({ outages, segments }) => [
-        ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end.max : [])),
-        ...segments.flatMap(({ value, toMs }) => (value === "bad" ? toMs : [])),
+        ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end : [])),
+        ...segments.flatMap(({ value, toMs }) => (value === "bad" ? exactly(toMs) : [])),
       ]),
-    ...(run.failovers ?? []).flatMap(({ at }) => at?.max ?? []),
-  ].filter((ms) => ms > 0 && ms < Infinity);
-  if (harmMs.length === 0) return undefined;
+    ...(run.failovers ?? []).flatMap(({ at }) => at ?? []),
+  ].filter(({ max }) => max > 0 && max < Infinity);
+  if (ends.length === 0) return undefined;
   // Nothing has recovered while a fault is in force. A service has to carry a surge, so its end does not count.
-  const undoMs = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
-    undone && !surge && healedWithinMs === undefined && !effect?.over ? undone.atMs : [],
+  const undos = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
+    undone && !surge && healedWithinMs === undefined && !effect?.over ? exactly(undone.atMs) : [],
   );
-  return [...harmMs, ...undoMs].reduce((a, b) => Math.max(a, b));
+  return [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
 }
 
 function notRestored(run: RunFacts): string[] {
@@ -221,6 +231,7 @@ function untilUndo(run: RunFacts): Maybe {
   const fault = undo && run.faults.find(({ id }) => id === undo.fault);
   return (
     fault &&
+    (fault.surge || wasReversed(fault, run)) &&
     `the ${undo.isPartial ? "failures" : "outage"} lasted until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
   );
 }

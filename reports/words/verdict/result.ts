@@ -3,6 +3,7 @@ import { count, truncated } from "../../../runner/core/counts.ts";
 import { roughTime, time } from "../../../runner/core/durations.ts";
 import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { partsOfEnding, reasonOfEnd } from "../endings.ts";
+import { cleanedUpBy } from "../faults.ts";
 import { qualificationInWords } from "../looks.ts";
 import { wordingOf } from "../probes.ts";
 import { because, interruption, type Maybe } from "../sentences.ts";
@@ -56,7 +57,9 @@ export function resultOf(run: RunFacts): Result {
     case "not-drained":
       return failedDrain(basis);
     case "unfinished":
-      return { says: "the run has not ended: it was killed, or is still running" };
+      return cleanedUpBy(run) === undefined
+        ? { says: "the run has not ended: it was killed, or is still running" }
+        : { says: "the run was killed before its end", next: [runAgain] };
     case "not-undone":
       return { says: "a fault was not undone, and may still be in force" };
     case "undone-later":

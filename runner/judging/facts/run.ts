@@ -366,6 +366,9 @@ export const remarkSchema = oneOf("remark", "What there is to know about a step 
 export const noteSchema = oneOf("note", "What the reader of a report should know", [
   fact("recorded", "A note that the run wrote", { text: recorded }),
   ...runNotes,
+  fact("cleaned-up", "The run died, and this command completed its record. Later times count on from its last entry", {
+    by: text,
+  }),
   fact("stop-condition", "A stop condition was met", { reason: recorded, because: endingSchema.optional() }),
   fact("undelivered", "A notification wasn't delivered", { to: text, about: text, why: recorded }),
   fact("stalls", "firedrill itself stalled, and couldn't observe", {
