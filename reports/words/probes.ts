@@ -32,9 +32,9 @@ export function watchedBy(
     : { ...words, failed: words.stalled, label, probe };
 }
 
-/** Failures from before the first fault are not its doing, and are left out. */
+/** Since the first fault. */
 export function total({ streams }: JudgedProbe, of: "good" | "bad"): number {
-  return streams.reduce((sum, stream) => sum + stream[of] - (of === "bad" ? (stream.badBefore ?? 0) : 0), 0);
+  return streams.reduce((sum, stream) => sum + stream[of] - (stream[`${of}Before`] ?? 0), 0);
 }
 
 export function latencyOf(percentile: string): string {

@@ -1,3 +1,4 @@
+import type { Value } from "../core/index.ts";
 import { mostObserversApart, quantilesInPlace, rounded, type Bar } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { failedIn, failingAddress, sumByAddress, whyFailed } from "../platform/index.ts";
@@ -27,9 +28,14 @@ export function judgedProbe(probe: ProbeHistory, { rules, faults }: Pick<History
       ? [together(name, streams, everyMs)]
       : streams
     ).map((stream) => {
-      const badBefore = rules >= 4 && faults.length > 0 ? badBeforeFault(stream) : 0;
+      const [goodBefore, badBefore] = rules >= 4 && faults.length > 0 ? beforeFault(stream) : [0, 0];
       const judged = judgedStream(stream, everyMs, traits.hidesLatency);
-      return { ...judged, ...(pods && byPod(pods, stream, judged)), ...(badBefore > 0 && { badBefore }) };
+      return {
+        ...judged,
+        ...(pods && byPod(pods, stream, judged)),
+        ...(goodBefore > 0 && { goodBefore }),
+        ...(badBefore > 0 && { badBefore }),
+      };
     }),
     ...(stands === undefined ? {} : { stands }),
     ...destination,
@@ -58,11 +64,16 @@ function byPod(
 }
 
 /** What was still in flight at the first fault may have failed because of it, and is left out. */
-function badBeforeFault({ observations, requests }: StreamHistory): number {
+function beforeFault({ observations, requests }: StreamHistory): [good: number, bad: number] {
   if (requests)
-    return requests.windows.reduce((sum, one) => sum + (one.bad && one.bad.settledMs < 0 ? failedIn(one) : 0), 0);
+    return [
+      requests.windows.reduce((sum, one) => sum + (one.toMs <= 0 ? one.ok : 0), 0),
+      requests.windows.reduce((sum, one) => sum + (one.bad && one.bad.settledMs < 0 ? failedIn(one) : 0), 0),
+    ];
   const range = observations.range(-Infinity, 0);
-  return range.end.filter((endMs, index) => endMs < 0 && range.valueAt(index) === "bad").length;
+  const countOf = (value: Value): number =>
+    range.end.filter((endMs, index) => endMs < 0 && range.valueAt(index) === value).length;
+  return [countOf("good"), countOf("bad")];
 }
 
 function judgedAlert(stream: StreamHistory, everyMs: number): JudgedStream {

@@ -51,7 +51,7 @@ export async function preflightProbes(
     found.probeWarnings.push(...listingWarnings(name, kind?.polls?.(spec), inventory));
     found.extraMs += extraMs;
     found.lagMs = Math.max(found.lagMs, delayMs + settleMs);
-    found.caveats.push(...caveats.map((caveat) => `probe ${name} ${caveat}`));
+    found.caveats.push(...caveats.map((caveat) => `probe "${name}" ${caveat}`));
     found.probeWarnings.push(...warnings.map((warning) => `probe ${name} ${warning}`));
     const brief = scenario.faults.find((fault) => (fault.for ?? Infinity) < sampleIntervalMs);
     if (brief)

@@ -118,7 +118,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       if (spec.optional) await requireRunnable(name, { ...probes, [name]: fitted }, planned, input);
       probes[name] = fitted;
       if (says) found.routes.push(`${name}: ${says}`);
-      found.warnings.push(...warnings.map((phrase) => `probe ${name} ${phrase}`));
+      found.warnings.push(...warnings.map((phrase) => `probe "${name}" ${phrase}`));
       if (onlyAsks !== undefined) guessed.add(onlyAsks);
       found.caveats.push(...caveats.map((phrase) => `probe ${name} ${phrase}`));
     } catch (error) {
@@ -139,7 +139,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
   }
   if (guessed.size > 0)
     found.caveats.push(
-      `requests only ask for ${listed([...guessed], 3)}; to ask what your users do, give a path (${howToSet("path", "/cart")} in a catalogue drill)`,
+      `only ${listed([...guessed], 3)} is requested; name a path that your users request, as with ${howToSet("path", "/cart")}`,
     );
   const scenario = keeping(written, probes);
   const isMeasured = judgesRequests(scenario, kinds);

@@ -30,7 +30,7 @@ describe("a new user, with the admin role in one namespace and only the API serv
 
   it("learns that a sound service survives a killed pod, as an independent client confirms", async () => {
     const { sent, seen, verdict } = await firstDrill({}, 0);
-    assert.match(verdictText(verdict), /Not tested: requests only ask for \/healthz; .*--set path=/);
+    assert.match(verdictText(verdict), /Not tested: only \/healthz is requested; .*--set path=/);
     assert.ok(seen.failed < 0.1 * sent, JSON.stringify(seen.outcomes));
   });
 

@@ -29,7 +29,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
     case "no-effect":
       return {
         says: `${name} ${fault!.effect!.value === "hit-nothing" ? "hit nothing" : "was not seen to take effect"}`,
-        why: effectOf(fault!, fault!.effect!),
+        why: `${fault!.effect!.value === "hit-nothing" ? "" : "its check found: "}${effectOf(fault!, fault!.effect!)}`,
         next: `find out why ${name} had no effect, and run the drill again`,
       };
     case "untried":

@@ -1,5 +1,5 @@
 // The field Fault: what was done to which targets, when, and for how long.
-import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { count, listedInProse, truncated } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
@@ -49,13 +49,15 @@ function startOf(
     : `between ${timeOf(run, min)} and ${timeOf(run, max)} UTC`;
 }
 
-function workInWords({ of, fromMs, toMs, exitCode }: NonNullable<RunFacts["measured"]>, run: RunFacts): string[] {
+const maxCommandLength = 60;
+
+function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts["measured"]>, run: RunFacts): string[] {
   const lasted = `${toMs === null ? "" : `for ${roughTime(toMs - fromMs)} `}from ${timeOf(run, fromMs)} UTC`;
   const ended =
     exitCode === undefined ? "" : exitCode === 0 ? ", and succeeded" : `, and failed with exit code ${exitCode}`;
   const removed = run.faults.flatMap(({ targets }) => targets.map(calledOf));
   return said(
-    `none was injected; ${of === "command" ? `your command ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
+    `none was injected; ${of === "command" ? `your command “${truncated(says, maxCommandLength)}” ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
     removed.length > 0 && `${listedInProse(removed)} ${was(removed.length)} removed meanwhile`,
   );
 }
@@ -76,8 +78,9 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
+  const isReduced = run.notes.some(({ fact }) => fact.code === "reduced" && fact.fault === id);
   const verb =
-    run.plan?.faults.find((fault) => fault.id === id)?.participle ??
+    (isReduced ? undefined : run.plan?.faults.find((fault) => fault.id === id)?.participle) ??
     (first.undone === null && !first.open ? participle : lastingParticiple);
   const deed =
     verb !== undefined && who

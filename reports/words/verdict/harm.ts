@@ -66,7 +66,7 @@ export function failuresInWords({ probe, failed, bad }: Harm): string {
 export function harmInWords(harm: Harm): string {
   const { failed, bad, outages, longest, isScattered } = harm;
   if (!longest || (isScattered && longest.length.min === 0)) return failuresInWords(harm);
-  const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", until the run ended"}`;
+  const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and was not seen to end"}`;
   if (bad === 0 || !isCountable(failed))
     return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}`;
   const which = outages > 1 ? `the longest of ${outages} outages` : isScattered ? "the longest outage" : "the outage";

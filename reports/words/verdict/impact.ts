@@ -7,7 +7,7 @@ import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
 import { total, traitsOf } from "../probes.ts";
 import { aside, clauses, said, was } from "../sentences.ts";
-import { partOf } from "../slos.ts";
+import { objectiveOf, partOf } from "../slos.ts";
 import { lengthInWords } from "../times.ts";
 import { dataOf } from "./data.ts";
 import {
@@ -67,13 +67,19 @@ export function userImpact(run: RunFacts): string | undefined {
     return `${fineOf(worst)}${since}${aside(failedLoad(run) && worst.label)}`;
   }
   const { longest, isScattered, probe, label } = worst;
-  if (!longest || isScattered) return `${failuresInWords(worst)}, which the SLOs allow${aside(label)}`;
+  const [closest] = run.slos
+    .filter((slo) => slo.probe === probe.name && slo.form !== "latency" && slo.noun === undefined)
+    .toSorted((a, b) => (b.used ?? 0) - (a.used ?? 0));
+  const allowed = closest
+    ? `, which the SLO allows (${label && `${label}: `}${objectiveOf(closest, false)})`
+    : `, but no SLO limits that${aside(label)}`;
+  if (!longest || isScattered) return `${failuresInWords(worst)}${allowed}`;
   // An SLO's figure also covers gaps in the data.
   const limit = run.slos.find(
     (slo) => slo.probe === probe.name && slo.measure.code === "outage" && !partOf(slo) && !slo.among,
   );
   if (limit?.measure.code !== "outage" || limit.measure.length.max < longest.length.min)
-    return `${whoFailed(worst)} for ${lengthInWords(longest.length, longest.lengthMs)}, which the SLOs allow${aside(label)}`;
+    return `${whoFailed(worst)} for ${lengthInWords(longest.length, longest.lengthMs)}${allowed}`;
   const [{ length, bestMs }, limitMs] = [limit.measure, limit.slo.longestOutage!];
   const lasted = lengthInWords(length.min < 0.9 * longest.length.min ? { ...length, min: 0 } : length, bestMs, limitMs);
   return `${whoFailed(worst)} for ${lasted}, within the limit of ${time(limitMs)}${aside(label)}`;
@@ -93,7 +99,7 @@ function usersOf(run: RunFacts): Harm[] {
       return !expectsAlert && !isBlocked && !traits.isSecurityCheck && isOfUsers;
     })
     .map(({ name }) => harmOf(name, run))
-    .filter((harm) => total(harm.probe, "good") + harm.bad > 0)
+    .filter(({ probe }) => probe.streams.some(({ good, bad }) => good + bad > 0))
     .toSorted((a, b) => (b.longest?.lengthMs ?? 0) - (a.longest?.lengthMs ?? 0) || b.bad - a.bad);
   // A probe without words for success, such as a consistency check, adds nothing to one that has them.
   return all.filter((harm) => harm.fine !== undefined || isHarmed(harm) || all.every(({ fine }) => fine === undefined));
@@ -113,7 +119,8 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
   return [...groups].map(([fine, same]) => {
     const names = same.flatMap(({ label, probe }) => (label && hasFailures ? probe.name : []));
     const sent = same.reduce((sum, { probe }) => sum + total(probe, "good"), 0);
-    const whose = names.length > 0 ? `${names.length > 1 ? "probes" : "probe"} ${listedInProse(names)}: ` : "";
+    const own = haveCallersFailed(run) ? "firedrill's own probes: " : "";
+    const whose = names.length > 0 ? `${names.length > 1 ? "probes" : "probe"} ${listedInProse(names)}: ` : own;
     // The line about lost writes has their number.
     const isCounted = same.every(
       ({ probe }) =>

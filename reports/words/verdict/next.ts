@@ -21,7 +21,7 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).next),
     ...remedies.map(
       ({ change, command }) =>
-        `try ${change}${command === undefined ? "" : `:${commandLines(...command.split("\n"))}`}`,
+        `try ${change}${command === undefined ? "" : `; to apply it, run:${commandLines(...command.split("\n"))}`}`,
     ),
   );
 }

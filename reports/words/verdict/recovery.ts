@@ -4,6 +4,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
 import type { Bar } from "../../../runner/core/index.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
+import { failuresIn } from "../callers.ts";
 import { absenceInWords, troubleInWords } from "../endings.ts";
 import { actsOf, cleanedUpBy, faultName, wasReversed } from "../faults.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
@@ -21,7 +22,7 @@ export function recoveryField(run: RunFacts): string[] {
   if (run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
   const differences = said(...notRestored(run), ...goneForGood(run), unbalanced(run));
   return said(
-    stateOf(run, differences.length > 0),
+    stateOf(run, differences.length > 0 || (run.writes ?? []).some(({ lost }) => lost.count > 0)),
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
@@ -56,6 +57,8 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
     return "not confirmed, as it could not be checked";
   const everything = hasDifferences ? "everything else" : "everything";
   const after = recoveredAfter(run);
+  if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
+    return "the real calls had stopped failing when the run ended";
   if (!after)
     return `not needed: ${hasDifferences ? "nothing else" : "nothing"} was seen to go down${run.faults.some((fault) => wasReversed(fault, run)) && !run.measured ? ", and the fault was undone" : ""}`;
   const since = run.measured
@@ -63,7 +66,7 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
     : run.faults.length > 1
       ? "the first fault"
       : wasReversed(run.faults[0]!, run)
-        ? "the fault began"
+        ? `the ${run.faults[0]!.surge ? "surge" : "fault"} began`
         : "the fault";
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
@@ -127,7 +130,7 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
     ),
     said(
       ...(run.callers?.calls ?? []).map(
-        ({ pod, finding }) => finding?.code === "still-failing" && `calls from pod ${pod} were still failing`,
+        ({ pod, failsAtEnd }) => failsAtEnd && `calls from pod ${pod} were still failing`,
       ),
       run.notes.some(({ fact }) => fact.code === "no-proxy" && fact.byHand !== undefined) &&
         "pods were still running without their proxy",

@@ -58,7 +58,7 @@ export function resultOf(run: RunFacts): Result {
       return failedDrain(basis);
     case "unfinished":
       return cleanedUpBy(run) === undefined
-        ? { says: "the run has not ended: it was killed, or is still running" }
+        ? { says: "the run has not ended, so it was killed or is still running" }
         : { says: "the run was killed before its end", next: [runAgain] };
     case "not-undone":
       return { says: "a fault was not undone, and may still be in force" };

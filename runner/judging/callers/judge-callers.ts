@@ -20,7 +20,7 @@ import {
 } from "./counts.ts";
 import { injectedInto, isSubject, limitsFor, type Limit } from "./limits.ts";
 
-type Judged = Pick<CallerFacts, "verdict" | "finding">;
+type Judged = Pick<CallerFacts, "verdict" | "finding" | "failsAtEnd">;
 
 /** Fewer failures may be a rare kind that the baseline was too short to show. */
 const minClear = 5;
@@ -86,11 +86,10 @@ function judgeCaller(caller: Caller, history: History, slos: readonly SloFacts[]
       verdict: isSubject(service, history) ? "inconclusive" : "held",
       finding: { code: "failing-before", ...baseline },
     };
-  const found = [
-    ...limitsOf(caller, history, slos).map((limit) => byLimit(caller, limit, history)),
-    atEnd(caller, history),
-  ];
-  return found.filter((one) => one !== undefined).sort(worstFirst)[0] ?? { verdict: "held" };
+  const end = atEnd(caller, history);
+  const found = [...limitsOf(caller, history, slos).map((limit) => byLimit(caller, limit, history)), end];
+  const worst = found.filter((one) => one !== undefined).sort(worstFirst)[0];
+  return worst ? { ...worst, ...(end && { failsAtEnd: true }) } : { verdict: "held" };
 }
 
 function limitsOf(caller: Caller, history: History, slos: readonly SloFacts[]): Limit[] {

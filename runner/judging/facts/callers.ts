@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { counts, fact, list, number, oneOf, text } from "../../core/index.ts";
+import { counts, fact, flag, list, number, oneOf, text } from "../../core/index.ts";
 import { unreadCallersSchema } from "../../journal/index.ts";
 
 const tally = { sent: number, failed: counts.describe("By status, or other kind of failure") };
@@ -18,6 +18,7 @@ const callerSchema = z.object({
   ...tally,
   verdict: z.enum(["held", "broken", "inconclusive"]),
   finding: findingSchema.optional(),
+  failsAtEnd: flag.describe("It was still failing when the run ended"),
 });
 
 export const callersSchema = z.object({

@@ -92,6 +92,7 @@ const stream = z.object({
   good: number.describe("Answers; for a probe that counts requests, requests"),
   bad: number,
   unknown: number,
+  goodBefore: number.optional().describe("How many of the good ones came before the first fault"),
   badBefore: number.optional().describe("How many of the bad ones came before the first fault"),
   segments,
   outages: list(outage),

@@ -171,6 +171,7 @@ export default definePlatformFault<{ to: number }>({
       })),
       ...(spec.to === 0 && { hitsWholeService: true as const }),
       says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(", ")} to ${spec.to} (undone by restoring the original count)`,
+      participle: `scaled to ${spec.to}`,
       undo: {
         fault: spec.id,
         lastsMs: context.lastsMs,
