@@ -1,6 +1,6 @@
 import type { JudgedFault, JudgedObservation, JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
-import { csvLine, csvText } from "./words/untrusted.ts";
+import { csvLine, csvText } from "./escaping/untrusted.ts";
 
 const columns = [
   "time",

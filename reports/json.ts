@@ -1,5 +1,5 @@
 import { defineFormat } from "./format.ts";
-import { visibleJson } from "./words/untrusted.ts";
+import { visibleJson } from "./escaping/untrusted.ts";
 
 /** The report without its observations, which are in `csv`. Declared in `runner/judging/judged-run.ts`. */
 export default defineFormat({

@@ -2,7 +2,7 @@ import type { JudgedRun, JudgedSlo, MeasuredTime } from "../runner/judging/index
 import { defineFormat } from "./format.ts";
 import { failureOfWork } from "./words/events.ts";
 import { trackedName } from "./words/slos.ts";
-import { visible, visibleJson } from "./words/untrusted.ts";
+import { visible, visibleJson } from "./escaping/untrusted.ts";
 import { exitMeaning, openFaults, reasonOf, recoverCommand } from "./words/verdicts.ts";
 import { writesInLines } from "./words/writes.ts";
 import { lookOf, qualificationInWords } from "./words/looks.ts";

@@ -23,7 +23,7 @@ import {
   paragraphs,
   table,
   textBlock,
-} from "./words/untrusted.ts";
+} from "./escaping/markdown.ts";
 import {
   criticalPath,
   inForceInWords,

@@ -2,8 +2,8 @@ import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { lookOf } from "./words/looks.ts";
 import { trackedName } from "./words/slos.ts";
-import { visible } from "./words/untrusted.ts";
-import { certainOutages, longestOutage } from "./words/verdicts.ts";
+import { visible } from "./escaping/untrusted.ts";
+import { certainOutages, longestOutage } from "./data/outages.ts";
 
 /**
  * The figures of one run as OpenMetrics text. A Pushgateway and node_exporter's textfile collector read the older

@@ -1,5 +1,5 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from "node:readline";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import type { Clock } from "../../runner/core/index.ts";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { nearest } from "../../scenarios/nearest.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
+import { sentenceLines, tableLines } from "../../reports/terminal/columns.ts";
 import { baselineWords, objectionsInWords } from "../../reports/words/gate.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import { entryOf, objectionsTo } from "../../runner/campaigns/index.ts";
 import { drillBaseline, median, otherPlatform, printBaseline, type Baseline } from "../../runner/history/index.ts";
 import { advice, count, exitCodes, ExpectedError, measuredTime, realClock, time } from "../../runner/core/index.ts";

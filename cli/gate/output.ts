@@ -4,7 +4,7 @@ import { endedLine, gateText, nameOfRun } from "../../reports/gate/text.ts";
 import { selectionWords } from "../../reports/words/gate-selection.ts";
 import { waitingFor, unhealthyInWords, verdictOf, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import type { GateDrill, GateResult, PlannedRun, Reporter } from "../../runner/campaigns/index.ts";
 import { tellCi } from "../terminal/output.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";

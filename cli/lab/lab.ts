@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import type { LabStatus } from "../../lab/index.ts";
-import { indentedTable, sentenceLines, tableLines, type Table } from "../../reports/words/columns.ts";
+import { indentedTable, sentenceLines, tableLines, type Table } from "../../reports/terminal/columns.ts";
 import { exitCodes, ExpectedError, roughTime } from "../../runner/core/index.ts";
 import { nearest } from "../../scenarios/nearest.ts";
 import type { OptionsOf } from "../options.ts";

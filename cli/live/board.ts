@@ -11,7 +11,7 @@ import {
   probeValues,
   timeLeftInWords,
 } from "../../reports/words/live.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import { outlookOf, recentMs, type Progress, type StreamProgress } from "./progress.ts";
 
 const rank = { g: 1, u: 2, b: 3 };

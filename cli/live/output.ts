@@ -1,7 +1,7 @@
 import { expectsAlert } from "../../scenarios/alerts.ts";
-import { sentenceLines } from "../../reports/words/columns.ts";
+import { sentenceLines } from "../../reports/terminal/columns.ts";
 import { lineTeller, phaseLine, stamped, turnLine, type Turn } from "../../reports/words/live.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import { hashedLines, type Entry } from "../../runner/journal/index.ts";
 import { loadColours } from "../terminal/colours.ts";
 import { isPlainTerminal } from "../terminal/output.ts";

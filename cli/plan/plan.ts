@@ -1,4 +1,4 @@
-import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
+import { sentenceLines, tableLines } from "../../reports/terminal/columns.ts";
 import { sparedByZone, zonesInWords } from "../../reports/words/spared.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { markFindingInWords } from "../../reports/words/marks.ts";

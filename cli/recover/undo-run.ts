@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { recoveryWords } from "../../reports/words/endings.ts";
 import { noticeWords } from "../../reports/words/live.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import { realClock, type UndoRecord } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";

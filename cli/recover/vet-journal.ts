@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { recoverWords } from "../../reports/words/cleanup.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, targetsForPlugin } from "../../runner/kinds/index.ts";

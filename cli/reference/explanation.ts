@@ -1,4 +1,4 @@
-import { wrapped } from "../../reports/words/columns.ts";
+import { wrapped } from "../../reports/terminal/columns.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import {
   drillWithFault,

@@ -1,4 +1,4 @@
-import { tableLines } from "../../reports/words/columns.ts";
+import { tableLines } from "../../reports/terminal/columns.ts";
 import { count, listed } from "../../runner/core/index.ts";
 import type { FittingDrill } from "../drills/fitting-drills.ts";
 import { optionWords, shellWords } from "../terminal/arguments.ts";

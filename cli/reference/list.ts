@@ -1,4 +1,4 @@
-import { tableLines } from "../../reports/words/columns.ts";
+import { tableLines } from "../../reports/terminal/columns.ts";
 import { exitCodes, ExpectedError, type ExitCode } from "../../runner/core/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { suggestOne } from "../../scenarios/nearest.ts";

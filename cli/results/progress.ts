@@ -1,6 +1,6 @@
 import { plainStyle } from "../../reports/format.ts";
 import { historyText } from "../../reports/past/history-text.ts";
-import { sentenceLines } from "../../reports/words/columns.ts";
+import { sentenceLines } from "../../reports/terminal/columns.ts";
 import { statusWords } from "../../reports/words/status.ts";
 import { realClock } from "../../runner/core/index.ts";
 import { listingOf, type Filter, type ListedRun } from "../../runner/history/index.ts";

@@ -27,7 +27,7 @@ import { judgedOnce, summedRun } from "../results/summaries.ts";
 import { stateLockStore } from "../schedule/state-lock.ts";
 import { withStoredRuns } from "../store/last-runs.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
-import { sentenceLines } from "../../reports/words/columns.ts";
+import { sentenceLines } from "../../reports/terminal/columns.ts";
 import type { status as declared } from "./command.ts";
 import { checkOpenFaults, hasEndedLab, searchPlatform, type PlatformSearch } from "./platform-check.ts";
 

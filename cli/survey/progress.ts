@@ -2,7 +2,7 @@ import { plainStyle } from "../../reports/format.ts";
 import { waitingFor, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
-import { visible } from "../../reports/words/untrusted.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import {
   isZoneRun,
   zoneRunId,

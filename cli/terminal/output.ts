@@ -1,8 +1,8 @@
 import type { Writable } from "node:stream";
-import { visible, visibleJson } from "../../reports/words/untrusted.ts";
+import { visible, visibleJson } from "../../reports/escaping/untrusted.ts";
 import { createMask, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { installation } from "../version.js";
-import { sentenceLines } from "../../reports/words/columns.ts";
+import { sentenceLines } from "../../reports/terminal/columns.ts";
 import { exitNow } from "./exit.ts";
 
 /** Everything that this process writes goes through this one mask. */

@@ -1,5 +1,5 @@
 import type { Evidence } from "../../runner/campaigns/index.ts";
-import { csvLine, csvText } from "../words/untrusted.ts";
+import { csvLine, csvText } from "../escaping/untrusted.ts";
 import { sparedByZone } from "../words/spared.ts";
 import { weaknessLines } from "../words/differences.ts";
 import { approvedBy, drillFileOf, ranBy, recordOf, subjectText } from "../words/evidence.ts";

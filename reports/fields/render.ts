@@ -2,8 +2,9 @@
 import type { VerdictFields } from "../../runner/judging/index.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { figures, html, type Markup } from "../page/markup.ts";
-import { sentenceLines } from "../words/columns.ts";
-import { commandBlock, escaped, fitting, mostCharacters, visible, visibleMessage } from "../words/untrusted.ts";
+import { sentenceLines } from "../terminal/columns.ts";
+import { commandBlock, escaped, fitting, mostCharacters } from "../escaping/markdown.ts";
+import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { briefLines, fieldsOf } from "../words/verdict/fields.ts";
 
 const labelWidth = 12;

@@ -1,6 +1,6 @@
 import type { ChangeForecast } from "../../runner/forecast/index.ts";
 import { command, mostAnnotations } from "../gate/github.ts";
-import { details, escaped, fitting, mostCharacters } from "../words/untrusted.ts";
+import { details, escaped, fitting, mostCharacters } from "../escaping/markdown.ts";
 import {
   basisText,
   causeText,

@@ -1,8 +1,8 @@
 import type { ChangeFinding, ChangeForecast } from "../../runner/forecast/index.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines } from "../words/columns.ts";
-import { cut } from "../words/sentences.ts";
-import { visible } from "../words/untrusted.ts";
+import { sentenceLines } from "../terminal/columns.ts";
+import { cut } from "../data/cut.ts";
+import { visible } from "../escaping/untrusted.ts";
 import {
   basisText,
   causeText,

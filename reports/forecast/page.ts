@@ -1,7 +1,7 @@
 import type { ChangeForecast, Comparison, Forecast, Risk, ServiceForecast } from "../../runner/forecast/index.ts";
 import { document, section } from "../page/document.ts";
 import { figures, html, name, rowHead, tableHead, type Content, type Markup } from "../page/markup.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { utcOf } from "../words/times.ts";
 import { basisText, causeText, changeHeadline, detailsOf, sectionsOf, type Section } from "./change-words.ts";
 import { failuresOf, type Failure, type Told } from "./failures.ts";

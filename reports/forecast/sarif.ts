@@ -1,5 +1,5 @@
 import type { ChangeForecast, Forecast, Source } from "../../runner/forecast/index.ts";
-import { visibleJson } from "../words/untrusted.ts";
+import { visibleJson } from "../escaping/untrusted.ts";
 import { detailsOf, sectionsOf } from "./change-words.ts";
 import { riskText } from "./junit.ts";
 import { standing } from "./words.ts";

@@ -1,8 +1,8 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import type { Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
 import type { Style } from "../format.ts";
-import { aligned, wrapped } from "../words/columns.ts";
-import { visible } from "../words/untrusted.ts";
+import { aligned, wrapped } from "../terminal/columns.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { failuresOf, type Failure } from "./failures.ts";
 import { footnotes, shortNames, shortServiceNames, smallestText, worstFirst } from "./words.ts";
 

@@ -1,9 +1,9 @@
 import { count } from "../../runner/core/counts.ts";
 import type { Comparison, Forecast, Risk } from "../../runner/forecast/index.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines, tableLines } from "../words/columns.ts";
+import { sentenceLines, tableLines } from "../terminal/columns.ts";
 import { utcOf } from "../words/times.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { whatIfTable } from "./table.ts";
 import { drillCommand, headline, standing } from "./words.ts";
 

@@ -20,7 +20,7 @@ import {
   reportLink,
   recoverDrill,
 } from "../words/day.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { nothing } from "../words/times.ts";
 import { alarmWords, plainWords } from "../words/verdicts.ts";
 import { verdictInRow } from "../fields/render.ts";

@@ -20,7 +20,7 @@ import {
   reportLink,
   recoverDrill,
 } from "../words/day.ts";
-import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../words/untrusted.ts";
+import { code, codeBlock, escaped, fitting, mostCharacters, table, textBlock } from "../escaping/markdown.ts";
 import { nothing } from "../words/times.ts";
 import { alarmWords, plainWords } from "../words/verdicts.ts";
 import { signs } from "../words/looks.ts";

@@ -1,7 +1,8 @@
 import type { EndedRun, GateResult, Place } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { grownInWords } from "../words/differences.ts";
-import { code, escaped, fitting, visibleMessage } from "../words/untrusted.ts";
+import { code, escaped, fitting } from "../escaping/markdown.ts";
+import { visibleMessage } from "../escaping/untrusted.ts";
 import {
   baselineWords,
   gateLine,
@@ -16,7 +17,7 @@ import {
 import { trackedName } from "../words/slos.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords, reasonOf } from "../words/verdicts.ts";
-import { sentenceLines } from "../words/columns.ts";
+import { sentenceLines } from "../terminal/columns.ts";
 import { explainedRuns, nameOfRun, retriedLine } from "./text.ts";
 import { fieldLines, fieldMarkdown } from "../fields/render.ts";
 

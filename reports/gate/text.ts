@@ -1,9 +1,9 @@
 import type { EndedRun, GateDrill, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
+import { indentedTable, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { grownInWords } from "../words/differences.ts";
-import { visible, visibleMessage } from "../words/untrusted.ts";
+import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import {
   baselineWords,
   comparedInWords,

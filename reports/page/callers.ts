@@ -1,6 +1,6 @@
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { callersHeads, callersTable, callersTitle } from "../words/callers.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { section } from "./document.ts";
 import { andMore, cell, html, name, plainTable, rowHead, type Content } from "./markup.ts";
 

@@ -1,6 +1,6 @@
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { section } from "./document.ts";
 import { andMore, html, name, type Markup } from "./markup.ts";
 

@@ -8,11 +8,13 @@ import type {
   RequestSlice,
 } from "../../runner/judging/index.ts";
 import { outputOf, phaseCalled } from "../words/events.ts";
-import { loadName, notSent, totalRequests } from "../words/requests.ts";
-import { cut, firstLabel } from "../words/sentences.ts";
+import { loadName, notSent } from "../words/requests.ts";
+import { totalRequests } from "../data/request-totals.ts";
+import { firstLabel } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { segmentInWords } from "../words/verdicts.ts";
 import { moment, zeroTimeOf } from "../words/times.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/time.ts";
 import { faultSpan } from "./fault-span.ts";
 import { hasLatencyLane, inTimes, slowdowns, usualGapMs } from "./latency.ts";

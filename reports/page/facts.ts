@@ -26,28 +26,21 @@ import {
 import { sparedInWords } from "../words/spared.ts";
 import { consistencyInWords, counterexamples } from "../words/findings.ts";
 import { inForceInWords, worthInWords } from "../words/recoveries.ts";
-import {
-  loadCells,
-  loadHeads,
-  percentiles,
-  percentilesOfTotal,
-  rateOf,
-  shadowsInWords,
-  totalRequests,
-} from "../words/requests.ts";
-import { calledOf, cut, firstLabel, flattened } from "../words/sentences.ts";
+import { loadCells, loadHeads, percentiles, percentilesOfTotal, rateOf, shadowsInWords } from "../words/requests.ts";
+import { totalRequests } from "../data/request-totals.ts";
+import { calledOf, firstLabel } from "../words/sentences.ts";
+import { flattened } from "../data/flattened.ts";
+import { cut } from "../data/cut.ts";
 import { clock, moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
 import {
   blastInWords,
-  areOnlyStalls,
-  certainOutages,
   effectInWords,
-  longestOutage,
   outagesInWords,
   noOutageSeen,
   plainWords,
   responsibility,
 } from "../words/verdicts.ts";
+import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
 import { timeLink } from "./browser/time.ts";
 import { counterexampleDrawing } from "./counterexample.ts";
 import { section } from "./document.ts";

@@ -3,7 +3,7 @@ import { line as pathThrough } from "d3-shape";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedStream, Outage } from "../../runner/judging/index.ts";
 import { affectedBy } from "../words/affected.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { moment, momentWithError, outageLength } from "../words/times.ts";
 import { segmentInWords } from "../words/verdicts.ts";
 import { html, type Content, type Markup } from "./markup.ts";

@@ -1,5 +1,5 @@
 import { count } from "../../runner/core/counts.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
 
 /** HTML or SVG that is safe to put in a page as it is. Made only by {@link html}, so that nothing unescaped gets in. */

@@ -1,8 +1,8 @@
 import { roughTime } from "../../runner/core/durations.ts";
 import type { JudgedObserver, JudgedRun } from "../../runner/judging/index.ts";
 import { aboutObserver, mapCaption } from "../words/observers.ts";
-import { cut } from "../words/sentences.ts";
-import { certainOutages, longestOutage } from "../words/verdicts.ts";
+import { cut } from "../data/cut.ts";
+import { certainOutages, longestOutage } from "../data/outages.ts";
 import { block, strip, timeAxis, upright, type Axis } from "./lanes.ts";
 import { andMore, html, name, type Markup } from "./markup.ts";
 

@@ -9,9 +9,9 @@ import type {
   LatencySlice,
   RequestSlice,
 } from "../../runner/judging/index.ts";
-import type { TotalRequests } from "../words/requests.ts";
+import type { TotalRequests } from "../data/request-totals.ts";
 import { chartWords, notSent } from "../words/requests.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { moment } from "../words/times.ts";
 import {
   across,

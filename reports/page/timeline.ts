@@ -3,11 +3,14 @@ import { time } from "../../runner/core/durations.ts";
 import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { tickName } from "../words/lengths.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
-import { chartWords, totalRequests } from "../words/requests.ts";
+import { chartWords } from "../words/requests.ts";
+import { totalRequests } from "../data/request-totals.ts";
 import { targetsInWords } from "../words/faults.ts";
-import { cut, firstLabel } from "../words/sentences.ts";
+import { firstLabel } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { clock, moment, zeroOf } from "../words/times.ts";
-import { longestOutage, plainWords, streamInWords } from "../words/verdicts.ts";
+import { plainWords, streamInWords } from "../words/verdicts.ts";
+import { longestOutage } from "../data/outages.ts";
 import { faultSpan } from "./fault-span.ts";
 import {
   anchorAt,

@@ -4,7 +4,8 @@ import type { JudgedRun, Recovery, RecoveryStep } from "../../runner/judging/ind
 import { tickName } from "../words/lengths.ts";
 import { eventsOf, type RunEvent } from "../words/events.ts";
 import { criticalPath, recoveryName, recoveryTime, unseenWay, stepName } from "../words/recoveries.ts";
-import { because, cut } from "../words/sentences.ts";
+import { because } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { clock, middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
 import { timeLink } from "./browser/time.ts";
 import { eventRows } from "./facts.ts";

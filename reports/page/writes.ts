@@ -1,7 +1,7 @@
 import { listed } from "../../runner/core/counts.ts";
 import type { JudgedRun, WriteList } from "../../runner/judging/index.ts";
 import { countOf } from "../words/nouns.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { clock, moment } from "../words/times.ts";
 import { writeLists, writesSummary, writesTitle } from "../words/writes.ts";
 import { section } from "./document.ts";

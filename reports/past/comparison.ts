@@ -1,9 +1,10 @@
 import type { Change, ComparedFigure, ComparedRow, ComparedSide, RunsComparison } from "../../runner/history/index.ts";
 import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { sentenceLines, tableLines } from "../words/columns.ts";
+import { sentenceLines, tableLines } from "../terminal/columns.ts";
 import { comparisonNote, differenceInWords, grownInWords } from "../words/differences.ts";
-import { escaped, fitting, table, visible } from "../words/untrusted.ts";
+import { escaped, fitting, table } from "../escaping/markdown.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { scoreText } from "../words/verdicts.ts";
 import { nothing } from "../words/times.ts";
 import { signs, lookOf } from "../words/looks.ts";

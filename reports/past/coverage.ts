@@ -6,7 +6,7 @@ import { cell, html, name, plainTable, rowHead } from "../page/markup.ts";
 import { searchable } from "../survey/controls.ts";
 import { framedPage } from "../survey/frame.ts";
 import { gridLines, gridMarkup, type Grid, type Tone } from "../survey/grid.ts";
-import { sentenceLines, tableLines } from "../words/columns.ts";
+import { sentenceLines, tableLines } from "../terminal/columns.ts";
 import {
   columnTitle,
   coverageHeadline,
@@ -20,7 +20,7 @@ import {
 import { subjectText } from "../words/evidence.ts";
 import { sentence } from "../words/sentences.ts";
 import { utcOf } from "../words/times.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { signs } from "../words/looks.ts";
 import { verdictInRow } from "../fields/render.ts";
 

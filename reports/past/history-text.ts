@@ -2,11 +2,11 @@ import type { ListedRun, Listing, RunSummary } from "../../runner/history/index.
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { indentedTable, sentenceLines, tableLines } from "../words/columns.ts";
+import { indentedTable, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { scoreLegend, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { backAfter } from "../words/differences.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { lookOfRow } from "../words/looks.ts";
 
 const runningWord = "… running";

@@ -1,10 +1,10 @@
 import type { Trend, TrendPoint, TrendSeries } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines, tableLines, titleLines } from "../words/columns.ts";
+import { sentenceLines, tableLines, titleLines } from "../terminal/columns.ts";
 import { utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { lookOfRow } from "../words/looks.ts";
 
 const usualWidth = 40;

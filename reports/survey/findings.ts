@@ -1,9 +1,10 @@
 // What is wrong and how to fix it, for the terminal, a page and Markdown. Commands are never wrapped or shortened.
 import type { Style } from "../format.ts";
 import { figures, html, name, type Markup } from "../page/markup.ts";
-import { sentenceLines } from "../words/columns.ts";
+import { sentenceLines } from "../terminal/columns.ts";
 import { retryWords } from "../words/retries.ts";
-import { commandBlock, escaped, mostCharacters, visible, visibleMessage } from "../words/untrusted.ts";
+import { commandBlock, escaped, mostCharacters } from "../escaping/markdown.ts";
+import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { anchorOf, copyable, searchable } from "./controls.ts";
 import { cellMarkup, type GridCell, type Tone } from "./grid.ts";
 import { fieldLines, fieldMarkdown, verdictInRow } from "../fields/render.ts";

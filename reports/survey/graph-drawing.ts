@@ -2,7 +2,7 @@ import { Graph, layout } from "@dagrejs/dagre";
 import { curveBumpX, line } from "d3-shape";
 import { truncated } from "../../runner/core/counts.ts";
 import { html, type Markup } from "../page/markup.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 
 export interface GraphNode {
   /** Its id on the page. */

@@ -1,8 +1,9 @@
 // A table of verdicts, for the terminal, a page and Markdown. It knows nothing of surveys.
 import type { Style } from "../format.ts";
 import { figures, html, name, rowHead, tableHead, type Markup } from "../page/markup.ts";
-import { sentenceLines } from "../words/columns.ts";
-import { escaped, table, visible } from "../words/untrusted.ts";
+import { sentenceLines } from "../terminal/columns.ts";
+import { escaped, table } from "../escaping/markdown.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { searchable } from "./controls.ts";
 
 /** `predicted` is a weakness that was found without a run. `lossy` held, but lost requests. `qualified` held, but proves little. */

@@ -11,7 +11,7 @@ import {
   surveyWords,
 } from "../words/survey.ts";
 import { utcOf } from "../words/times.ts";
-import { escaped, fitting, mostCharacters, table } from "../words/untrusted.ts";
+import { escaped, fitting, mostCharacters, table } from "../escaping/markdown.ts";
 import { findingMarkdown, type Finding } from "./findings.ts";
 import { gridMarkdown } from "./grid.ts";
 import { dependenciesOf, findingsOf, gridNotes, resultGrids, skipsOf, surveyLook } from "./view.ts";

@@ -2,8 +2,8 @@ import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
 import { listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines, tableLines } from "../words/columns.ts";
-import { cut } from "../words/sentences.ts";
+import { sentenceLines, tableLines } from "../terminal/columns.ts";
+import { cut } from "../data/cut.ts";
 import { candidateHeads, candidateRows, dependencyWarnings } from "../words/survey-dependencies.ts";
 import { measureNotes } from "../words/survey-requests.ts";
 import {
@@ -20,7 +20,7 @@ import {
 } from "../words/survey.ts";
 import { cellWarnings } from "../words/survey-progress.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
-import { visible, visibleMessage } from "../words/untrusted.ts";
+import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { findingLines, type Finding } from "./findings.ts";
 import { gridLines, type Grid } from "./grid.ts";
 import {

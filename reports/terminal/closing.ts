@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from "node:util";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { visible } from "../words/untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { briefLines } from "../words/verdict/fields.ts";
 import { openFaults } from "../words/verdicts.ts";
 import { details, paragraphs, sentences, slos, title, verdict } from "./sections.ts";

@@ -2,10 +2,10 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
 import type { Style } from "../format.ts";
-import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "../words/columns.ts";
+import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "./columns.ts";
 import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
 import { alsoHitInWords, targetsInWords } from "../words/faults.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { loadRows, requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
 import {
   criticalPath,
@@ -21,7 +21,7 @@ import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
 import { clockOf, moment, nothing } from "../words/times.ts";
-import { visible, visibleMessage } from "../words/untrusted.ts";
+import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
 import { fieldLines } from "../fields/render.ts";

@@ -5,7 +5,7 @@ import { html, name, type Markup } from "../page/markup.ts";
 import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
 import { faultsOver, phaseInWords } from "../words/live.ts";
-import { cut } from "../words/sentences.ts";
+import { cut } from "../data/cut.ts";
 import { wallWords } from "../words/status.ts";
 import { stepName } from "../words/recoveries.ts";
 

@@ -7,7 +7,7 @@ import type { FoundFault, OpenFault, Stuck, SweepNote, Swept } from "../../runne
 import type { LeftTable, Undone } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { commandLines, stepLines } from "../../runner/core/command-lines.ts";
-import { visible, visibleMessage } from "./untrusted.ts";
+import { visible, visibleMessage } from "../escaping/untrusted.ts";
 
 export interface ForHuman {
   readonly what: string;

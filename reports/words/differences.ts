@@ -11,7 +11,7 @@ import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { aside } from "./sentences.ts";
 import { nothing } from "./times.ts";
-import { visible } from "./untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { stepName } from "./recoveries.ts";
 
 /**

@@ -2,9 +2,10 @@ import { time } from "../../runner/core/durations.ts";
 import { listed } from "../../runner/core/counts.ts";
 import type { Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
-import { because, calledOf, cut, type Cut } from "./sentences.ts";
+import { because, calledOf } from "./sentences.ts";
+import { cut, type Cut } from "../data/cut.ts";
 import { moment, nothing, outageLength } from "./times.ts";
-import { certainOutages } from "./verdicts.ts";
+import { certainOutages } from "../data/outages.ts";
 
 /** In order of priority, for when there are too many to show. */
 export const eventKinds = ["run", "phase", "fault", "undo", "outage", "note", "platform", "call"] as const;

@@ -2,7 +2,7 @@ import type { MarginRun, MarginFacts, MarginState, Question, Trial, Unit } from 
 import type { Qualification } from "../../runner/judging/index.ts";
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime, rounded, time } from "../../runner/core/durations.ts";
-import { sentenceLines } from "./columns.ts";
+import { sentenceLines } from "../terminal/columns.ts";
 import { lookOf, qualificationInWords } from "./looks.ts";
 import { wordingOf } from "./probes.ts";
 import { unhealthyInWords } from "./gate.ts";

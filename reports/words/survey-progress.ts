@@ -5,7 +5,7 @@ import { clockTime, inMinutes, roughTime, time } from "../../runner/core/duratio
 import type { Style } from "../format.ts";
 import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
 import { zoneNotes } from "./survey-zones.ts";
-import { visible } from "./untrusted.ts";
+import { visible } from "../escaping/untrusted.ts";
 import { lookOf } from "./looks.ts";
 
 interface Position {

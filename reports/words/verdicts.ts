@@ -6,9 +6,9 @@ import type {
   JudgedSlo,
   JudgedStream,
   Outage,
-  RunFacts,
   ScoreFacts,
 } from "../../runner/judging/index.ts";
+import { areOnlyStalls, certainOutages, longestEarlyOutage, longestOutage } from "../data/outages.ts";
 import { because } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slo-results.ts";
@@ -63,23 +63,6 @@ export function tally(run: JudgedRun): string {
   return parts.length === 0 ? "no SLO judged" : parts.join(", ");
 }
 
-/** The outage that may have been the longest, as an SLO on the longest outage picks it. */
-export function longestOutage(outages: readonly Outage[]): Outage | null {
-  return outages.reduce<Outage | null>(
-    (longest, outage) => (longest === null || outage.length.max > longest.length.max ? outage : longest),
-    null,
-  );
-}
-
-/** Leaves out the possible ones: late answers on a busy machine look like an outage too. */
-export function certainOutages(outages: readonly Outage[]): Outage[] {
-  return outages.filter(({ length }) => length.min > 0);
-}
-
-export function areOnlyStalls(outages: readonly Outage[]): boolean {
-  return outages.length > 0 && outages.every(({ late }) => late);
-}
-
 export function outagesInWords(outages: readonly Outage[]): string {
   const certain = certainOutages(outages).length;
   const counted = countOutages({ certain, possible: outages.length - certain });
@@ -96,19 +79,6 @@ export function segmentInWords({ value, late, partial, firing, why }: JudgedStre
 export function noOutageSeen(run: JudgedRun): string {
   const kinds = listed([...new Set(run.probes.map(({ kind }) => kind))]);
   return `No outage was seen by the probes (${kinds})${longestEarlyOutage(run) ? " once the measurement had begun" : ""}.`;
-}
-
-/** The longest failure that was over when the measurement of other people's work began. */
-export function longestEarlyOutage({
-  measured,
-  probes,
-}: Pick<RunFacts, "measured" | "probes">): (Outage & { stream: string }) | undefined {
-  if (measured?.of !== "others") return undefined;
-  return probes
-    .flatMap(({ streams }) => streams)
-    .flatMap(({ name, outages }) => certainOutages(outages).map((outage) => ({ ...outage, stream: name })))
-    .filter(({ end, late }) => !late && end !== null && end.min <= 0)
-    .toSorted((a, b) => b.lengthMs - a.lengthMs)[0];
 }
 
 /** A stream in one sentence, for screen readers. */

@@ -3,7 +3,7 @@ import { commands, declarationOf } from "../../cli/commands.ts";
 import type { AnyCommand } from "../../cli/options.ts";
 import { makeProgram } from "../../cli/program.ts";
 import { adviseFor, noteCopy } from "../../cli/terminal/advice.ts";
-import { sentenceLines, tableLines } from "../../reports/words/columns.ts";
+import { sentenceLines, tableLines } from "../../reports/terminal/columns.ts";
 import { advice, advisedCommands, adviseOn, adviseWith } from "../../runner/core/advice.ts";
 import { setVariable } from "../scratch.ts";
 

@@ -4,7 +4,7 @@ import { globSync } from "node:fs";
 import { forCiLog, guardLog, tellCi } from "../../cli/terminal/output.ts";
 import { optionIn, shellWords } from "../../cli/terminal/arguments.ts";
 import { drillCommand } from "../../reports/forecast/words.ts";
-import { escaped } from "../../reports/words/untrusted.ts";
+import { escaped } from "../../reports/escaping/markdown.ts";
 import type { Risk } from "../../runner/forecast/index.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";
 import { slackMessage } from "../../runner/notifying/slack.ts";

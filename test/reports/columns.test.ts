@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { plainStyle } from "../../reports/format.ts";
 import text from "../../reports/text.ts";
-import { tableLines, wrapped } from "../../reports/words/columns.ts";
+import { tableLines, wrapped } from "../../reports/terminal/columns.ts";
 import { heldRun } from "./sample-runs.ts";
 
 describe("a table that has to fit a terminal", () => {

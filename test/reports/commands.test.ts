@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { loadFormats, plainStyle } from "../../reports/format.ts";
 import { command as annotation } from "../../reports/gate/github.ts";
-import { escaped, visible } from "../../reports/words/untrusted.ts";
+import { escaped } from "../../reports/escaping/markdown.ts";
+import { visible } from "../../reports/escaping/untrusted.ts";
 import { commandLines, truncated } from "../../runner/core/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { Notice } from "../../runner/notifying/notice.ts";

@@ -11,7 +11,7 @@ import { observerName, untestedWaysInWords } from "../observers.ts";
 import { scalingInWords } from "../scaling.ts";
 import { aside, said, type Maybe } from "../sentences.ts";
 import { sparedByZone } from "../spared.ts";
-import { longestEarlyOutage } from "../verdicts.ts";
+import { longestEarlyOutage } from "../../data/outages.ts";
 import { doubtInWords } from "./doubts.ts";
 import { harmOf } from "./harm.ts";
 import type { Result } from "./result.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import text from "../../../reports/text.ts";
-import { requestRows, totalRequests } from "../../../reports/words/requests.ts";
+import { requestRows } from "../../../reports/words/requests.ts";
+import { totalRequests } from "../../../reports/data/request-totals.ts";
 import { outageLength } from "../../../reports/words/times.ts";
 import { nodes, nodesRun } from "../sample/requests.ts";
 import { requestsRun } from "../sample-runs.ts";
