@@ -2,15 +2,13 @@ import { scaleLog } from "d3-scale";
 import { time } from "../../runner/core/durations.ts";
 import type { LatencySummary } from "../../runner/core/index.ts";
 import type { JudgedProbe, JudgedStream, LatencySlice } from "../../runner/judging/index.ts";
+import { slowdowns, usualGapMs, type Slowdown } from "../slowdowns.ts";
 import { chartWords } from "../words/requests.ts";
 import { anchorAt, block, laneRow, percent, rounded, stairs, stretched, type View } from "./lanes.ts";
 import { html, type Markup } from "./markup.ts";
 
 const box = { heightPx: 112, padPx: 10 } as const;
 const curves = ["max", "p99", "p50"] as const;
-
-/** The judge's shortest slice, used as the length of an isolated one. */
-const shortestSliceMs = 1_000;
 
 /** With a longer interval, a slice has too few answers for a 99th percentile. */
 const oftenEnoughMs = 50;
@@ -82,14 +80,6 @@ export function percentileStairs(
   );
 }
 
-export function usualGapMs(slices: readonly Pick<LatencySlice, "atMs">[]): number {
-  const gaps = slices
-    .slice(1)
-    .map((slice, index) => slice.atMs - slices[index]!.atMs)
-    .sort((left, right) => left - right);
-  return gaps[Math.floor(gaps.length / 2)] || shortestSliceMs;
-}
-
 function inWords(slices: readonly LatencySlice[]): string {
   const worst = slices.reduce((left, right) => (right.max > left.max ? right : left));
   const p50s = slices.map((slice) => slice.p50).sort((left, right) => left - right);
@@ -101,37 +91,9 @@ const slower = 1.5;
 /** If no second was this much slower, there is nothing to show. */
 const worthShowing = 3;
 const shades = [slower, 3, 10, 30] as const;
-/** Times below this say more about this machine than about the platform. */
-const leastMs = 1;
 /** In percent of the lane: room for a figure, also on a phone. */
 const figureGap = 16;
 const slowdownPx = 18;
-
-interface Slowdown {
-  readonly fromMs: number;
-  readonly toMs: number;
-  readonly p50: number;
-  /** Relative to before the first fault. */
-  readonly factor: number;
-}
-
-/** Compares each slice with the median before the first fault (time 0); empty if there is too little baseline. */
-export function slowdowns(
-  latencies: readonly LatencySlice[],
-): { readonly usualMs: number; readonly slices: readonly Slowdown[] } | undefined {
-  const known = latencies.filter(({ atMs, p50 }) => Number.isFinite(atMs) && p50 > 0);
-  const halfMs = usualGapMs(known) / 2;
-  const before = known
-    .filter(({ atMs }) => atMs + halfMs <= 0)
-    .map(({ p50 }) => p50)
-    .sort((a, b) => a - b);
-  if (before.length < 2) return undefined;
-  const usualMs = Math.max(leastMs, before[Math.floor(before.length / 2)]!);
-  return {
-    usualMs,
-    slices: known.map(({ atMs, p50 }) => ({ fromMs: atMs - halfMs, toMs: atMs + halfMs, p50, factor: p50 / usualMs })),
-  };
-}
 
 export const inTimes = (factor: number): string =>
   `${factor < 10 ? Math.round(factor * 10) / 10 : Math.round(factor)} ×`;

@@ -71,6 +71,8 @@ export interface FaultPlan {
   readonly hitsWholeService?: true;
   /** Overrides the wording of its kind in headlines: `killed`. */
   readonly participle?: string;
+  /** The command line that injects it, if that is the user's own. A verdict quotes it. */
+  readonly runs?: string;
   /** It doesn't hold its targets down: they are meant to start elsewhere, and then it has done its work. */
   readonly movesTargets?: true;
   /** It evicts whatever runs on its nodes, as disruption budgets allow, and so is aimed at no workload. */

@@ -33,7 +33,8 @@ export function judgedProbe(probe: ProbeHistory, { rules, faults }: Pick<History
       return {
         ...judged,
         ...(pods && byPod(pods, stream, judged)),
-        ...(goodBefore > 0 && { goodBefore }),
+        // Earlier rules counted the baseline's successes too, and their runs keep those figures.
+        ...(goodBefore > 0 && rules >= 5 && { goodBefore }),
         ...(badBefore > 0 && { badBefore }),
       };
     }),

@@ -90,7 +90,7 @@ const inMemoryBeside: Readonly<Record<string, string[]>> = {
 /** Too slow for `quick`; CI runs them in `safety`. The longest start first, so that none runs alone at the end. */
 const slowEndToEnd = inFolder(
   "e2e",
-  `lock-servers report-html unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
+  `lock-servers report-html history-page unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
   shared-machine recover-guards lost-runner record schedule-processes events lock-released least-rights during-signals
   command-children header-secrets advised-options edited-configuration`,
 );

@@ -154,7 +154,7 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
 
     it("breaks nothing on a platform that is unhealthy at the start", async () => {
       platform.lacks = [deadMember];
-      await expect(4, 0, /not healthy before any fault: etcd member e3 does not follow/);
+      await expect(4, 0, /not healthy before (any|the first) fault: etcd member e3 does not follow/);
       assert.deepEqual([platform.checkedAtMs.length, platform.notified], [1, []]);
     });
 

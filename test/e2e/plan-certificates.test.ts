@@ -65,6 +65,6 @@ describe("a plan that scales a mesh's issuer to zero, on a real API server", fun
       const refused = await plan(3);
       const [, advice] = /certificates, which last 1h .*?; use --set (down-for=\w+) or less/.exec(refused) ?? [];
       assert.ok(advice, refused);
-      assert.match(await plan(0, "--set", advice), /duration fault f could last .* and the platform tolerates/);
+      assert.match(await plan(0, "--set", advice), /fault f could last .* and the platform tolerates/);
     });
 });

@@ -129,6 +129,13 @@ export const verdictJournals = {
   "held: for a while nobody could see": ended(
     memberLost([...answers(-5_000, 2_000), ...answers(3_000, 10_000)]).blind(2_000, 3_000),
   ),
+  "held: answers were slow, and none failed": ended(
+    memberLost([
+      ...answers(-5_000, 0),
+      ...answers(0, 4_000, "g", { everyMs: 160, latencyMs: 150 }),
+      ...answers(4_000, 10_000),
+    ]),
+  ),
   "broken: an outage that was too long": ended(memberLost(downFor(7_300))),
   "broken: a recovery that was too slow": ended(memberLost(downFor(7_300), { recoversWithin: "5s" })),
   "broken: no recovery": membersStayDown(),
@@ -155,6 +162,10 @@ export const verdictJournals = {
   "inconclusive: others changed something": ended(undone(cutOff(), { notAsBefore: ["subnet-0b1c2d was deleted"] })),
   "inconclusive: a gap in the journal": ended(memberLost(fine)).filter(({ seq }) => seq !== 1),
   "inconclusive: the run was killed": cutOff().entries,
+  "inconclusive: the run was killed, and cleaned up later": undone(cutOff()).add(5_001, "note", {
+    text: "",
+    cleanedUpBy: "firedrill recover",
+  }).entries,
   "inconclusive: no steady baseline": endedFor(
     new JournalBuilder().observe("writes", answers(-5_000, 0, "b")),
     "no-baseline",

@@ -56,7 +56,9 @@ describe("verdicts", () => {
     const seenLate = verdictJournals["held: nobody noticed"].map((entry) =>
       entry.type === "milestone" && entry.state === "ready" ? { ...entry, seen: entry.seen + 2_000 } : entry,
     );
-    assert.deepEqual(judge(seenLate).verdict.fields?.recovery, ["everything had recovered 4.3 s after the fault"]);
+    assert.deepEqual(judge(seenLate).verdict.fields?.recovery, [
+      "everything had recovered at most 4.3 s after the fault",
+    ]);
   });
 
   it("never round a bound the wrong way", () => {

@@ -42,7 +42,7 @@ export function isReady({ status }: Raw): boolean {
 
 /** Of the application's container, whose status is the first. */
 export function isRunning({ status }: Raw): boolean {
-  return status.containerStatuses[0].state.running !== undefined;
+  return status.containerStatuses[0].state?.running !== undefined;
 }
 
 /** Changes with each restart. */

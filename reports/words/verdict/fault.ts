@@ -67,7 +67,8 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const targets = mainTargets(steps);
   const { who, isOne } = subjectOf(targets, first, run);
   const at = startOf(first, run);
-  const generic = `fault “${id}” (${first.kind})`;
+  const planned = run.plan?.faults.find((fault) => fault.id === id);
+  const generic = `fault “${id}” (${planned?.runs === undefined ? first.kind : `the command “${truncated(planned.runs, maxCommandLength)}”`})`;
   const attempt = (on: string): string =>
     `${generic} was attempted${on && ` on ${on}`} at ${timeOf(run, first.intentMs)} UTC`;
   if (steps.every(({ effect }) => effect?.value === "hit-nothing")) {
@@ -80,7 +81,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
   const isReduced = run.notes.some(({ fact }) => fact.code === "reduced" && fact.fault === id);
   const verb =
-    (isReduced ? undefined : run.plan?.faults.find((fault) => fault.id === id)?.participle) ??
+    (isReduced ? undefined : planned?.participle) ??
     (first.undone === null && !first.open ? participle : lastingParticiple);
   const deed =
     verb !== undefined && who

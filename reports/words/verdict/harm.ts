@@ -2,6 +2,7 @@
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { JudgedProbe, Outage, RunFacts } from "../../../runner/judging/index.ts";
+import { slowdowns } from "../../slowdowns.ts";
 import { fractionInWords } from "../affected.ts";
 import { observerName } from "../observers.ts";
 import { total, watchedBy } from "../probes.ts";
@@ -68,9 +69,30 @@ export function harmInWords(harm: Harm): string {
   if (!longest || (isScattered && longest.length.min === 0)) return failuresInWords(harm);
   const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and was not seen to end"}`;
   if (bad === 0 || !isCountable(failed))
-    return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}`;
+    return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}${bad === 0 && longest.end ? "; answers were late, but none failed" : ""}`;
   const which = outages > 1 ? `the longest of ${outages} outages` : isScattered ? "the longest outage" : "the outage";
   return `${failuresInWords(harm)}; ${which} lasted ${length}`;
+}
+
+/** Users notice answers that take this many times as long as usual, and this much longer, if that goes on for a while. */
+const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
+
+/** Undefined unless the probe's good answers were noticeably slower than before the fault. */
+export function slownessInWords({ probe }: Harm): string | undefined {
+  const [worst] = probe.streams
+    .flatMap(({ latency }) => {
+      const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
+      const slow = slices.filter(
+        ({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= noticeable.byMs,
+      );
+      const forMs = slow.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+      return forMs >= noticeable.forMs ? { usualMs, forMs, peakMs: Math.max(...slow.map(({ p50 }) => p50)) } : [];
+    })
+    .toSorted((a, b) => b.peakMs - a.peakMs);
+  return (
+    worst &&
+    `answers were slow for about ${roughTime(worst.forMs)}: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`
+  );
 }
 
 /** Whether a number can go before a probe's wording, as in `3 writes failed`, but not `3 the API was down`. */

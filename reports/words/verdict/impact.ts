@@ -17,6 +17,7 @@ import {
   harmOf,
   isCountable,
   isHarmed,
+  slownessInWords,
   whoFailed,
   type Harm,
 } from "./harm.ts";
@@ -43,6 +44,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     ...(haveCallersFailed(run) ? callers : []),
     ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
     ...unharmed(harms, run),
+    ...slowOnly(harms),
     failedLoad(run),
     ...kept.map(({ text }) => text),
     ...callers,
@@ -71,7 +73,7 @@ export function userImpact(run: RunFacts): string | undefined {
     .filter((slo) => slo.probe === probe.name && slo.form !== "latency" && slo.noun === undefined)
     .toSorted((a, b) => (b.used ?? 0) - (a.used ?? 0));
   const allowed = closest
-    ? `, which the SLO allows (${label && `${label}: `}${objectiveOf(closest, false)})`
+    ? `, which the SLO allows (${label && `${label}: `}${closest.measure.code === "budget" ? `error budget ${time(closest.measure.allowedMs)}` : objectiveOf(closest, false)})`
     : `, but no SLO limits that${aside(label)}`;
   if (!longest || isScattered) return `${failuresInWords(worst)}${allowed}`;
   // An SLO's figure also covers gaps in the data.
@@ -127,6 +129,14 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
         isCountable(traitsOf(probe.name, run).wording?.failed ?? "") && !writes.some((one) => one.probe === probe.name),
     );
     return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}`;
+  });
+}
+
+/** Where requests failed, that matters more. */
+function slowOnly(harms: readonly Harm[]): string[] {
+  return harms.flatMap((harm) => {
+    const slowness = !isHarmed(harm) && slownessInWords(harm);
+    return slowness ? labelled(harm, slowness) : [];
   });
 }
 

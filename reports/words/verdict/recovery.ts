@@ -1,6 +1,7 @@
 // The field Recovery: whether it is over, and how the platform got there.
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
+import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
 import type { Bar } from "../../../runner/core/index.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
@@ -227,16 +228,18 @@ function slowestStep({ faults, waterfall }: RunFacts): Maybe {
 }
 
 function untilUndo(run: RunFacts): Maybe {
-  const { untilUndo: undo } =
+  const { untilUndo: undo, probe = "" } =
     run.slos.find(
       (slo) => slo.untilUndo && slo.basis.code !== "until-undo" && !traitsOf(slo.probe, run).isSecurityCheck,
     ) ?? {};
   const fault = undo && run.faults.find(({ id }) => id === undo.fault);
-  return (
-    fault &&
-    (fault.surge || wasReversed(fault, run)) &&
-    `the ${undo.isPartial ? "failures" : "outage"} lasted until ${fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`}`
-  );
+  if (!fault || !(fault.surge || wasReversed(fault, run))) return undefined;
+  const end = fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`;
+  // A missing pod or machine is no outage for users.
+  const traits = traitsOf(probe, run);
+  return traits.wording && !measuresRequests(traits)
+    ? `${watchedBy(probe, run).failed}, which lasted until ${end}`
+    : `the ${undo.isPartial ? "failures" : "outage"} lasted until ${end}`;
 }
 
 /** Groups that are whole at another size. */

@@ -223,11 +223,13 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
     if (wasResent) details.resent = (details.resent ?? 0) + 1;
     if (outcome === "ok") return;
     if (outcome === "unknown" && why !== undefined) details.whyUnknown = why;
-    if (outcome !== "unknown" && explain) window.countMessage(outcome, explain);
     const kind = outcome === "unknown" ? why : outcome;
-    if (kind === undefined || !explain || explained.has(kind)) return;
+    if (kind === undefined || !explain) return;
+    const first = explained.has(kind) ? undefined : explain();
+    if (outcome !== "unknown") window.countMessage(outcome, () => first ?? explain());
+    if (first === undefined) return;
     explained.add(kind);
-    (details.errors ??= {})[kind] = explain();
+    (details.errors ??= {})[kind] = first;
   }
 
   /** An answer read long after its deadline may or may not have come in time: the harness was stalled. */

@@ -43,6 +43,8 @@ export interface TargetSource<Settings extends object = object> extends Pick<
 export interface Configured {
   readonly name: string;
   readonly hasUndo: boolean;
+  /** The user's command line that injects it. */
+  readonly runs?: string | undefined;
   /** Why `isActive` can't be asked. */
   readonly unobservable?: string | undefined;
   readonly injectMs?: number | undefined;

@@ -38,7 +38,7 @@ export async function plan(adapted: Adapted, spec: FaultSpec, planContext: PlanC
     }),
   );
   const work = { ...about, steps };
-  const { name, hasUndo, unobservable, injectMs } = configuredFor(adapted, work, steps[0]!, context);
+  const { name, hasUndo, runs, unobservable, injectMs } = configuredFor(adapted, work, steps[0]!, context);
 
   // It runs other people's code: a plugin, or a command.
   const isForeign = !released || binding.configured !== undefined;
@@ -77,6 +77,7 @@ export async function plan(adapted: Adapted, spec: FaultSpec, planContext: PlanC
     ...(approved && { settings: approved }),
     // What other people's code leaves of its targets isn't known.
     ...(!hasUndo && isForeign && { maySurvive: true }),
+    ...(runs !== undefined && { runs }),
     ...(injectMs !== undefined && { waitsMs: injectMs }),
     ...(effectWithinMs !== undefined && { effectWithinMs }),
     ...(unobservable !== undefined && { unobservable }),

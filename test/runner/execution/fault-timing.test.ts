@@ -74,7 +74,7 @@ describe("faults that are to overlap", () => {
     it(`are in force together as written if the second ${what}`, async () => {
       const { secondsOf, text } = await ran({ a, b });
       assert.equal(secondsOf("a", "b"), seconds);
-      assert.match(text, /^Held: .*^Fault: fault “a” .* was injected for.*^Fault: fault “b” .* was injected for/ms);
+      assert.match(text, /^Held: .*^Fault: fault “a” .* was injected for.*^Fault: fault “b” .* was injected /ms);
     });
 
   it("delay a fault that is to come after them, and set only their own timers later", async () => {

@@ -55,7 +55,10 @@ describe("what a change costs", () => {
   it("reports a failed command separately from the SLOs, with its own exit code", () => {
     const failed = upgrade(1_000, { exitCode: 3 });
     assert.deepEqual([failed.verdict.value, failed.verdict.exitCode, failed.measured!.exitCode], ["held", 7, 3]);
-    assert.match(failed.verdict.fields!.fault![0]!, /your command ran for 9 s .*failed with exit code 3$/);
+    assert.match(
+      failed.verdict.fields!.fault![0]!,
+      /your command “.\/upgrade.sh” ran for 9 s .*failed with exit code 3$/,
+    );
     assert.match(failed.verdict.fields!.impact![0]!, /etcd writes failed; the outage lasted 1(\.1)? s/);
     const xml = junit.render(failed);
     assert.match(xml, /tests="2" failures="1" errors="0"/);

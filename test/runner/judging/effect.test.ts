@@ -71,7 +71,7 @@ describe("a verdict of held", () => {
     assert.deepEqual([verdict.value, verdict.exitCode], ["inconclusive", 4]);
     assert.match(
       verdictText(verdict),
-      /^Inconclusive: The fault was not seen to take effect\..*^Cause: peer-2 is running$/ms,
+      /^Inconclusive: The fault was not seen to take effect\..*^Cause: its check found: peer-2 is running$/ms,
     );
   });
 

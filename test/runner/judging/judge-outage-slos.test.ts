@@ -131,7 +131,8 @@ describe("an SLO on the longest outage", () => {
       judged({ longestOutage: "5s" }, blind, (journal) => journal.blind(4_000, 12_000)),
       {
         verdict: "inconclusive",
-        reason: "no data from probe writes for 8.02 s, as firedrill itself stalled for 8 s",
+        reason:
+          "no data from probe writes for 8.02 s, as firedrill itself stalled for 8 s; run the drill again on a machine that is less busy",
       },
     );
     says(judged({ longestOutage: "10s" }, blind), { verdict: "held" });
@@ -224,7 +225,8 @@ describe("an SLO that says always", () => {
       );
     says(stalled(600), {
       verdict: "inconclusive",
-      reason: "no data from probe writes for 620 ms, starting at 1.98 s, as firedrill itself stalled for 600 ms",
+      reason:
+        "no data from probe writes for 620 ms, starting at 1.98 s, as firedrill itself stalled for 600 ms; run the drill again on a machine that is less busy",
     });
     says(stalled(400), { verdict: "held" });
     says(stalled(600, false), { verdict: "held" });

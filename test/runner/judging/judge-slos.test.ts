@@ -38,7 +38,7 @@ describe("an SLO on availability", () => {
     says(judged({ availability: "99%" }, rows), {
       verdict: "inconclusive",
       measured: "between 95% and 100%",
-      reason: "too close to call: 950 of 950 answers good, 50 unknown, against 99%",
+      reason: "too close to call: 950 of 950 answers good, 50 unknown, against 99%; probe more often",
     });
     says(judged({ availability: "90%" }, rows), { verdict: "held" });
   });
@@ -102,7 +102,8 @@ describe("an SLO on recovery", () => {
     });
     says(stalled("1s", 400), {
       verdict: "inconclusive",
-      reason: "too close to call: at most 1.3 s against 1 s, as firedrill itself stalled for 900 ms",
+      reason:
+        "too close to call: at most 1.3 s against 1 s, as firedrill itself stalled for 900 ms; run the drill again on a machine that is less busy",
     });
     says(stalled("5s", 10_000), { verdict: "held", measured: "never went bad" });
   });

@@ -120,7 +120,7 @@ describe("lost and doubled writes", () => {
       "37 of 102 acknowledged payments were lost",
       { outcome: "interrupted" },
     ],
-    ["only an RPO is given", failover, "broken", "were lost (limit 5 s)", { slos: [{ rpo: "5s" }] }],
+    ["only an RPO is given", failover, "broken", "were lost (probe payments, limit 5 s)", { slos: [{ rpo: "5s" }] }],
     ["an RPO of zero, and one loss", between(0, 200), "broken", "was lost", { slos: [{ rpo: "0s" }] }],
     ["an RPO of zero, and no loss", payments(), "held", "none of 175", { slos: [{ rpo: "0s" }] }],
     [

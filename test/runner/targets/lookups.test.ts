@@ -128,7 +128,7 @@ describe("a failover drill", () => {
 describe("a health check of the environment", () => {
   it("keeps the run going until the member has rejoined, and is named in the headline", async () => {
     const { text, notChecked } = await drill({}, [byName], { probes, health: { 2_000: "nyy", 40_000: "yyy" } });
-    assert.match(text, /everything had recovered 4\d s after the fault/);
+    assert.match(text, /everything had recovered at most 4\d s after the fault/);
     assert.doesNotMatch(notChecked!, /the health of/);
   });
 

@@ -145,13 +145,20 @@ export default faultKind(
     source: { selects: machinesOrPods.selects, pick },
     // A command may end by itself when its time is over.
     earlyEnd: "watched",
-    configured({ command: name }, { fault, world, isResponse }) {
-      const { undo, inForce, timeout } = commandNamed(`fault ${fault}`, name, world.environment);
+    configured({ command: name, targets }, { fault, world, isResponse }) {
+      const { run, undo, inForce, timeout } = commandNamed(`fault ${fault}`, name, world.environment);
       const why = isResponse
         ? `command ${name} has no inForce check`
         : `firedrill cannot tell whether ${name} took effect: the environment file has no inForce check for it`;
       const unobservable = inForce ? undefined : why;
-      return { name, hasUndo: undo !== undefined, unobservable, injectMs: timeout + graceMs, endsWithinMs: timeout };
+      return {
+        name,
+        runs: textOf(run, targets),
+        hasUndo: undo !== undefined,
+        unobservable,
+        injectMs: timeout + graceMs,
+        endsWithinMs: timeout,
+      };
     },
     released: {
       state: record,

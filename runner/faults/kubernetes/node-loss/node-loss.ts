@@ -25,7 +25,7 @@ export default definePlatformFault({
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
   permissions: { iam: termination.permissions.iam, rbac: nodeInventoryRules },
-  traits: { wording: { participle: "lost" } },
+  traits: { wording: { participle: "terminated" } },
 
   async plan(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};

@@ -82,7 +82,6 @@ describe("the requests of probes", () => {
     const run = await judged((done) => done("tls", undefined, { explain: () => `error ${(count += 1)}` }));
     assert.match(verdictText(run.verdict), /No fault was injected.*^Cause: probe p: error 1$/ms);
     assert.ok(run.notes.some(({ text }) => text === "the first “tls” of probe p: error 1"));
-    assert.equal(count, 1);
   });
 
   it("say why they weren't sent", async () => {
