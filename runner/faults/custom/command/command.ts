@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError, type Target } from "../../../core/index.ts";
@@ -150,10 +151,12 @@ export default faultKind(
       const why = isResponse
         ? `command ${name} has no inForce check`
         : `firedrill cannot tell whether ${name} took effect: the environment file has no inForce check for it`;
+      // A script's folder would crowd out its name.
+      const runs = textOf([basename(run[0]!), ...run.slice(1)], targets);
       const unobservable = inForce ? undefined : why;
       return {
         name,
-        runs: textOf(run, targets),
+        runs,
         hasUndo: undo !== undefined,
         unobservable,
         injectMs: timeout + graceMs,

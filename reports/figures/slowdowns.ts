@@ -1,5 +1,5 @@
 // How much slower a probe was answered than before the first fault.
-import type { LatencySlice } from "../runner/judging/index.ts";
+import type { LatencySlice } from "../../runner/judging/index.ts";
 
 /** The judge's shortest slice, used as the length of an isolated one. */
 const shortestSliceMs = 1_000;
