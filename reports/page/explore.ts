@@ -17,7 +17,7 @@ import { moment, zeroTimeOf } from "../words/times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/time.ts";
 import { faultSpan } from "./fault-span.ts";
-import { slowdowns, usualGapMs } from "../figures/slowdowns.ts";
+import { slowdowns, usualGapMs } from "../data/slowdowns.ts";
 import { hasLatencyLane, inTimes } from "./latency.ts";
 import { andMore, cell, html, Markup, name, rowHead, tableHead } from "./markup.ts";
 import { answeredIn, dueIn, spanOf } from "./requests.ts";

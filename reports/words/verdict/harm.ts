@@ -2,7 +2,7 @@
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { JudgedProbe, Outage, RunFacts } from "../../../runner/judging/index.ts";
-import { slowdowns } from "../../figures/slowdowns.ts";
+import { slowdowns } from "../../data/slowdowns.ts";
 import { fractionInWords } from "../affected.ts";
 import { observerName } from "../observers.ts";
 import { total, watchedBy } from "../probes.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { timeAxis, type View } from "../../../reports/page/lanes.ts";
 import { percentileStairs } from "../../../reports/page/latency.ts";
-import { slowdowns } from "../../../reports/figures/slowdowns.ts";
+import { slowdowns } from "../../../reports/data/slowdowns.ts";
 
 describe("how much slower each second was", () => {
   const second = (atMs: number, p50: number) => ({ atMs, p50, p99: 2 * p50, max: 3 * p50 });
