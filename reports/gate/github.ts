@@ -12,11 +12,10 @@ import {
   slowerTimes,
   verdictOf,
   whyOf,
-  wordOf,
 } from "../words/gate.ts";
 import { trackedName } from "../words/slos.ts";
 import { retryWords } from "../words/retries.ts";
-import { plainWords, reasonOf } from "../words/verdicts.ts";
+import { exitLabel, plainWords, reasonOf } from "../words/verdicts.ts";
 import { sentenceLines } from "../terminal/columns.ts";
 import { explainedRuns, nameOfRun, retriedLine } from "./text.ts";
 import { fieldLines, fieldMarkdown } from "../fields/render.ts";
@@ -70,7 +69,7 @@ function ofRun(ended: EndedRun): string[] {
   });
   return ofSlos && ofSlos.length > 0
     ? ofSlos
-    : [command("error", drill.place, drill.id, `${wordOf(exitCode)}: ${verdictOf(ended).summary}`)];
+    : [command("error", drill.place, drill.id, `${exitLabel(exitCode)}: ${verdictOf(ended).summary}`)];
 }
 
 function slowerOnes(result: GateResult): string[] {

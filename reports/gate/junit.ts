@@ -1,6 +1,7 @@
 import type { EndedRun, GateResult, NotRun } from "../../runner/campaigns/index.ts";
 import { junitDocument, retriedCase, runSuite, type TestCase, type TestSuite } from "../junit.ts";
-import { baselineWords, comparedInWords, slowerTimes, whyOf, wordOf } from "../words/gate.ts";
+import { baselineWords, comparedInWords, slowerTimes, whyOf } from "../words/gate.ts";
+import { exitLabel } from "../words/verdicts.ts";
 import { retriedLine } from "./text.ts";
 
 /**
@@ -40,7 +41,7 @@ function endedSuite(ended: EndedRun): TestSuite {
 
 function runCase(ended: EndedRun): TestCase {
   const { drill, exitCode, tookMs } = ended;
-  const outcome = { kind: "error", type: wordOf(exitCode), message: whyOf(ended), text: "" } as const;
+  const outcome = { kind: "error", type: exitLabel(exitCode), message: whyOf(ended), text: "" } as const;
   return { name: "the drill is run", className: drill.name, tookMs, ...(exitCode === 0 ? {} : { outcome }) };
 }
 
@@ -97,7 +98,7 @@ function gateSuite(result: GateResult): TestSuite {
     exitCode !== 0 &&
     result.runs.every((run) => run.exitCode === 0) &&
     [whole, ...times, ...missing].every(({ outcome }) => !outcome || outcome.kind === "skipped");
-  const outcome = { kind: "error", type: wordOf(exitCode), message: headline, text: "" } as const;
+  const outcome = { kind: "error", type: exitLabel(exitCode), message: headline, text: "" } as const;
   return {
     name: `gate ${suite}`,
     startedAt,

@@ -16,11 +16,10 @@ import {
   tallyOf,
   verdictOf,
   whyOf,
-  wordOf,
 } from "../words/gate.ts";
 import { retryWords } from "../words/retries.ts";
 import { utcOf } from "../words/times.ts";
-import { plainWords } from "../words/verdicts.ts";
+import { exitLabel, plainWords } from "../words/verdicts.ts";
 import { nameOfRun, worstOf } from "./text.ts";
 import { seriesOf, timesMarkup } from "./times.ts";
 import { lookOf, type Look } from "../words/looks.ts";
@@ -174,7 +173,7 @@ function findingsOf(own: GateResult, id: string, keywords: readonly string[]): F
   };
   for (const [exitCode, some] of Map.groupBy(runs, (run) => run.exitCode))
     if (exitCode !== 0)
-      add(pageLook(some[0]!).tone, `${id}: ${some.length} of ${count(runs.length, "run")} ${wordOf(exitCode)}`, {
+      add(pageLook(some[0]!).tone, `${id}: ${some.length} of ${count(runs.length, "run")} ${exitLabel(exitCode)}`, {
         cells: some.map(runCell),
         verdicts: [...Map.groupBy(some.map(verdictOf), (one) => one.summary).values()].map(([first]) => first!),
       });

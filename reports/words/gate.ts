@@ -6,17 +6,17 @@ import type {
   GateOutcome,
   GateResult,
   Lack,
+  Objections,
   StopReason,
   Unhealthy,
 } from "../../runner/campaigns/index.ts";
-import type { Objections } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { differenceInWords } from "./differences.ts";
 import { howToWaive, notComparedInWords } from "./gate-selection.ts";
 import { retryWords } from "./retries.ts";
-import { clauses } from "./sentences.ts";
-import { exitMeaning } from "./verdicts.ts";
+import { clauses, type Maybe } from "./sentences.ts";
+import { exitLabel, exitMeaning, exitWords } from "./verdicts.ts";
 import { lookOf, qualifiedRuns, type Look } from "./looks.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { inOneMessage } from "./verdict/fields.ts";
@@ -30,13 +30,8 @@ export function gateInWords(
   return {
     exitCode: conclusion.exitCode,
     headline: clauses(
-      headlineOf(outcome, conclusion, comparison),
-      ...qualifiedRuns(
-        outcome.runs.map(({ drill, judged }) => ({ name: drill.id, qualifications: judged?.verdict.qualifications })),
-      ).map((clause) => conclusion.exitCode === 0 && clause),
-      conclusion.exitCode <= 1 && omissionsOf(comparison),
+      conclusion.exitCode === 0 ? passInWords(outcome, comparison) : failureInWords(outcome, conclusion, comparison),
       outcome.retried.length > 0 && retryWords.total(outcome.retried.length),
-      conclusion.exitCode === 0 && uncheckedIn(outcome.runs),
     ),
     retried: outcome.retried,
     runs: outcome.runs.map((run) => ({ ...run, error: errorOf(run) })),
@@ -53,98 +48,63 @@ export function gateInWords(
   };
 }
 
-export const endWords: Readonly<Record<number, string>> = {
-  0: "held",
-  1: "broken",
-  2: "bad input",
-  3: "refused",
-  4: "inconclusive",
-  5: "aborted",
-  6: "not undone",
-  130: "interrupted",
-};
-
-function headlineOf(
-  { runs, notRun, stopped }: GateOutcome,
-  { exitCode, sawNothing }: Conclusion,
-  comparison: Comparison | null,
-): string {
-  const drillsOf = (some: readonly EndedRun[]): string =>
-    some.length === 0 ? "" : listed([...new Set(some.map(({ drill }) => drill.id))]);
-  if (stopped?.code === "no-lock") return `Nothing was run: ${stopped.why}`;
-  const drills = drillsOf(runs.filter((run) => run.exitCode === exitCode));
-  const why = stopped ? stopInWords(stopped) : "";
-  const early = why && `ended early: ${why}`;
-  switch (exitCode) {
-    case 0:
-      return runs.length === 0
-        ? "Nothing to run"
-        : runs.length === 1
-          ? "The only run held"
-          : `All ${runs.length} runs held`;
-    case 1: {
-      const slower =
-        comparison?.times.flatMap(({ drill, slo, slower: isSlower }) => (isSlower ? [`“${slo}” in ${drill}`] : [])) ??
-        [];
-      return clauses(
-        [drills && `Broken: ${drills}`, slower.length > 0 && `Slower than the baseline: ${listed(slower)}`]
-          .filter(Boolean)
-          .join(". "),
-        early,
-      );
-    }
-    case 2:
-      return clauses(`Bad input: ${drills}`, early);
-    case 3:
-      return clauses(`Refused: ${drills}`, early);
-    case 5:
-      return clauses(`Aborted, and all faults restored: ${drills}`, early);
-    case 6:
-      return `A human is needed: ${why || `${drills} left something that could not be undone`}`;
-    case 130:
-      return clauses(
-        "Interrupted, and all faults restored",
-        notRun.length > 0 && `${count(notRun.length, "run")} did not start`,
-      );
-    default:
-      return `Inconclusive: ${clauses(drillsOf(runs.filter((run) => run.exitCode === 4 || !(run.exitCode in endWords))), !stopped && runs.some(({ stalled }) => stalled) && retryWords.gaveUp, sawNothing && "nothing could be compared with the baseline", omissionsOf(comparison), why)}`;
-  }
-}
-
-function uncheckedIn(runs: readonly EndedRun[]): string | false {
-  const drills = new Set(runs.flatMap(({ drill, judged }) => (judged?.verdict.notChecked ? [drill.id] : [])));
-  return drills.size > 0 && `not all that was hit was checked: ${listed([...drills])}`;
-}
-
-function omissionsOf(comparison: Comparison | null): string {
-  const { missing = [], times = [] } = comparison ?? {};
-  const named = (label: string, some: readonly { drill: string }[]): string | false =>
-    some.length > 0 && `${label}: ${listed([...new Set(some.map(({ drill }) => drill))])}`;
+/** A pass names everything that it doesn't prove. */
+function passInWords({ runs }: GateOutcome, comparison: Comparison | null): string {
+  if (runs.length === 0) return clauses("Nothing to run", omissionsOf(comparison));
+  const verdicts = runs.map(({ drill, judged }) => ({ ...judged?.verdict, name: drill.id }));
+  const unchecked = verdicts.flatMap(({ name, notChecked }) => (notChecked ? name : []));
   return clauses(
-    named(
-      "in the baseline, but gone from the suite",
-      missing.filter(({ fails, because }) => fails && because.code === "gone"),
-    ),
-    named(
-      "no longer comparable with the baseline",
-      missing.filter(({ fails, because }) => fails && because.code !== "gone"),
-    ),
-    named(
-      "too few runs to rule out a slowdown",
-      times.filter(({ finding }) => finding === "too few runs"),
-    ),
-    named(
-      "not in the baseline yet",
-      missing.filter(({ because }) => because.code === "not-in-baseline"),
-    ),
-    named(
-      "comparison waived",
-      missing.filter(({ waived }) => waived),
-    ),
+    runs.length === 1 ? "The only run held" : `All ${runs.length} runs held`,
+    ...qualifiedRuns(verdicts),
+    omissionsOf(comparison),
+    named("not all that was hit was checked", unchecked),
   );
 }
 
-export function errorOf({ error, cutShortAfterMs }: EndedRun): string {
+/** Names the drills that decided it. Their own verdicts say why. */
+function failureInWords(
+  { runs, stopped }: GateOutcome,
+  { exitCode, sawNothing }: Conclusion,
+  comparison: Comparison | null,
+): string {
+  if (stopped?.code === "no-lock") return `Nothing was run: ${stopped.why}`;
+  if (exitCode === 130) return capitalized(exitMeaning(exitCode));
+  if (exitCode === 6 && stopped) return `A human is needed: ${stopInWords(stopped)}`;
+  // A run that was killed has an exit code of its own, and counts as inconclusive.
+  const decisive = runs.filter((run) => (run.exitCode in exitWords ? run.exitCode : 4) === exitCode);
+  const slower = comparison?.times.flatMap((one) => (one.slower ? `“${one.slo}” in ${one.drill}` : [])) ?? [];
+  const reasons = clauses(
+    decisive.length > 0 && listed([...new Set(decisive.map(({ drill }) => drill.id))]),
+    exitCode === 5 && "all faults were undone",
+    exitCode === 4 && !stopped && runs.some(({ stalled }) => stalled) && retryWords.gaveUp,
+    named("slower than the baseline", slower),
+    sawNothing && "nothing could be compared",
+    (exitCode === 1 || exitCode === 4) && omissionsOf(comparison),
+    stopped && stopInWords(stopped),
+  );
+  return `${capitalized(exitLabel(exitCode))}: ${reasons}`;
+}
+
+/** The comparison itself says why each is missing. */
+function omissionsOf(comparison: Comparison | null): string {
+  const missing = comparison?.missing.map(({ drill }) => drill) ?? [];
+  const tooFew = comparison?.times.flatMap(({ drill, finding }) => (finding === "too few runs" ? drill : [])) ?? [];
+  return clauses(
+    named("not compared with the baseline", missing),
+    named("too few runs to rule out a slowdown", tooFew),
+  );
+}
+
+function named(label: string, names: readonly string[]): Maybe {
+  return names.length > 0 && `${label}: ${listed([...new Set(names)])}`;
+}
+
+/** For a clause that begins a line, and gets no full stop. */
+export function capitalized(clause: string): string {
+  return clause.slice(0, 1).toUpperCase() + clause.slice(1);
+}
+
+function errorOf({ error, cutShortAfterMs }: EndedRun): string {
   return cutShortAfterMs === undefined
     ? error
     : `ended early and undone: ${stopInWords({ code: "out-of-time", withinMs: cutShortAfterMs })}`;
@@ -195,7 +155,7 @@ export function gateLook(ended: EndedRun | GateResult): Look {
     });
   return {
     ...lookOf({ value: exitCode === 4 || exitCode === 3 ? "inconclusive" : "broken" }),
-    label: wordOf(exitCode),
+    label: exitLabel(exitCode),
   };
 }
 
@@ -203,10 +163,6 @@ export function gateLook(ended: EndedRun | GateResult): Look {
 export function byEnding(runs: readonly EndedRun[]): (Look & { readonly runs: number })[] {
   const groups = Map.groupBy(runs.map(gateLook), ({ label }) => label);
   return [...groups.values()].map((some) => ({ ...some[0]!, runs: some.length }));
-}
-
-export function wordOf(exitCode: number): string {
-  return endWords[exitCode] ?? `exit code ${exitCode}`;
 }
 
 /** A run's verdict, unless the gate has overridden it or there is none: then only why it ended. */

@@ -14,19 +14,20 @@ import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slo-results.ts";
 import { outageLength, utcOf } from "./times.ts";
 
-const exitMeanings: Readonly<Record<number, string>> = {
-  0: "every SLO held",
-  1: "an SLO was broken",
-  2: "bad input; nothing was touched",
-  3: "refused by the guard; nothing was touched",
-  4: "inconclusive",
-  5: "aborted; all faults were undone",
-  6: "something could not be undone",
-  7: "every SLO held, and the command failed",
-  130: "interrupted; all faults were undone",
+export const exitWords: Readonly<Record<number, { readonly label: string; readonly meaning: string }>> = {
+  0: { label: "held", meaning: "every SLO held" },
+  1: { label: "broken", meaning: "an SLO was broken" },
+  2: { label: "bad input", meaning: "bad input; nothing was touched" },
+  3: { label: "refused", meaning: "refused by the guard; nothing was touched" },
+  4: { label: "inconclusive", meaning: "inconclusive" },
+  5: { label: "aborted", meaning: "aborted; all faults were undone" },
+  6: { label: "not undone", meaning: "something could not be undone" },
+  7: { label: "command failed", meaning: "every SLO held, and the command failed" },
+  130: { label: "interrupted", meaning: "interrupted; all faults were undone" },
 };
 
-export const exitMeaning = (code: number): string => exitMeanings[code] ?? "unknown";
+export const exitLabel = (code: number): string => exitWords[code]?.label ?? `exit code ${code}`;
+export const exitMeaning = (code: number): string => exitWords[code]?.meaning ?? "unknown";
 
 export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);

@@ -378,7 +378,10 @@ describe("firedrill gate, on the command line", () => {
         const gate = ["gate", "suite.yaml", "--shard", "3/3", "--baseline", path];
         aGate();
         await firedrill(0, "baseline", "update", "--baseline", path, ...taken);
-        assert.match((await firedrill(4, ...gate)).stdout, /gone from the suite: etcd-zone-plus-one \(exit 4\)/);
+        assert.match(
+          (await firedrill(4, ...gate)).stdout,
+          /gone from the suite[^]*not compared with the baseline: etcd-zone-plus-one \(exit 4\)/,
+        );
         aGate("etcd-member-loss", "etcd-zone-plus-one");
         await firedrill(0, "baseline", "update", "--baseline", path, ...taken);
         await firedrill(0, ...gate);

@@ -267,7 +267,7 @@ describe("the result of a gate", () => {
     ["all held", driven(ended(4_000)), null, 0, /^All 10 runs held$/],
     ["one run held", driven([endedRun(zone, 0)]), null, 0, /^The only run held$/],
     ["nothing to run", driven([]), null, 0, /^Nothing to run$/],
-    ["slower", driven(ended(5_500)), slow, 1, /^Slower than the baseline: “writes are back” in zone$/],
+    ["slower", driven(ended(5_500)), slow, 1, /^Broken: slower than the baseline: “writes are back” in zone$/],
     ["broken", endedWith(1), null, 1, /^Broken: zone$/],
     ["inconclusive", endedWith(4), null, 4, /^Inconclusive: zone$/],
     ["killed", driven([endedRun(zone, 137)], { exitCode: 4 }), null, 4, /^Inconclusive: zone$/],
@@ -288,7 +288,7 @@ describe("the result of a gate", () => {
       6,
       /^A human is needed: zone left the environment unhealthy: x$/,
     ],
-    ["aborted", endedWith(5), null, 5, /^Aborted, and all faults restored: zone$/],
+    ["aborted", endedWith(5), null, 5, /^Aborted: zone; all faults were undone$/],
     ["refused", endedWith(3), null, 3, /^Refused: zone$/],
     ["bad input", endedWith(2), null, 2, /^Bad input: zone$/],
     [
@@ -300,7 +300,7 @@ describe("the result of a gate", () => {
       }),
       null,
       130,
-      /^Interrupted, and all faults restored; 1 run did not start$/,
+      /^Interrupted; all faults were undone$/,
     ],
   ];
   for (const [what, input, comparison, exitCode, headline] of cases) {

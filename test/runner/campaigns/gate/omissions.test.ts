@@ -12,7 +12,7 @@ describe("a gate, when one drill can be compared with the baseline and another c
     const gate = comparedGate(before, [...ledger, ...repeatsOf("pay", 2_850)]);
     assert.deepEqual(
       [gate.exitCode, gate.headline],
-      [4, "Inconclusive: in the baseline, but gone from the suite: payments; not in the baseline yet: pay"],
+      [4, "Inconclusive: not compared with the baseline: pay, payments"],
     );
     for (const text of [gateText(gate), gateJunit(gate), annotations(gate).join()])
       assert.match(text, /formerly: payments.*waive: { payments: /);
@@ -28,7 +28,7 @@ describe("a gate, when one drill can be compared with the baseline and another c
 
   it("passes if it was only left out, or is new", () => {
     assert.equal(comparedGate(before, ledger, { drills: [gateDrill("ledger"), gateDrill("payments")] }).exitCode, 0);
-    assert.equal(comparedGate(ledger, before).headline, "All 20 runs held; not in the baseline yet: payments");
+    assert.equal(comparedGate(ledger, before).headline, "All 20 runs held; not compared with the baseline: payments");
   });
 
   for (const [what, runs] of Object.entries({
@@ -39,12 +39,12 @@ describe("a gate, when one drill can be compared with the baseline and another c
     it(`fails if it ${what}, unless that very entry is waived`, () => {
       const now = [...ledger, ...runs];
       const gate = comparedGate(before, now);
-      assert.deepEqual(
-        [gate.exitCode, gate.headline],
-        [4, "Inconclusive: no longer comparable with the baseline: payments"],
-      );
+      assert.deepEqual([gate.exitCode, gate.headline], [4, "Inconclusive: not compared with the baseline: payments"]);
       const waive = { [/payments@\w+/.exec(gateText(gate))![0]]: "a new probe" };
-      assert.equal(comparedGate(before, now, { waive }).headline, "All 20 runs held; comparison waived: payments");
+      assert.equal(
+        comparedGate(before, now, { waive }).headline,
+        "All 20 runs held; not compared with the baseline: payments",
+      );
       assert.equal(comparedGate([...ledger, ...repeatsOf("payments", 900)], now, { waive }).exitCode, 4);
     });
 
