@@ -10,13 +10,11 @@ import { badge } from "../page/verdict.ts";
 import { lookOf, type Look } from "../words/looks.ts";
 import {
   backAtText,
+  brokenRuns,
   chartNote,
-  failureText,
-  firstBroken,
   marginWords,
   missOf,
   outcomeOf,
-  probesNote,
   qualificationsOf,
   refusedText,
   stayedDown,
@@ -24,7 +22,9 @@ import {
   valueText,
   type Margin,
 } from "../words/margin.ts";
+import { wordingOf } from "../words/probes.ts";
 import { nothing, utcOf } from "../words/times.ts";
+import { alarmWords, plainWords } from "../words/verdicts.ts";
 import { verdictInRow } from "../fields/render.ts";
 
 const style = `
@@ -53,18 +53,19 @@ export function marginPage(margin: Margin): string {
   const { title, drill, environment, range, allowed, startedAt, headline, ending, beyond, capacity, trials } = margin;
   const text = (value: number): string => valueText(value, range.unit);
   const needsHuman = margin.exitCode === 6;
+  const alarm = ["stuck", "unhealthy"].includes(margin.stopped.code) ? plainWords.unhealthy : alarmWords.title;
   const body = html`<header class="top"><p class="kind">firedrill <span>margin</span></p>
 <h1>${name(title)}</h1>
 <p class="when">${name(drill)} in ${name(environment)} · <code>${range.name}</code> from ${text(range.from)} to ${text(allowed.upTo)} · ${utcOf(startedAt).slice(0, 16).replaceAll("-", "\u2011")} UTC</p></header>
 <main>
-${needsHuman && html`<section class="alarm" role="alert"><h2>${marginWords.stillBroken}</h2><p>${name(ending!)}</p></section>`}
+${needsHuman && html`<section class="alarm" role="alert"><h2>${alarm}</h2><p>${name(ending!)}</p></section>`}
 <section class="hero margin ${toneOf(margin)}"><h2>${figures(headline)}</h2>
 ${beyond !== null && html`<p class="headline">${figures(beyond)}</p>`}
 <p class="exit">${figures(margin.certainty)} ${!needsHuman && ending !== null && name(ending)}</p></section>
 <dl class="figures">${keyFigures(margin).map(([called, value, detail]) => html`<div><dt>${called}</dt><dd><b>${value}</b><small>${detail}</small></dd></div>`)}</dl>
 ${trials.length > 0 && charts(margin)}
 ${capacity !== null && section("capacity", "For the capacity plan", html`<blockquote>${figures(capacity)}</blockquote>`)}
-${gaveOut(margin)}
+${firstFailure(margin)}
 ${section("forecast", "Forecast and range", [
   html`<p>${figures(margin.forecast)}</p>`,
   refusedText(margin).map((text) => html`<p class="faint">${name(text)}</p>`),
@@ -86,7 +87,7 @@ function keyFigures(margin: Margin): (readonly [called: string, value: string, d
   const text = (value: number | null): string => (value === null ? nothing : valueText(value, range.unit));
   const ofPeak = (value: number | null): string =>
     value === null ? "not found" : peak === null ? range.name : `${timesPeak(value, peak)} × today's peak`;
-  const [down] = stayedDown(margin);
+  const down = stayedDown(margin);
   const backAt = down && backAtText(down, margin);
   const held = trials.filter(({ result }) => result === "held").length;
   return [
@@ -189,15 +190,15 @@ ${peak !== null && html`<line class="peak" x1="${x(peak)}" x2="${x(peak)}" y1="$
 <path class="mean" d="${mean ?? ""}"/>${byValue.map(([, own]) => own.map(point))}</svg>`;
 }
 
-function gaveOut(margin: Margin): Markup {
-  const trial = firstBroken(margin);
-  return section("gave-out", "What gave out first", [
+function firstFailure(margin: Margin): Markup {
+  const [trial] = brokenRuns(margin);
+  return section("first-failure", "What failed first", [
     html`<p>${figures(margin.gaveOut ?? marginWords.noneBroke)}</p>`,
     trial &&
       html`<ol class="notes">${trial.gaveOut.map(
         (one) =>
-          html`<li><span class="num">+${roughTime(one.atMs)}</span><span><b>${name(one.probe)}</b>: ${failureText(one)}<small>${name(one.why)}</small></span></li>`,
-      )}</ol>${verdictInRow(trial.says, trial.fields, false)}<p class="more">${probesNote(trial)} <a href="${linkTo(trial)}">Its report</a></p>`,
+          html`<li><span class="num">+${roughTime(one.atMs)}</span><span><b>${name(one.probe)}</b>: ${wordingOf(one).failed}<small>${name(one.why)}</small></span></li>`,
+      )}</ol>${verdictInRow(trial.says, trial.fields, false)}<p class="more">${marginWords.onlyProbes} <a href="${linkTo(trial)}">Its report</a></p>`,
   ]);
 }
 

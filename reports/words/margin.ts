@@ -1,12 +1,10 @@
 import type { MarginRun, MarginFacts, MarginState, Question, Trial, Unit } from "../../runner/campaigns/index.ts";
 import type { Qualification } from "../../runner/judging/index.ts";
-import { count, listedInProse } from "../../runner/core/counts.ts";
+import { count } from "../../runner/core/counts.ts";
 import { roughTime, rounded, time } from "../../runner/core/durations.ts";
-import { sentenceLines } from "../terminal/columns.ts";
 import { lookOf, qualificationInWords } from "./looks.ts";
-import { wordingOf } from "./probes.ts";
 import { unhealthyInWords } from "./gate.ts";
-import { aside, clauses, sentence } from "./sentences.ts";
+import { aside, clauses, said, sentence } from "./sentences.ts";
 import { inOneMessage } from "./verdict/fields.ts";
 
 /** What a margin found, with its words: the content of `margin.json`. Null where there is nothing to say. */
@@ -29,7 +27,7 @@ export function marginInWords(facts: MarginFacts): Margin {
     ending: endingOf(facts),
     certainty: certaintyOf(facts),
     beyond: beyondOf(facts),
-    gaveOut: gaveOutOf(facts),
+    gaveOut: firstFailureOf(facts),
     forecast: forecastOf(facts),
     capacity: capacityOf(facts),
     ...facts,
@@ -49,21 +47,20 @@ const textsFor =
     valueText(value, range.unit);
 
 function intervalText(
-  question: Question,
   { holdsUpTo, breaksFrom }: Pick<MarginFacts, "holdsUpTo" | "breaksFrom">,
+  text: (value: number) => string,
 ): string {
-  const text = textsFor(question);
-  return [
-    ...(holdsUpTo === null ? [] : [`holds up to ${text(holdsUpTo)}`]),
-    ...(breaksFrom === null ? [] : [`breaks from ${text(breaksFrom)}`]),
-  ].join(", ");
+  return said(
+    holdsUpTo !== null && `holds up to ${text(holdsUpTo)}`,
+    breaksFrom !== null && `breaks from ${text(breaksFrom)}`,
+  ).join(", ");
 }
 
 function findingOf(facts: MarginFacts): string {
   const { finding, range, allowed } = facts;
   const text = textsFor(facts);
   const none = `no edge between ${text(range.from)} and ${text(allowed.upTo)}`;
-  const interval = intervalText(facts, facts);
+  const interval = intervalText(facts, text);
   switch (finding) {
     case "edge":
       return interval;
@@ -125,9 +122,9 @@ function certaintyOf({ trials, tookMs, finding, confidence, mostNoise }: MarginF
     : `${runs} The edge is where half of all runs break. Confidence: ${confidence * 100}%, if it moves by no more than ${mostNoise * 100}% from run to run.`;
 }
 
-/** Runs that stayed down, lowest value first. */
-export function stayedDown({ trials }: Pick<MarginFacts, "trials">): Trial[] {
-  return trials.filter(({ after }) => after === "stays-down").toSorted((a, b) => a.value - b.value);
+/** The lowest run that stayed down. */
+export function stayedDown(facts: MarginFacts): Trial | undefined {
+  return brokenRuns(facts).find(({ after }) => after === "stays-down");
 }
 
 /** The load at which a run recovered; undefined if it didn't, or has no load. */
@@ -150,76 +147,46 @@ function comebackOf(trial: Trial, question: Question): string {
 export function outcomeOf(trial: Trial, question: Question): string {
   if (trial.result === "held") return `holds${aside(lookOf({ ...trial, value: "held" }).caveat)}`;
   if (trial.result === "inconclusive") return "inconclusive";
-  if (trial.isOverloaded) return `breaks under its load alone, before any fault; ${comebackOf(trial, question)}`;
-  if (trial.after === "stays-down") return `stays down after the fault is gone; ${comebackOf(trial, question)}`;
+  if (trial.isOverloaded) return `breaks under its load alone, before any fault, and ${comebackOf(trial, question)}`;
+  if (trial.after === "stays-down") return `stays down after the fault is over, and ${comebackOf(trial, question)}`;
   return trial.after === "recovers"
     ? "breaks, and recovers once the fault is over"
     : "breaks; whether it recovers under that load was not seen";
 }
 
+/** The lowest run for each way of breaking. The table of runs has the others. */
 function beyondOf(facts: MarginFacts): string | null {
   const text = textsFor(facts);
-  const runsAt = (some: readonly Trial[], one: string, many: string): string[] => {
-    const values = some.map(({ value }) => value);
-    const [low, high] = [Math.min(...values), Math.max(...values)];
-    const at = `at ${text(low)}${high > low ? ` to ${text(high)}` : ""}`;
-    return some.length === 0 ? [] : [`${count(some.length, "run")} ${at} ${some.length === 1 ? one : many}.`];
-  };
-  const broken = facts.trials.filter(({ result }) => result === "broken");
   const { breaksFrom } = facts;
+  const broken = brokenRuns(facts);
+  const lowest = [...Map.groupBy(broken, ({ isOverloaded, after }) => isOverloaded || after).values()].map(
+    ([first]) => `At ${text(first!.value)}, it ${outcomeOf(first!, facts)}.`,
+  );
   const isEarly = breaksFrom !== null && broken.some(({ value }) => value < breaksFrom);
-  const [down, stays, alone] = [stayedDown(facts), "stayed down after the fault was gone", "broke before any fault"];
-  return (
-    [
-      ...(isEarly ? [`Single runs already broke below ${text(breaksFrom)}; from there on, most are expected to.`] : []),
-      ...runsAt(
-        broken.filter(({ after }) => after === "recovers"),
-        "broke, and recovered once the fault was over",
-        "broke, and recovered once the fault was over",
-      ),
-      ...runsAt(down, stays, stays),
-      ...down.slice(0, 1).map((one) => `${down.length > 1 ? "After the lowest, it" : "It"} ${comebackOf(one, facts)}.`),
-      ...runsAt(
-        broken.filter(({ isOverloaded }) => isOverloaded),
-        alone,
-        alone,
-      ),
-    ].join(" ") || null
-  );
+  return said(isEarly && `Only some runs break below ${text(breaksFrom)}.`, ...lowest).join(" ") || null;
 }
 
-/** The lowest run that broke: the one closest to the edge. */
-export function firstBroken({ trials }: Pick<MarginFacts, "trials">): Trial | undefined {
-  return trials.filter(({ result }) => result === "broken").toSorted((a, b) => a.value - b.value)[0];
+/** Lowest value first, which is the closest to the edge. */
+export function brokenRuns({ trials }: Pick<MarginFacts, "trials">): Trial[] {
+  return trials.filter(({ result }) => result === "broken").toSorted((a, b) => a.value - b.value);
 }
 
-export function failureText(probe: Trial["gaveOut"][number]): string {
-  return wordingOf(probe).failed;
-}
-
-function gaveOutOf(facts: MarginFacts): string | null {
-  const trial = firstBroken(facts);
+/** Introduces the verdict of the lowest run that broke. */
+function firstFailureOf(facts: MarginFacts): string | null {
+  const [trial] = brokenRuns(facts);
   if (!trial) return null;
-  const at = `at ${textsFor(facts)(trial.value)}`;
-  const [first] = trial.gaveOut.filter(
-    // What goes bad in runs that hold too is the fault itself.
-    ({ probe }) => !facts.trials.some((one) => one.result === "held" && one.gaveOut.some((its) => its.probe === probe)),
-  );
-  const seen = first ?? trial.gaveOut[0];
-  const slos = listedInProse(trial.brokenSlos.map((name) => `“${name}”`));
-  return [
-    seen
-      ? `${at}${seen === trial.gaveOut[0] ? "" : ", apart from what also fails in runs that hold"}, the first to give out was probe ${seen.probe}, ${trial.isOverloaded ? "before any fault" : `${roughTime(seen.atMs)} into the fault`}: ${failureText(seen)}${aside(seen.why)}`
-      : `${at}, no probe failed`,
-    ...(trial.brokenSlos.length > 0 ? [`that run broke ${slos}`] : []),
-  ]
-    .map(sentence)
-    .join(" ");
+  const at = `At ${textsFor(facts)(trial.value)}`;
+  // What fails in runs that hold too is the fault itself.
+  const expected = facts.trials.flatMap(({ result, gaveOut }) => (result === "held" ? gaveOut : []));
+  const failed = trial.gaveOut.map(({ probe }) => probe);
+  const first = failed.find((probe) => !expected.some((one) => one.probe === probe)) ?? failed[0];
+  if (first === undefined) return `${at}, no probe failed.`;
+  return `${at}, probe ${first} failed first${first === failed[0] ? "" : ", apart from what also fails in runs that hold"}.`;
 }
 
 export const marginWords = {
-  stillBroken: "A fault is still in force",
   noneBroke: "No run broke.",
+  onlyProbes: "This is only what the drill's probes saw.",
   waiting: "waiting for the watchdog to undo the run that was killed",
 };
 
@@ -228,7 +195,7 @@ function proposalText(question: Question, tense: "is" | "was" = "was"): string {
   if (!proposal)
     return `the forecast proposes no edge: ${loads.length > 0 ? "a plan can't tell how much load a service takes" : "the plan expects no SLO to break in this range"}`;
   const { basis } = proposal;
-  const interval = intervalText(question, proposal);
+  const interval = intervalText(proposal, textsFor(question));
   return basis.code === "plan"
     ? `the forecast ${tense} that it ${interval}${aside(`“${basis.slo}”: ${basis.says}`)}`
     : `the forecast ${tense} that it ${interval}, as in ${basis.margin}`;
@@ -255,27 +222,20 @@ export function timesPeak(value: number, peak: number): number {
   return rounded(value / peak, value < peak ? 2 : 1, "down");
 }
 
+/** Makes sense when it is quoted alone. */
 function capacityOf(facts: MarginFacts): string | null {
-  const { holdsUpTo, breaksFrom, peak, range, loads, drill, title, environment, startedAt, confidence } = facts;
+  const { peak, range, loads, drill, title, environment, startedAt, confidence } = facts;
   const text = textsFor(facts);
-  const what = (value: number): string => `${text(value)}${loads.length > 0 ? "" : ` (${range.name})`}`;
-  const ofPeak = (value: number): string =>
-    peak === null ? "" : `, ${timesPeak(value, peak)} times today's peak of ${text(peak)}`;
+  const interval = intervalText(
+    facts,
+    (value) =>
+      text(value) + aside(peak === null ? "" : `${timesPeak(value, peak)} times today's peak of ${text(peak)}`),
+  );
+  if (interval === "") return null;
   // A title may name the very figure that is varied.
-  const trouble = loads.length > 0 ? `“${title}”` : `the drill ${drill}`;
-  const [down] = stayedDown(facts);
-  const known = [
-    ...(holdsUpTo === null ? [] : [`survives ${trouble} at up to ${what(holdsUpTo)}${ofPeak(holdsUpTo)}`]),
-    ...(breaksFrom === null
-      ? []
-      : [
-          holdsUpTo === null
-            ? `fails ${trouble} from ${what(breaksFrom)}${ofPeak(breaksFrom)}`
-            : `fails from ${text(breaksFrom)}`,
-        ]),
-  ];
-  if (known.length === 0) return null;
-  return `Environment ${environment} ${known.join(", and ")} (${confidence * 100}% confidence, measured on ${startedAt.slice(0, 10)}).${down ? ` At ${text(down.value)} it does not recover by itself, and ${comebackOf(down, facts)}.` : ""}${caveatOf(facts)}`;
+  const subject = loads.length > 0 ? `“${title}”` : `the drill ${drill} with varying ${range.name}`;
+  const down = stayedDown(facts);
+  return `Under ${subject}, environment ${environment} ${interval}, as measured on ${startedAt.slice(0, 10)} with ${confidence * 100}% confidence.${down ? ` At ${text(down.value)}, it ${outcomeOf(down, facts)}.` : ""}${caveatOf(facts)}`;
 }
 
 /** Why the range is shorter than was asked for; empty if it isn't. */
@@ -293,11 +253,7 @@ export function chartNote(subject: string, isLoad: boolean): string {
   return `Each point is a run, as measured by “${subject}”, and leads to its report. “After” is the end of the wait for recovery${isLoad ? ", still at full load" : ""}.`;
 }
 
-export function probesNote({ gaveOut }: Trial): string {
-  return `This is only what the drill's probes saw; ${gaveOut.length} of them failed in that run.`;
-}
-
-/** What is shown before anything is broken. @param plan that of the highest value, as `firedrill plan` prints it */
+/** What is shown before the first run. @param plan that of the highest value, as `firedrill plan` prints it */
 export function introOf(question: Question, mostRuns: number, plan: string): string {
   const { range, allowed, drill, environment } = question;
   const text = textsFor(question);
@@ -321,13 +277,4 @@ export function runLine({ number, value }: MarginRun, question: Question): strin
 
 export function trialLine(trial: Trial, question: Question): string {
   return `  ${outcomeOf(trial, question)}${trial.result === "inconclusive" ? `: ${withCause(trial)}` : ""}`;
-}
-
-/** What a margin ends with in a terminal. Ends without a newline. */
-export function marginText(margin: Margin, columns: number | undefined): string {
-  const { headline, ending, certainty, beyond, gaveOut, forecast, capacity } = margin;
-  return [[headline, ending], [certainty, beyond, gaveOut, forecast], [capacity && `For a capacity plan: ${capacity}`]]
-    .map((part) => part.flatMap((text) => (text ? sentenceLines(text, columns) : [])).join("\n"))
-    .filter(Boolean)
-    .join("\n\n");
 }

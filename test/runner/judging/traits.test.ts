@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
-import { failureText } from "../../../reports/words/margin.ts";
+import { wordingOf } from "../../../reports/words/probes.ts";
 import type { FaultTraits, ProbeTraits } from "../../../runner/core/index.ts";
 import { defineProbe, type Fault } from "../../../runner/kinds/index.ts";
 import { judge } from "../../judged.ts";
@@ -54,7 +54,7 @@ describe("a run whose kinds are not there when it is judged", () => {
     const { verdict, probes } = judge(await journalOf({ probe: { wording }, fault }));
     assert.match(verdictText(verdict), /cache reads failed for/i);
     assert.match(verdictText(verdict), /machine svc lost its cache/i);
-    assert.equal(failureText({ ...probes[0]!, probe: "p", why: "", atMs: 0 }), wording.failed);
+    assert.equal(wordingOf(probes[0]!).failed, wording.failed);
   });
 
   it("says in the probe's words what never came back", async () => {

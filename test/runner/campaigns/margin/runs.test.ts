@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { createStatements } from "../../../../lab/specimen/services/statements.ts";
 import { marginPage } from "../../../../reports/margin/page.ts";
-import { marginInWords } from "../../../../reports/words/margin.ts";
+import { marginText } from "../../../../reports/margin/text.ts";
+import { brokenRuns, marginInWords } from "../../../../reports/words/margin.ts";
 import type { Question } from "../../../../runner/campaigns/index.ts";
 import { watchBeyond } from "../../../../runner/campaigns/margin/beyond.ts";
 import { concludeMargin, runMargin, type MarginInput } from "../../../../runner/campaigns/margin/margin.ts";
@@ -172,11 +173,12 @@ describe("a margin", () => {
     assert.match(found.headline, /^Holds up to [\d.]+\/s, breaks from [\d.]+\/s\.$/);
     assert.match(
       found.beyond!,
-      /recovered once the fault was over\. .* stayed down after the fault was gone\. .*it recovers /,
+      /it breaks, and recovers once the fault is over\. At [\d.]+\/s, it stays down after the fault is over, and recovers /,
     );
     assert.match(found.forecast, /That was too high, by at least/);
     assert.match(found.capacity!, /2\.\d times today's peak of 2\/s/);
-    assert.match(found.gaveOut!, /the first to give out was probe requests/);
+    assert.match(found.gaveOut!, /^At [\d.]+\/s, probe requests failed first\.$/);
+    assert.ok(marginText(found, undefined).includes(`${found.gaveOut}\n${brokenRuns(found)[0]!.says}\n  Impact `));
     const page = marginPage(found);
     assert.equal(page.match(/<dl class="fields">/g)?.length, found.trials.length + 1);
     const points = found.trials.reduce((sum, { isOverloaded }) => sum + (isOverloaded ? 1 : 3), 0);
@@ -205,7 +207,9 @@ describe("a margin", () => {
   });
 
   it("ends with exit code 6, and what is known, when something stays down without any load", async () => {
-    const { exitCode, trials, ending, headline } = await margin((rate) => (rate > 5 ? ran(downForGood) : holds()));
+    const found = await margin((rate) => (rate > 5 ? ran(downForGood) : holds()));
+    const { exitCode, trials, ending, headline } = found;
+    assert.match(marginPage(found), /role="alert"><h2>The environment is not healthy</);
     assert.deepEqual([exitCode, trials.map(({ result }) => result)], [6, ["held", "broken"]]);
     assert.match(ending!, /^A human is needed: after the run at 10\/s, the platform stays down even without any load/);
     assert.match(headline, /The edge was not found; so far it .*breaks from/);
