@@ -2,13 +2,12 @@ import {
   announcementText,
   countdownLine,
   dayReasons,
-  decisionLine,
   drillLines,
   nextLine,
-  pauseLines,
   stepText,
 } from "../../reports/words/day-lines.ts";
-import { dayInWords } from "../../reports/words/day.ts";
+import { answersText, dayInWords, pauseWords } from "../../reports/words/day.ts";
+import { capitalized } from "../../reports/words/gate.ts";
 import {
   DayStopped,
   isGo,
@@ -159,7 +158,7 @@ export class People implements Attendees {
     }
     const go = isGo(answers);
     await journal.append("decision", { step, about, go, by: "people" });
-    this.say(decisionLine(go, answers));
+    this.say(capitalized(answersText({ answers })!));
     return go;
   }
 
@@ -251,14 +250,15 @@ export class People implements Attendees {
     const untilMs = clock.now() + forMs;
     const next = this.next(then ?? step, `at ${this.timeIn(forMs)}`);
     const leftMs = (): number => Math.max(0, untilMs - clock.now());
-    conversation.say(`\n${pauseLines.begun(forMs, more.ofMs)}; ${next}`);
+    conversation.say(`\n${capitalized(pauseWords.begun({ forMs, ...more }))}; ${next}`);
     const pressed = await this.#waiting(
       ["continue"],
       (stop) => clock.sleep(forMs, stop),
-      () => `${pauseLines.status(leftMs())} · ${next}`,
+      () => `${pauseWords.status(leftMs())} · ${next}`,
     );
-    await journal.append("pause.ended", { step, ...(pressed ? { by: this.#lead, why: pressed.text } : {}) });
-    conversation.say(pauseLines.ended(pressed ? leftMs() : undefined));
+    const end = { step, ...(pressed && { by: this.#lead, why: pressed.text }) };
+    await journal.append("pause.ended", end);
+    conversation.say(capitalized(pauseWords.ended(end)));
   }
 
   /**

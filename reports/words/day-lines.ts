@@ -1,13 +1,5 @@
-import type {
-  Answer,
-  DayBodies,
-  DayDrill,
-  DayFacts,
-  DayWords,
-  JudgedDay,
-  PlannedStep,
-} from "../../runner/campaigns/index.ts";
-import { clockTime, time } from "../../runner/core/durations.ts";
+import type { DayBodies, DayDrill, DayFacts, DayWords, JudgedDay, PlannedStep } from "../../runner/campaigns/index.ts";
+import { time } from "../../runner/core/durations.ts";
 import { listedInProse } from "../../runner/core/counts.ts";
 import {
   dayEnd,
@@ -17,16 +9,13 @@ import {
   drillState,
   killedMeanwhile,
   leftBroken,
+  recipients,
   recoverDrill,
   drillLook,
 } from "./day.ts";
 import { stopInWords } from "./gate.ts";
-import { aside, because, was } from "./sentences.ts";
+import { because, was } from "./sentences.ts";
 import { fieldLines } from "../fields/render.ts";
-
-export function decisionLine(go: boolean, answers: readonly Answer[]): string {
-  return `${go ? "Go" : "No-go"}: ${answers.map(({ who, go: said, why }) => `${who} says ${said ? "go" : "no-go"}${aside(why)}`).join(", ")}`;
-}
 
 export function countdownLine(title: string, leftMs: number): string {
   return `“${title}” begins in ${time(leftMs)}`;
@@ -35,16 +24,6 @@ export function countdownLine(title: string, leftMs: number): string {
 function drillEndLine(title: string, { code, run }: Pick<DayBodies["drill.ended"], "code" | "run">): string {
   return `“${title}” ${code === null ? "was killed." : `ended with exit code ${code}.${run ? ` ${run.verdict.headline}` : ""}`}`;
 }
-
-export const pauseLines = {
-  /** @param ofMs the full length, if this is the remainder */
-  begun: (forMs: number, ofMs: number | undefined): string =>
-    ofMs === undefined ? `Pause of ${time(forMs)}` : `The pause of ${time(ofMs)} resumes: ${clockTime(forMs)} left`,
-  status: (leftMs: number): string => `pause: ${clockTime(leftMs)} left`,
-  /** @param leftMs undefined unless somebody ended it early */
-  ended: (leftMs: number | undefined): string =>
-    leftMs === undefined ? "The pause is over" : `The pause was ended with ${clockTime(leftMs)} left`,
-};
 
 /**
  * The reason for ending a day that got through all its steps. A drill that was cut off proves nothing.
@@ -174,7 +153,7 @@ export function announcementText({
   stopWhere,
 }: AnnouncementInput): string {
   const { title, why, tell, announcement, timeZone } = gameday;
-  const lines = [
+  return [
     `Game day: ${title}`,
     `When: from ${whenText(wallMs, timeZone)}`,
     `Where: environment ${environment}`,
@@ -185,8 +164,8 @@ export function announcementText({
     ...dayText(steps),
     "",
     `To end it at once, ${stopWhere}: ${stopCommand}`,
-  ];
-  return `${lines.join("\n")}${tell.length === 0 ? "" : `\n\nTo: ${tell.map(({ who, where }) => (where === undefined ? who : `${who} (${where})`)).join(", ")}`}`;
+    ...(tell.length === 0 ? [] : ["", `To: ${recipients(tell)}`]),
+  ].join("\n");
 }
 
 function whenText(wallMs: number, timeZone: string | undefined): string {

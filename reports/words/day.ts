@@ -12,7 +12,8 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
-import { aside, because, clauses, interruption } from "./sentences.ts";
+import { capitalized } from "./gate.ts";
+import { aside, because, clauses, interruption, said, type Maybe } from "./sentences.ts";
 import { utcOf } from "./times.ts";
 import { exitMeaning } from "./verdicts.ts";
 import { lookOf, type Look } from "./looks.ts";
@@ -26,36 +27,26 @@ export function dayLook({ exitCode, drills }: JudgedDay): Look {
   });
 }
 
-export function dayHeadline(day: JudgedDay): string {
-  const ran = day.drills.filter(({ state }) => state === "run");
-  const looks = (["held", "broken", "inconclusive"] as const).flatMap((value) =>
-    ran.map(drillLook).filter((look) => look.value === value),
-  );
-  const parts = [...Map.groupBy(looks, ({ label }) => label)].map(([label, some]) => `${some.length} ${label}`);
-  const cutShort = day.drills.filter(({ state }) => state === "died").length;
-  const notRun = day.drills.length - ran.length - cutShort;
-  const told = [
-    `${ran.length} of ${count(day.drills.length, "drill")} run${parts.length > 0 ? `: ${parts.join(", ")}` : ""}`,
-    ...(cutShort > 0 ? [`${cutShort} not run to the end`] : []),
-    ...(notRun > 0 ? [`${notRun} not run`] : []),
-  ];
-  return `${told.join("; ")}.`;
+/** `2 of 3 drills run: 2 held, 1 no-go.` */
+export function dayHeadline({ drills }: JudgedDay): string {
+  const ran = drills.filter(({ state }) => state === "run").length;
+  const tally = [...Map.groupBy(drills, drillState)].map(([state, some]) => `${some.length} ${state}`);
+  return `${ran} of ${count(drills.length, "drill")} run${because(tally.join(", "))}.`;
 }
 
 /** Why the day ended early; null if it didn't. */
-export function dayEnd({ day }: JudgedDay): string | null {
-  switch (day.outcome) {
-    case "finished":
-      return null;
-    case "stopped":
-      return `The day was ended early: ${day.outcomeReason}`;
-    case "interrupted":
-      return `The day was ${interruption(day.outcomeReason)}`;
-    case "failed":
-      return `The day could not go on: ${day.outcomeReason}`;
-    case null:
-      return "The day did not end: it was killed, or is still going on";
-  }
+export function dayEnd({ day: { outcome, outcomeReason } }: JudgedDay): string | null {
+  if (outcome === null) return "The day did not end: it was killed, or is still going on";
+  return outcome === "finished" ? null : capitalized(endingOf(outcome, outcomeReason));
+}
+
+function endingOf(outcome: DayBodies["day.ended"]["outcome"], reason: string): string {
+  return {
+    finished: `the day ended: ${reason}`,
+    stopped: `the day was ended early: ${reason}`,
+    interrupted: `the day was ${interruption(reason)}`,
+    failed: `the day could not go on: ${reason}`,
+  }[outcome];
 }
 
 export function dayExit({ exitCode, drills }: JudgedDay): string {
@@ -73,16 +64,10 @@ export function drillLook({ run }: DayDrill): Look {
 }
 
 export function drillState(drill: DayDrill): string {
-  switch (drill.state) {
-    case "run":
-      return drillLook(drill).label;
-    case "died":
-      return "killed";
-    case "skipped":
-      return drill.skippedFor === "no-go" || drill.skippedFor === "left out" ? drill.skippedFor : "not run";
-    case "not run":
-      return "not run";
-  }
+  const { state, skippedFor } = drill;
+  if (state === "run") return drillLook(drill).label;
+  if (state === "died") return "killed";
+  return state === "skipped" && (skippedFor === "no-go" || skippedFor === "left out") ? skippedFor : "not run";
 }
 
 /** The verdict's headline, or why there is none. */
@@ -113,18 +98,16 @@ export function momentText({ kind, who, text, tMs }: DayMoment): string {
   if (kind === "note")
     return `Note${tMs === null ? "" : `, ${time(Math.abs(tMs))} ${tMs < 0 ? "before" : "after"} the first fault`}: ${text}`;
   if (kind === "question") return `Asked: ${text}`;
-  return who === null ? `${text.slice(0, 1).toUpperCase()}${text.slice(1)}` : `${who}: ${text}`;
+  return who === null ? capitalized(text) : `${who}: ${text}`;
 }
 
-/** `go: Kim, Sam (all green)`; null if nobody was asked. */
-export function answersText({ answers }: DayDrill): string | null {
-  const said = (word: string, isGo: boolean): string[] => {
-    const people = answers
-      .filter(({ go }) => go === isGo)
-      .map(({ who, why }) => (why === "" ? who : `${who} (${why})`));
-    return people.length === 0 ? [] : [`${word}: ${people.join(", ")}`];
+/** `no-go: Jo; go: Kim, Sam (all green)`, so it begins with the decision; null if nobody was asked. */
+export function answersText({ answers }: Pick<DayDrill, "answers">): string | null {
+  const saying = (word: string, isGo: boolean): Maybe => {
+    const people = answers.filter(({ go }) => go === isGo).map(({ who, why }) => who + aside(why));
+    return people.length > 0 && `${word}: ${people.join(", ")}`;
   };
-  return answers.length === 0 ? null : [...said("no-go", false), ...said("go", true)].join("; ");
+  return clauses(saying("no-go", false), saying("go", true)) || null;
 }
 
 /** `2026-11-24, 10:00 to 12:31 UTC`. */
@@ -137,13 +120,15 @@ export function dayTimes({ day: { startedAt, endedAt } }: JudgedDay): string {
 /** A line each for who led the day, who else answered, and who was to be notified. */
 export function dayPeople({ day: { by, ledBy, people, tell } }: JudgedDay): string[] {
   const others = people.filter((name) => !ledBy.includes(name));
-  return [
+  return said(
     `Led by ${ledBy.length === 0 ? by : ledBy.join(", then ")}`,
-    ...(others.length === 0 ? [] : [`Also answered: ${others.join(", ")}`]),
-    ...(tell.length === 0
-      ? []
-      : [`To notify: ${tell.map(({ who, where }) => (where === undefined ? who : `${who} (${where})`)).join(", ")}`]),
-  ];
+    others.length > 0 && `Also answered: ${others.join(", ")}`,
+    tell.length > 0 && `To notify: ${recipients(tell)}`,
+  );
+}
+
+export function recipients(tell: JudgedDay["day"]["tell"]): string {
+  return tell.map(({ who, where }) => who + aside(where)).join(", ");
 }
 
 /** What people write below this marker is kept when the report is regenerated. */
@@ -153,7 +138,7 @@ export const keptFrom = "<!-- From here on the file is yours: it is kept when th
 export function dayInWords({ day, end, drills, timeline, ...rest }: DayFacts): JudgedDay {
   return {
     ...rest,
-    day: { ...day, outcomeReason: end ? reasonOf(end) : "the journal stops before the day ended" },
+    day: { ...day, outcomeReason: end ? reasonOf(end.entry, end.noGo) : "the journal stops before the day ended" },
     drills: drills.map((facts) => {
       const { because: _because, ...drill } = facts;
       return { ...drill, why: whyNoVerdict(facts) };
@@ -174,13 +159,7 @@ function saidNo(answers: readonly Answer[]): string {
   return clauses(...answers.map(({ who, why }) => `${who}${because(why)}`));
 }
 
-function reasonOf({
-  entry,
-  noGo,
-}: {
-  readonly entry: DayBodies["day.ended"];
-  readonly noGo: readonly Answer[];
-}): string {
+function reasonOf(entry: DayBodies["day.ended"], noGo: readonly Answer[]): string {
   return `${entry.reason}${aside(saidNo(noGo))}`;
 }
 
@@ -188,24 +167,18 @@ function whySkipped({ why }: DayBodies["step.skipped"], noGo: readonly Answer[])
   return noGo.length === 0 ? why : `no-go by ${saidNo(noGo)}`;
 }
 
-function endOf({ code, signal, said }: DayBodies["drill.ended"]): string {
+function endOf({ code, signal, said: output }: DayBodies["drill.ended"]): string {
   const how =
     code === null
       ? `its process was killed${signal === null ? "" : ` by ${signal}`}`
       : `it ended with exit code ${code}`;
-  return `${how}${because(said.join(" "))}`;
+  return `${how}${because(output.join(" "))}`;
 }
 
 const decidedBy = {
   people: "",
   "--yes": ": nobody was asked (--yes)",
   nobody: ": nobody was there to answer",
-} as const;
-const endWords = {
-  finished: "the day ended",
-  stopped: "the day was ended early",
-  interrupted: "the day was interrupted",
-  failed: "the day could not go on",
 } as const;
 
 function minuteOf({ entry, step, noGo, tMs }: MomentFacts): DayMoment[] {
@@ -236,18 +209,14 @@ function minuteOf({ entry, step, noGo, tMs }: MomentFacts): DayMoment[] {
         `${entry.go ? "go" : "no-go"} for ${entry.about === "step" ? title : `going on after ${title}`}${decidedBy[entry.by]}`,
       );
     case "pause":
-      return minute("pause", pauseText(entry));
+      return minute("pause", pauseWords.begun(entry));
     case "pause.ended":
-      return minute(
-        "pause",
-        entry.by === undefined ? "the pause ended" : `${entry.by} ended the pause early${because(entry.why)}`,
-      );
+      return minute("pause", pauseWords.ended(entry));
     case "approval":
       return minute("answer", `approved the plan of ${title}`, entry.by);
-    case "countdown":
-      return [];
     case "drill.begun":
       return minute("drill", `${title} began`);
+    case "countdown":
     case "drill.running":
       return [];
     case "drill.broke":
@@ -266,14 +235,20 @@ function minuteOf({ entry, step, noGo, tMs }: MomentFacts): DayMoment[] {
     case "note":
       return minute("note", entry.text);
     case "day.ended":
-      return minute("day", `${endWords[entry.outcome]}: ${reasonOf({ entry, noGo })}`);
+      return minute("day", endingOf(entry.outcome, reasonOf(entry, noGo)));
   }
 }
 
-function pauseText({ forMs, ofMs, by }: DayBodies["pause"]): string {
-  if (ofMs !== undefined) return `the pause resumed, with ${clockTime(forMs)} of ${time(ofMs)} left`;
-  return by === undefined ? `a pause of ${time(forMs)} began` : `${by} began a pause of ${time(forMs)}`;
-}
+/** For the terminal and the minutes alike. */
+export const pauseWords = {
+  begun({ forMs, ofMs, by }: Pick<DayBodies["pause"], "forMs" | "ofMs" | "by">): string {
+    if (ofMs !== undefined) return `the pause resumed, with ${clockTime(forMs)} of ${time(ofMs)} left`;
+    return by === undefined ? `a pause of ${time(forMs)} began` : `${by} began a pause of ${time(forMs)}`;
+  },
+  status: (leftMs: number) => `pause: ${clockTime(leftMs)} left`,
+  ended: ({ by, why }: Pick<DayBodies["pause.ended"], "by" | "why">) =>
+    by === undefined ? "the pause ended" : `${by} ended the pause early${because(why)}`,
+};
 
 function titleOf(step: PlannedStep | null): string {
   if (!step) return "the day";

@@ -51,7 +51,7 @@ describe("firedrill gameday", () => {
     await terminal.sees(/Who else\?/);
     terminal.types("");
     await terminal.sees(
-      /Pause of 1 h; next, at \d\d:\d\d UTC: a question: Is everybody back\?[\s\S]*pause: (?:1:00:00|59:59) left[\s\S]*c continue/,
+      /A pause of 1 h began; next, at \d\d:\d\d UTC: a question: Is everybody back\?[\s\S]*pause: (?:1:00:00|59:59) left[\s\S]*c continue/,
     );
     terminal.types("the coffee is good");
     await terminal.sees(/pause: 59:5\d left/);
@@ -121,7 +121,7 @@ describe("firedrill gameday", () => {
       runs.path,
       "--yes",
     ]);
-    await day.says(/Pause of 1 h/);
+    await day.says(/A pause of 1 h/);
     return day;
   }
 

@@ -93,7 +93,7 @@ describe("a game day, in the lab", () => {
     // The no-go first, then what was left of the pause.
     await terminal.sees(/Drill 1 of 2[\s\S]*Who is answering\?/);
     terminal.types("g: green again");
-    await terminal.sees(/The pause of 1 h resumes[\s\S]*c continue/);
+    await terminal.sees(/The pause resumed, with \S+ of 1 h left[\s\S]*c continue/);
     terminal.types("c");
     await terminal.sees(/Drill 2 of 2[\s\S]*Who is answering\?/);
     terminal.types("g");

@@ -121,7 +121,7 @@ describe("a game day", () => {
         note("");
       },
     });
-    day.when(/^\nPause of 10 min/, () => day.clock.schedule(day.clock.now() + 60_000, () => day.note("coffee")));
+    day.when(/^\nA pause of 10 min/, () => day.clock.schedule(day.clock.now() + 60_000, () => day.note("coffee")));
     const { timeline } = await day.run("countdown: 0s\ndrills: [{ drill: one }, { pause: 10m }]\n", ...go);
     assert.deepEqual(
       timeline

@@ -80,7 +80,7 @@ describe("a game day", () => {
     it("shows the time left and the next step in a planned pause, which a key ends", async () => {
       const began = day.clock.now();
       let status = "";
-      day.when(/^\nPause of 15 min/, () =>
+      day.when(/^\nA pause of 15 min/, () =>
         day.clock.schedule(day.clock.now() + 61_000, () => {
           status = day.status();
           day.note("c: all are back");
@@ -157,13 +157,13 @@ describe("a game day", () => {
   });
 
   it("resumes an interrupted pause with the time that was left", async () => {
-    day.when(/^\nPause of 10 min/, () => day.clock.schedule(day.clock.now() + 240_000, () => day.note("x")));
+    day.when(/^\nA pause of 10 min/, () => day.clock.schedule(day.clock.now() + 240_000, () => day.note("x")));
     await day.run("drills: [{ pause: 10m }]\n");
     await day.clock.advance(3_600_000);
     const began = day.clock.now();
     const judged = await day.resume();
     assert.equal(day.clock.now() - began, 360_000);
-    assert.match(day.text(), /The pause of 10 min resumes: 6:00 left; next, at \d\d:\d\d UTC: the end of the day/);
+    assert.match(day.text(), /The pause resumed, with 6:00 of 10 min left; next, at \d\d:\d\d UTC: the end of the day/);
     assert.ok(judged.timeline.some(({ text }) => text === "the pause resumed, with 6:00 of 10 min left"));
   });
 
@@ -195,7 +195,7 @@ describe("a game day", () => {
     });
 
     it("in a pause", async () => {
-      day.when(/Pause of/, () => day.clock.schedule(day.clock.now() + 20_000, press));
+      day.when(/A pause of/, () => day.clock.schedule(day.clock.now() + 20_000, press));
       isOver(await day.run("drills: [{ pause: 1h }, { drill: one }]\n"), ["not run"]);
     });
 
