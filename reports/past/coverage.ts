@@ -8,7 +8,6 @@ import { framedPage } from "../survey/frame.ts";
 import { gridLines, gridMarkup, type Grid, type Tone } from "../survey/grid.ts";
 import { sentenceLines, tableLines } from "../terminal/columns.ts";
 import {
-  columnTitle,
   coverageHeadline,
   coverageNotes,
   coverageTally,
@@ -19,6 +18,7 @@ import {
 } from "../words/coverage.ts";
 import { subjectText } from "../words/evidence.ts";
 import { sentence } from "../words/sentences.ts";
+import { failureTitle } from "../words/survey.ts";
 import { utcOf } from "../words/times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { signs } from "../words/looks.ts";
@@ -121,7 +121,7 @@ function gridsOf({ services }: Coverage, pages: Pages = new Map()): Grid[] {
         }),
       }));
       const notesTitle = rows.some(({ notes }) => notes.length > 0) ? "what changed" : undefined;
-      return { title, columns: failures.map((failure) => columnTitle(failure, kind)), notesTitle, rows };
+      return { title, columns: failures.map((failure) => failureTitle(failure, kind)), notesTitle, rows };
     })
     .filter(({ rows }) => rows.length > 0);
 }

@@ -18,12 +18,12 @@ import {
   cellDescription,
   cellLabel,
   cellTitle,
-  dependencyFacts,
+  dependencyHeads,
+  dependencyRow,
   failureTitle,
   isSelected,
   isUndecided,
   isWeakness,
-  kindTitle,
   serviceDetail,
   skipWords,
   strengthWords,
@@ -33,6 +33,7 @@ import {
   type Dependency,
 } from "../words/survey.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
+import { nothing } from "../words/times.ts";
 import { anchorOf } from "./controls.ts";
 import type { Finding, Step } from "./findings.ts";
 import type { GraphEdge, GraphNode } from "./graph-drawing.ts";
@@ -95,7 +96,7 @@ function gridsOf<Cell extends PlannedCell>(
       ...restOf?.(service, cells),
     }));
     return {
-      title: kindTitle(kind),
+      title: kind === "etcd" ? "cluster" : kind,
       columns: failures.map((failure) => failureTitle(failure, kind)),
       askedTitle: surveyWords.asked,
       notesTitle: rows.some(({ notes }) => notes?.length) ? "depends on" : undefined,
@@ -160,8 +161,10 @@ function gridCell(cell: SurveyCell, service: SurveyService): GridCell {
 /** What goes below the grids where there is no legend. */
 export function gridNotes(result: SurveyResult, grids: readonly Grid[]): string[] {
   const shown = new Set(grids.flatMap(({ rows }) => rows.flatMap(({ cells }) => cells.map((cell) => cell?.tone))));
-  const signs = (["lossy", "qualified"] as const).filter((tone) => shown.has(tone));
-  return [...signs.map((tone) => surveyWords[tone]), ...zoneNotes(result), ...measureNotes(result)];
+  const signs = surveyWords.legend.flatMap(([tone, sign, meaning]) =>
+    (tone === "lossy" || tone === "qualified") && shown.has(tone) ? `${sign} ${meaning}` : [],
+  );
+  return [...signs, ...zoneNotes(result), ...measureNotes(result)];
 }
 
 export interface CellFinding extends Finding {
@@ -297,6 +300,13 @@ export function dependenciesOf({ dependencies = [], cells }: SurveyResult): Depe
   return dependencies
     .filter(({ cell, start }) => !leftOut.has(cell) || (start !== undefined && !leftOut.has(start.cell)))
     .sort((a, b) => order.indexOf(a.strength) - order.indexOf(b.strength));
+}
+
+/** The last columns of its row, where they are known. The graph itself shows the first three. */
+function dependencyFacts(dependency: Dependency): string[] {
+  return dependencyRow(dependency).flatMap((text, column) =>
+    column < 3 || [nothing, "unknown", "not tried"].includes(text) ? [] : `${dependencyHeads[column]}: ${text}`,
+  );
 }
 
 export function edgesOf(result: SurveyResult): GraphEdge[] {

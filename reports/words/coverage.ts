@@ -1,6 +1,5 @@
 import type { Coverage, CoverageCell, Proof } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
-import { failureTitle } from "./survey.ts";
 import { utcOf } from "./times.ts";
 import { lookOf, signs, type Look } from "./looks.ts";
 import { inOneMessage } from "./verdict/fields.ts";
@@ -16,9 +15,6 @@ export const coverageWords = {
   openCell:
     "A cell opens its report if that is on this machine. For any other, point at it and use firedrill report <run>.",
 };
-
-export const columnTitle = (failure: CoverageCell["failure"], kind: string): string =>
-  failure === "other" ? failure : failureTitle(failure, kind);
 
 function age(ms: number): string {
   const minutes = Math.floor(ms / 60_000);

@@ -5,7 +5,7 @@ import { clauses } from "./sentences.ts";
 import { scalingCauseWords } from "./survey-scaling.ts";
 
 /** Each is a clause without a full stop. */
-export interface CauseWords {
+interface CauseWords {
   /** For a table or a filter: `no preStop`. */
   readonly label: string;
   /** Follows what happened to the service, after a colon. */

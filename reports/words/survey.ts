@@ -13,7 +13,7 @@ import type {
 import { listed, count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { untestedWaysInWords } from "./observers.ts";
-import { aside, clauses, sentence, was } from "./sentences.ts";
+import { aside, clauses, said, sentence } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
 import { noCauseFound } from "./survey-causes.ts";
 import {
@@ -25,7 +25,7 @@ import {
 } from "./survey-dependencies.ts";
 import { failedRequests, shallowEvidence } from "./survey-requests.ts";
 import { autoscalerWarnings } from "./survey-scaling.ts";
-import { middle } from "./times.ts";
+import { middle, nothing } from "./times.ts";
 import { alarmWords } from "./verdicts.ts";
 import { qualifiedRuns, signs } from "./looks.ts";
 
@@ -37,7 +37,7 @@ export const isUndecided = ({ state }: SurveyCell): boolean => state === "inconc
 export const isSelected = ({ skipped }: PlannedCell): boolean => skipped?.code !== "not-selected";
 
 /** `zone-lost` leaves the zone up, so it is called by what it does hit. */
-export function failureTitle(failure: FailureId, kind: string): string {
+export function failureTitle(failure: FailureId | "other", kind: string): string {
   if (failure === "zone-lost") return kind === "group" ? "zone's machines lost" : "zone's pods killed";
   return failure.replaceAll("-", " ");
 }
@@ -214,9 +214,9 @@ export function unexplainedWords(
     if (unknown) return { label: "unknown", ...unknown };
     return unused ? { label: "not exercised", ...unused } : { label: state, summary: `${id} was ${state}.` };
   }
-  const said = (label: string, reason: string) => ({ label, summary: `${symptom(service, [cell])}: ${reason}.` });
+  const explained = (label: string, reason: string) => ({ label, summary: `${symptom(service, [cell])}: ${reason}.` });
   if (skipped)
-    return said(
+    return explained(
       stateNames[state],
       state === "forecast-down" && forecast ? forecastReason(forecast) : skipWords(skipped).reason,
     );
@@ -228,20 +228,14 @@ export function unexplainedWords(
     };
   if (lost?.restarted.length)
     return { label: "restarts", summary: `${service.id} restarts without ${lost.name}: ${noCauseFound}.` };
-  return said("unknown cause", noCauseFound);
+  return explained("unknown cause", noCauseFound);
 }
 
-const kinds = {
-  workload: { title: "workload", replica: "pod" },
-  group: { title: "group", replica: "machine" },
-  etcd: { title: "cluster", replica: "member" },
-};
-
-export const kindTitle = (kind: SurveyService["kind"]): string => kinds[kind].title;
+const replicaNouns = { workload: "pod", group: "machine", etcd: "member" };
 
 /** `3 pods · 2 zones` */
 export function serviceDetail({ kind, replicas, zones }: SurveyService): string {
-  return count(replicas, kinds[kind].replica) + (zones.length > 0 ? ` · ${count(zones.length, "zone")}` : "");
+  return count(replicas, replicaNouns[kind]) + (zones.length > 0 ? ` · ${count(zones.length, "zone")}` : "");
 }
 
 /** What a person has to look at now, if anything. */
@@ -258,37 +252,28 @@ export function surveyTitle({ namespaces, environment }: SurveyPlan): string {
 export function surveyHeadline(result: SurveyResult): string {
   // The cell of a hard dependency holds, though requests failed in it.
   const hard = result.dependencies?.filter(({ strength }) => strength === "hard").length ?? 0;
-  return [
+  return said(
     result.exitCode === 6 && "A human is needed.",
     outcomeOf(result),
     hard > 0 && `${count(hard, "dependency is", "dependencies are")} hard.`,
-  ]
-    .filter(Boolean)
-    .join(" ");
+  ).join(" ");
 }
 
 function outcomeOf(result: SurveyResult): string {
   const cells = result.cells.filter(isSelected);
   const servicesOf = (some: readonly SurveyCell[]): string[] => [...new Set(some.map(({ service }) => service))];
   const [all, weak] = [servicesOf(cells), servicesOf(cells.filter(isWeakness))];
-  const held = cells.filter(({ state }) => state === "held");
-  const undecided = cells.filter(isUndecided).length;
-  const notRun = cells.filter(({ state }) => state === "not-run").length;
   if (all.length === 0) return "No service was found.";
-  if (notRun === cells.length) return "No cell ran to its end, so nothing is proven.";
+  if (cells.every(({ state }) => state === "not-run")) return "No cell ran to its end, so nothing is proven.";
   if (weak.length > 0)
     return all.length === 1
       ? `${weak[0]} has a weakness.`
       : `${weak.length} of ${all.length} services ${weak.length === 1 ? "has" : "have"} a weakness: ${listedInProse(weak)}.`;
-  if (held.length === cells.length)
-    return `${all.length === 1 ? all[0] : `All ${all.length} services`} held in the ${count(cells.length, "cell")} that ran${result.exitCode === 0 ? "" : ", but the survey did not pass"}${aside(clauses(...qualifiedRuns(cells.map(({ service, qualifications }) => ({ name: service, qualifications })))))}.`;
-  return sentence(
-    clauses(
-      `${held.length} of ${count(cells.length, "cell")} held`,
-      undecided > 0 && `${undecided} ended without a verdict`,
-      notRun > 0 && `${notRun} ${was(notRun)} not run`,
-    ),
-  );
+  const held = cells.filter(({ state }) => state === "held");
+  const caveats = aside(clauses(...qualifiedRuns(held.map((cell) => ({ ...cell, name: cell.service })))));
+  if (held.length < cells.length)
+    return `${held.length} of ${count(cells.length, "cell")} held${caveats}; the rest ended without a verdict or did not run.`;
+  return `${all.length === 1 ? all[0] : `All ${all.length} services`} held in the ${count(cells.length, "cell")} that ran${result.exitCode === 0 ? "" : ", but the survey did not pass"}${caveats}.`;
 }
 
 export function planWarnings(plan: SurveyPlan): string[] {
@@ -355,34 +340,15 @@ export function dependencyRow(dependency: Dependency): string[] {
     service,
     name,
     strengthWords[strength].label,
-    waitOf(dependency) ?? "–",
+    waitOf(dependency),
     servedAgain ? "yes" : recovered.replace("-", " "),
     startAnswer(dependency),
   ];
 }
 
-function waitOf({ waitedMs, timedOut }: Dependency): string | undefined {
-  if (waitedMs === undefined) return undefined;
+function waitOf({ waitedMs, timedOut }: Dependency): string {
+  if (waitedMs === undefined) return nothing;
   return timedOut ? `over ${roughTime(waitedMs, "down")}` : roughTime(waitedMs, "up");
-}
-
-/** The same without heads, and only what is known. */
-export function dependencyFacts(dependency: Dependency): string[] {
-  const wait = waitOf(dependency);
-  const recovery = {
-    "by-itself": "recovered by itself",
-    "after-restart": "recovered after a restart",
-    no: "did not recover",
-    unknown: "",
-  };
-  const start = {
-    yes: `new pods start${dependency.keptVolumes ? ", if they can do with an empty emptyDir" : ""}`,
-    no: "new pods can't start",
-    unknown: "",
-  };
-  return [wait ? `callers waited ${wait}` : "", recovery[dependency.recovered], start[dependency.startsWithout]].filter(
-    Boolean,
-  );
 }
 
 export const surveyWords = {
@@ -395,8 +361,6 @@ export const surveyWords = {
     ["inconclusive", "?", "no verdict"],
     ["not-run", "–", "not run"],
   ] as const,
-  lossy: "△ marks a cell that stayed within its limits, but lost requests.",
-  qualified: "○ marks a cell that held, but without real requests or scaling.",
   asked: "asked → answered",
   figures: "A figure is how many requests failed, or for how long.",
   openCell: "A cell that ran opens its report.",
