@@ -127,7 +127,7 @@ async function follow(secret: SharedSecret): Promise<void> {
   )
     return;
   const entries = (await secret.read())?.entries ?? [];
-  if (!entries.some(({ type }) => type === "fault.intent")) return say(watchdogWords.brokeNothing);
+  if (!entries.some(({ type }) => type === "fault.intent")) return say(watchdogWords.noFault);
   const folder = await temporaryRun(run, journalText(entries));
   await undoAllFaults(run, async () => folder, environment, lifetimeIn(environment));
 }

@@ -17,7 +17,7 @@ import {
   stateWords,
   subjectText,
 } from "../words/evidence.ts";
-import { alarmWords } from "../words/verdicts.ts";
+import { alarmWords, exitMeaning } from "../words/verdicts.ts";
 import { lookOfRow } from "../words/looks.ts";
 import { verdictInRow } from "../fields/render.ts";
 
@@ -50,9 +50,9 @@ export function evidencePage(evidence: Evidence, folderOf: RunFolder): string {
 <main>
 <dl class="figures">
 ${figure("tests run", runs.length, count(new Set(coverage.map(({ drill }) => drill)).size, "drill"))}
-${figure("held", howMany(runs, "held"), evidenceWords.held)}
-${figure("broken", howMany(runs, "broken"), evidenceWords.broken)}
-${figure("no answer", howMany(runs, "inconclusive"), "to be repeated")}
+${figure("held", howMany(runs, "held"), exitMeaning(0))}
+${figure("broken", howMany(runs, "broken"), exitMeaning(1))}
+${figure("inconclusive", howMany(runs, "inconclusive"), "to be repeated")}
 ${figure("open findings", open.length, `${addressed.length} addressed`)}
 </dl>
 ${notes.length > 0 && section("limits", "Read this first", html`<ul class="differences">${notes.map((note) => html`<li>${note}</li>`)}</ul>`)}

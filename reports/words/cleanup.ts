@@ -106,11 +106,11 @@ export const recoverWords = {
 
 export const watchdogWords = {
   killing: (pid: number, silentForMs: number) =>
-    `the harness (process ${pid}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`,
+    `firedrill (process ${pid}) has been silent for ${roughTime(silentForMs)}, and a fault is overdue: killing it`,
   secretGone: (secret: string) => `${secret} is gone: nothing is left to do`,
-  brokeNothing: "the harness is gone, and had injected no fault",
+  noFault: "the run's process is gone, and no fault was injected",
   watching: (run: string) => `watching run ${run}`,
-  undoing: (run: string, ids: readonly string[]) => `the harness of run ${run} is gone; undoing ${ids.join(", ")}`,
+  undoing: (run: string, ids: readonly string[]) => `the process of run ${run} is gone; undoing ${ids.join(", ")}`,
 };
 
 export const lostWords = {

@@ -1,5 +1,6 @@
 import type { Evidence, TestedRun, WeaknessFound } from "../../runner/campaigns/index.ts";
 import type { Receipt, RecordFinding, VerifiedRun } from "../../runner/journal/index.ts";
+import { said, type Maybe } from "./sentences.ts";
 
 export function ranBy({ by }: Pick<TestedRun, "by">): string {
   if (by === null) return "not recorded";
@@ -49,8 +50,6 @@ export function subjectText({ services, parameters }: WeaknessFound["subject"]):
 
 export const evidenceWords = {
   none: "No test was run in this period.",
-  held: "every SLO was met",
-  broken: "an SLO was broken",
   addressed: "The same drill, with the same parameters and on the same platform, held when it was run again.",
   changed: "Its record was changed: this proves nothing",
 };
@@ -58,40 +57,28 @@ export const evidenceWords = {
 /** What a reader must know before relying on the rest. */
 export function caveats({ runs, days, findings }: Evidence): string[] {
   const changedDays = days.filter(({ record }) => record.changes.length > 0).length;
-  const count = (of: (run: TestedRun) => boolean): number => runs.filter(of).length;
-  const told = (many: number, what: string): string[] => (many === 0 ? [] : [`${many} of ${runs.length} runs ${what}`]);
-  return [
-    ...told(
-      count(({ record }) => record.changes.length > 0),
+  const some = (what: string, applies: (run: TestedRun) => boolean): Maybe =>
+    runs.some(applies) && `${runs.filter(applies).length} of ${runs.length} runs ${what}`;
+  return said(
+    some(
       "have a record that was changed after it was written: they close no finding",
+      ({ record }) => record.changes.length > 0,
     ),
-    ...(changedDays > 0
-      ? [`${changedDays} of ${days.length} game days have a record that was changed after it was written`]
-      : []),
-    ...told(
-      count(({ record }) => record.changes.length === 0 && record.proof !== "signature"),
+    changedDays > 0 && `${changedDays} of ${days.length} game days have a record that was changed after it was written`,
+    some(
       "are not signed: whoever could write to their folders could change them undetected",
+      ({ record }) => record.changes.length === 0 && record.proof !== "signature",
     ),
-    ...told(
-      count(({ record }) => record.signature?.expired === true),
+    some(
       "are signed with a key that has since expired: whoever still has it could have backdated them",
+      ({ record }) => record.signature?.expired === true,
     ),
-    ...told(
-      count(({ by }) => by === null),
-      "don't say who ran them",
-    ),
-    ...told(
-      count(({ approval }) => approval === null),
-      "have no recorded approval",
-    ),
-    ...told(
-      count(({ verdict }) => verdict === "inconclusive"),
-      "gave no answer",
-    ),
-    ...(findings.some(({ state }) => state === "drill changed")
-      ? ["where only a changed drill has held, somebody has to say whether the change was meant to hide the finding"]
-      : []),
-  ];
+    some("don't say who ran them", ({ by }) => by === null),
+    some("have no recorded approval", ({ approval }) => approval === null),
+    some("were inconclusive", ({ verdict }) => verdict === "inconclusive"),
+    findings.some(({ state }) => state === "drill changed") &&
+      "where only a changed drill has held, somebody has to say whether the change was meant to hide the finding",
+  );
 }
 
 export function verifiedInWords(facts: VerifiedRun<RecordFinding>): VerifiedRun {

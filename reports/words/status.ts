@@ -1,4 +1,4 @@
-// What status, watch and a schedule say about runs that are under way, or that left something broken.
+// What status, watch and a schedule say about runs that are under way, or that left a fault in force.
 import { advice } from "../../runner/core/advice.ts";
 import { recoverIn } from "./endings.ts";
 import type { Broken, OpenSlot, RunReport, ScheduleWords, SlotWords, Status } from "../../runner/campaigns/index.ts";

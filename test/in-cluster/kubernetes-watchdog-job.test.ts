@@ -85,7 +85,7 @@ describe("the watchdog as a Job in the cluster, in the lab", () => {
     );
     await cluster.kubectl("-n", namespace, "wait", "--for=condition=complete", "--timeout=60s", "job", "--all");
     const log = await cluster.kubectl("-n", namespace, "logs", "-l", "app.kubernetes.io/component=watchdog");
-    assert.match(log, /the harness of run \S+ is gone; undoing f/);
+    assert.match(log, /the process of run \S+ is gone; undoing f/);
     assert.match(log, /undone: fault f: /);
     await cluster.kubectl("-n", namespace, "delete", "jobs", "--all");
     // It holds the environment, with any credentials.
