@@ -23,7 +23,14 @@ export function titleOf({ run, fault, kind }: FoundFault): string {
 }
 
 export function stuckInWords(stuck: Stuck): ForHuman {
-  if (stuck.code === "untagged") return sweepWords.untagged(stuck.untagged);
+  if (stuck.code === "untagged") {
+    const { run, fault, host, folder, byHand } = stuck.untagged;
+    return {
+      what: `fault ${fault} of run ${run}`,
+      why: "what it changed carries no tags, so whether it is undone can't be seen here",
+      todo: `undo it on ${host}:${commandLines(`firedrill recover ${quoted(folder)}`)}${byHand === "" ? "" : `or by hand:${stepLines(linesOf(byHand))}; `}once it is undone:${commandLines(advice("status --break-lock", run))}`,
+    };
+  }
   if (stuck.code === "not-undone")
     return { what: titleOf(stuck.found), why: "it could not be undone", todo: "follow the instructions on its line" };
   if (stuck.code === "still-tagged")
@@ -148,17 +155,6 @@ function ownerOf({ kind, run }: Remnant): string {
 export const sweepWords = {
   wouldUndo: (title: string, record: string) => `would undo ${title}: ${record}`,
   notInJournal: (howToRecover: string) => `its journal does not record this yet: ${howToRecover}`,
-  untagged: ({
-    run,
-    fault,
-    host,
-    folder,
-    byHand,
-  }: Record<"run" | "fault" | "host" | "folder" | "byHand", string>): ForHuman => ({
-    what: `fault ${fault} of run ${run}`,
-    why: "what it changed carries no tags, so whether it is undone can't be seen here",
-    todo: `undo it on ${host}:${commandLines(`firedrill recover ${quoted(folder)}`)}${byHand === "" ? "" : `or by hand:${stepLines(linesOf(byHand))}; `}once it is undone:${commandLines(advice("status --break-lock", run))}`,
-  }),
   deleted: (one: Remnant) =>
     `deleted the ${one.kind} ${one.name} in namespace ${one.namespace}, left by ${ownerOf(one)}`,
   notDeleted: (one: Remnant, failure: string, todo: string): ForHuman => ({
