@@ -1,7 +1,7 @@
 import { plainStyle } from "../../reports/format.ts";
+import { endedLine, progressBar } from "../../reports/survey/progress.ts";
 import { waitingFor, whyOf } from "../../reports/words/gate.ts";
 import { retryWords } from "../../reports/words/retries.ts";
-import { progressWords } from "../../reports/words/survey-progress.ts";
 import { visible } from "../../reports/escaping/untrusted.ts";
 import {
   isZoneRun,
@@ -49,7 +49,7 @@ export async function surveyReporter(
     const leftMs = others.reduce((sum, one) => sum + one, Math.max(0, first - runningMs));
     return { done, all: runs.length, runningMs, leftMs };
   };
-  const draw = (): void => update?.(style.faint(progressWords.bar(position(), current?.id)));
+  const draw = (): void => update?.(style.faint(progressBar(position(), current?.id)));
   const print = (text: string): void => {
     update?.clear();
     out.write(`${text}\n`);
@@ -69,7 +69,7 @@ export async function surveyReporter(
       current = undefined;
       for (const cell of cellsOf(drill.id)) {
         const service = plan.services.find(({ id }) => id === cell.service)!;
-        print(progressWords.ended(cell, service, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
+        print(endedLine(cell, service, { ...position(), ...(redraws && { leftMs: 0 }) }, width, style));
       }
     },
     onRetry: (spoiled, count) =>

@@ -3,21 +3,12 @@ import { time } from "../../runner/core/durations.ts";
 import { grownInWords } from "../words/differences.ts";
 import { code, escaped, fitting } from "../escaping/markdown.ts";
 import { visibleMessage } from "../escaping/untrusted.ts";
-import {
-  baselineWords,
-  gateLine,
-  comparedInWords,
-  gateLook,
-  signOfTime,
-  slowerTimes,
-  verdictOf,
-  whyOf,
-} from "../words/gate.ts";
+import { baselineWords, gateLine, comparedInWords, gateLook, verdictOf, whyOf } from "../words/gate.ts";
 import { trackedName } from "../words/slos.ts";
 import { retryWords } from "../words/retries.ts";
 import { exitLabel, plainWords, reasonOf } from "../words/verdicts.ts";
 import { sentenceLines } from "../terminal/columns.ts";
-import { explainedRuns, nameOfRun, retriedLine } from "./text.ts";
+import { explainedRuns, nameOfRun, retriedLine, signOfTime, slowerTimes } from "./text.ts";
 import { fieldLines, fieldMarkdown } from "../fields/render.ts";
 
 /** GitHub's limit per step. */

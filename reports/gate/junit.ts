@@ -1,8 +1,8 @@
 import type { EndedRun, GateResult, NotRun } from "../../runner/campaigns/index.ts";
 import { junitDocument, retriedCase, runSuite, type TestCase, type TestSuite } from "../junit.ts";
-import { baselineWords, comparedInWords, slowerTimes, whyOf } from "../words/gate.ts";
+import { baselineWords, comparedInWords, whyOf } from "../words/gate.ts";
 import { exitLabel } from "../words/verdicts.ts";
-import { retriedLine } from "./text.ts";
+import { retriedLine, slowerTimes } from "./text.ts";
 
 /**
  * A gate as JUnit: a test suite per run, skipped if it didn't run, and one for the gate itself, with the compared times

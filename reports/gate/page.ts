@@ -7,20 +7,11 @@ import { findingsMarkup, retryFinding, type Finding } from "../survey/findings.t
 import { framedPage, type Frame } from "../survey/frame.ts";
 import { gridMarkup, type GridCell, type GridRow, type Tone } from "../survey/grid.ts";
 import { grownInWords } from "../words/differences.ts";
-import {
-  baselineWords,
-  comparedInWords,
-  gatePageWords,
-  gateLook,
-  slowerTimes,
-  tallyOf,
-  verdictOf,
-  whyOf,
-} from "../words/gate.ts";
+import { baselineWords, comparedInWords, gatePageWords, gateLook, tallyOf, verdictOf, whyOf } from "../words/gate.ts";
 import { retryWords } from "../words/retries.ts";
 import { utcOf } from "../words/times.ts";
 import { exitLabel, plainWords } from "../words/verdicts.ts";
-import { nameOfRun, worstOf } from "./text.ts";
+import { nameOfRun, slowerTimes, worstOf } from "./text.ts";
 import { seriesOf, timesMarkup } from "./times.ts";
 import { lookOf, type Look } from "../words/looks.ts";
 

@@ -1,20 +1,10 @@
-import type { EndedRun, GateDrill, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
+import type { ComparedTime, EndedRun, GateDrill, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { grownInWords } from "../words/differences.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
-import {
-  baselineWords,
-  comparedInWords,
-  byEnding,
-  gateLook,
-  signOfTime,
-  slowerTimes,
-  tallyOf,
-  verdictOf,
-  whyOf,
-} from "../words/gate.ts";
+import { baselineWords, comparedInWords, byEnding, gateLook, tallyOf, verdictOf, whyOf } from "../words/gate.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords } from "../words/verdicts.ts";
 import { fieldLines } from "../fields/render.ts";
@@ -152,4 +142,13 @@ function verdict(result: GateResult, style: Style): string[] {
       style[colour](line),
     ),
   ];
+}
+
+export function signOfTime({ finding }: ComparedTime): string {
+  return finding === "slower" ? "✗" : finding === "too few runs" ? "?" : "✓";
+}
+
+/** What became slower than the baseline by more than noise. */
+export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[] {
+  return comparison?.times.filter(({ slower }) => slower) ?? [];
 }

@@ -5,9 +5,9 @@ import { time } from "../../runner/core/durations.ts";
 import { anchorAt, percent } from "../page/lanes.ts";
 import { figures, html, name, type Markup } from "../page/markup.ts";
 import { searchable } from "../survey/controls.ts";
-import { comparedInWords, gatePageWords, signOfTime } from "../words/gate.ts";
+import { comparedInWords, gatePageWords } from "../words/gate.ts";
 import { trackedName } from "../words/slos.ts";
-import { nameOfRun } from "./text.ts";
+import { nameOfRun, signOfTime } from "./text.ts";
 
 interface Series {
   readonly drill: string;

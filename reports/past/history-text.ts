@@ -5,7 +5,7 @@ import { plainStyle, type Style } from "../format.ts";
 import { indentedTable, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { scoreLegend, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { backAfter } from "../words/differences.ts";
+import { summedTime } from "../words/differences.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { lookOfRow } from "../words/looks.ts";
 
@@ -105,4 +105,20 @@ function coloured(line: string, { summary }: ListedRun, style: Style): string {
   const word = `${sign} ${value}`;
   const at = line.indexOf(word);
   return `${line.slice(0, at)}${style[colour](word)}${line.slice(at + word.length)}`;
+}
+
+/**
+ * The recovery time as the run's report shows it: from the recovery SLO closest to its limit, or else from the last
+ * target.
+ */
+export function backAfter({ slos, recovery, hits }: RunSummary): string {
+  const timed = slos.flatMap(({ used, times }) =>
+    times.flatMap((time) => (time.of === "recovery" && time.ms > 0 ? [{ time, used: used ?? Infinity }] : [])),
+  );
+  const [last] = timed.toSorted((a, b) => (b.used > a.used ? 1 : -1));
+  // A fault without targets, such as a command, has no recovery of its own.
+  const outages = slos.flatMap(({ times }) => times.filter(({ of, ms }) => of === "longest outage" && ms > 0));
+  const outage = hits.every(({ targets }) => targets === 0) ? outages.toSorted((a, b) => b.ms - a.ms)[0] : undefined;
+  const time = last?.time ?? recovery ?? outage;
+  return time ? summedTime(time) : nothing;
 }

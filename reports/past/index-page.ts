@@ -9,7 +9,7 @@ import { framedPage } from "../survey/frame.ts";
 import { sentence } from "../words/sentences.ts";
 import { plainWords, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import { backAfter } from "../words/differences.ts";
+import { backAfter } from "./history-text.ts";
 import { lookOfRow } from "../words/looks.ts";
 import { verdictInRow } from "../fields/render.ts";
 

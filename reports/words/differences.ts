@@ -1,16 +1,8 @@
 import type { WeaknessFound } from "../../runner/campaigns/index.ts";
-import type {
-  ComparisonNote,
-  Difference,
-  GrownStep,
-  RunSummary,
-  SummedTime,
-  TrendSeries,
-} from "../../runner/history/index.ts";
+import type { ComparisonNote, Difference, GrownStep, SummedTime, TrendSeries } from "../../runner/history/index.ts";
 import { count, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { aside } from "./sentences.ts";
-import { nothing } from "./times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { stepName } from "./recoveries.ts";
 
@@ -61,22 +53,6 @@ export function weaknessLines({ broken }: Pick<WeaknessFound, "broken">): string
 export function summedTime({ ms, plusMs, minusMs }: SummedTime): string {
   if (!Number.isFinite(ms)) return "not recovered";
   return measuredTime({ min: ms - minusMs, max: ms + plusMs }, ms);
-}
-
-/**
- * The recovery time as the run's report shows it: from the recovery SLO closest to its limit, or else from the last
- * target.
- */
-export function backAfter({ slos, recovery, hits }: RunSummary): string {
-  const timed = slos.flatMap(({ used, times }) =>
-    times.flatMap((time) => (time.of === "recovery" && time.ms > 0 ? [{ time, used: used ?? Infinity }] : [])),
-  );
-  const [last] = timed.toSorted((a, b) => (b.used > a.used ? 1 : -1));
-  // A fault without targets, such as a command, has no recovery of its own.
-  const outages = slos.flatMap(({ times }) => times.filter(({ of, ms }) => of === "longest outage" && ms > 0));
-  const outage = hits.every(({ targets }) => targets === 0) ? outages.toSorted((a, b) => b.ms - a.ms)[0] : undefined;
-  const time = last?.time ?? recovery ?? outage;
-  return time ? summedTime(time) : nothing;
 }
 
 /** `the newest 5 runs, beside the 20 before: slower by 800 ms (500 ms to 1.1 s)`. */

@@ -182,15 +182,6 @@ export function comparedInWords(compared: ComparedTime): string {
   return `${time(compared.nowMs)}, was ${time(compared.beforeMs)}: ${differenceInWords(compared, compared.nowRuns)}`;
 }
 
-export function signOfTime({ finding }: ComparedTime): string {
-  return finding === "slower" ? "✗" : finding === "too few runs" ? "?" : "✓";
-}
-
-/** What became slower than the baseline by more than noise. */
-export function slowerTimes({ comparison }: GateResult): readonly ComparedTime[] {
-  return comparison?.times.filter(({ slower }) => slower) ?? [];
-}
-
 /** Worst first: `1 broken, 3 held, 2 not run`. */
 export function tallyOf({ runs, retried, notRun }: GateResult): string {
   const parts = byEnding(runs.toSorted((a, b) => b.exitCode - a.exitCode)).map((one) => `${one.runs} ${one.label}`);

@@ -1,22 +1,10 @@
 /** What a survey says while it runs, and about how to go on. */
-import type { SurveyCell, SurveyPlan, SurveyResult, SurveyService } from "../../runner/campaigns/index.ts";
+import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
-import { clockTime, inMinutes, roughTime, time } from "../../runner/core/durations.ts";
-import type { Style } from "../format.ts";
-import { cellLabel, isSelected, planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
+import { time } from "../../runner/core/durations.ts";
+import { isSelected, planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
 import { zoneNotes } from "./survey-zones.ts";
 import { visible } from "../escaping/untrusted.ts";
-import { lookOf } from "./looks.ts";
-
-interface Position {
-  readonly done: number;
-  readonly all: number;
-  readonly runningMs: number;
-  readonly leftMs: number;
-}
-
-const barWidth = 20;
-const timeLeft = (ms: number): string => (ms >= 1_000 ? `about ${inMinutes(ms)} left` : "");
 
 export const progressWords = {
   inLab: (file: string) =>
@@ -32,28 +20,6 @@ export const progressWords = {
       `Results so far: ${page}`,
       ...(resume === undefined ? [] : [`If it is interrupted, continue with: ${resume}`]),
     ].join("\n"),
-
-  bar({ done, all, runningMs, leftMs }: Position, cell: string | undefined): string {
-    const bar = "█".repeat(all === 0 ? 0 : Math.floor((barWidth * done) / all)).padEnd(barWidth, "░");
-    const doing = cell === undefined ? "checking health" : `${visible(cell)} ${clockTime(runningMs)}`;
-    return `${bar} ${done}/${all}  ${doing}  ${timeLeft(leftMs)}`.trimEnd();
-  },
-
-  ended(
-    cell: SurveyCell,
-    service: SurveyService,
-    { done, all, leftMs }: Position,
-    idWidth: number,
-    style: Style,
-  ): string {
-    const { zone, ...rest } = cell;
-    const { id, state, tookMs, skipped } = rest;
-    const { colour } = lookOf({ ...rest, value: state === "held" || state === "broken" ? state : "inconclusive" });
-    const label = style[colour](cellLabel(rest, service).padEnd(14));
-    const notes = skipped ? [skipWords(skipped).reason] : [`took ${roughTime(tookMs ?? 0)}`, timeLeft(leftMs)];
-    const number = `${String(done).padStart(String(all).length)}/${all}`;
-    return `${number}  ${visible(id).padEnd(idWidth)}  ${label}  ${style.faint(visible([zone, ...notes].filter(Boolean).join(", ")))}`;
-  },
 
   settling: (service: string) => `Waiting for ${service} to recover from its last cell.`,
   resumed: (survey: string, kept: number, outdated: readonly string[]) =>

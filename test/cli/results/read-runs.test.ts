@@ -16,7 +16,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { reportOf } from "../../../cli/results/judged-run.ts";
 import { readRuns } from "../../../cli/results/read-runs.ts";
-import { backAfter } from "../../../reports/words/differences.ts";
+import { backAfter } from "../../../reports/past/history-text.ts";
 import { readOnce } from "../../../runner/journal/read-once.ts";
 import { tempFolder, put, textAt } from "../../scratch.ts";
 
