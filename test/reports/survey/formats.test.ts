@@ -150,7 +150,13 @@ describe("a survey in every format", () => {
       assert.equal(xmllint(result, "--xpath", "count(//error)"), skipped.code === "exempt" ? "1" : "11");
     });
 
-  it("says what was left broken or unread, even if every cell held", () => {
+  it("names a qualified pass in the headline, even if other cells didn't run", () => {
+    const exempt = row("db", { "*": { skipped: { code: "exempt" } } });
+    const result = surveyOf([row("web", { "*": { qualifications: [{ code: "no-requests" }] } }), exempt]);
+    assert.match(surveyText(result), /5 of 10 cells held \(no requests in web\); the rest /);
+  });
+
+  it("says what was left in force or unread, even if every cell held", () => {
     const cases: [Partial<SurveyResult>, RegExp][] = [
       [{ exitCode: 6 }, /may still be in force/],
       [{ unhealthy: ["web has 2 of 3 pods"] }, /web has 2 of 3 pods/],
