@@ -20,7 +20,7 @@ import { chartTables, keysDialog, readingsElement, readout, scriptElement, scrip
 import { document, patterns, section } from "./page/document.ts";
 import { html, name, type Markup } from "./page/markup.ts";
 import { observerMap } from "./page/observers.ts";
-import { alarm, hero, objectives, surprises } from "./page/verdict.ts";
+import { hero, objectives, surprises } from "./page/verdict.ts";
 import { timelines } from "./page/timeline.ts";
 import { waterfalls } from "./page/waterfall.ts";
 import { writesSection } from "./page/writes.ts";
@@ -41,21 +41,20 @@ function page(run: JudgedRun): Markup {
   return document(
     `${lookOf(run.verdict).label}: ${run.run.title}`,
     html`${patterns}
-${alarm(run)}
 <header class="top"><p class="kind">firedrill <span>recovery report</span></p>
 <h1>${name(run.run.title)}</h1>
 <p class="why">${name(run.run.why)}</p>
 <p class="when"><code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}</p></header>
 <main>
 ${hero(run)}
-${counterexampleSection(run)}${surprises(run)}${section("objectives", "SLOs", objectives(run))}${callersSection(run)}${outputs(run)}
+${counterexampleSection(run)}${surprises(run)}${run.slos.length > 0 && section("objectives", "SLOs", objectives(run))}${callersSection(run)}${outputs(run)}
 ${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${writesSection(run)}${
       run.waterfall.length > 0 &&
       section("recovery", "Recovery of each target", [html`<p class="faint">${plainWords.bars}</p>`, waterfalls(run)])
     }
 ${capacitySection(run)}${section("events", "Events", eventTable(run))}
-${run.measured ? section("work", "What was measured", workSection(run, run.measured)) : section("faults", "Faults", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
+${run.measured ? workSection(run) : run.faults.length > 0 && section("faults", "Faults", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
 ${section("probes", "What the probes saw", probeTable(run))}
 ${consistencySection(run)}${run.loads && run.loads.length > 0 && section("loads", "Background load", loadTable(run))}${run.changes && run.changes.length > 0 && section("changes", "Calls that changed something", changeTable(run.changes))}
 ${notesBesides(run).length > 0 && section("notes", "Notes", notes(run))}

@@ -1,9 +1,10 @@
+import { advice } from "../runner/core/advice.ts";
 import type { JudgedRun, JudgedSlo, MeasuredTime } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { failureOfWork } from "./words/events.ts";
 import { trackedName } from "./words/slos.ts";
 import { visible, visibleJson } from "./escaping/untrusted.ts";
-import { exitMeaning, openFaults, reasonOf, recoverCommand } from "./words/verdicts.ts";
+import { exitMeaning, openFaults, reasonOf } from "./words/verdicts.ts";
 import { writesInLines } from "./words/writes.ts";
 import { lookOf, qualificationInWords } from "./words/looks.ts";
 import { sentence } from "./words/sentences.ts";
@@ -129,7 +130,7 @@ export function runSuite(run: JudgedRun, name = run.run.drill): TestSuite {
       ["command", about.command],
       ...openFaults(run).map((fault): [string, string] => [
         "still broken",
-        `${fault.id} (${fault.kind}); undo it with: ${recoverCommand(run)}`,
+        `${fault.id} (${fault.kind}); undo it with: ${advice("recover", about.id)}`,
       ]),
       ...run.slos.flatMap(({ name: slo, measured }): [string, string][] => [[`measured: ${slo}`, measured]]),
     ],

@@ -1,15 +1,8 @@
 import { count } from "../runner/core/counts.ts";
 import { time } from "../runner/core/durations.ts";
-import type {
-  JudgedChange,
-  JudgedFault,
-  JudgedResponses,
-  JudgedRun,
-  MeasuredWork,
-  Recovery,
-} from "../runner/judging/index.ts";
+import type { JudgedChange, JudgedFault, JudgedResponses, JudgedRun, Recovery } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
-import { workInWords, callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
+import { callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
 import { fieldMarkdown } from "./fields/render.ts";
 import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
@@ -33,18 +26,7 @@ import {
   worthInWords,
   stepName,
 } from "./words/recoveries.ts";
-import {
-  alarmWords,
-  effectInWords,
-  exitMeaning,
-  openFaults,
-  noOutageSeen,
-  plainWords,
-  recoverCommand,
-  responsibility,
-  runLine,
-  tally,
-} from "./words/verdicts.ts";
+import { exitMeaning, plainWords, responsibility, runLine, tally } from "./words/verdicts.ts";
 import { alsoHitInWords, targetsInWords } from "./words/faults.ts";
 import { callersHeads, callersTable, callersTitle } from "./words/callers.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts";
@@ -95,7 +77,6 @@ function fitted(all: readonly string[]): readonly string[] {
 function sections(run: JudgedRun): string[] {
   const { sign, label } = lookOf(run.verdict);
   return [
-    warning(run),
     `# ${sign} ${label.toUpperCase()}: ${escaped(run.run.title)}`,
     headline(run),
     fieldMarkdown(run.verdict.fields, 8),
@@ -105,7 +86,7 @@ function sections(run: JudgedRun): string[] {
     "## SLOs",
     objectives(run),
     ...callers(run),
-    ...(run.measured ? ["## What was measured", work(run, run.measured)] : ["## Faults", faults(run)]),
+    ...(run.measured ? work(run) : faults(run)),
     ...(run.responses ? ["## What was done about it", responses(run, run.responses)] : []),
     ...(run.waterfall.length > 0 ? ["## Recovery of each target", overview(run), ...waterfalls(run)] : []),
     ...capacity(run),
@@ -160,11 +141,6 @@ function outputs(run: JudgedRun): string[] {
   return shown.length > 0 ? [`## ${outputsTitle}`, ...shown] : [];
 }
 
-function warning(run: JudgedRun): string {
-  if (openFaults(run).length === 0) return "";
-  return `> [!CAUTION]\n> **${alarmWords.title}.** ${alarmWords.byHand(code(recoverCommand(run))).join("")}`;
-}
-
 function about(run: JudgedRun): string {
   return [
     `- ${runLine(run, code)}`,
@@ -203,8 +179,7 @@ function objectives(run: JudgedRun): string {
   return `${tally(run)}\n\n${table(["", "SLO", "probe", "limit", "measured", "margin", "why"], rows, mostBytes.objectives)}`;
 }
 
-function work(run: JudgedRun, measured: MeasuredWork): string {
-  const says = workInWords(measured, measured.of === "command" ? code(measured.says) : escaped(measured.says)).join("");
+function work(run: JudgedRun): string[] {
   const outages = outagesByStep(run).map(({ atMs, stream, lasted, why, after }) => [
     moment(atMs),
     code(stream),
@@ -212,22 +187,21 @@ function work(run: JudgedRun, measured: MeasuredWork): string {
     escaped(why),
     after === undefined ? nothing : code(after),
   ]);
-  return outages.length === 0
-    ? [says, escaped(noOutageSeen(run))].join("\n\n")
-    : `${says}\n\n${table(["from", "what was down", "for", "reason", "after this line of output"], outages, mostBytes.faults)}`;
+  const heads = ["from", "what was down", "for", "reason", "after this line of output"];
+  return outages.length === 0 ? [] : ["## Outages", table(heads, outages, mostBytes.faults)];
 }
 
-function faults(run: JudgedRun): string {
-  if (run.faults.length === 0) return plainWords.noFaults;
+function faults(run: JudgedRun): string[] {
+  if (run.faults.length === 0) return [];
   const rows = run.faults.map((fault) => [
     fault.injectedMs === null ? "not injected" : moment(fault.injectedMs),
     code(fault.id),
     code(fault.kind),
     `${escaped(targetsInWords(fault))}${escaped(alsoHitInWords(fault, run), mostCharacters.sentence)}`,
-    escaped(state(fault)),
+    escaped(undoState(fault)),
     escaped(fault.sum),
   ]);
-  return table(["when", "fault", "kind", "targets", "undo", "quorum"], rows, mostBytes.faults);
+  return ["## Faults", table(["when", "fault", "kind", "targets", "undo", "quorum"], rows, mostBytes.faults)];
 }
 
 function responses(run: JudgedRun, { given, leftOut }: JudgedResponses): string {
@@ -243,11 +217,6 @@ function responses(run: JudgedRun, { given, leftOut }: JudgedResponses): string 
     lines.map((line) => `- ${line}`),
     mostBytes.notes,
   ).shown.join("\n");
-}
-
-function state(fault: JudgedFault): string {
-  const doubt = effectInWords(fault);
-  return `${doubt === null ? "" : `${doubt}; `}${undoState(fault)}`;
 }
 
 function undoState(fault: JudgedFault): string {

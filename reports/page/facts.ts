@@ -8,7 +8,6 @@ import type {
   JudgedResponses,
   JudgedRun,
   JudgedStream,
-  MeasuredWork,
 } from "../../runner/judging/index.ts";
 import { affectedBy } from "../words/affected.ts";
 import {
@@ -20,10 +19,8 @@ import {
   outagesByStep,
   outputOf,
   purposeOf,
-  workInWords,
   type RunEvent,
 } from "../words/events.ts";
-import { sparedInWords } from "../words/spared.ts";
 import { consistencyInWords, counterexamples } from "../words/findings.ts";
 import { inForceInWords, worthInWords } from "../words/recoveries.ts";
 import { loadCells, loadHeads, percentiles, percentilesOfTotal, rateOf, shadowsInWords } from "../words/requests.ts";
@@ -32,14 +29,7 @@ import { calledOf, firstLabel } from "../words/sentences.ts";
 import { flattened } from "../data/flattened.ts";
 import { cut } from "../data/cut.ts";
 import { clock, moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
-import {
-  blastInWords,
-  effectInWords,
-  outagesInWords,
-  noOutageSeen,
-  plainWords,
-  responsibility,
-} from "../words/verdicts.ts";
+import { blastInWords, outagesInWords, plainWords, responsibility } from "../words/verdicts.ts";
 import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
 import { timeLink } from "./browser/time.ts";
 import { counterexampleDrawing } from "./counterexample.ts";
@@ -60,13 +50,9 @@ const most = {
   lines: 300,
 };
 
-export function faultCards(run: JudgedRun): Markup {
-  return html`${blastRadius(run)}
-${
-  run.faults.length === 0
-    ? html`<p>${plainWords.noFaults}</p>`
-    : html`<div class="cards">${run.faults.map(faultCard)}</div>`
-}`;
+export function faultCards({ plan, faults }: JudgedRun): Markup {
+  return html`${plan && html`<p>${name(blastInWords(plan))}</p>`}
+<div class="cards">${faults.map(faultCard)}</div>`;
 }
 
 export function responseCards(run: JudgedRun, { given, leftOut }: JudgedResponses): Markup {
@@ -74,11 +60,6 @@ export function responseCards(run: JudgedRun, { given, leftOut }: JudgedResponse
 ${worthInWords(run).map((text) => html`<p>${name(text)}</p>`)}
 ${given.map((one) => html`<p><b>${name(one.id)}</b> ${name(inForceInWords(one))}.</p>`)}
 ${given.length > 0 && html`<div class="cards">${given.map(faultCard)}</div>`}`;
-}
-
-function blastRadius(run: JudgedRun): Markup {
-  if (run.plan === null) return html`<p>${plainWords.noPlan}</p>`;
-  return html`<p>${name(blastInWords(run.plan))}</p>${sparedInWords(run).map((line) => html`<p>${name(line)}</p>`)}`;
 }
 
 function faultCard(fault: JudgedFault): Markup {
@@ -89,7 +70,7 @@ function faultCard(fault: JudgedFault): Markup {
 <dl class="pairs">
 ${pair("intent", moment(fault.intentMs))}
 ${pair("injected", fault.injectedMs === null ? html`<b class="bad">no</b>` : moment(fault.injectedMs))}
-${fault.effect && pair("took effect", tookHold(fault))}${fault.error !== null && pair("error", html`<b class="bad">${name(fault.error)}</b>`)}
+${fault.effect && pair("effect", effectSeen(fault.effect))}${fault.error !== null && pair("error", html`<b class="bad">${name(fault.error)}</b>`)}
 ${pair("undo", undo(fault))}
 ${fault.sum !== "" && pair("quorum just before", fault.sum)}
 </dl>
@@ -100,10 +81,9 @@ ${fault.sum !== "" && pair("quorum just before", fault.sum)}
 </article>`;
 }
 
-function tookHold(fault: JudgedFault): Content {
-  const doubt = effectInWords(fault);
-  if (doubt !== null) return html`<b class="bad">${name(doubt)}</b>`;
-  return html`${fault.effect!.at && html`${moment(fault.effect!.at.max)}: `}${name(fault.effect!.says)}`;
+function effectSeen({ value, at, says, over }: NonNullable<JudgedFault["effect"]>): Content {
+  if (value !== "seen") return html`<b class="bad">${value.replace("-", " ")}: ${name(says)}</b>`;
+  return over ? html`<b class="bad">${name(over.says)}</b>` : html`${at && html`${moment(at.max)}: `}${name(says)}`;
 }
 
 function whereOf({ kind, zone, namespace, workload, node }: Target): string {
@@ -214,7 +194,7 @@ ${pair("drill", html`<code>${run.run.drill}</code>${tags.length > 0 && html` <sp
 ${pair("started", utcOf(run.run.startedAt))}
 ${pair(run.measured ? "start of the work" : "first fault", run.run.firstFaultAt === null ? "none" : utcOf(run.run.firstFaultAt))}
 ${pair("ended", html`${utcOf(run.run.endedAt)}, ${time(run.run.endMs - run.run.startMs)} after the start`)}
-${pair("outcome", html`${outcome ?? plainWords.noEnd}${outcomeReason !== "" && html`: ${name(outcomeReason)}`}`)}
+${pair("outcome", html`${outcome ?? "none"}${outcomeReason !== "" && html`: ${name(outcomeReason)}`}`)}
 ${responsibility(run).map(({ what, says }) => pair(what, name(says)))}${pair("seed", String(run.run.seed))}
 ${Object.entries(run.plan?.zones ?? {}).map(([parameter, zone]) => pair(parameter, name(zone)))}
 ${
@@ -302,27 +282,27 @@ ${differences.length > 0 && html`<ul class="differences">${differences.map((one)
 )}`;
 }
 
-export function workSection(run: JudgedRun, work: MeasuredWork): Markup {
+export function workSection(run: JudgedRun): Markup | null {
   const outages = cut(outagesByStep(run), most.outages);
   const output = cut(outputOf(run), most.lines);
+  if (outages.shown.length + output.shown.length === 0) return null;
   const at = (atMs: number): Markup => html`<a href="${timeLink(atMs)}">${moment(atMs)}</a>`;
-  return html`<p>${workInWords(work, work.of === "command" ? html`<code>${work.says}</code>` : work.says)}</p>
-${
-  outages.shown.length === 0
-    ? html`<p>${noOutageSeen(run)}</p>`
-    : html`<div class="scroll" tabindex="0" role="region" aria-label="what was down"><table class="plain">
+  const content = html`${
+    outages.shown.length > 0 &&
+    html`<div class="scroll" tabindex="0" role="region" aria-label="what was down"><table class="plain">
 ${tableHead([["from"], ["what was down"], ["for"], ["reason"], ...(output.shown.length > 0 ? [["after this line"] as const] : [])])}
 <tbody>${outages.shown.map(
-        ({ atMs, stream, lasted, why, after }) =>
-          html`<tr>${rowHead(at(atMs))}${cell(name(stream))}${cell(lasted, "num left")}${cell(name(why))}${output.shown.length > 0 && cell(name(after ?? "none yet"))}</tr>`,
-      )}</tbody></table></div>${andMore(outages.more, "time")}`
-}
+      ({ atMs, stream, lasted, why, after }) =>
+        html`<tr>${rowHead(at(atMs))}${cell(name(stream))}${cell(lasted, "num left")}${cell(name(why))}${output.shown.length > 0 && cell(name(after ?? "none yet"))}</tr>`,
+    )}</tbody></table></div>${andMore(outages.more, "time")}`
+  }
 ${
   output.shown.length > 0 &&
   html`<details><summary>${count(output.shown.length + output.more, "line")} of output</summary>
 <ol class="notes">${output.shown.map(({ atMs, text }) => html`<li><span class="num">${at(atMs)}</span> <span>${name(text)}</span></li>`)}</ol>
 ${andMore(output.more, "line")}</details>`
 }`;
+  return section("work", "What was measured", content);
 }
 
 export function counterexampleSection(run: JudgedRun): Markup | null {

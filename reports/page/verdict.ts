@@ -3,29 +3,11 @@ import { time } from "../../runner/core/durations.ts";
 import type { JudgedRun, JudgedSlo, VerdictValue } from "../../runner/judging/index.ts";
 import { fieldList } from "../fields/render.ts";
 import { nothing, utcOf } from "../words/times.ts";
-import {
-  alarmWords,
-  behindScore,
-  exitMeaning,
-  openFaults,
-  plainWords,
-  reasonOf,
-  recoverCommand,
-  scoreText,
-  tally,
-  usedInWords,
-} from "../words/verdicts.ts";
+import { behindScore, exitMeaning, reasonOf, scoreText, tally, usedInWords } from "../words/verdicts.ts";
 import { section } from "./document.ts";
 import { percent } from "./lanes.ts";
 import { cell, figures, html, name, rowHead, tableHead, type Content, type Markup } from "./markup.ts";
 import { lookOf, type Look } from "../words/looks.ts";
-
-/** Goes above everything else. The verdict's fields name the faults. */
-export function alarm(run: JudgedRun): Markup | null {
-  if (openFaults(run).length === 0) return null;
-  return html`<section class="alarm" role="alert" aria-labelledby="alarm"><h2 id="alarm">${alarmWords.title}</h2>
-<p>${alarmWords.byHand(html`<code>${recoverCommand(run)}</code>`)}</p></section>`;
-}
 
 export function hero(run: JudgedRun): Markup {
   const { exitCode, summary, fields } = run.verdict;
@@ -85,7 +67,6 @@ export function surprises(run: JudgedRun): Markup | null {
 }
 
 export function objectives(run: JudgedRun): Markup {
-  if (run.slos.length === 0) return html`<p>${plainWords.noSlo}</p>`;
   return html`<table class="slos" role="table">
 ${tableHead([["verdict"], ["SLO"], ["measured"], ["share of the limit", "chart"]])}
 <tbody role="rowgroup">${run.slos.map(sloRow)}</tbody></table>`;

@@ -16,8 +16,8 @@ import {
   worthInWords,
   stepName,
 } from "../words/recoveries.ts";
-import { effectInWords, noOutageSeen, plainWords, reasonOf, responsibility, tally } from "../words/verdicts.ts";
-import { endOfWork, notesBesides, outagesByStep } from "../words/events.ts";
+import { plainWords, reasonOf, responsibility, tally } from "../words/verdicts.ts";
+import { notesBesides, outagesByStep } from "../words/events.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
 import { clockOf, moment, nothing } from "../words/times.ts";
@@ -77,16 +77,7 @@ function work(run: JudgedRun, style: Style, max: number): string[] {
     lasted,
     after === undefined ? "" : `after: ${visible(after)}`,
   ]);
-  const says = `${run.measured.of === "command" ? "The command" : "The measurement"} ${endOfWork(run.measured)}`;
-  return [
-    style.strong(visible(says)),
-    ...(rows.length > 0
-      ? indented(rows, style)
-      : sentenceLines(visibleMessage(noOutageSeen(run)), style.columns && style.columns - 2).map(
-          (line) => `  ${line}`,
-        )),
-    ...rest(more, "time"),
-  ];
+  return rows.length === 0 ? [] : [style.strong("Outages"), ...indented(rows, style), ...rest(more, "time")];
 }
 
 function faults(run: JudgedRun, style: Style, max: number): string[] {
@@ -118,8 +109,7 @@ function responses(run: JudgedRun, style: Style): string[] {
 }
 
 function faultState(fault: JudgedFault): string {
-  const doubt = effectInWords(fault);
-  const failed = `${doubt === null ? "" : `; ${visible(doubt)}`}${fault.error === null ? "" : `, failed: ${visibleMessage(fault.error)}`}`;
+  const failed = fault.error === null ? "" : `, failed: ${visibleMessage(fault.error)}`;
   if (fault.open) return `${failed}, NOT UNDONE`;
   return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
 }

@@ -168,11 +168,6 @@ export function purposeOf({ fault, during }: JudgedChange): string {
   return during === "inject" ? fault : `${during} of ${fault}`;
 }
 
-/** @param called the work's description, in the markup of a format */
-export function workInWords<T>(work: MeasuredWork, called: T): [T, string] {
-  return [called, `${work.of === "command" ? "" : "; it"} ${endOfWork(work)}. firedrill itself injected no fault.`];
-}
-
 export function failureOfWork({ exitCode }: MeasuredWork): string {
   return exitCode === undefined ? "it was not seen to end" : `it failed, with exit code ${exitCode}`;
 }

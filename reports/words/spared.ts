@@ -1,6 +1,5 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import type { Plan, SparedInZone } from "../../runner/core/index.ts";
-import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
 
 const isWhole = ({ resources, unknown }: SparedInZone): boolean => resources.length + unknown.length === 0;
 
@@ -31,13 +30,4 @@ export function sparedByZone({ spared = [] }: Pick<Plan, "spared">, maxNames = 5
       );
       return `in ${zone}: ${[...known, ...unknown].join("; ")}`;
     });
-}
-
-/** One sentence for each zone; none if no fault was injected. */
-export function sparedInWords(
-  { plan, faults }: Pick<RunFacts | JudgedRun, "plan" | "faults">,
-  maxNames?: number,
-): string[] {
-  if (!plan || faults.every(({ injectedMs }) => injectedMs === null)) return [];
-  return sparedByZone(plan, maxNames).map((what) => `Not hit ${what}.`);
 }

@@ -1,5 +1,4 @@
-import { advice } from "../../runner/core/advice.ts";
-import { count, listed } from "../../runner/core/counts.ts";
+import { count } from "../../runner/core/counts.ts";
 import type {
   JudgedFault,
   JudgedRun,
@@ -8,7 +7,7 @@ import type {
   Outage,
   ScoreFacts,
 } from "../../runner/judging/index.ts";
-import { areOnlyStalls, certainOutages, longestEarlyOutage, longestOutage } from "../data/outages.ts";
+import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
 import { because } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slo-results.ts";
@@ -31,24 +30,6 @@ export const exitMeaning = (code: number): string => exitWords[code]?.meaning ??
 
 export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
-}
-
-/** Any doubt on whether a fault took effect and lasted; null if it was confirmed, or nothing was recorded. */
-export function effectInWords({ effect }: JudgedFault): string | null {
-  switch (effect?.value) {
-    case "hit-nothing":
-      return `HIT NOTHING: ${effect.says}`;
-    case "not-seen":
-      return `NO EFFECT SEEN: ${effect.says}`;
-    case "unobservable":
-      return `whether it took effect can't be seen: ${effect.says}`;
-    default:
-      return effect?.over ? effect.over.says : null;
-  }
-}
-
-export function recoverCommand(run: JudgedRun): string {
-  return advice("recover", run.run.id);
 }
 
 export function reasonOf({ reason, cause }: JudgedSlo): string {
@@ -74,12 +55,6 @@ export function segmentInWords({ value, late, partial, firing, why }: JudgedStre
   if (firing) return why || "firing";
   if (partial) return "good, while other requests failed";
   return `${late ? "answered late" : value}${because(why)}`;
-}
-
-/** Names the kinds of probe: the default ones may not watch the service that the reader has in mind. */
-export function noOutageSeen(run: JudgedRun): string {
-  const kinds = listed([...new Set(run.probes.map(({ kind }) => kind))]);
-  return `No outage was seen by the probes (${kinds})${longestEarlyOutage(run) ? " once the measurement had begun" : ""}.`;
 }
 
 /** A stream in one sentence, for screen readers. */
@@ -172,12 +147,8 @@ export const alarmWords = {
 
 /** What the formats say where there is nothing to show, and their captions. */
 export const plainWords = {
-  noFaults: "No fault was injected.",
   onlyStalls: "only late answers",
-  noSlo: "No SLO was judged.",
-  noPlan: "There is no plan in the journal.",
   noAnswer: "No probe answered.",
-  noEnd: "none: the run did not end",
   onlyBegun: "only its beginning is known",
   noTimes: "No run measured a time.",
   noResponses: "The responses of this drill were left out.",

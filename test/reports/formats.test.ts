@@ -245,13 +245,14 @@ describe("the HTML report", () => {
     }
   });
 
-  it("puts what may still be in force before everything else", () => {
+  it("says in its verdict that a fault may still be in force, and how to undo it", () => {
+    const verdictOf = (run: JudgedRun): string =>
+      /<main>\s*<div class="verdict-card">[^]*?<\/dl>/.exec(render("html", run))![0];
     for (const run of [abortedRun, unfinishedRun]) {
-      const page = render("html", run);
-      const alarm = page.indexOf("A fault may still be in force");
-      assert.ok(alarm > 0 && alarm < page.indexOf("<h1>"));
+      assert.match(verdictOf(run), /may still be in force/);
+      assert.ok(verdictOf(run).includes(`firedrill recover ${run.run.id}`));
     }
-    assert.doesNotMatch(render("html", heldRun), /A fault may still be in force/);
+    assert.doesNotMatch(render("html", heldRun), /may still be in force/);
   });
 
   it("says why a step was not seen", () => {

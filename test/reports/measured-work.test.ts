@@ -8,13 +8,12 @@ describe("the report of a measured command", () => {
   const run = upgrade(1_200, { exitCode: 3 });
 
   it("says how it ended, what was down, and after which line of its output", () => {
-    assert.match(
-      text.render(run),
-      /^The command failed with exit code 3 after 9(\.0+)? s\n  t\+2\.\d+ s {2}writes {2}1\.\d+ s.* {2}after: replacing peer-1$/m,
-    );
+    for (const rendered of [text.render(run), markdown.render(run)])
+      assert.match(rendered, /your command “\.\/upgrade\.sh” ran for 9 s from .*, and failed with exit code 3/);
+    assert.match(text.render(run), /^Outages\n  t\+2\.\d+ s {2}writes {2}1\.\d+ s.* {2}after: replacing peer-1$/m);
     assert.match(
       markdown.render(run),
-      /## What was measured\n\n<code>\.\/upgrade\.sh<\/code> failed with exit code 3.*\n\n.*\n.*\n\| t\+2\.\d+ s \| <code>writes<\/code> \| 1\.\d+ s.*<code>replacing peer-1<\/code> \|/,
+      /## Outages\n\n.*\n.*\n\| t\+2\.\d+ s \| <code>writes<\/code> \| 1\.\d+ s.*<code>replacing peer-1<\/code> \|/,
     );
   });
 

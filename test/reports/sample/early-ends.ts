@@ -241,6 +241,12 @@ export const unfinishedRun: JudgedRun = {
     exitCode: 4,
     headline: "Inconclusive: the run did not end, so recovery was not seen.",
     summary: "The run did not end, so recovery was not seen.",
+    fields: {
+      recovery: ["not confirmed: the fault may still be in force"],
+      next: [
+        "unless it is still running, undo what it left with:\n\tfiredrill recover 20261123T130501Z-etcd-zone-plus-one-55aa\n",
+      ],
+    },
   },
   score: { value: null, slo: slos[0]!.name, says: `not known: “${slos[0]!.name}” is inconclusive` },
   slos: slos.map((slo, index) =>
