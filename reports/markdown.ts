@@ -5,7 +5,7 @@ import { defineFormat } from "./format.ts";
 import { callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
 import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
 import { fieldMarkdown } from "./fields/render.ts";
-import { loadCells, loadHeads, requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
+import { requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
 import {
   code,
   codeBlock,
@@ -41,8 +41,8 @@ const mostBytes = {
   faults: 11_000,
   overview: 6_000,
   waterfalls: 12_000,
-  requests: 3_000,
-  loads: 2_000,
+  requests: 5_000,
+  shadows: 2_000,
   capacity: 2_000,
   callers: 2_000,
   writes: 2_000,
@@ -94,7 +94,7 @@ function sections(run: JudgedRun): string[] {
     ...outputs(run),
     ...consistency(run),
     ...requests(run),
-    ...loads(run),
+    ...shadows(run),
     ...(run.changes?.length ? ["## Calls that changed something", changes(run.changes)] : []),
     ...(notesBesides(run).length > 0 ? ["## Notes", notes(run)] : []),
     ...(run.run.by ? ["## Who ran what", whoRanWhat(run)] : []),
@@ -282,19 +282,13 @@ function requests(run: JudgedRun): readonly string[] {
       ];
 }
 
-function loads(run: JudgedRun): readonly string[] {
-  if (!run.loads?.length) return [];
-  const rows = run.loads.map((load) => loadCells(load).map((text) => escaped(text)));
+function shadows(run: JudgedRun): readonly string[] {
   const lines = shadowsInWords(run).flatMap(({ sentence, differences }) => [
     `- ${escaped(sentence, mostCharacters.sentence)}`,
     ...differences.map((one) => `  - ${escaped(one, mostCharacters.sentence)}`),
   ]);
-  const { shown, more } = fitting(lines, mostBytes.loads);
-  return [
-    "## Background load",
-    table(loadHeads, rows, mostBytes.loads),
-    (more === 0 ? shown : [...shown, `- … and ${count(more, "more line")}, in report.json`]).join("\n"),
-  ];
+  const { shown, more } = fitting(lines, mostBytes.shadows);
+  return [(more === 0 ? shown : [...shown, `- … and ${count(more, "more line")}, in report.json`]).join("\n")];
 }
 
 /** Only the first: the others are in report.json. */

@@ -2,19 +2,18 @@ import { stripVTControlCharacters } from "node:util";
 import type { ChalkInstance } from "chalk";
 import {
   allBack,
-  boardLabels,
   elapsedInWords,
   lastSeenInWords,
   nextInWords,
   phaseInWords,
-  alertValues,
-  probeValues,
   timeLeftInWords,
 } from "../../reports/words/live.ts";
 import { visible } from "../../reports/escaping/untrusted.ts";
 import { outlookOf, recentMs, type Progress, type StreamProgress } from "./progress.ts";
 
 const rank = { g: 1, u: 2, b: 3 };
+const probeValues = { g: "good", b: "bad", u: "unknown" };
+const alertValues = { g: "quiet", b: "firing", u: "unknown" };
 
 /**
  * The view that updates in place.
@@ -29,14 +28,12 @@ export function drawBoard(
   const outlook = outlookOf(progress, nowMs);
   const times = [timeLeftInWords(outlook), elapsedInWords(nowMs, progress.firstFaultMs, progress.measures)];
   const head = [
-    `${style.bold(visible(progress.title) || boardLabels.starting)}  ${style.dim(`${progress.drill} · seed ${progress.seed}`)}`,
+    `${style.bold(visible(progress.title) || "starting")}  ${style.dim(`${progress.drill} · seed ${progress.seed}`)}`,
     ...flowed([phaseWord(progress, style), ...times.flatMap((one) => one ?? [])], columns, "  "),
   ];
   const foot = [
     ...missingLines(progress, columns, style),
-    ...(outlook.next
-      ? flowed([`${style.dim(boardLabels.next)} `, ...nextInWords(outlook.next).split(" ")], columns, " ")
-      : []),
+    ...(outlook.next ? flowed([`${style.dim("next")} `, ...nextInWords(outlook.next).split(" ")], columns, " ") : []),
   ];
   // Two rows go to the labels of the lists.
   const room = rows - head.length - foot.length - 2;
@@ -48,8 +45,8 @@ export function drawBoard(
   const under = (label: string, list: string[]): string[] => (list.length > 0 ? [style.dim(label), ...list] : []);
   return [
     ...head,
-    ...under(boardLabels.probes, probes),
-    ...under(progress.measures ? boardLabels.measured : boardLabels.hit, faults),
+    ...under("probes, last minute", probes),
+    ...under(progress.measures ? "measured" : "hit", faults),
     ...foot,
   ]
     .map((line) => cut(line, columns))
@@ -75,9 +72,9 @@ function missingLines({ missing, hit }: Progress, columns: number, style: ChalkI
   const showing = (count: number): string[] =>
     flowed(
       [
-        style.dim(boardLabels.missing),
+        style.dim("not recovered yet"),
         ...all.slice(0, count),
-        ...(count < all.length ? [boardLabels.more(all.length - count)] : []),
+        ...(count < all.length ? [`and ${all.length - count} more`] : []),
       ],
       columns,
       "  ",
@@ -135,7 +132,7 @@ function mark(state: string, style: ChalkInstance): string {
 
 function atMost(lines: string[], rows: number): string[] {
   const shown = Math.max(1, rows - 1);
-  return lines.length <= shown + 1 ? lines : [...lines.slice(0, shown), `  ${boardLabels.more(lines.length - shown)}`];
+  return lines.length <= shown + 1 ? lines : [...lines.slice(0, shown), `  and ${lines.length - shown} more`];
 }
 
 function flowed([first = "", ...parts]: readonly string[], columns: number, gap: string): string[] {

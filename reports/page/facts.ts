@@ -23,7 +23,7 @@ import {
 } from "../words/events.ts";
 import { consistencyInWords, counterexamples } from "../words/findings.ts";
 import { inForceInWords, worthInWords } from "../words/recoveries.ts";
-import { loadCells, loadHeads, percentiles, percentilesOfTotal, rateOf, shadowsInWords } from "../words/requests.ts";
+import { loadRow, percentiles, percentilesOfTotal, rateOf, requestHeads, shadowsInWords } from "../words/requests.ts";
 import { totalRequests } from "../data/request-totals.ts";
 import { calledOf, firstLabel } from "../words/sentences.ts";
 import { flattened } from "../data/flattened.ts";
@@ -270,9 +270,9 @@ ${cell(change.requestId === null ? nothing : html`<code>${change.requestId}</cod
 export function loadTable(run: JudgedRun): Markup {
   const { shown, more } = cut(run.loads ?? [], most.loads);
   return html`<div class="scroll" tabindex="0" role="region" aria-label="loads"><table class="plain">
-${tableHead(loadHeads.map((head) => [head] as const))}
+${tableHead(requestHeads.map((head) => [head] as const))}
 <tbody>${shown.map((load) => {
-    const [first, ...rest] = loadCells(load);
+    const [first, ...rest] = loadRow(load);
     return html`<tr>${rowHead(name(first))}${rest.map((text) => cell(name(text), "num left"))}</tr>`;
   })}</tbody></table></div>
 ${andMore(more, "endpoint")}

@@ -253,7 +253,7 @@ ${andMore(left, "stream", probe.name)}`;
 
 function holderLane({ name: title, detail, segments }: HolderLane, view: View): Markup {
   const names = [...new Set(segments.flatMap(({ holders }) => holders))];
-  const words = segments.map((one) => `${one.long} from ${moment(one.fromMs)} to ${moment(one.toMs)}`);
+  const words = segments.map((one) => `${one.text} from ${moment(one.fromMs)} to ${moment(one.toMs)}`);
   return laneRow(view, {
     name: title,
     detail,

@@ -6,7 +6,7 @@ import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from
 import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
 import { alsoHitInWords, targetsInWords } from "../words/faults.ts";
 import { cut } from "../data/cut.ts";
-import { loadRows, requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
+import { requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
 import {
   criticalPath,
   inForceInWords,
@@ -20,7 +20,7 @@ import { plainWords, reasonOf, responsibility, tally } from "../words/verdicts.t
 import { notesBesides, outagesByStep } from "../words/events.ts";
 import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
-import { clockOf, moment, nothing } from "../words/times.ts";
+import { moment, nothing, zeroOf } from "../words/times.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { writesInLines, writesTitle } from "../words/writes.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
@@ -65,7 +65,7 @@ export function title(run: JudgedRun, style: Style): string[] {
 
 export function provenance(run: JudgedRun, style: Style): string[] {
   const facts = responsibility(run).map(({ what, says }) => `${what} ${says}`);
-  return sentences([clockOf(run), ...facts], style, 0).map(style.faint);
+  return sentences([`t counts from ${zeroOf(run)}`, ...facts], style, 0).map(style.faint);
 }
 
 function work(run: JudgedRun, style: Style, max: number): string[] {
@@ -164,7 +164,7 @@ function capacity(run: JudgedRun, style: Style, max: number): string[] {
 }
 
 function requests(run: JudgedRun, style: Style, max: number): string[] {
-  const rows = [...requestRows(run), ...loadRows(run)];
+  const rows = requestRows(run);
   if (rows.length === 0) return [];
   const { shown, more } = cut(rows, max);
   return [

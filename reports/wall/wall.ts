@@ -1,10 +1,11 @@
+import { count } from "../../runner/core/counts.ts";
 import type { PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedRun, JudgedSlo } from "../../runner/judging/index.ts";
 import { axisOf } from "../page/lanes.ts";
 import { html, name, type Markup } from "../page/markup.ts";
 import { timeline } from "../page/timeline.ts";
 import { sign, usedBar } from "../page/verdict.ts";
-import { faultsOver, phaseInWords } from "../words/live.ts";
+import { phaseInWords } from "../words/live.ts";
 import { cut } from "../data/cut.ts";
 import { wallWords } from "../words/status.ts";
 import { stepName } from "../words/recoveries.ts";
@@ -47,7 +48,7 @@ export function nowMarkup(state: WallState): Markup {
   const { shown, more } = cut(state.missing, mostLines);
   return html`<div class="now-part"><h2>${state.measures ? "Measured now" : "Active faults"}</h2>
 ${broken.length === 0 ? html`<p class="quiet">${state.faults.length === 0 ? "nothing yet" : "nothing any more"}</p>` : html`<ul class="hits">${broken.slice(0, mostLines).map((fault) => faultLine(fault, state.measures))}</ul>`}
-${over > 0 && html`<p class="faint">${faultsOver(over)}</p>`}</div>
+${over > 0 && html`<p class="faint">${count(over, "fault")} over or undone</p>`}</div>
 <div class="now-part"><h2>Not recovered yet</h2>
 ${
   state.missing.length === 0

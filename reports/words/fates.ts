@@ -5,7 +5,6 @@ import type { Measure, SloFacts } from "../../runner/judging/index.ts";
 import { countOf } from "./nouns.ts";
 import { because, clauses, was } from "./sentences.ts";
 import { offset } from "./times.ts";
-import { notFound } from "./writes.ts";
 
 export function fatesMeasured(measure: Extract<Measure, { events: number }>, { noun, basis }: SloFacts): string {
   const all = countOf(measure.of, noun ?? "event");
@@ -16,16 +15,15 @@ export function fatesMeasured(measure: Extract<Measure, { events: number }>, { n
   return measure.code === "lost" ? `${measure.events} of ${all} lost` : measuredTime(measure.length, measure.bestMs);
 }
 
-/** Why an `rpo` is broken, or too close to call. */
+/** Why an `rpo` is broken or inconclusive; undefined if it is just too close to call. */
 export function whyTimeLost(
-  { length, bestMs, events, of }: Extract<Measure, { code: "time-lost" }>,
+  { length, events, of }: Extract<Measure, { code: "time-lost" }>,
   { verdict, slo, noun = "event" }: SloFacts,
-): string {
+): string | undefined {
   if (verdict === "broken") return `${events} of ${countOf(of, `acknowledged ${noun}`)} ${was(events)} lost`;
   if (length.max === Infinity) return `the loss may reach back to before the first ${noun}`;
-  return events === 0
-    ? `no ${noun} was sent for ${time(length.max, "up")}, so a loss of ${time(slo.rpo!)} may not show`
-    : `too close to call: ${measuredTime(length, bestMs)} against ${time(slo.rpo!)}`;
+  if (events > 0) return undefined;
+  return `no ${noun} was sent for ${time(length.max, "up")}, so a loss of ${time(slo.rpo!)} may not show`;
 }
 
 type OfEvents = "no-events" | "event" | "arrived" | "still-due" | "no-pairs" | "reading-cut";
@@ -59,7 +57,8 @@ export function fatesBasis(
     case "arrived":
       return `${basis.events} of ${countOf(basis.of, `acknowledged ${one}`)} ${noun ? `${was(basis.events)} found` : "arrived"}`;
     case "still-due":
-      if (noun) return notFound(basis.events, noun);
+      if (noun)
+        return `${countOf(basis.events, `acknowledged ${noun}`)} ${was(basis.events)} not found, but no later one was either, so the reads may lag`;
       return `${count(basis.events, "acknowledged event")} had not arrived when the run ended, and may still have come`;
     case "no-pairs":
       return "no two events with the same key were published one after the other";

@@ -1,6 +1,6 @@
 import { advice } from "../../runner/core/advice.ts";
 import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
-import { count, listed } from "../../runner/core/counts.ts";
+import { listed } from "../../runner/core/counts.ts";
 import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { NoticeWords } from "../../runner/notifying/index.ts";
 import { sentenceLines } from "../terminal/columns.ts";
@@ -159,19 +159,6 @@ export function elapsedInWords(nowMs: number, firstFaultMs: number | undefined, 
   return `${clockTime(Math.max(0, nowMs - firstFaultMs))} since ${measures ? "it began" : "the first fault"}`;
 }
 
-export const alertValues = { g: "quiet", b: "firing", u: "unknown" } as const;
-export const probeValues = { g: "good", b: "bad", u: "unknown" } as const;
-
-export const boardLabels = {
-  starting: "starting",
-  probes: "probes, last minute",
-  hit: "hit",
-  measured: "measured",
-  missing: "not recovered yet",
-  next: "next",
-  more: (count: number): string => `and ${count} more`,
-} as const;
-
 /** Announces a new phase where there is no board. */
 export function phaseLine(phase: PhaseName, measures: boolean, outlook: Outlook): string {
   const now = [phaseInWords(phase, measures), timeLeftInWords(outlook)].filter(Boolean).join(", ");
@@ -249,5 +236,3 @@ export const commandWords = {
   stillRunning: "the command is still running, and is no longer measured; waiting for it to end",
   stillWatching: (ended: string) => `${ended}; watching until everything is steady again`,
 };
-
-export const faultsOver = (faults: number): string => `${count(faults, "fault")} over or undone`;

@@ -151,25 +151,21 @@ export function worthInWords(run: JudgedRun): string[] {
 
 type Well = Omit<WellAgain, "probe">;
 
-/** The last one to recover decides. */
-function wellOf(well: Counterpart["well"]): Well {
-  const open = well.some(({ maxMs }) => maxMs === undefined);
+/** @param earliest picks the lower end of the result */
+function combined(all: readonly Well[], earliest: (...minMs: number[]) => number): Well {
+  const open = all.some(({ maxMs }) => maxMs === undefined);
   return {
-    minMs: Math.max(...well.map(({ minMs }) => minMs)),
-    ...(open ? {} : { maxMs: Math.max(...well.map(({ maxMs }) => maxMs!)) }),
-    ...(well.some(({ onceUndone }) => onceUndone) ? { onceUndone: true as const } : {}),
+    minMs: earliest(...all.map(({ minMs }) => minMs)),
+    ...(open ? {} : { maxMs: Math.max(...all.map(({ maxMs }) => maxMs!)) }),
+    ...(all.some(({ onceUndone }) => onceUndone) ? { onceUndone: true as const } : {}),
   };
 }
 
+/** The last probe to recover decides. */
+const wellOf = (probes: Counterpart["well"]): Well => combined(probes, Math.max);
+
 /** The next run could fall anywhere within the intervals of these. */
-function together(runs: readonly Well[]): Well {
-  const open = runs.some(({ maxMs }) => maxMs === undefined);
-  return {
-    minMs: Math.min(...runs.map(({ minMs }) => minMs)),
-    ...(open ? {} : { maxMs: Math.max(...runs.map(({ maxMs }) => maxMs!)) }),
-    ...(runs.some(({ onceUndone }) => onceUndone) ? { onceUndone: true as const } : {}),
-  };
-}
+const together = (runs: readonly Well[]): Well => combined(runs, Math.min);
 
 function wellInWords({ minMs, maxMs, onceUndone }: Well): string {
   if (maxMs === undefined) return "did not recover";

@@ -11,38 +11,30 @@ export const requestHeads = ["requests of", "location", "rate", "p50 / p99 / p99
 
 /**
  * A row per stream: name, origin, rate, latency, failures by kind. Similar streams come after their total, those with
- * the most failures first.
+ * the most failures first, and the endpoints of background loads come last.
  */
-export function requestRows(run: JudgedRun): readonly Row[] {
-  return run.probes.flatMap((probe) => {
-    const total = totalRequests(probe);
-    const streams = total ? probe.streams.toSorted((a, b) => b.bad - a.bad) : probe.streams;
-    return [
-      ...(total ? [totalRow(probe, total)] : []),
-      ...streams.flatMap((stream) => (stream.requests ? [streamRow(probe, stream, stream.requests)] : [])),
-    ];
-  });
+export function requestRows({ probes, loads = [] }: JudgedRun): readonly Row[] {
+  return [...probes.flatMap(probeRows), ...loads.map(loadRow)];
 }
 
-/** The same for each endpoint of the background loads. */
-export function loadRows(run: JudgedRun): readonly Row[] {
-  return (run.loads ?? []).map(loadRow);
-}
-
-function totalRow({ stands = nothing }: JudgedProbe, total: TotalRequests): Row {
-  return [total.name, stands, rateOf(total.slices), percentilesOfTotal(total), failuresOf(total, total.slices)];
+function probeRows(probe: JudgedProbe): Row[] {
+  const { stands = nothing } = probe;
+  const total = totalRequests(probe);
+  const streams = total ? probe.streams.toSorted((a, b) => b.bad - a.bad) : probe.streams;
+  const rows = streams.flatMap(({ name, requests, ...counts }): Row[] =>
+    requests
+      ? [[name, stands, rateOf(requests.slices), percentiles(requests.latency), failuresOf(counts, requests.slices)]]
+      : [],
+  );
+  if (!total) return rows;
+  return [
+    [total.name, stands, rateOf(total.slices), percentilesOfTotal(total), failuresOf(total, total.slices)],
+    ...rows,
+  ];
 }
 
 export function percentilesOfTotal({ latency }: TotalRequests): string {
   return latency === null ? nothing : `at most ${percentiles(latency)}`;
-}
-
-function streamRow(
-  { stands = nothing }: JudgedProbe,
-  stream: JudgedStream,
-  { slices, latency }: NonNullable<JudgedStream["requests"]>,
-): Row {
-  return [stream.name, stands, rateOf(slices), percentiles(latency), failuresOf(stream, slices)];
 }
 
 function failuresOf(
@@ -58,7 +50,7 @@ function failuresOf(
   );
 }
 
-function loadRow(load: JudgedLoad): Row {
+export function loadRow(load: JudgedLoad): Row {
   const { ok, failed, unknown, slices, latency } = load;
   const bad = sum(failed);
   const kinds = Object.entries(failed).map(([kind, count]) => `${count} × ${kind}`);
@@ -100,39 +92,6 @@ export function percentiles(latency: LatencySummary | null): string {
 function sum(counts: Readonly<Record<string, number>>): number {
   return Object.values(counts).reduce((total, count) => total + count, 0);
 }
-
-/** The cells: load, endpoint, ok, failed by kind, not sent, latency. */
-export function loadCells({
-  load,
-  endpoint,
-  copiedTo,
-  ok,
-  failed,
-  unknown,
-  latency,
-}: JudgedLoad): readonly [
-  load: string,
-  endpoint: string,
-  ok: string,
-  failed: string,
-  unknown: string,
-  latency: string,
-] {
-  const kinds = Object.entries(failed)
-    .map(([kind, count]) => `${count} × ${kind}`)
-    .join(", ");
-  const times = latency === null ? nothing : `${percentiles(latency)} / ${time(latency.max)}`;
-  return [
-    load,
-    copiedTo === undefined ? endpoint : `${endpoint}, copied to ${copiedTo}`,
-    String(ok),
-    kinds || nothing,
-    String(unknown),
-    times,
-  ];
-}
-
-export const loadHeads = ["load", "endpoint", "succeeded", "failed", "not sent", "p50 / p99 / p99.9 / max"] as const;
 
 /** A sentence per endpoint on how the answers to copied requests compared, and the first difference. */
 export function shadowsInWords(

@@ -10,9 +10,9 @@ export interface HolderLane {
     readonly toMs: number;
     readonly holders: readonly string[];
     readonly isUnknown?: boolean;
-    /** On its block, in its tooltip, and at the crosshair. */
+    /** On its block. */
     readonly short: string;
-    readonly long: string;
+    /** In its tooltip, and at the crosshair. */
     readonly text: string;
   }[];
 }
@@ -25,7 +25,6 @@ export function holderLanes({ leader: terms, roles = [] }: Pick<RunFacts, "leade
       ...span,
       holders: leader === null ? [] : [leader],
       short: leader === null ? "none" : `${leader} · ${term}`,
-      long: `${leader ?? "none"} in term ${term}`,
       text: leader === null ? `none (term ${term})` : `${leader}, term ${term}`,
     })),
   };
@@ -36,7 +35,7 @@ export function holderLanes({ leader: terms, roles = [] }: Pick<RunFacts, "leade
       const isUnknown = holders.length === 0 && silent.length > 0;
       const who = holders.length > 0 ? listedInProse(holders) : isUnknown ? "unknown" : "none";
       const text = silent.length === 0 ? who : `${who} (no answer from ${listedInProse(silent)})`;
-      return { ...span, holders, isUnknown, short: text, long: text, text };
+      return { ...span, holders, isUnknown, short: text, text };
     }),
   }));
   return [...ofRoles, ofEtcd].filter(({ segments }) => segments.length > 0);

@@ -294,7 +294,7 @@ function byMeasure(slo: SloFacts): string {
       const stalled = "failed" in by && by.stalled ? `, and at least ${by.stalled} waited out a stall` : "";
       const from = "failed" in by ? failedRequests(by) + stalled : badAnswers(by.outages, by.singles);
       return isClose
-        ? `too close to call: ${measuredOf(slo)} against ${time(measure.allowedMs)} (${from})`
+        ? `${tooClose(slo)} (${from})`
         : from === noneBad
           ? `${noneBad}${length.max === 0 ? "" : `; up to ${time(length.max, "up")} may have been missed`}`
           : `bad for ${isSure || length.max === 0 ? time(bestMs) : measuredOf(slo)} (${from})`;
@@ -310,7 +310,7 @@ function byMeasure(slo: SloFacts): string {
         ? `the read-back found ${count(measure.events, "extra copy", "extra copies")}`
         : `${count(measure.events, "event")} arrived again`;
     case "time-lost":
-      return whyTimeLost(measure, slo);
+      return whyTimeLost(measure, slo) ?? tooClose(slo);
     default:
       return tooClose(slo);
   }

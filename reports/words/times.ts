@@ -68,15 +68,6 @@ function isoOf(run: Timed, atMs: number): string | null {
   return Number.isNaN(time.getTime()) ? null : time.toISOString();
 }
 
-/** When it began, and what times count from. */
-export function clockOf(judged: JudgedRun): string {
-  const { startedAt, firstFaultAt } = judged.run;
-  if (firstFaultAt === null) return `no fault was injected; started ${utcOf(startedAt)}`;
-  return judged.measured
-    ? `t counts from ${zeroOf(judged)}`
-    : `first fault ${utcOf(firstFaultAt)}, which t counts from`;
-}
-
 /**
  * A measured length for a verdict: `21 s`, `about 4.9 s`, or `2 s to 4 s`, as its error bar gets wider.
  *

@@ -8,7 +8,7 @@ import type {
   ScoreFacts,
 } from "../../runner/judging/index.ts";
 import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
-import { because } from "./sentences.ts";
+import { because, clauses } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
 import { countOutages } from "./slo-results.ts";
 import { outageLength, utcOf } from "./times.ts";
@@ -33,7 +33,7 @@ export function openFaults(run: JudgedRun): readonly JudgedFault[] {
 }
 
 export function reasonOf({ reason, cause }: JudgedSlo): string {
-  return [reason, cause ?? ""].filter((text) => text !== "").join("; ");
+  return clauses(reason, cause);
 }
 
 /** How many of each verdict, such as `3 held, 1 broken`. */

@@ -1,16 +1,12 @@
 import { count, listed, measuredTime } from "../../runner/core/counts.ts";
 import type { JudgedRun, WriteFacts, WriteList } from "../../runner/judging/index.ts";
 import { countOf, plural, stored } from "./nouns.ts";
-import { aside, clauses, was } from "./sentences.ts";
+import { aside, clauses } from "./sentences.ts";
 import { moment } from "./times.ts";
 
 export const writesTitle = "What became of the writes";
 
 type Stretch = WriteFacts["stretches"][number];
-
-export function notFound(n: number, noun: string): string {
-  return `${countOf(n, `acknowledged ${noun}`)} ${was(n)} not found, but no later one was either, so the reads may lag`;
-}
 
 function notReadBack({ noun, readBack, error }: WriteFacts): string {
   return `${readBack === "none" ? `no ${noun} was` : `not all ${plural(noun)} were`} read back${aside(error)}`;
