@@ -1,7 +1,7 @@
 import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { lookOf } from "./words/looks.ts";
-import { trackedName } from "./words/slos.ts";
+import { trackedName } from "./data/slos.ts";
 import { visible } from "./escaping/untrusted.ts";
 import { certainOutages, longestOutage } from "./data/outages.ts";
 

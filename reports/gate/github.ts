@@ -4,7 +4,7 @@ import { grownInWords } from "../words/differences.ts";
 import { code, escaped, fitting } from "../escaping/markdown.ts";
 import { visibleMessage } from "../escaping/untrusted.ts";
 import { baselineWords, gateLine, comparedInWords, gateLook, verdictOf, whyOf } from "../words/gate.ts";
-import { trackedName } from "../words/slos.ts";
+import { trackedName } from "../data/slos.ts";
 import { retryWords } from "../words/retries.ts";
 import { exitLabel, plainWords, reasonOf } from "../words/verdicts.ts";
 import { sentenceLines } from "../terminal/columns.ts";

@@ -6,7 +6,7 @@ import { anchorAt, percent } from "../page/lanes.ts";
 import { figures, html, name, type Markup } from "../page/markup.ts";
 import { searchable } from "../survey/controls.ts";
 import { comparedInWords, gatePageWords } from "../words/gate.ts";
-import { trackedName } from "../words/slos.ts";
+import { trackedName } from "../data/slos.ts";
 import { nameOfRun, signOfTime } from "./text.ts";
 
 interface Series {

@@ -4,7 +4,7 @@ import { quoted } from "../../scenarios/shell.ts";
 import { plainStyle, type Style } from "../format.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { briefLines } from "../words/verdict/fields.ts";
-import { openFaults } from "../words/verdicts.ts";
+import { openFaults } from "../data/faults.ts";
 import { details, paragraphs, sentences, slos, title, verdict } from "./sections.ts";
 
 /** Of 24 rows, one is for the prompt, and one for the command's last line. */

@@ -1,6 +1,7 @@
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { EffectFacts, FaultFacts, JudgedFault, Noticed, RunFacts, Spared } from "../../runner/judging/index.ts";
+import { actsOf } from "../data/faults.ts";
 import { aside, because, clauses, targetsByZone, was } from "./sentences.ts";
 
 export function faultInWords<Fault extends FaultFacts>(
@@ -75,23 +76,7 @@ export function alsoHitInWords({ id }: Pick<FaultFacts, "id">, { plan }: Pick<Ru
   return names.length === 0 ? "" : `; also ${listed(names, 10)}`;
 }
 
-/** The faults and the responses. */
-export function actsOf({ faults, responses }: RunFacts): FaultFacts[] {
-  return [...faults, ...(responses?.given ?? [])];
-}
-
 /** An id such as `zone` reads badly in a sentence: it is quoted, or left out if there is only one fault. */
 export function faultName(fault: FaultFacts, run: RunFacts): string {
   return actsOf(run).length === 1 ? "the fault" : `${"to" in fault ? "response" : "fault"} “${fault.id}”`;
-}
-
-/** False for a kill, or a command without an undo, although firedrill may clean up after them. */
-export function wasReversed({ id, undone }: FaultFacts, { plan }: RunFacts): boolean {
-  const planned = plan?.faults.find((fault) => fault.id === id.split("/")[0]);
-  return undone !== null && !planned?.maySurvive && !planned?.undoOnlyCleansUp;
-}
-
-/** The command that completed the record of a run that died, if any. */
-export function cleanedUpBy({ notes }: RunFacts): string | undefined {
-  return notes.flatMap(({ fact }) => (fact.code === "cleaned-up" ? fact.by : []))[0];
 }

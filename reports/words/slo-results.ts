@@ -1,8 +1,8 @@
 // What an SLO measured, and why it has its verdict.
 import { count, listed, measuredTime, percent } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
-import type { Bar } from "../../runner/core/index.ts";
 import type { Gap, Measure, OutageCount, SloFacts } from "../../runner/judging/index.ts";
+import { againstLimit } from "../data/slos.ts";
 import { fatesBasis, fatesMeasured, whyTimeLost } from "./fates.ts";
 import { basisInWords, violationInWords } from "./findings.ts";
 import { amongInWords } from "./observers.ts";
@@ -46,34 +46,6 @@ export function measuredOf(slo: SloFacts): string {
       return basisInWords(measure.found);
     default:
       return fatesMeasured(measure, slo);
-  }
-}
-
-export function againstLimit({
-  measure,
-  slo,
-}: SloFacts): { readonly length: Bar; readonly limitMs: number } | undefined {
-  switch (measure.code) {
-    case "outage":
-      return { length: measure.length, limitMs: slo.longestOutage! };
-    case "no-outage":
-      return { length: { min: 0, max: measure.resolutionMs }, limitMs: slo.longestOutage! };
-    case "recovery":
-      return { length: measure.length, limitMs: slo.recoversWithin! };
-    case "no-recovery":
-      return { length: { min: measure.leastMs, max: Infinity }, limitMs: slo.recoversWithin ?? slo.longestOutage! };
-    case "alert":
-      return { length: measure.length, limitMs: slo.firesWithin! };
-    case "no-alert":
-      return { length: { min: measure.afterMs, max: Infinity }, limitMs: slo.firesWithin! };
-    case "time-lost":
-      return { length: measure.length, limitMs: slo.rpo! };
-    case "budget":
-      return { length: measure.length, limitMs: measure.allowedMs };
-    case "latency":
-      return measure.percentiles.find(({ of }) => of === measure.worst);
-    default:
-      return undefined;
   }
 }
 

@@ -6,7 +6,8 @@ import { expectationText, surpriseOf } from "./expectations.ts";
 import { plural, stored } from "./nouns.ts";
 import { forWhom } from "./observers.ts";
 import { clauses } from "./sentences.ts";
-import { adviceFor, againstLimit, measuredOf, whyOf } from "./slo-results.ts";
+import { adviceFor, measuredOf, whyOf } from "./slo-results.ts";
+import { againstLimit } from "../data/slos.ts";
 
 export function sloInWords(slo: SloFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
@@ -20,11 +21,6 @@ export function sloInWords(slo: SloFacts): JudgedSlo {
     ...(expectation && { expected: expectationText(expectation) }),
     ...(expectation && unexpected && { surprise: surpriseOf(slo, measuredOf(slo), expectation, unexpected) }),
   };
-}
-
-/** The name that other systems track an SLO by, which survives a rename. */
-export function trackedName({ name, slo }: JudgedSlo): string {
-  return slo.formerly ?? name;
 }
 
 /** The SLO's window, to end a clause with; empty for the whole run. */

@@ -1,12 +1,5 @@
 import { count } from "../../runner/core/counts.ts";
-import type {
-  JudgedFault,
-  JudgedRun,
-  JudgedSlo,
-  JudgedStream,
-  Outage,
-  ScoreFacts,
-} from "../../runner/judging/index.ts";
+import type { JudgedRun, JudgedSlo, JudgedStream, Outage, ScoreFacts } from "../../runner/judging/index.ts";
 import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
 import { because, clauses } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
@@ -27,10 +20,6 @@ export const exitWords: Readonly<Record<number, { readonly label: string; readon
 
 export const exitLabel = (code: number): string => exitWords[code]?.label ?? `exit code ${code}`;
 export const exitMeaning = (code: number): string => exitWords[code]?.meaning ?? "unknown";
-
-export function openFaults(run: JudgedRun): readonly JudgedFault[] {
-  return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
-}
 
 export function reasonOf({ reason, cause }: JudgedSlo): string {
   return clauses(reason, cause);

@@ -3,7 +3,7 @@ import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { causeInWords } from "../causes.ts";
 import { reasonOfEnd } from "../endings.ts";
 import { commonErrorInWords } from "../errors.ts";
-import { actsOf } from "../faults.ts";
+import { actsOf } from "../../data/faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";

@@ -4,7 +4,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
-import { cleanedUpBy, wasReversed } from "../faults.ts";
+import { cleanedUpBy, wasReversed } from "../../data/faults.ts";
 import { countOf, plural } from "../nouns.ts";
 import { aside, calledOf, said, was } from "../sentences.ts";
 import { clock } from "../times.ts";

@@ -2,7 +2,7 @@
 import { advice } from "../../../runner/core/advice.ts";
 import { commandLines } from "../../../runner/core/command-lines.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
-import { actsOf, cleanedUpBy } from "../faults.ts";
+import { actsOf, cleanedUpBy } from "../../data/faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
 import { isSeenDown, missingAtEnd, unconfirmed } from "./recovery.ts";

@@ -3,7 +3,7 @@ import { count, truncated } from "../../../runner/core/counts.ts";
 import { roughTime, time } from "../../../runner/core/durations.ts";
 import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { partsOfEnding, reasonOfEnd } from "../endings.ts";
-import { cleanedUpBy } from "../faults.ts";
+import { cleanedUpBy } from "../../data/faults.ts";
 import { qualificationInWords } from "../looks.ts";
 import { wordingOf } from "../probes.ts";
 import { because, interruption, type Maybe } from "../sentences.ts";

@@ -6,7 +6,7 @@ import { basisInWords } from "../findings.ts";
 import { countOf, plural, stored } from "../nouns.ts";
 import { latencyOf, watchedBy } from "../probes.ts";
 import { aside, was } from "../sentences.ts";
-import { againstLimit } from "../slo-results.ts";
+import { againstLimit } from "../../data/slos.ts";
 import { partOf } from "../slos.ts";
 import { lengthInWords } from "../times.ts";
 import { harmOf, whoFailed } from "./harm.ts";
