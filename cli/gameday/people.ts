@@ -7,7 +7,7 @@ import {
   stepText,
 } from "../../reports/words/day-lines.ts";
 import { answersText, dayInWords, pauseWords } from "../../reports/words/day.ts";
-import { capitalized } from "../../reports/words/gate.ts";
+import { capitalized } from "../../reports/words/sentences.ts";
 import {
   DayStopped,
   isGo,

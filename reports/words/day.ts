@@ -12,8 +12,7 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
-import { capitalized } from "./gate.ts";
-import { aside, because, clauses, interruption, said, type Maybe } from "./sentences.ts";
+import { aside, because, clauses, interruption, said, type Maybe, capitalized } from "./sentences.ts";
 import { utcOf } from "./times.ts";
 import { exitMeaning } from "./verdicts.ts";
 import { lookOf, type Look } from "./looks.ts";

@@ -15,7 +15,7 @@ import { time } from "../../runner/core/durations.ts";
 import { differenceInWords } from "./differences.ts";
 import { howToWaive, notComparedInWords } from "./gate-selection.ts";
 import { retryWords } from "./retries.ts";
-import { clauses, type Maybe } from "./sentences.ts";
+import { capitalized, clauses, type Maybe } from "./sentences.ts";
 import { exitLabel, exitMeaning, exitWords } from "./verdicts.ts";
 import { lookOf, qualifiedRuns, type Look } from "./looks.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
@@ -97,11 +97,6 @@ function omissionsOf(comparison: Comparison | null): string {
 
 function named(label: string, names: readonly string[]): Maybe {
   return names.length > 0 && `${label}: ${listed([...new Set(names)])}`;
-}
-
-/** For a clause that begins a line, and gets no full stop. */
-export function capitalized(clause: string): string {
-  return clause.slice(0, 1).toUpperCase() + clause.slice(1);
 }
 
 function errorOf({ error, cutShortAfterMs }: EndedRun): string {

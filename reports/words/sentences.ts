@@ -1,9 +1,14 @@
 import type { Target } from "../../runner/core/index.ts";
 import { listed } from "../../runner/core/counts.ts";
 
+/** For a clause that begins a line, and gets no full stop. */
+export function capitalized(clause: string): string {
+  return clause.slice(0, 1).toUpperCase() + clause.slice(1);
+}
+
 /** Don't begin the clause with a name: it would be capitalized. */
 export function sentence(clause: string): string {
-  const begun = /^(etcd|firedrill)\b/.test(clause) ? clause : `${clause.slice(0, 1).toUpperCase()}${clause.slice(1)}`;
+  const begun = /^(etcd|firedrill)\b/.test(clause) ? clause : capitalized(clause);
   return /[.!?…\n]$/.test(begun) ? begun : `${begun}.`;
 }
 

@@ -94,6 +94,8 @@ export function adviceFor({ verdict, basis, measure, lag, slo }: SloFacts): stri
       return "give the fault a longer “for”, or add “outageUntilUndo: expected” to the SLO if no failover is expected";
     case "silent-agent":
       return `let roleLookups.${basis.role} ask the server itself`;
+    case "not-read-back":
+      return "repair the probe's read-back, and run the drill again";
     case "no-pairs":
       return "use fewer keys, or a higher rate";
     case "copies-unseen":

@@ -356,7 +356,11 @@ export class Injector {
         if (!this.#stalls?.since(lookedMs)) return { fault, inventory, lookedMs };
         if (attempt >= replan.tries) throw new StalePlan(spec.id);
       }
-      if (attempt >= replan.tries) throw new Refused(refusals.map((reason) => `fault ${spec.id}: ${reason}`));
+      if (attempt >= replan.tries) {
+        // The fault's own objections already name it.
+        const prefix = `fault ${spec.id}: `;
+        throw new Refused(refusals.map((reason) => (reason.startsWith(prefix) ? reason : prefix + reason)));
+      }
       await clock.sleep(replan.everyMs, signal);
     }
   }

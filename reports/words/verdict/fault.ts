@@ -75,7 +75,8 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
     const spared = mainTargets(steps.map((step) => ({ targets: step.spared.map(({ target }) => target) })));
     return `${attempt(subjectOf(spared, first, run).who)}, but found nothing to hit`;
   }
-  if (steps.some(({ effect }) => effect?.value === "not-seen")) return `${attempt(who)}, but its effect was not seen`;
+  const isUnseen = steps.some(({ effect }) => effect?.value === "not-seen");
+  if (isUnseen && run.run.outcome !== null) return `${attempt(who)}, but its effect was not seen`;
   if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
@@ -92,7 +93,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
   const where =
     ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
-  return `${deed}${where}${steps.length > 1 ? " one at a time," : ""} ${whenOf(steps, at, run)}`;
+  return `${deed}${where}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
 }
 
 /** The time for which it was in force ends with whatever ended it first. */

@@ -77,8 +77,8 @@ export function harmInWords(harm: Harm): string {
 /** Users notice answers that take this many times as long as usual, and this much longer, if that goes on for a while. */
 const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
 
-/** Undefined unless the probe's good answers were noticeably slower than before the fault. */
-export function slownessInWords({ probe }: Harm): string | undefined {
+/** Undefined unless answers were noticeably slower than before the fault, and nothing worse happened. */
+export function slownessInWords({ probe, bad, longest }: Harm): string | undefined {
   const [worst] = probe.streams
     .flatMap(({ latency }) => {
       const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
@@ -89,10 +89,9 @@ export function slownessInWords({ probe }: Harm): string | undefined {
       return forMs >= noticeable.forMs ? { usualMs, forMs, peakMs: Math.max(...slow.map(({ p50 }) => p50)) } : [];
     })
     .toSorted((a, b) => b.peakMs - a.peakMs);
-  return (
-    worst &&
-    `answers were slow for about ${roughTime(worst.forMs)}: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`
-  );
+  // One slow answer is also measured as a stall of its own length.
+  if (!worst || bad > 0 || (longest && longest.lengthMs > 2 * worst.peakMs)) return undefined;
+  return `answers were slow for about ${roughTime(worst.forMs)}, but none failed: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
 }
 
 /** Whether a number can go before a probe's wording, as in `3 writes failed`, but not `3 the API was down`. */

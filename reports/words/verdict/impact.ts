@@ -37,14 +37,15 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
   const callers = callersOf(run);
   return said(
-    harms.length + callers.length === 0 && "what users saw is unknown, as no requests were measured",
+    harms.length + callers.length === 0
+      ? "what users saw is unknown, as no requests were measured"
+      : run.run.outcome === null && "what users saw is only known up to the moment when the run stopped",
     ...losses.map(({ text }) => text),
-    ...harms.filter(isHarmed).map((harm) => labelled(harm, clauses(harmInWords(harm), affectedInWords(harm, run)))),
+    ...harms.map((harm) => troubleOf(harm, run)),
     ...splitRoles(run),
     ...(haveCallersFailed(run) ? callers : []),
     ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
     ...unharmed(harms, run),
-    ...slowOnly(harms),
     failedLoad(run),
     ...kept.map(({ text }) => text),
     ...callers,
@@ -101,7 +102,7 @@ function usersOf(run: RunFacts): Harm[] {
       return !expectsAlert && !isBlocked && !traits.isSecurityCheck && isOfUsers;
     })
     .map(({ name }) => harmOf(name, run))
-    .filter(({ probe }) => probe.streams.some(({ good, bad }) => good + bad > 0))
+    .filter((harm) => isHarmed(harm) || total(harm.probe, "good") > 0)
     .toSorted((a, b) => (b.longest?.lengthMs ?? 0) - (a.longest?.lengthMs ?? 0) || b.bad - a.bad);
   // A probe without words for success, such as a consistency check, adds nothing to one that has them.
   return all.filter((harm) => harm.fine !== undefined || isHarmed(harm) || all.every(({ fine }) => fine === undefined));
@@ -110,12 +111,17 @@ function usersOf(run: RunFacts): Harm[] {
 const labelled = ({ label }: Harm, text: string): string => (label ? `${label}: ${text}` : text);
 const fineOf = ({ fine = "no check failed" }: Harm): string => fine;
 
+function troubleOf(harm: Harm, run: RunFacts): string | undefined {
+  const text = slownessInWords(harm) ?? (isHarmed(harm) && clauses(harmInWords(harm), affectedInWords(harm, run)));
+  return text ? labelled(harm, text) : undefined;
+}
+
 /** One line for all probes with the same words. It names them only if other probes saw failures. */
 function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
   const { writes = [] } = run;
   const hasFailures = harms.some(isHarmed) || failedLoad(run) !== undefined;
   const groups = Map.groupBy(
-    harms.filter((harm) => !isHarmed(harm)),
+    harms.filter((harm) => troubleOf(harm, run) === undefined),
     fineOf,
   );
   return [...groups].map(([fine, same]) => {
@@ -129,14 +135,6 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
         isCountable(traitsOf(probe.name, run).wording?.failed ?? "") && !writes.some((one) => one.probe === probe.name),
     );
     return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}`;
-  });
-}
-
-/** Where requests failed, that matters more. */
-function slowOnly(harms: readonly Harm[]): string[] {
-  return harms.flatMap((harm) => {
-    const slowness = !isHarmed(harm) && slownessInWords(harm);
-    return slowness ? labelled(harm, slowness) : [];
   });
 }
 

@@ -20,7 +20,10 @@ import type { Result } from "./result.ts";
 /** What weakens a pass most comes first. */
 export function notTestedField(run: RunFacts, result: Result): string[] {
   const { qualifications = [], doubts } = run.verdict;
-  const otherDoubts = doubts.filter((one) => one.code !== "left-missing" && !result.doubts?.includes(one));
+  // The fields Recovery and Fault state these two.
+  const otherDoubts = doubts.filter(
+    (one) => one.code !== "left-missing" && one.code !== "no-effect" && !result.doubts?.includes(one),
+  );
   if (run.run.firstFaultAt === null && run.verdict.value !== "held")
     return otherDoubts.map((one) => doubtInWords(one, run).says);
   const undecided = run.slos.filter((slo) => slo.verdict === "inconclusive" && slo !== result.slo);

@@ -21,7 +21,9 @@ const unsteady = "the probes had not passed for long enough";
 
 /** The first line says whether it is over. */
 export function recoveryField(run: RunFacts): string[] {
-  if (run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
+  // An injection that the run died in may have been carried out.
+  const mayHaveHit = run.run.outcome === null && run.faults.length > 0;
+  if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
   const differences = said(...notRestored(run), ...goneForGood(run), unbalanced(run));
   return said(
     stateOf(run, differences.length > 0 || (run.writes ?? []).some(({ lost }) => lost.count > 0)),
@@ -208,7 +210,7 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
       return `${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
     }),
     ...elections.map(({ workload, lease, leaderless }) => {
-      if (!leaderless) return undefined;
+      if (!leaderless || (leaderless.max === Infinity && leaderless.min <= 0)) return undefined;
       return leaderless.max === Infinity
         ? `${workload} still had no leader after ${roughTime(leaderless.min, "down")} (Lease ${lease})`
         : `${workload} had no leader for ${lengthInWords(leaderless)} (Lease ${lease})`;

@@ -59,7 +59,10 @@ export function resultOf(run: RunFacts): Result {
     case "unfinished":
       return cleanedUpBy(run) === undefined
         ? { says: "the run has not ended, so it was killed or is still running" }
-        : { says: "the run was killed before its end", next: [runAgain] };
+        : {
+            says: `the run was killed before its end${run.verdict.value === "broken" ? ", but had already found a weakness" : ""}`,
+            next: [runAgain],
+          };
     case "not-undone":
       return { says: "a fault was not undone, and may still be in force" };
     case "undone-later":
@@ -82,6 +85,7 @@ export function resultOf(run: RunFacts): Result {
 
 const maxExampleLength = 160;
 const runAgain = "run the drill again";
+const investigate = "find out why the stop condition was met, before you run the drill again";
 
 function noBaseline(what: string, run: RunFacts): Result {
   const { ending, outcomeReason } = run.run;
@@ -118,7 +122,8 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
 function endedEarly({ run }: RunFacts): Result {
   const { ending, outcome } = run;
   const { gist } = ending ? partsOfEnding(ending) : { gist: run.outcomeReason };
-  if (outcome === "interrupted") return { says: `the run was ${interruption(gist)}` };
+  if (outcome === "interrupted")
+    return { says: `the run was ${interruption(gist)}`, next: [`${runAgain} for a full result`] };
   switch (ending?.code) {
     case "refused":
     case "no-observers":
@@ -130,10 +135,11 @@ function endedEarly({ run }: RunFacts): Result {
       return { says: `the run was stopped early: ${gist}` };
     case "stop-condition":
       if (ending.trouble.value !== "bad" || ending.trouble.isAlert || ending.trouble.inProgress)
-        return { says: "the run was aborted by a stop condition", why: [gist] };
+        return { says: "the run was aborted by a stop condition", why: [gist], next: [investigate] };
       return {
         says: `the run was aborted, because ${wordingOf(ending.trouble).failed}${ending.badForMs > 1 ? ` for ${roughTime(ending.badForMs)}` : ""}`,
         why: [`this met a stop condition on probe ${ending.trouble.stream}${because(ending.trouble.why)}`],
+        next: [investigate],
       };
     default:
       return { says: outcome === "aborted" ? "the run was aborted" : "the run failed", why: [gist] };

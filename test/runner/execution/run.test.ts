@@ -237,7 +237,7 @@ describe("a run", () => {
     assert.equal(outcome, "finished");
     assert.equal(of("fault.intent").length, 1);
     const refused = await runDrill(service, { faults: [{ id: "bad", kind: "kill" }] });
-    assert.match(refused.of("run.ended")[0]!.reason, /refused: fault bad: fault bad: it must not be/);
+    assert.match(refused.of("run.ended")[0]!.reason, /refused: fault bad: it must not be/);
     assert.equal(refused.of("fault.intent").length, 0);
     assert.ok(!service.log.includes("kill"));
   });

@@ -105,7 +105,7 @@ describe("a drill without faults", () => {
       { ...run.measured, toMs: 0 },
       {
         of: "others",
-        says: "firedrill injects no fault: it measures for 1 h while others work",
+        says: "firedrill injects no fault, and will measure for 1 h while others work",
         fromMs: 0,
         toMs: 0,
       },

@@ -393,6 +393,6 @@ describe("a bad platform", () => {
   it("is broken even if fewer targets were hit than planned", () => {
     const { verdict } = judged({}, [seen(1), seen(2, false)], true, "b");
     assert.deepEqual([verdict.value, verdict.exitCode], ["broken", 1]);
-    assert.match(verdictText(verdict), /^Broken: .*^Not tested: the fault was not seen to take effect$/ms);
+    assert.match(verdictText(verdict), /^Broken: .*^Fault: [^\n]*, but its effect was not seen$/ms);
   });
 });
