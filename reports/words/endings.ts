@@ -200,7 +200,7 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
     case "recorded":
       return note.text;
     case "cleaned-up":
-      return `the run died before its end; its record was completed by ${note.by}`;
+      return `the run died before its end; its record was completed by ${note.by}, and the time that passed until then is missing from this report`;
     case "checking-once":
       return `the platform has recovered: running probe ${note.probe}`;
     case "output":

@@ -95,7 +95,7 @@ export function adviceFor({ verdict, basis, measure, lag, slo }: SloFacts): stri
     case "silent-agent":
       return `let roleLookups.${basis.role} ask the server itself`;
     case "not-read-back":
-      return "repair the probe's read-back, and run the drill again";
+      return "check by hand whether those writes are gone, or the probe only failed to read them";
     case "no-pairs":
       return "use fewer keys, or a higher rate";
     case "copies-unseen":

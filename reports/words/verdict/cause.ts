@@ -19,7 +19,10 @@ export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): 
     : [];
   const [cause] = slos.flatMap(({ causedBy }) =>
     // A step that is missing from the journal is no evidence by itself: the run may have stopped looking.
-    (causedBy?.code === "stuck" || causedBy?.code === "machine-gone") && !isSeenDown(run) ? [] : (causedBy ?? []),
+    (causedBy?.code === "stuck" || causedBy?.code === "machine-gone") &&
+    (run.run.outcome === "interrupted" || !isSeenDown(run))
+      ? []
+      : (causedBy ?? []),
   );
   const failing = value === "broken" && cause?.code !== "etcd-alarm" ? slos.filter(isAboutFailures) : [];
   const [error] = said(

@@ -102,7 +102,7 @@ export function isCountable(failed: string): boolean {
 /** Who had the longest outage, if others were served meanwhile. */
 export function affectedInWords({ probe, longest }: Harm, { observers }: RunFacts): string | undefined {
   const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
-  if (totalMs !== undefined) return `nobody was served for ${roughTime(totalMs)} of that time`;
+  if (totalMs !== undefined) return `nobody was served for at least ${roughTime(totalMs)} of that time`;
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
   if (clients) return `only ${listedInProse(clients)} ${was(clients.length)} affected`;
   const seenBy = new Set(

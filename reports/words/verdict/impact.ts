@@ -104,8 +104,13 @@ function usersOf(run: RunFacts): Harm[] {
     .map(({ name }) => harmOf(name, run))
     .filter((harm) => isHarmed(harm) || total(harm.probe, "good") > 0)
     .toSorted((a, b) => (b.longest?.lengthMs ?? 0) - (a.longest?.lengthMs ?? 0) || b.bad - a.bad);
-  // A probe without words for success, such as a consistency check, adds nothing to one that has them.
-  return all.filter((harm) => harm.fine !== undefined || isHarmed(harm) || all.every(({ fine }) => fine === undefined));
+  // A probe without words for success only matters if it failed. A consistency check fails along with plain writes,
+  // and measures the same outage less exactly.
+  const worded = all.filter(({ fine }) => fine !== undefined);
+  if (worded.length === 0) return all;
+  const isEcho = ({ probe }: Harm): boolean =>
+    worded.some(isHarmed) && traitsOf(probe.name, run).sendsRequests === true;
+  return all.filter((harm) => worded.includes(harm) || (isHarmed(harm) && !isEcho(harm)));
 }
 
 const labelled = ({ label }: Harm, text: string): string => (label ? `${label}: ${text}` : text);

@@ -13,6 +13,8 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
   const recover = commandLines(advice("recover", run.run.id));
   if (basis.code === "unfinished" && cleanedUpBy(run) === undefined)
     return [`unless it is still running, undo what it left with:${recover}`];
+  if (actsOf(run).some(({ open, undone }) => open && undone))
+    return [`find out why the undo failed, and then repeat it with:${recover}`];
   if (basis.code === "not-undone" || actsOf(run).some(({ open }) => open)) return [`undo it now with:${recover}`];
   return said(
     value !== "held" && run.run.firstFaultAt !== null && whatToCheck(run),
