@@ -71,7 +71,7 @@ describe("a fault from a plugin", function () {
       fault: "for: 2s, select: { names: [a] }",
       environment: "machines: [{ name: a, address: 127.0.0.1 }]\nreach: { local: {} }",
     });
-    assert.match(await exits(0, ...run), /Machine a was turned off/);
+    assert.match(await exits(0, ...run), /Fault +machine a was turned off/);
     assert.deepEqual(switches(), originals);
   });
 
