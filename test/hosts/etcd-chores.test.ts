@@ -162,7 +162,10 @@ describe("etcd's chores, with the manual's script", function () {
   ] as const)
     it(`restores a cluster that requires a password, under ${id} id`, async () => {
       const { drill, run, ownKeys } = await setUp({ program, password, settings: { TOKEN } });
-      assert.match(await run(0, drill("etcd-restore"), "snapshot-age=1s"), /restored from a snapshot within \d/);
+      assert.match(
+        await run(0, drill("etcd-restore"), "snapshot-age=1s"),
+        /Fault: etcd was restored from a snapshot .*; it took \d/,
+      );
       assert.equal(await ownKeys(), "");
     });
 

@@ -57,7 +57,7 @@ describe("PostgreSQL with Patroni, behind a payments API", () => {
     const { stdout, verdicts, witness } = await run("nofailover", 4, "primary-cut-off", [...patiently, "cut-for=25s"]);
     assert.deepEqual(witness, { failedOver: false, lost: [], twice: [] });
     assert.equal(verdicts["longestOutage"], "inconclusive");
-    assert.match(stdout, /INCONCLUSIVE .*no failover was seen/);
+    assert.match(stdout, /INCONCLUSIVE No failover was seen/);
   });
 
   it("names exactly the payments that an API books twice because it ignores idempotency keys", async () => {

@@ -55,9 +55,11 @@ const health = (origin: string, more = {}) => ({
 });
 const held = (says = /HELD/) => ({ exit: 0, says });
 const broken = (says: RegExp) => ({ exit: 1, says });
+// Asynchronous replication may lose writes, and the line about those comes first.
+const outageOfWrites = /Impact (.*\n {14})*.*writes failed; the (longest .*)?outages? lasted/;
 const rto = (fault: object): Question => ({
   drill: drill(fault, { pay }, { longestOutage: "30s" }),
-  answer: held(/Impact .*writes failed; the (longest .*)?outages? lasted/),
+  answer: held(outageOfWrites),
   timesOutage: true,
 });
 
@@ -169,7 +171,7 @@ export const questions: Readonly<Record<string, Question>> = {
       "--force",
       "bank",
     ],
-    answer: held(/Impact .*writes failed; the (longest .*)?outages? lasted/),
+    answer: held(outageOfWrites),
     timesOutage: true,
   },
   "for how long may etcd lose its quorum": {
