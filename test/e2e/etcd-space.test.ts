@@ -129,10 +129,17 @@ describe("an etcd that firedrill makes refuse writes", function () {
     allowDown(1);
     assert.match(
       (await expect(3, "plan", "etcd-out-of-space")).stderr,
-      /^refused: 3 etcd members would be down .*, limits\.etcdMembersDown is 1/,
+      /^refused: 3 etcd members would be down( \(.*\))?, limits\.etcdMembersDown is 1/,
     );
     allowDown(3);
-    assert.match((await expect(0, "plan", "etcd-out-of-space")).stdout, /: etcd refuses all writes, for 20s$/m);
+    assert.match(
+      (await expect(0, "plan", "etcd-out-of-space")).stdout,
+      /^undo +space: after 20 s$[^]*only refuses writes/m,
+    );
+    assert.match(
+      (await expect(0, "plan", "etcd-out-of-space", "--json")).stdout,
+      /"says": "etcd refuses all writes, for 20s"/,
+    );
   });
 
   it("accepts them again when the drill ends", async () => {

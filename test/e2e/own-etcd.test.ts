@@ -133,7 +133,7 @@ describe("an etcd of three plain processes", function () {
         env: { ...process.env, ETCDCTL_API: "3" },
       }).trim();
     const running = start("run", drill, "--yes");
-    const [, run] = await running.says(/ run (\S+-watch-\w+):[^]*measures for 10 min/);
+    const [, run] = await running.says(/ run (\S+-watch-\w+):[^]*will measure for 10 min/);
     // The list has the locks of other tests too.
     const isLocked = async (): Promise<boolean> => (await expect(0, "status", "--locks")).stdout.includes(run!);
     assert.notEqual(keys(), "");

@@ -61,7 +61,7 @@ describe("firedrill stop, after the environment file has changed,", function () 
     withStore();
     put(service.folder, "day.yaml", "{ name: day, title: A day, drills: [{ pause: 1h }, { drill: ./long.json }] }");
     running = service.start(["gameday", "run", "day.yaml", ...env, "--yes"]);
-    await running.says(/Pause of 1 h/);
+    await running.says(/A pause of 1 h began/);
     mistype();
     assert.match((await service.expect(0, "stop", ...env)).stderr, /the environment's store was not read/);
     await expectUndone();

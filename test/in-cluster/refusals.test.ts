@@ -173,20 +173,20 @@ const refused: [what: string, environment: () => object, drill: Drill, says: Reg
     "too much of a group",
     () => ({ limits: { groupPercent: "50%" } }),
     kill,
-    /1 of 1 instance of group peer-1\S* would be down .* limits\.groupPercent is 50%/,
+    /1 of 1 instance of group peer-1\S* would be down( \(.*\))?, limits\.groupPercent is 50%/,
   ],
   [
     "too many members of etcd",
     () => ({ limits: { etcdMembersDown: 0 } }),
     kill,
-    /1 etcd member would be down .* limits\.etcdMembersDown is 0/,
+    /1 etcd member would be down( \(.*\))?, limits\.etcdMembersDown is 0/,
   ],
   ["too many pods", () => ({ limits: { pods: 1 } }), pod, /2 pods would be hit, limits\.pods is 1/],
   [
     "too many pods of a workload",
     () => ({ limits: { podsOfWorkload: 1 } }),
     pod,
-    /2 of \d+ pods of deployment\/web in shop would be down .* limits\.podsOfWorkload is 1/,
+    /2 of \d+ pods of deployment\/web in shop would be down( \(.*\))?, limits\.podsOfWorkload is 1/,
   ],
   ["too many nodes", () => ({ limits: { nodes: 0 } }), drain, /1 node would be hit, limits\.nodes is 0/],
   [
