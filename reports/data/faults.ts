@@ -9,9 +9,14 @@ export function openFaults(run: JudgedRun): readonly JudgedFault[] {
   return [...run.faults, ...(run.responses?.given ?? [])].filter((fault) => fault.open);
 }
 
+/** The plan of a fault, of one of its steps, or of a response. */
+export function plannedAct(id: string, { plan }: RunFacts) {
+  return [...(plan?.faults ?? []), ...(plan?.responses ?? [])].find((one) => one.id === id.split("/")[0]);
+}
+
 /** False for a kill, or a command without an undo, although firedrill may clean up after them. */
-export function wasReversed({ id, undone }: FaultFacts, { plan }: RunFacts): boolean {
-  const planned = plan?.faults.find((fault) => fault.id === id.split("/")[0]);
+export function wasReversed({ id, undone }: FaultFacts, run: RunFacts): boolean {
+  const planned = plannedAct(id, run);
   return undone !== null && !planned?.maySurvive && !planned?.undoOnlyCleansUp;
 }
 

@@ -168,7 +168,7 @@ describe("on CloudNativePG", () => {
       await enforcePolicies(enforcer, db.namespace);
       const seen = await drill(4, "primary-pod-cut-off", ...briefly);
       assert.equal(seen.after, seen.before);
-      assert.match(seen.verdict(), /Recovery: nobody took over [^]*Next: .* cuts open connections/);
+      assert.match(seen.verdict(), /Recovery: nobody else was seen to take over [^]*Next: .* cuts open connections/);
     });
 
   it("primary-pod-kill is refused for a single instance, and for a hibernated one", async () => {

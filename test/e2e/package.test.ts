@@ -213,7 +213,13 @@ describe("the built package", function () {
       recovery: { timeout: "30s", stableFor: "500ms" },
     };
     put(cwd, "drill.json", JSON.stringify(drill));
-    put(cwd, "env.json", JSON.stringify({ name: "bus", events: { ...broker, topics: ["drills.*"], maxRate: "20/s" } }));
+    // A run looks up the brokers' names, which must not leave this machine.
+    const dns = { server: "127.0.0.1:9" };
+    put(
+      cwd,
+      "env.json",
+      JSON.stringify({ name: "bus", dns, events: { ...broker, topics: ["drills.*"], maxRate: "20/s" } }),
+    );
     const args = [join(installed, "dist/cli/main.js"), "run", "drill.json", "--env", "env.json", "--yes"];
     const { ended } = collect(spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "pipe"] }));
     expectEnded(0, args, await ended);

@@ -31,7 +31,7 @@ describe("Redis with Sentinel, behind a payments API", () => {
     const set = [`write-url=${paymentsUrl}`, `read-url=${paymentsUrl}`, "timeout=10s", "cut-for=15s"];
     const { verdict, seen } = await runWitnessed(redis, 4, "primary-cut-off", { set });
     assert.deepEqual([seen.primaries, seen.lost], [["m1"], []]);
-    assert.match(verdictText(verdict), /Recovery: nobody took over from m1/);
+    assert.match(verdictText(verdict), /Recovery: nobody else was seen to take over from m1/);
   });
 
   it("holds when the master is stopped, and rejoins as a replica", async () => {

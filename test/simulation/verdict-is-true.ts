@@ -36,7 +36,7 @@ export const claims: Record<string, readonly [field: keyof VerdictFields, says: 
   ],
   "no failover": [
     "recovery",
-    /^nobody took over/,
+    /^nobody else was seen to take over/,
     (_, { promotions, tookMs }) => promotions.some(({ atMs }) => atMs < tookMs - lagMs) && "one did",
   ],
   timeouts: ["cause", /^(\d+) requests? timed out/, happenedThatOften(/^$|timeout|no answer/)],

@@ -4,7 +4,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
-import { cleanedUpBy, wasReversed } from "../../data/faults.ts";
+import { cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
 import { countOf, plural } from "../nouns.ts";
 import { aside, calledOf, said, was } from "../sentences.ts";
 import { clock } from "../times.ts";
@@ -67,8 +67,9 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const targets = mainTargets(steps);
   const { who, isOne } = subjectOf(targets, first, run);
   const at = startOf(first, run);
-  const planned = run.plan?.faults.find((fault) => fault.id === id);
-  const generic = `fault “${id}” (${planned?.runs === undefined ? first.kind : `the command “${truncated(planned.runs, maxCommandLength)}”`})`;
+  const planned = plannedAct(id, run);
+  const [noun, given] = "to" in first ? ["step", "run"] : ["fault", "injected"];
+  const generic = `${noun} “${id}” (${planned?.runs === undefined ? first.kind : `the command “${truncated(planned.runs, maxCommandLength)}”`})`;
   const attempt = (on: string): string =>
     `${generic} was attempted${on && ` on ${on}`} at ${timeOf(run, first.intentMs)} UTC`;
   if (steps.every(({ effect }) => effect?.value === "hit-nothing")) {
@@ -89,7 +90,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
       ? `${who} ${was(isOne ? 1 : 2)} ${verb}`
       : (clause
           ?.replaceAll(/\{([^{|}]*)\|([^{|}]*)\}/g, isOne ? "$1" : "$2")
-          .replaceAll("{targets}", () => who || "the platform") ?? `${generic} was injected${who && ` on ${who}`}`);
+          .replaceAll("{targets}", () => who || "the platform") ?? `${generic} was ${given}${who && ` on ${who}`}`);
   const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
   const where =
     ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";

@@ -139,6 +139,10 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
       ({ probe }) =>
         isCountable(traitsOf(probe.name, run).wording?.failed ?? "") && !writes.some((one) => one.probe === probe.name),
     );
+    const unknown = same.flatMap(({ probe }) => probe.streams).reduce((sum, stream) => sum + stream.unknown, 0);
+    // A probe that was blind for much of the time has not shown that all was well.
+    if (unknown > sent / 4)
+      return `${whose}${count(sent, "check")} succeeded and none failed, but ${unknown} gave no result`;
     return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}`;
   });
 }

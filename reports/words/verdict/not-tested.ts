@@ -81,7 +81,7 @@ function rolesNotTested({ failovers = [], elections = [], roles = [], faults, ve
       return (
         names.length > 0 &&
         segments.every(({ holders }) => holders.length <= 1) &&
-        `whether ${names.join(" or ")} acted as a second ${role} during the ${roughTime(totalMs, "up")} in which it did not answer`
+        `whether ${names.join(" or ")} acted as a second ${role} during the ${roughTime(totalMs, "up")} in which it gave no clear answer`
       );
     }),
   ];

@@ -26,7 +26,7 @@ export function recoveryField(run: RunFacts): string[] {
   if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
   const differences = said(...notRestored(run), ...goneForGood(run), unbalanced(run));
   return said(
-    stateOf(run, differences.length > 0 || (run.writes ?? []).some(({ lost }) => lost.count > 0)),
+    stateOf(run, differences.length > 0 || hasLostData(run)),
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
@@ -37,6 +37,13 @@ export function recoveryField(run: RunFacts): string[] {
     ...run.faults.flatMap(({ tookMs, effect }) => (tookMs === undefined ? [] : (effect?.partly ?? []))),
     untilUndo(run),
     ...newSizes(run),
+  );
+}
+
+function hasLostData({ writes = [], slos }: RunFacts): boolean {
+  return (
+    writes.some(({ lost }) => lost.count > 0) ||
+    slos.some(({ measure }) => (measure.code === "lost" || measure.code === "time-lost") && measure.events > 0)
   );
 }
 
@@ -130,7 +137,7 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
     absent.length > 0 ? [] : (doubt?.missing ?? []),
     troubles.filter(({ value }) => isAll || value === "bad").map((one) => troubleInWords(one, "still")),
     said(...(absent.length + troubles.length > 0 ? [] : failingAtEnd(run))).filter(
-      (text) => isAll || text !== unsteady,
+      (text) => isAll || (text !== unsteady && !endedWithUndo(run)),
     ),
     said(
       ...(run.callers?.calls ?? []).map(
@@ -140,6 +147,11 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
         "pods were still running without their proxy",
     ),
   ];
+}
+
+/** An interrupted run does not wait after its undo, so its probes' last answers are from before it. */
+function endedWithUndo(run: RunFacts): boolean {
+  return run.run.outcome === "interrupted" && run.faults.every((fault) => wasReversed(fault, run) && !fault.open);
 }
 
 /** For a run that did not record why it stopped waiting. */
@@ -203,7 +215,8 @@ function goneForGood({ targets, faults, measured }: RunFacts): string[] {
 function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): Maybe[] {
   return [
     ...failovers.map(({ fault, role, from, to, at, last }) => {
-      if (to === null || !at) return run.outcome === "finished" && `nobody took over from ${from} as the ${role}`;
+      if (to === null || !at)
+        return run.outcome === "finished" && `nobody else was seen to take over from ${from} as the ${role}`;
       const { began, intentMs = 0 } = faults.find(({ id }) => id === fault) ?? {};
       const startMs = Math.max(0, began?.min ?? intentMs);
       const after = lengthInWords({ min: Math.max(0, at.min - (began?.max ?? startMs)), max: at.max - startMs });

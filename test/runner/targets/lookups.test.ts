@@ -91,7 +91,7 @@ describe("a failover drill", () => {
     for (const fault of [isolate, { ...isolate, peers: { role: "db" } }, { ...cut, failover: "required" as const }])
       assert.match(
         (await drill({}, [fault])).text,
-        /^Inconclusive: No failover.*nobody took over from db-1 as the primary/s,
+        /^Inconclusive: No failover.*nobody else was seen to take over from db-1 as the primary/s,
       );
   });
 
@@ -104,11 +104,11 @@ describe("a failover drill", () => {
     const twice = [isolate, { ...isolate, id: "again", at: 30_000 }];
     assert.match(
       (await drill({ 9_000: "nyn" }, twice)).text,
-      /^Inconclusive: No failover.*nobody took over from db-2/s,
+      /^Inconclusive: No failover.*nobody else was seen to take over from db-2/s,
     );
     assert.match(
       (await drill({ 35_000: "nyn" }, twice)).text,
-      /^Inconclusive: No failover.*nobody took over from db-1/s,
+      /^Inconclusive: No failover.*nobody else was seen to take over from db-1/s,
     );
   });
 

@@ -230,7 +230,7 @@ function recordedCommand({ state, world }: StateContext<State> & Clients): Comma
   if (command) return command;
   const { command: name, undo } = state;
   throw new NeedsHuman(
-    `command ${name} was not run, because it or one of its scripts has changed since the fault was injected. Recover the run by its name on the machine that ran it, or restore the files that it used. Its undo was: ${undo || "none"}`,
+    `command ${name} was not run, because it or one of its scripts has changed since the fault was injected. Recover the run by its name on the machine that ran it, or restore the files that it used. If that undo cannot work, restore the target by hand, and release the lock with firedrill status --break-lock. Its undo was: ${undo || "none"}`,
   );
 }
 
