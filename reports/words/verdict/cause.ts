@@ -4,12 +4,13 @@ import { causeInWords } from "../causes.ts";
 import { reasonOfEnd } from "../endings.ts";
 import { commonErrorInWords } from "../errors.ts";
 import { actsOf } from "../../data/faults.ts";
+import { effectOf, faultName } from "../faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";
 import type { Result } from "./result.ts";
 
-export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): string[] {
+export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: Result): string[] {
   const { value, basis } = run.verdict;
   // Where the fault or the load failed, what the probes saw explains nothing.
   const isTested =
@@ -33,6 +34,7 @@ export function causeField(run: RunFacts, { why = [], slo: decisive }: Result): 
   return said(
     ...failedUndos(run),
     ...why,
+    ...(doubts ? [] : missingEffects(run)),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).why),
     cause && causeInWords(cause),
     error,
@@ -49,6 +51,17 @@ function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {
 /** A probe of a state has no errors to count, but it says what was wrong, such as why a pod did not start. */
 function reportedState({ probe, basis }: SloFacts): Maybe {
   return "why" in basis && basis.why && `probe ${probe} reported “${basis.why}”`;
+}
+
+/** Such as why a response did not help. A run that died had no time to see an effect. */
+function missingEffects(run: RunFacts): Maybe[] {
+  return actsOf(run).map(
+    (act) =>
+      run.run.outcome !== null &&
+      act.effect?.value === "not-seen" &&
+      act.effect.saw.length > 0 &&
+      `the check of ${faultName(act, run)} found: ${effectOf(act, act.effect)}`,
+  );
 }
 
 /** A failed undo says how to do it by hand. */

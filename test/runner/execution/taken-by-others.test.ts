@@ -110,7 +110,10 @@ describe("a drill without faults", () => {
         toMs: 0,
       },
     );
-    assert.match(verdictText(run.verdict), /^Held: .*the platform was watched for .*checks failed for 4 s \(probe p/s);
+    assert.match(
+      verdictText(run.verdict),
+      /^Held: .*the platform was watched for .*probe p: 40 of \d+ checks failed; the outage lasted 4 s/s,
+    );
   });
 
   it("reports a missed objective", async () => {
