@@ -35,6 +35,12 @@ export function undoLines(scenario: Scenario, { faults }: Plan): string[] {
   return [...byEnd].map(([end, some]) => `${some.map(({ id }) => id).join(", ")}: ${end}`);
 }
 
+export function abortLines({ abort }: Scenario): string[] {
+  return abort.map(
+    ({ probe, badFor }) => `if probe ${probe} fails for ${time(badFor)}; all faults are then undone at once`,
+  );
+}
+
 export function earlyUndoLines(scenario: Scenario): string[] {
   const names = uptimeSlos(scenario).map(({ name }) => `"${name}"`);
   if (scenario.undoEarly === undefined || names.length === 0) return [];

@@ -30,7 +30,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { addressLines, resolveNames, type ResolvedName } from "./addresses.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
-import { durationLine, earlyUndoLines, expectationLines, sloLines, undoLines } from "./outline.ts";
+import { abortLines, durationLine, earlyUndoLines, expectationLines, sloLines, undoLines } from "./outline.ts";
 import { trialLines, withRemedies } from "./probe-trials.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -322,6 +322,7 @@ export function planText(
       SLOs: sloLines(resolved),
       undo: undoLines(resolved, plan),
       "early undo": earlyUndoLines(resolved),
+      abort: abortLines(resolved),
       duration: [durationLine(resolved, plan, lagMs), ...plan.faults.flatMap((fault) => toleranceInWords(fault) ?? [])],
     }),
     "",

@@ -5,13 +5,21 @@ import { was } from "./sentences.ts";
 
 const maxQuoted = 100;
 
-/** The most frequent error of a probe since the first fault, as a clause: `70 connections were refused`. */
+/** A second error is mentioned if it is at least this frequent, relative to the first. */
+const minShareOfSecond = 1 / 4;
+
+/** The most frequent errors of a probe since the first fault: `70 connections were refused; 20 requests timed out`. */
 export function commonErrorInWords(run: RunFacts, probe: string): string | undefined {
-  const { errors: [error] = [], streams = [] } = run.probes.find(({ name }) => name === probe) ?? {};
-  if (!error) return undefined;
+  const { errors: [first, second] = [], streams = [] } = run.probes.find(({ name }) => name === probe) ?? {};
+  if (!first) return undefined;
   const { recordsWrites, measuresEtcdWrites } = traitsOf(probe, run);
   const noun =
     recordsWrites || measuresEtcdWrites ? "write" : streams.some((one) => one.requests) ? "request" : "check";
+  const shown = second && second.count >= minShareOfSecond * first.count ? [first, second] : [first];
+  return shown.map((error) => errorInWords(error, noun, recordsWrites === true)).join("; ");
+}
+
+function errorInWords(error: ProbeError, noun: string, recordsWrites: boolean): string {
   const { kind, status, count: n, commonest } = error;
   const all = count(n, noun);
   switch (kind) {

@@ -71,6 +71,8 @@ export interface FaultPlan {
   readonly hitsWholeService?: true;
   /** Overrides the wording of its kind in headlines: `killed`. */
   readonly participle?: string;
+  /** What its settings make of it, for a verdict: `30% of the CPU time taken`. */
+  readonly how?: string;
   /** The command line that injects it, if that is the user's own. A verdict quotes it. */
   readonly runs?: string;
   /** It doesn't hold its targets down: they are meant to start elsewhere, and then it has done its work. */

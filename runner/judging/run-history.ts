@@ -261,10 +261,13 @@ export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | 
 /** Each line of a measured command's output was a note that began with this. */
 const outputMark = "command: ";
 
-export function factOfNote({ text, fact, cleanedUpBy }: EntryBodies["note"], hasCommand: boolean): NoteFact {
+export function factOfNote(
+  { text, fact, cleanedUpBy, at }: EntryBodies["note"] & { readonly at?: string },
+  hasCommand: boolean,
+): NoteFact {
   const known = runNoteSchema.safeParse(fact).data;
   if (known) return known;
-  if (cleanedUpBy !== undefined) return { code: "cleaned-up", by: cleanedUpBy };
+  if (cleanedUpBy !== undefined) return { code: "cleaned-up", by: cleanedUpBy, ...(at !== undefined && { at }) };
   return hasCommand && text.startsWith(outputMark)
     ? { code: "output", text: text.slice(outputMark.length) }
     : { code: "recorded", text };

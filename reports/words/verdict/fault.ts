@@ -94,7 +94,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
   const where =
     ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
-  return `${deed}${where}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
+  return `${deed}${where}${aside(planned?.how)}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
 }
 
 /** The time for which it was in force ends with whatever ended it first. */
@@ -118,10 +118,12 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
   if (!steps.some((step) => wasReversed(step, run))) return start;
   // The run's clock stopped when it died.
   const isLate = cleanedUpBy(run) !== undefined || run.verdict.basis.code === "undone-later";
-  if (isLate)
+  if (isLate) {
+    const [cleanedUp] = run.notes.flatMap(({ fact }) => (fact.code === "cleaned-up" ? (fact.at ?? []) : []));
     return lastedMs === undefined
-      ? `${start}; it was undone after the run had stopped`
+      ? `${start}; it was undone ${cleanedUp ? `by ${cleanedUp.slice(11, 19)} UTC, ` : ""}after the run had stopped`
       : `${each}for at least ${roughTime(lastedMs, "down")}, starting ${at}`;
+  }
   const undoneMs = longest(({ undone, intentMs, began }) =>
     undone ? undone.atMs - Math.max(0, began?.min ?? intentMs) : undefined,
   );

@@ -58,6 +58,8 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
       ? "unknown, as the run has not ended"
       : `not confirmed: ${cleaner} left no fault in force, but nobody watched the recovery`;
   const missing = missingAtEnd(run);
+  if (missing.length > 0 && endedWithUndo(run) && !isSeenDown(run))
+    return "not confirmed: the fault was undone, but the run ended before it could see a recovery";
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
     return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;

@@ -369,6 +369,7 @@ export const noteSchema = oneOf("note", "What the reader of a report should know
   ...runNotes,
   fact("cleaned-up", "The run died, and this command completed its record. Later times count on from its last entry", {
     by: text,
+    at: text.optional().describe("When it did, in UTC"),
   }),
   fact("stop-condition", "A stop condition was met", { reason: recorded, because: endingSchema.optional() }),
   fact("undelivered", "A notification wasn't delivered", { to: text, about: text, why: recorded }),

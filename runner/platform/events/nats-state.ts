@@ -56,13 +56,15 @@ export async function metaGroupOf(
   addresses: readonly string[],
   timeout: number,
 ): ReturnType<EventLog["quorum"]> {
+  // A server outside any cluster is its own leader.
+  const { cluster, server_name: own } = connection.info ?? {};
+  if (own && !cluster) return { leader: own, voters: [{ name: own, hosts: hostsOf(own, addresses), inSync: true }] };
   try {
     const answer = await connection.request(jetStreamStatus, JSON.stringify({ leader_only: true }), { timeout });
     const { leader, replicas, inSync } = groupOf(
       answer.json<{ data?: { meta_cluster?: ClusterInfo } }>().data?.meta_cluster ?? {},
     );
-    if (leader === undefined)
-      return { unknown: "JetStream has no meta leader", isPermanent: !connection.info?.cluster };
+    if (leader === undefined) return { unknown: "JetStream has no meta leader", isPermanent: false };
     return {
       leader,
       voters: replicas.map((name) => ({ name, hosts: hostsOf(name, addresses), inSync: inSync.includes(name) })),

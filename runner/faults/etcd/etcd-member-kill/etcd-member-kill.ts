@@ -34,7 +34,7 @@ export default definePlatformFault({
     eitherPlatform: true,
   },
   standardFailure: () => "killed",
-  traits: { wording: { participle: "killed" } },
+  traits: { wording: { participle: "terminated" } },
 
   async plan(spec, { inventory, rng, world }) {
     if (!inventory.etcd)

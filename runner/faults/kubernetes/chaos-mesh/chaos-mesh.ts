@@ -138,6 +138,7 @@ export default definePlatformFault<{
     const action = typeof spec.spec["action"] === "string" ? ` (${spec.spec["action"]})` : "";
     return {
       targets: [...picked, ...peers].map(targetOf),
+      how: [spec.chaos, spec.spec["action"]].filter((one) => typeof one === "string").join(", "),
       says: `have Chaos Mesh inject ${spec.chaos}${action} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ""} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
       undo: {
         fault: spec.id,

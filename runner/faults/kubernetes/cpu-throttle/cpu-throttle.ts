@@ -100,6 +100,7 @@ export default definePlatformFault<{ to: string; container?: string }>({
     const to = spec.to.endsWith("%") ? `${spec.to} of the current limit` : spec.to;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), container: pod.container, survives: true as const })),
+      how: `to a limit of ${to}`,
       says: `lower the CPU limit of ${containerNames(picked)} to ${to}, without a restart (undone by restoring the original limit)`,
       undo: { fault: spec.id, lastsMs: context.lastsMs, pods: looks.flatMap((one) => ("refused" in one ? [] : [one])) },
       waitsMs: kubeletMs,

@@ -71,6 +71,8 @@ interface MachineFault<P extends object, S extends object> extends Pick<
   around?(settings: S, context: PlanContext, targets: readonly Target[]): Promise<Partial<S>>;
   /** For the plan: `pause etcd on peer-3 (SIGSTOP, …)`. */
   says(settings: S, names: string): string;
+  /** See {@link FaultPlan.how}. */
+  how?(settings: S): string;
   /** Whether the fault may miss the work that its targets do, even while it is in effect. */
   mayMiss?(settings: S): boolean;
   /** Gets what the script `restore` printed, also if the machine's timer ran it. */
@@ -178,6 +180,7 @@ export function changesMachines<P extends object, S extends object = P>(
         }),
         targets: silences ? targets.map((target) => ({ ...target, silenced: true as const })) : targets,
         says: kind.says(settings, placeNames(chosen)),
+        ...(kind.how && { how: kind.how(settings) }),
         undo: {
           fault: spec.id,
           lastsMs: context.lastsMs,

@@ -114,8 +114,9 @@ if [ -e "$d/clock" ]; then offset; off=$((is - $(cat "$d/clock"))); fi
 if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "took the clock is $((off / 100)) s off"; else echo 'not the clock is unchanged'; fi`,
   }),
 
+  how: offsetInWords,
   says: (skew, names) =>
-    `set the clock of ${names} ${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? "behind" : "ahead"} (undone by resetting it from the uptime, which the machine does itself if necessary)`,
+    `set the clock of ${names} ${offsetInWords(skew)} (undone by resetting it from the uptime, which the machine does itself if necessary)`,
 
   objections({ ahead, behind }) {
     if (ahead !== undefined && behind !== undefined) return ["give ahead or behind, not both"];
@@ -124,3 +125,7 @@ if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "to
       : [];
   },
 });
+
+function offsetInWords(skew: Parameters<typeof skewMs>[0]): string {
+  return `${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? "behind" : "ahead"}`;
+}

@@ -13,7 +13,7 @@ export default changesMachines<{ take: number }>({
     take: percentage.default(0.8).describe("The share to take, up to 95%: of all CPUs, or of what the cgroup may use"),
   }),
   sparesZone: true,
-  traits: { wording: { participle: "starved of CPU" } },
+  traits: { wording: { participle: "put under CPU pressure" } },
   settings: z.object({ take: z.number() }),
   hits: "machines or processes",
 
@@ -54,6 +54,7 @@ done`,
     });
   },
 
+  how: ({ take }) => `${percentage.encode(take)} of the CPU time taken`,
   says: ({ take }, names) =>
     `take ${percentage.encode(take)} of the CPU time from ${names} (the machine undoes this itself if necessary)`,
   objections: ({ take }) =>

@@ -23,6 +23,7 @@ export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
   hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `error=${settings.error}`, place),
+  how: (settings) => `${callWords(settings)} failed with ${settings.error}`,
   says: (settings, names) =>
     `make ${callWords(settings)} of ${names} fail with ${settings.error} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

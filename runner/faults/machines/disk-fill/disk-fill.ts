@@ -50,7 +50,7 @@ export default changesMachines<{ path: string; to: number }>({
     to: percentage.default(1).describe("How full it gets"),
   }),
   sparesZone: true,
-  traits: { wording: { clause: "{targets} had no disk space" } },
+  traits: { wording: { clause: "{targets} had {its disk|their disks} filled" } },
   settings: z.object({ path: z.string().startsWith("/"), to: z.number() }),
 
   scripts: ({ path, to }) => ({
@@ -96,6 +96,7 @@ full=$(df -kP ${quoted(path)} 2>/dev/null | awk 'NR == 2 { print $6, "is", $5, "
 echo "$took \${full:-there is no such folder}"`,
   }),
 
+  how: ({ path, to }) => `${path} to ${Math.round(to * 1000) / 10}%`,
   says: ({ path, to }, names) =>
     `fill the file system of ${path} on ${names} to ${Math.round(to * 1000) / 10}% (undone by freeing the space, which the machine does itself if necessary)`,
 });

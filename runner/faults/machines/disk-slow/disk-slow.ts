@@ -23,6 +23,7 @@ export default changesMachines<HitCalls & { delay: number }>({
   hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `delay_enter=${Math.round(settings.delay * 1000)}`, place),
+  how: (settings) => `${callWords(settings)} delayed by ${formatDuration(settings.delay)}`,
   says: (settings, names) =>
     `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

@@ -87,9 +87,20 @@ if [ "$hits" = 0 ]; then echo 'not no DNS lookup has been made yet'; else echo "
     };
   },
 
-  says: ({ answers: kind = "none", delay }, names) =>
-    `make DNS fail on ${names}: ${delay === undefined ? words[kind] : `responses are delayed by ${formatDuration(delay)}`} (undone by removing the rules, which the machine does itself if necessary)`,
+  how: failureInWords,
+  says: (settings, names) =>
+    `make DNS fail on ${names}: ${failureInWords(settings)} (undone by removing the rules, which the machine does itself if necessary)`,
 
   objections: ({ answers: kind, delay }) =>
     kind !== undefined && delay !== undefined ? ["give answers or delay, not both"] : [],
 });
+
+function failureInWords({
+  answers: kind = "none",
+  delay,
+}: {
+  answers?: keyof typeof words | undefined;
+  delay?: number | undefined;
+}): string {
+  return delay === undefined ? words[kind] : `responses are delayed by ${formatDuration(delay)}`;
+}

@@ -15,7 +15,7 @@ export default changesMachines<{ take: number }>({
       .describe("The share to take, up to 95%: of the available memory of the machine, or of what the cgroup uses"),
   }),
   sparesZone: true,
-  traits: { wording: { participle: "starved of memory" } },
+  traits: { wording: { participle: "put under memory pressure" } },
   settings: z.object({ take: z.number() }),
   hits: "machines or processes",
 
@@ -49,6 +49,7 @@ done`,
     });
   },
 
+  how: ({ take }) => `${percentage.encode(take)} of the memory taken`,
   says: ({ take }, names) =>
     `take ${percentage.encode(take)} of the memory from ${names} (the machine undoes this itself if necessary)`,
   objections: ({ take }) => (take === 0 || take > 0.95 ? ["take must be more than 0% and at most 95%"] : []),

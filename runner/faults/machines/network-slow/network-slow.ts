@@ -110,15 +110,20 @@ if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
+  how: packetsInWords,
   says({ peerNames, ports, ...settings }, names) {
-    const { delay, jitter, loss, duplicates, bandwidth } = withDefault(settings);
-    const how = [
-      delay !== undefined && `${formatDuration(delay)} late`,
-      jitter !== undefined && `up to ${formatDuration(jitter)} early or late`,
-      loss !== undefined && `${loss} lost`,
-      duplicates !== undefined && `${duplicates} duplicated`,
-      bandwidth !== undefined && `at most ${bandwidth}/s`,
-    ].filter((one) => one !== false);
-    return `slow down the network of ${names}${peerNames === undefined ? "" : ` with ${peerNames}`}${ports ? ` on port ${ports.join(", ")}` : ""}: packets ${how.join(", ")} (undone by removing queues and rules, which the machine does itself if necessary)`;
+    return `slow down the network of ${names}${peerNames === undefined ? "" : ` with ${peerNames}`}${ports ? ` on port ${ports.join(", ")}` : ""}: ${packetsInWords(settings)} (undone by removing queues and rules, which the machine does itself if necessary)`;
   },
 });
+
+function packetsInWords(settings: Parameters<typeof withDefault>[0]): string {
+  const { delay, jitter, loss, duplicates, bandwidth } = withDefault(settings);
+  const how = [
+    delay !== undefined && `${formatDuration(delay)} late`,
+    jitter !== undefined && `up to ${formatDuration(jitter)} early or late`,
+    loss !== undefined && `${loss} lost`,
+    duplicates !== undefined && `${duplicates} duplicated`,
+    bandwidth !== undefined && `at most ${bandwidth}/s`,
+  ].filter((one) => one !== false);
+  return `packets ${how.join(", ")}`;
+}

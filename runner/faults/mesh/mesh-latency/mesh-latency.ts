@@ -141,6 +141,7 @@ export default definePlatformFault<{ delay: number; of: string[]; share: string 
     const what = `${spec.share === "100%" ? "" : `${spec.share} of `}requests${spec.of.length > 0 ? ` for ${spec.of.join(", ")}` : ""}`;
     return {
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true as const })),
+      how: `by ${formatDuration(spec.delay)}`,
       says: `delay ${what} by ${formatDuration(spec.delay)} in ${podNames(picked)} on ${picked.map(({ node }) => node).join(", ")} (undone by removing the delay)`,
       undo: {
         fault: spec.id,

@@ -96,6 +96,7 @@ export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanC
   return {
     targets: workloads.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
     says: describe(record, helper),
+    how: `${record.percent}% of them, ${record.delayMs === undefined ? `with status ${errorStatus}` : `by ${formatDuration(record.delayMs)}`}`,
     undo: record,
     settings: { ...helper },
     before: { uid: object.metadata?.uid, ...(unverified.length > 0 && { unverified }) },

@@ -99,6 +99,7 @@ export default definePlatformFault<Failure>({
     const plan = await (hitsPods ? planInPods(spec, context) : onMachines.plan(spec, context));
     return {
       ...plan,
+      how: describeFailure(spec),
       settings: storedFailure.parse(spec),
       objections: [...plan.objections, ...(hitsPods ? [] : ownWayIn(spec, context))],
     };
