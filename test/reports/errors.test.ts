@@ -63,6 +63,8 @@ describe("the most frequent error of a probe", () => {
 
   const cases: Record<string, (n: number) => Failure> = {
     "70 connections were refused": (n) => ["refused", `connect ECONNREFUSED 10.0.0.${n}:80`],
+    "45 connections were refused; 25 requests timed out": (n) =>
+      n < 25 ? ["timeout"] : ["refused", "connect ECONNREFUSED 10.0.0.1:80"],
     "70 requests timed out": () => ["timeout"],
     "70 requests lost their connection": () => ["reset", "socket hang up"],
     "70 requests failed: “partition 2 of orders has no leader”": () => [

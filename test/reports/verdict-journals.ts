@@ -199,6 +199,11 @@ export const verdictJournals = {
     "interrupted",
     "Ctrl-C",
   ),
+  "interrupted, with no check after the undo": undone(
+    new JournalBuilder()
+      .fault(0, "zone", [{ ...instance(3), survives: true }], {}, "zone-partition")
+      .observe("writes", [...answers(-5_000, 0), ...answers(0, 5_000, "b")]),
+  ).end(1_000, 5_100, "interrupted", "Ctrl-C").entries,
   interrupted: ended(undone(cutOff()), "interrupted", "Ctrl-C"),
   "not undone": ended(cutOff(), "not-undone", "fault zone: AWS did not answer"),
 } satisfies Record<string, readonly Entry[]>;

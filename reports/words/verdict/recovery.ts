@@ -151,9 +151,16 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
   ];
 }
 
-/** An interrupted run does not wait after its undo, so its probes' last answers are from before it. */
+/** A probe needs about this long to show that an undo has worked. */
+const settlesMs = 2_000;
+
+/** An interrupted run does not wait after its undo, so its probes' last answers may be from before it. */
 function endedWithUndo(run: RunFacts): boolean {
-  return run.run.outcome === "interrupted" && run.faults.every((fault) => wasReversed(fault, run) && !fault.open);
+  const { outcome, endMs } = run.run;
+  return (
+    outcome === "interrupted" &&
+    run.faults.some((fault) => wasReversed(fault, run) && endMs - fault.undone!.atMs < settlesMs)
+  );
 }
 
 /** For a run that did not record why it stopped waiting. */
