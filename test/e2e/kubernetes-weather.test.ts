@@ -19,9 +19,10 @@ faults:
   - { id: cut, kind: network-deny, at: 0s, for: 4s, select: { namespace: shop, node: node-1, pick: 1 } }
   - { id: drain, kind: node-drain, at: 0s, for: 4s, select: { names: [node-2] } }
 slos:
-  - { name: nodes are ready, probe: nodes, recoversWithin: 2m }
+  - { name: nodes are ready, probe: nodes, recoversWithin: 10s }
 limits: { zones: 0, pods: 9, podsOfWorkload: all, nodes: 1 }
-recovery: { timeout: 2m, stableFor: 1s, undoTimeout: 60s }
+# No controller replaces the evicted pod, so each run waits for the whole timeout.
+recovery: { timeout: 10s, stableFor: 1s, undoTimeout: 60s }
 `;
 
 /** A real API server, etcd and command line, with a faulty connection between them. */
