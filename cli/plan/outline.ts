@@ -2,7 +2,7 @@
 import { expectationText } from "../../reports/words/expectations.ts";
 import { objectiveOf } from "../../reports/words/slos.ts";
 import { isKill, listed, roughTime, time, type Expectation, type Plan } from "../../runner/core/index.ts";
-import { longestDrillMs, shortestDrillMs, withLag } from "../../runner/planning/index.ts";
+import { longestDrillMs, shortestDrillMs, withLag, type Prepared } from "../../runner/planning/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import { sloForms, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
 
@@ -12,6 +12,13 @@ export function sloLines({ slos, probes }: Scenario): string[] {
     const limit = objectiveOf({ form, slo, counts: "answers", noun: "record" }, runsOnce(probes[slo.probe]));
     return `"${slo.name}": ${limit} (probe ${slo.probe})`;
   });
+}
+
+export function failoverLines(failovers: Prepared["failovers"] = []): string[] {
+  return failovers.map(
+    ({ fault, role, holder }) =>
+      `the drill only holds if another server takes over from ${holder} as the ${role} during fault ${fault}`,
+  );
 }
 
 /** Leaves out predictions without a verdict, which only repeat what is hit. */

@@ -30,7 +30,15 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { addressLines, resolveNames, type ResolvedName } from "./addresses.ts";
 import { boundsText, proposedBounds } from "./bounds-text.ts";
-import { abortLines, durationLine, earlyUndoLines, expectationLines, sloLines, undoLines } from "./outline.ts";
+import {
+  abortLines,
+  durationLine,
+  earlyUndoLines,
+  expectationLines,
+  failoverLines,
+  sloLines,
+  undoLines,
+} from "./outline.ts";
 import { trialLines, withRemedies } from "./probe-trials.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -268,6 +276,7 @@ export function planText(
     probes = [],
     powers = [],
     lagMs,
+    failovers,
     scenario: resolved = scenario,
     ...worth
   }: Pick<
@@ -283,6 +292,7 @@ export function planText(
     | "warnings"
     | "unverified"
     | "lagMs"
+    | "failovers"
   > & {
     readonly addresses?: readonly ResolvedName[];
     readonly probes?: readonly ProbeTrial[];
@@ -320,6 +330,7 @@ export function planText(
       "left out": (plan.skipped ?? []).map(({ id, why }) => `fault ${id}: ${why}`),
       quorum: quorum && etcdDown.length > 0 ? [`${quorum.holds ? "kept" : "LOST"}: ${describeSum(quorum)}`] : [],
       SLOs: sloLines(resolved),
+      failover: failoverLines(failovers),
       undo: undoLines(resolved, plan),
       "early undo": earlyUndoLines(resolved),
       abort: abortLines(resolved),

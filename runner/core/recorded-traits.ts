@@ -62,7 +62,7 @@ const legacy: KindTraits = {
       layer: "etcd",
     },
     "etcd-members": {
-      wording: { failed: "members were down", still: "members were still down" },
+      wording: { failed: "members were down", still: "not every etcd member had rejoined" },
       layer: "etcd",
       recoverySteps: ["member caught up"],
       countsMembers: true,

@@ -62,6 +62,7 @@ import { vantageWarnings } from "./predict.ts";
 import { untriedOf } from "./untried.ts";
 import { watchdogWarnings } from "./watchdog-warnings.ts";
 import { withZoneNames } from "./zone-names.ts";
+import { requiredFailovers, type RequiredFailover } from "./required-failovers.ts";
 import { leaderWarnings } from "./role-selection.ts";
 
 const lookDeadlineMs = 30_000;
@@ -106,6 +107,8 @@ export interface Prepared extends Unmeasured {
   readonly caveats?: readonly string[];
   /** The roles that have no single holder even now; omitted if there are none. */
   readonly ignoredRoles?: readonly string[];
+  /** Omitted if no role has to move. */
+  readonly failovers?: readonly RequiredFailover[];
   /** The longest lag of any probe; omitted if none lags. */
   readonly lagMs?: number;
   /** What can't be tested before something is broken, one sentence each; omitted if there is nothing. */
@@ -261,6 +264,7 @@ export async function prepare(input: {
     ...atEtcd.warnings,
     ...ofCredentials.warnings,
   ];
+  const failovers = requiredFailovers(scenario, plan, inventory, { kinds, environment: world.environment });
   const untried = untriedOf(plan, kinds, lacks);
   const logins = loginsInWords(scenario, kinds, world.environment);
   return {
@@ -281,6 +285,7 @@ export async function prepare(input: {
     ...(caveats.length > 0 && { caveats }),
     ...resolved.unmeasured,
     ...(lookups.ignoredRoles.length > 0 && { ignoredRoles: lookups.ignoredRoles }),
+    ...(failovers.length > 0 && { failovers }),
     ...(lagMs > 0 && { lagMs }),
     ...(unverified.length > 0 ? { unverified } : {}),
     ...(allowProtected === undefined ? {} : { allowProtected }),

@@ -9,3 +9,4 @@ export { TargetRecords, type RecordedFault, type Unproven } from "./records.ts";
 export { indexPods, isReady, ownerKey, ownerKeyOf, ownerOfPod } from "./serving.ts";
 export { withOperatorPods } from "./unplanned-pods.ts";
 export { needsNoMoreMachines } from "./pool-demand.ts";
+export { lookupRequirements } from "./lookups.ts";

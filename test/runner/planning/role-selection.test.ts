@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { failoverLines } from "../../../cli/plan/outline.ts";
 import type { ProbeContext } from "../../../runner/kinds/index.ts";
 import { targetPatterns } from "../../../runner/planning/iam/actions.ts";
 import { rightsOf } from "../../../runner/planning/permissions.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
+import { requiredFailovers } from "../../../runner/planning/required-failovers.ts";
 import { leaderWarnings } from "../../../runner/planning/role-selection.ts";
 import type { AskCandidate, World } from "../../../runner/platform/index.ts";
 import type { FaultSpec, Scenario } from "../../../scenarios/schema.ts";
@@ -46,6 +48,18 @@ describe("selecting a role that is looked up", () => {
     const { faults } = await plan([faultOf("network-cut", { notRole: "primary" }, { peers: { role: "primary" } })]);
     assert.equal(faults[0]!.targets.length, 8);
     assert.match(faults[0]!.says, /off from peer-2 \(/);
+  });
+
+  it("announces that the role has to move, unless the drill makes that optional", async () => {
+    const announced = async (more: object): Promise<string[]> => {
+      const faults = [faultOf("network-cut", { role: "primary" }, more)];
+      const inventory = new FakeAws().inventory();
+      return failoverLines(requiredFailovers(drillOf(faults), await plan(faults), inventory, { kinds, environment }));
+    };
+    assert.deepEqual(await announced({}), [
+      "the drill only holds if another server takes over from peer-2 as the primary during fault f",
+    ]);
+    assert.deepEqual(await announced({ failover: "optional" }), []);
   });
 
   it("counts another machine for a later fault, unless it overlaps", async () => {

@@ -20,7 +20,7 @@ export default defineProbe<{ behind: number }>({
       .describe("How many log entries a member may be behind and still count as caught up"),
   }),
   traits: {
-    wording: { failed: "members were down", still: "members were still down" },
+    wording: { failed: "members were down", still: "not every etcd member had rejoined" },
     layer: "etcd",
     recoverySteps: ["member caught up"],
     countsMembers: true,
