@@ -193,8 +193,6 @@ export function checkImports(files: SourceFile[], dependencies: string[], tools:
       roomOf(file.path) === "probes" &&
       file.imports.some(({ specifier }) => resolve(file.path, specifier) === PUBLIC_CONTRACT);
     for (const found of file.imports) {
-      // A fault also needs its clients, and `faultKind` limits what it gets of the engine.
-      if (roomOf(file.path) === "faults" && resolve(file.path, found.specifier) === PUBLIC_CONTRACT) continue;
       const message = isPlugin
         ? judgePlugin(file.path, found)
         : (judgeDepth(found) ?? judge(file.path, found, dependencies, tools));

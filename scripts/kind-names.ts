@@ -7,6 +7,8 @@ const NAMES_KINDS = [
   /^runner\/(?:faults|probes)\//,
   // The frozen table for older journals.
   /^runner\/core\/recorded-traits\.ts$/,
+  // The frozen layouts of plans and undo records.
+  /^runner\/kinds\/released\//,
   // They translate other tools' experiments.
   /^cli\/import\//,
   // They write the examples of `explain`, or recommend built-in drills, some of which are named like a kind.

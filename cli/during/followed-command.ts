@@ -4,7 +4,7 @@ import { z } from "zod";
 import { findProgram } from "../../lab/programs.ts";
 import { commandWords } from "../../reports/words/live.ts";
 import { ExpectedError, maskForProgram, messageOf, type Mask } from "../../runner/core/index.ts";
-import { definePlatformFault, type Fault } from "../../runner/kinds/index.ts";
+import { defineFault, type Fault } from "../../runner/kinds/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { mask } from "../terminal/output.ts";
 import { startCommand, type CommandProcess } from "./command-process.ts";
@@ -64,16 +64,18 @@ export function followCommand(
     say(isWatching() && !abandoned.aborted ? commandWords.stillWatching(said) : said);
   };
 
-  const fault = definePlatformFault({
+  const fault = defineFault({
+    name: "during",
     summary: "runs a command",
-    example: {},
     schema: z.strictObject({}),
     selects: [],
-    permissions: { iam: [] },
-    plan: async () => ({ targets: [], says: text, undo: null, waitsMs: longestMs, objections: [] }),
-    inject: (_plan, { note, output: record = note, signal }) => run(record, signal),
-    observe: async () => [
-      { id: "command", took: exitCode !== undefined, says: said, ...(exitCode === undefined ? {} : { exitCode }) },
+    together: true,
+    isSelfVerifying: true,
+    timeouts: { injectMs: longestMs },
+    describe: () => text,
+    inject: (_settings, { note, output = note, signal }) => run(output, signal),
+    isActive: () => [
+      { id: "command", active: exitCode !== undefined, says: said, ...(exitCode === undefined ? {} : { exitCode }) },
     ],
   });
   return {

@@ -1,6 +1,6 @@
 import { realClock } from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
-import type { Kinds } from "../../runner/kinds/index.ts";
+import { prepareFault, type FaultHost, type Kinds } from "../../runner/kinds/index.ts";
 import { prepare, type Prepared } from "../../runner/planning/index.ts";
 import { askAws, connectDescribed, withGroups } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -55,15 +55,15 @@ function withoutSkippedChecks(
 ): Kinds {
   const wrapped = [...faults, ...respond].map(({ kind: name }): [string, Kinds["faults"][string]] => {
     const kind = kinds.faults[name]!;
-    const plan: typeof kind.plan = async (spec, context) => {
-      const planned = await kind.plan(spec, context);
+    const plan: FaultHost["plan"] = async (spec, context) => {
+      const planned = await prepareFault(kind, spec, context);
       const checks = [...new Set(skipped.splice(0))];
       if (checks.length === 0) return planned;
       untried.add(`for ${spec.id} (${name}): ${checks.join("; ")}`);
       const { unobservable: _, verifiedBy: _by, objections, ...rest } = planned;
       return { ...rest, objections: objections.filter((one) => !checks.some((check) => one.includes(check))) };
     };
-    return [name, { ...kind, plan }];
+    return [name, { ...kind, host: { ...kind.host, plan } }];
   });
   return {
     ...kinds,

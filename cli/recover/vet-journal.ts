@@ -3,7 +3,7 @@ import { recoverWords } from "../../reports/words/cleanup.ts";
 import { visible } from "../../reports/escaping/untrusted.ts";
 import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { loadKinds, targetsForPlugin } from "../../runner/kinds/index.ts";
+import { reachedBy, loadKinds, targetsForPlugin } from "../../runner/kinds/index.ts";
 import { findCopy, locksOfMachine, type LeftRun } from "../../runner/recovery/index.ts";
 import { denial, whyNotToReach } from "../../runner/undoing/index.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -56,7 +56,7 @@ export async function refusedFaults(
         const rule = denial(environment, { names: [name, own], namespace, tags: labels, labels: [labels] });
         return rule === undefined ? [] : `${name}, ${rule}`;
       });
-      const why = denied ?? (await whyNotToReach(faults[kind]?.reaches?.(record, environment) ?? [], world, isOwn));
+      const why = denied ?? (await whyNotToReach(reachedBy(faults[kind], record, environment), world, isOwn));
       if (why !== undefined) refused.set(id, recoverWords.outOfReach(why, run.folder));
     }
     return refused;

@@ -4,7 +4,7 @@ import { statusWords } from "../../reports/words/status.ts";
 import type { Broken } from "../../runner/campaigns/index.ts";
 import { advice, messageOf, realClock, startTimeOf, withDeadline, type UndoRecord } from "../../runner/core/index.ts";
 import { differenceOf, type Environment } from "../../runner/environment/index.ts";
-import { loadKinds } from "../../runner/kinds/index.ts";
+import { checkRecordedFault, loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { findCopy, findMarks, type LeftRun, type MarkedFault } from "../../runner/recovery/index.ts";
 import { leftObservers, nameOf } from "../../runner/undoing/index.ts";
@@ -76,16 +76,13 @@ export async function checkOpenFaults(run: LeftRun, search: PlatformSearch): Pro
     if (!isOwn) return statusWords.unchecked(id, "foreign");
     const names = { id: started.run, drill: started.scenario.name };
     const observe = (world: World, undo: UndoRecord) =>
-      withDeadline(realClock, fault.observeTimeoutMs ?? checkTimeoutMs, "its check", async (signal) =>
-        fault.observe?.(
-          { targets: [], says: "", objections: [], undo },
-          { world, clock: realClock, run: names, signal },
-        ),
+      withDeadline(realClock, fault.timeouts?.checkMs ?? checkTimeoutMs, "its check", (signal) =>
+        checkRecordedFault(fault, undo, { world, clock: realClock, run: names, signal }),
       );
     try {
       const environment = (await ownEnvironment(folder)) ?? (isSearched ? search.environment : undefined);
       if (!environment) return statusWords.unchecked(id, "platform");
-      const checks = (await withWorld(environment, (world) => observe(world, record))) ?? [];
+      const checks = await withWorld(environment, (world) => observe(world, record));
       if (checks.length === 0) return statusWords.unchecked(id, "no-check");
       const inForce = checks.find(({ took, inForce = took }) => inForce);
       return statusWords.checked(id, inForce !== undefined, (inForce ?? checks[0]!).says);

@@ -1,6 +1,6 @@
 import { messageOf, withDeadline, type Clock, type FaultPlan } from "../core/index.ts";
 import type { Journal, JournalWords } from "../journal/index.ts";
-import type { Fault, ObserveContext, EffectCheck } from "../kinds/index.ts";
+import { checkFault, type Fault, type ObserveContext, type EffectCheck } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 
 /** The default time for a fault's effect to show, the timeout of one check, and the pause between checks. */
@@ -19,7 +19,7 @@ const lastLookMs = 1_500;
 
 export interface EffectWatchInput {
   readonly id: string;
-  readonly fault: Pick<Fault, "observe" | "observeTimeoutMs" | "leavesTrace" | "finalCheck">;
+  readonly fault: Fault;
   /** Without the targets that were spared. */
   readonly plan: FaultPlan;
   /** When it is to be undone; left out where the drill doesn't say. */
@@ -55,7 +55,7 @@ export interface EffectWatch {
 /** Checks from outside that a fault takes effect on all its targets and stays in force until it is undone. */
 export function watchEffect({
   id: fault,
-  fault: { observe, observeTimeoutMs = lookDeadlineMs, leavesTrace, finalCheck },
+  fault: kind,
   plan,
   untilMs: endMs = Infinity,
   maxWaitMs = 0,
@@ -66,6 +66,7 @@ export function watchEffect({
   journal,
   words,
 }: EffectWatchInput): EffectWatch {
+  const { leavesTrace, finalCheck, timeouts: { checkMs = lookDeadlineMs } = {} } = kind;
   const stopping = new AbortController();
   const beganMs = clock.now();
   /** Targets without a visible effect yet, by id: what was seen instead, and when. */
@@ -126,7 +127,7 @@ export function watchEffect({
       clock,
       longestMs,
       "checking its effect",
-      (signal) => observe!(plan, { world, clock, run, signal, ...undone }),
+      (signal) => checkFault(kind, plan, { world, clock, run, signal, ...undone }),
       stop,
     );
   const pause = (ms: number): Promise<void> => clock.sleep(ms, stopping.signal).catch(() => undefined);
@@ -139,7 +140,7 @@ export function watchEffect({
     while (clock.now() < untilMs && !stopping.signal.aborted) {
       const askedMs = clock.now();
       try {
-        const sightings = await lookOnce(Math.min(observeTimeoutMs, untilMs - askedMs), undone);
+        const sightings = await lookOnce(Math.min(checkMs, untilMs - askedMs), undone);
         failure = "";
         for (const sighting of sightings) if (!seen.has(sighting.id)) take(sighting, askedMs);
         if (waiting.size === 0 && seen.size > 0) return void (seenMs = clock.now());
@@ -177,7 +178,7 @@ export function watchEffect({
       if (stopping.signal.aborted) return;
       const askedMs = clock.now();
       try {
-        const sightings = await lookOnce(observeTimeoutMs);
+        const sightings = await lookOnce(checkMs);
         isUnsure = sightings.map((sighting) => check(sighting, askedMs)).includes(true);
       } catch (error) {
         // A check that the undo interrupts has not failed, unless it was hanging.

@@ -11,7 +11,19 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import type { Blocker, Journal, JournalWords } from "../journal/index.ts";
-import type { Fault, HitMachine, InjectContext, Kinds, SurgeControl } from "../kinds/index.ts";
+import {
+  protectedGroups,
+  argumentsFor,
+  checkFault,
+  injectFault,
+  storedState,
+  undoOf,
+  type Fault,
+  type HitMachine,
+  type JournalingContext,
+  type Kinds,
+  type SurgeControl,
+} from "../kinds/index.ts";
 import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import type { RecordedFault, TargetRecords } from "../targets/index.ts";
@@ -92,7 +104,7 @@ export class Injection {
     const { journal, records } = this.#input;
     const { spec, plan, kind } = this;
     const sum = this.isResponse ? null : quorumSum(takenAtOnce(plan), inventory);
-    const observed = plan.unobservable ?? (kind.observe ? true : undefined);
+    const observed = plan.unobservable ?? (kind.isActive ? true : undefined);
     journal.append("fault.intent", {
       fault: spec.id,
       kind: spec.kind,
@@ -127,7 +139,7 @@ export class Injection {
     this.isOpen = Boolean(plan.undo);
     try {
       await this.#withinDeadline((deadline) =>
-        actFor({ fault, during: "inject" }, () => kind.inject(plan, this.#context(deadline, allMarked))),
+        actFor({ fault, during: "inject" }, () => injectFault(kind, plan, this.#context(deadline, allMarked))),
       );
     } catch (error) {
       strikes.end("failed");
@@ -167,8 +179,8 @@ export class Injection {
     const plan = { ...this.plan, targets: this.strikes.hit() };
     const check = async (signal: AbortSignal): Promise<boolean | undefined> => {
       const context = { world, clock, run, signal };
-      if (plan.maySurvive && this.effect) return (await kind.observe!(plan, context)).every(({ took }) => took);
-      const missing = await kind.missing?.(plan, context);
+      if (plan.maySurvive && this.effect) return (await checkFault(kind, plan, context)).every(({ took }) => took);
+      const missing = await kind.checkRecovery?.(...argumentsFor(kind, plan, context));
       if (missing?.some(({ says }) => says === undefined)) return false;
       return missing?.length === plan.targets.length ? true : undefined;
     };
@@ -189,8 +201,8 @@ export class Injection {
 
   /** Whether it keeps a group from replacing a machine on which the other is still in force. */
   protects(other: Injection): boolean {
-    const groups = other !== this && other.isOpen && this.isOpen ? this.kind.aws?.protects?.(this.record) : undefined;
-    return other.strikes.hit().some(({ group }) => groups?.some(({ name }) => name === group));
+    const groups = other !== this && other.isOpen && this.isOpen ? protectedGroups(this.kind, this.record) : [];
+    return other.strikes.hit().some(({ group }) => groups.some(({ name }) => name === group));
   }
 
   /** @param responses the drill's responses to this fault */
@@ -209,7 +221,7 @@ export class Injection {
       isUnconfirmed = true;
       noteFact(this.#input, { code: "not-watched", what: "fault", name: spec.id, why });
     };
-    if (this.kind.isOnlyWatched && !stopping.aborted) {
+    if (this.kind.earlyEnd === "watched" && !stopping.aborted) {
       const failure = await this.effect?.confirm(finalCheckMs, stopping);
       if (failure !== undefined) onUnconfirmed(failure);
     }
@@ -221,8 +233,7 @@ export class Injection {
     const beganMs = clock.now();
     const undone = await undoFault({
       id: spec.id,
-      fault: this.kind,
-      record: this.record,
+      undo: undoOf(this.kind, this.record),
       world,
       clock,
       run,
@@ -255,7 +266,8 @@ export class Injection {
   async #finalCheck(late?: { readonly undoneMs: number }): Promise<readonly string[] | undefined> {
     const { world, clock, run, stopping } = this.#input;
     const { id: name } = this.spec;
-    const check = (signal: AbortSignal) => this.kind.finalCheck!(this.plan, { world, clock, run, signal, ...late });
+    const check = (signal: AbortSignal) =>
+      this.kind.finalCheck!(...argumentsFor(this.kind, this.plan, { world, clock, run, signal, ...late }));
     try {
       return await withDeadline(clock, late ? lateCheckMs : finalCheckMs, `check of ${name}`, check, stopping);
     } catch (error) {
@@ -271,13 +283,15 @@ export class Injection {
       hit: () => strikes.hit(),
       isOver: () => strikes.isRestored,
       missing: async (signal) =>
-        (await kind.missing?.({ ...plan, targets: strikes.hit() }, { world, clock, run, signal })) ?? [],
+        (await kind.checkRecovery?.(
+          ...argumentsFor(kind, { ...plan, targets: strikes.hit() }, { world, clock, run, signal }),
+        )) ?? [],
     };
   }
 
   readonly #note = (text: string): void => this.#input.journal.append("note", { text });
 
-  #context(deadline: AbortSignal, allMarked: () => void): InjectContext {
+  #context(deadline: AbortSignal, allMarked: () => void): JournalingContext {
     const { journal, world, clock, run, stopping } = this.#input;
     return {
       world,
@@ -297,7 +311,7 @@ export class Injection {
       },
       note: this.#note,
       output: (text) => noteFact(this.#input, { code: "output", text }),
-      spare: (ids, why) => this.strikes.spare(ids, why),
+      spareTargets: (ids, why) => this.strikes.spare(ids, why),
       blockedBy: (blocker) => void this.#blockers.push(blocker),
       strike: async (ids, call) => {
         this.#checks.requireFreshPlan();
@@ -331,7 +345,7 @@ export class Injection {
     const { spec, plan, kind } = this;
     const targets = this.strikes.hit();
     const isAllSpared = plan.targets.length > 0 && targets.length === 0;
-    if (!kind.observe || (plan.unobservable !== undefined && plan.verifiedBy === undefined) || isAllSpared) return;
+    if (!kind.isActive || (plan.unobservable !== undefined && plan.verifiedBy === undefined) || isAllSpared) return;
     const untilMs = spec.for === undefined ? undefined : this.#input.clock.now() + spec.for;
     this.effect = watchEffect({
       ...this.#input,
@@ -352,7 +366,12 @@ export class Injection {
     const undone = new AbortController();
     const { signal } = undone;
     const following = this.kind.aws
-      ?.follow?.(this.record, { world, clock, signal, note: (text) => void (signal.aborted || this.#note(text)) })
+      ?.follow?.(storedState(this.kind, this.record), {
+        world,
+        clock,
+        signal,
+        note: (text) => void (signal.aborted || this.#note(text)),
+      })
       .catch((error: unknown) => {
         if (signal.aborted) return;
         noteFact(this.#input, { code: "not-watched", what: "fault", name: this.spec.id, why: messageOf(error) });

@@ -4,6 +4,7 @@ import { actFor } from "../platform/index.ts";
 import { machinesAmong } from "../undoing/index.ts";
 import type { InjectionInput } from "./injection.ts";
 import { Stop } from "./record.ts";
+import { argumentsFor } from "../kinds/index.ts";
 
 const preflightDeadlineMs = 30_000;
 /** A fault on many groups needs longer, as its calls are paced. */
@@ -55,7 +56,10 @@ export async function preflightFault(
     clock,
     preflightDeadlineMs + Math.min(fault.waitsMs ?? 0, maxExtraMs),
     `preflight of ${fault.id}`,
-    (signal) => actFor({ fault: fault.id, during: "plan" }, () => kind.preflight!(fault, { ...context, signal })),
+    (signal) =>
+      actFor({ fault: fault.id, during: "plan" }, () =>
+        kind.preflight!(...argumentsFor(kind, fault, { ...context, signal })),
+      ),
     stop,
   ).catch((error: unknown) => {
     throw error instanceof Refused ? new Refused(error.reasons.map((reason) => `fault ${fault.id}: ${reason}`)) : error;

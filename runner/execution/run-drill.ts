@@ -31,7 +31,7 @@ import {
   type RunNote,
 } from "../journal/index.ts";
 import { judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
-import type { Kinds } from "../kinds/index.ts";
+import { undoOf, type Kinds } from "../kinds/index.ts";
 import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from "../notifying/index.ts";
 import {
   notGranted,
@@ -322,15 +322,18 @@ function untaggedOf(
   { id: fault, kind, undo }: PlannedFault,
   { id, scenario, kinds, environment }: DrillInput,
 ): UntaggedFault | undefined {
-  const { isUntagged, byHand } = kinds.faults[kind]!;
-  if (!isUntagged || !undo) return undefined;
+  if (!kinds.faults[kind]!.isUntagged || !undo) return undefined;
   const drill = scenario.name;
   const maxMs = maxFaultDurationMs(
     actsOf(scenario).find((spec) => spec.id === fault),
     scenario,
     environment,
   );
-  const commands = byHand!(undo, environment, { id, drill }, () => true);
+  const commands = undoOf(kinds.faults[kind]!, undo)!.byHand({
+    environment,
+    run: { id, drill },
+    isPending: () => true,
+  });
   return { fault, byHand: commands.map(singleLine).join("\n"), planned: { drill, kind, maxMs, undo } };
 }
 

@@ -1,11 +1,13 @@
-/** What the engine gives a fault at each step. */
+/** What the engine gives a fault at each step, and what it gets back. */
 import type { Scenario } from "../../scenarios/schema.ts";
-import type { Clock, Inventory, Rng, Target, UndoRecord } from "../core/index.ts";
+import type { Clock, FaultPlan, Inventory, Rng, Target, UndoRecord } from "../core/index.ts";
+import type { Environment } from "../environment/index.ts";
 import type { Blocker } from "../journal/index.ts";
 import type { World } from "../platform/index.ts";
 import type { AwsContext, AwsPreflightContext } from "./families/aws.ts";
 import type { MeshContext } from "./families/kubernetes.ts";
 import type { ServicesContext } from "./families/services.ts";
+import type { FaultTarget } from "./plugin.ts";
 
 /** A process that a fault would hit. */
 export interface SeenProcess {
@@ -24,10 +26,7 @@ export interface PlanContext {
   /** Whether `optIn` and `deny` let it be hit, for a target that no inventory has. */
   isAllowed?(target: Target): boolean;
   readonly world: World;
-  /**
-   * The longest the fault may last: its `for`, or what the drill and environment allow.
-   * Keep it under this name in the undo record, where a run raises it if the fault may have to wait for others.
-   */
+  /** The longest the fault may last: its `for`, or what the drill and environment allow. */
   readonly lastsMs: number;
   /** Those of the drill; absent where plans are only sampled. */
   readonly probes?: Scenario["probes"] | undefined;
@@ -45,6 +44,119 @@ export interface PlanContext {
    * @returns false once enough time has passed to trust the data
    */
   waitToRetry?(): Promise<boolean>;
+}
+
+/** What a fault can say about its plan. The engine derives the rest from the state. */
+export type PlanDetails = Partial<Omit<FaultPlan, "undo" | "before" | "settings">>;
+
+/** The targets that `pick` chose. */
+export interface Selection extends PlanDetails {
+  readonly targets: readonly Target[];
+  /** By id: what a fault is told about a target besides what the plan lists. */
+  readonly details?: Readonly<Record<string, Pick<FaultTarget, "labels" | "address">>>;
+  /** What each target was made from, so that `prepare` needn't read it again. */
+  readonly found?: readonly unknown[];
+}
+
+/** What one call is about. */
+interface Subject {
+  /** The fault's `id` in the drill. */
+  readonly fault: string;
+  readonly kind: string;
+  /** All targets if they are hit `together`, and otherwise one. Those that were spared are left out. */
+  readonly targets: readonly (Target & FaultTarget)[];
+  /** The first of them. */
+  readonly target: Target & FaultTarget;
+}
+
+export interface PrepareContext extends PlanContext, Subject {
+  readonly signal: AbortSignal;
+  /** The target's entry in {@link Selection.found}. */
+  readonly found?: unknown;
+  /** Refuses the drill before anything is injected. The reason should name the target, and say what to do. */
+  refuse(why: string): void;
+  /** Adds to the plan: its targets if the fault has no `pick`, its description, objections and warnings. */
+  plan(details: PlanDetails): void;
+}
+
+/** What every function after `prepare` is told about its fault. */
+export interface FaultState<State> extends Subject {
+  /** What `prepare` returned, or `inject` last saved. */
+  readonly state: State;
+  /** The longest the fault may last, which a run raises if the fault may have to wait for others. Zero in a sweep. */
+  readonly lastsMs: number;
+  /** Empty during an undo and in a sweep, which only have the undo record. */
+  readonly planned: PlanDetails;
+}
+
+export interface SavesState<State> {
+  /**
+   * Replaces the state, to add what only the injection could learn, such as the id of something that it created. It
+   * resolves once the undo record is on disk, so that the next step can be undone.
+   */
+  save(state: State): Promise<void>;
+  /** Says that the targets of this call were not hit after all. */
+  spare(why: string): void;
+}
+
+/** An answer of `isActive` about one resource. */
+export interface ActiveCheck {
+  /** A target's id, or the name of a resource that is not a target, such as a group. */
+  readonly id: string;
+  readonly active: boolean;
+  /** What was seen, including the resource's name: `peer-3 is shutting-down`, `web-1 still answers`. */
+  readonly says: string;
+  /** It only partly took effect, or a chore left something to do: a *held* verdict then says what was seen. */
+  readonly partly?: true;
+  /** This check can't see whether the fault missed its target's real work, so only a probe can prove the effect. */
+  readonly mayMiss?: true;
+  /**
+   * Whether the fault is still in place, if that differs from `active`: a limit that nothing is hitting right now, or a
+   * stopped machine that has since been replaced.
+   */
+  readonly inForce?: boolean;
+  /** The platform has dealt with it, as when a liveness probe has a frozen container killed. */
+  readonly isHealed?: boolean;
+  /** The platform is visibly working on it, so the effect is waited for, up to the drill's recovery timeout. */
+  readonly isUnderway?: true;
+  readonly exitCode?: number;
+}
+
+/** The same, as the journal records it. */
+export type EffectCheck = Omit<ActiveCheck, "active"> & { readonly took: boolean };
+
+/** A target that has not come back, or not as the same process. */
+export interface MissingTarget {
+  readonly id: string;
+  /** A clause: `nothing listens on port 80 of peer-3`. Absent if it is back. */
+  readonly says?: string;
+  /** It is back but for some of its ports, which only a leader may open. A health check overrules this. */
+  readonly lacksSomePorts?: true;
+  /** The undo set something going that has not succeeded. If that is still so at the end, a human is needed. */
+  readonly isUndoPending?: true;
+  /** Identifies what runs in its place. If that changes between two checks, it hasn't stayed. */
+  readonly restartedAs?: string;
+}
+
+/** A resource found by the ownership tags of one fault of one run. */
+export interface TaggedResource {
+  /** As EC2 calls it (`network-acl`), `auto-scaling-group`, or the resource in Kubernetes (`pods`). */
+  readonly type: string;
+  /** Its id in EC2, the group's name, or its uid in Kubernetes. */
+  readonly id: string;
+  /** Its name in Kubernetes; elsewhere the same as `id`. */
+  readonly name: string;
+  readonly namespace?: string | undefined;
+  readonly address?: string | undefined;
+  /** What the fault recorded about it when marking it. */
+  readonly left: unknown;
+}
+
+export interface ByHandContext extends Pick<FaultContext, "run"> {
+  readonly fault: string;
+  readonly environment: Environment;
+  /** It goes by what the undo has told its context's `progress`. */
+  readonly isPending: IsPending;
 }
 
 /** Why a fault that is no longer in force may still have lasted its full time. */
@@ -109,7 +221,7 @@ export interface FaultContext {
    *
    * @param why in the platform's own words, if it gave a reason
    */
-  spare(ids: readonly string[], why?: string): void;
+  spareTargets(ids: readonly string[], why?: string): void;
   readonly aws?: AwsContext;
   readonly mesh?: MeshContext;
   readonly services?: ServicesContext;
@@ -132,10 +244,11 @@ export interface InjectContext extends FaultContext {
    * not hit them. A target that is neither struck nor spared is timed from the injection as a whole.
    */
   strike<T>(ids: readonly string[], call: () => Promise<T>): Promise<T>;
-  /**
-   * Replaces the undo record, to add what only the injection could learn, such as the id of something it created.
-   * Resolves once the record is on disk, so that the next step can be undone.
-   */
+}
+
+/** The engine's side of an injection. */
+export interface JournalingContext extends InjectContext {
+  /** Replaces the undo record, and resolves once it is on disk. */
   amend(undo: UndoRecord): Promise<void>;
 }
 

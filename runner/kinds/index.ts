@@ -4,16 +4,28 @@ export {
   actionsFor,
   conditionalFor,
   requirementsOf,
-  definePlatformFault,
-  undoMs,
+  defineFault,
+  type Declarations,
   type Fault,
   type FaultDefinition,
-  type MissingTarget,
-  type EffectCheck,
-  type TaggedResource,
+  type FaultHost,
+  type Recovery,
+  type Requirements,
+  type Targeting,
 } from "./fault.ts";
 export type { ConditionalPermissions, Permissions } from "./permissions.ts";
 export type {
+  ActiveCheck,
+  ByHandContext,
+  EffectCheck,
+  FaultState,
+  JournalingContext,
+  MissingTarget,
+  PlanDetails,
+  PrepareContext,
+  SavesState,
+  Selection,
+  TaggedResource,
   SeenProcess,
   FaultContext,
   IsPending,
@@ -27,10 +39,14 @@ export type { HitMachine } from "./families/aws.ts";
 export type { MeshContext, RbacRule } from "./families/kubernetes.ts";
 export type { SurgeControl } from "./families/services.ts";
 export { drillWithFault, drillWithProbe } from "./example-drills.ts";
-export type { Binding, Clients, Selection } from "./fault-adapter/binding.ts";
-export { faultKind } from "./fault-adapter/fault-kind.ts";
-export { machinesOrPods } from "./fault-adapter/sources.ts";
-export { notBegun } from "./fault-adapter/undo.ts";
+export { checkFault, checkRecordedFault } from "./lifecycle/check.ts";
+export { injectFault } from "./lifecycle/inject.ts";
+export { prepareFault } from "./lifecycle/plan.ts";
+export { claimedBy, protectedGroups, reachedBy, recordFromTags } from "./lifecycle/record.ts";
+export { argumentsFor, storedState, undoMs } from "./lifecycle/steps.ts";
+export { notBegun, undoOf, type Undo } from "./lifecycle/undo.ts";
+export { releasedLayoutOf } from "./released/layouts.ts";
+export { machinesOrPods } from "./target-sources.ts";
 export { hasDefaultInterval, keepDefaultInterval, loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";
 export { eksOperator, managedObjections } from "./managed-instances.ts";
 export { builtInKind } from "./plugins/as-kind.ts";

@@ -11,9 +11,8 @@ import { builtInKind } from "./plugins/as-kind.ts";
 import type { Probe } from "./probe.ts";
 
 export interface Kinds {
+  readonly faults: Readonly<Record<string, Fault>>;
   // Each kind has keys of its own, which the loader has checked against that kind's schema.
-  // oxlint-disable-next-line typescript/no-explicit-any
-  readonly faults: Readonly<Record<string, Fault<any>>>;
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly probes: Readonly<Record<string, Probe<any>>>;
 }

@@ -1,10 +1,10 @@
 // A resource carries the ownership tags of one fault at a time, so a second fault would be refused in mid-drill.
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isKill, overlapsOf, shortName, slotsOf, type Plan, type PlannedFault } from "../core/index.ts";
-import type { Kinds } from "../kinds/index.ts";
+import { claimedBy, type Kinds } from "../kinds/index.ts";
 
 export function claimsOf({ kind, undo }: PlannedFault, kinds: Kinds): readonly string[] {
-  return (undo && kinds.faults[kind]?.claims?.(undo)) ?? [];
+  return claimedBy(kinds.faults[kind], undo);
 }
 
 /** The name of something that both faults claim; undefined if there is nothing. */

@@ -11,7 +11,7 @@ import {
   type PlannedFault,
   type Target,
 } from "../core/index.ts";
-import type { Kinds } from "../kinds/index.ts";
+import { protectedGroups, type Kinds } from "../kinds/index.ts";
 import { replacingProcesses } from "../platform/index.ts";
 
 interface Planned {
@@ -21,7 +21,7 @@ interface Planned {
 }
 
 function protectedBy({ kind, undo }: PlannedFault, kinds: Kinds) {
-  return (undo && kinds.faults[kind]?.aws?.protects?.(undo)) ?? [];
+  return protectedGroups(kinds.faults[kind], undo);
 }
 
 /** The inventory as a fault will find it, with the protection that the planned faults give its groups by then. */

@@ -1,7 +1,14 @@
 // EC2 lets nobody but their operator change managed instances, such as the nodes of EKS Auto Mode, and may hide them.
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { NothingSelected, Refused, type FaultPlan } from "../core/index.ts";
-import { managedObjections, matchesInstance, type Fault, type Kinds, type PlanContext } from "../kinds/index.ts";
+import {
+  prepareFault,
+  managedObjections,
+  matchesInstance,
+  type Fault,
+  type Kinds,
+  type PlanContext,
+} from "../kinds/index.ts";
 import { listWithManaged, type World } from "../platform/index.ts";
 import { actions } from "./iam/actions.ts";
 
@@ -13,12 +20,12 @@ function changesInstances({ permissions }: Fault): boolean {
 export async function planUnlessManaged(kind: Fault, spec: FaultSpec, context: PlanContext): Promise<FaultPlan> {
   const { inventory } = context;
   const managed = inventory.instances.filter(({ managedBy }) => managedBy !== undefined);
-  if (managed.length === 0 || !changesInstances(kind)) return kind.plan(spec, context);
+  if (managed.length === 0 || !changesInstances(kind)) return prepareFault(kind, spec, context);
   if (spec.select?.optedIn) {
     const instances = inventory.instances.filter(({ managedBy }) => managedBy === undefined);
-    return kind.plan(spec, { ...context, inventory: { ...inventory, instances } });
+    return prepareFault(kind, spec, { ...context, inventory: { ...inventory, instances } });
   }
-  const plan = await kind.plan(spec, context);
+  const plan = await prepareFault(kind, spec, context);
   const objections = managedObjections(managed.filter(({ id }) => plan.targets.some((target) => target.id === id)));
   // Other objections would suggest remedies that don't help.
   return objections.length === 0 ? plan : { ...plan, objections };

@@ -15,7 +15,7 @@ import {
   type JournalOptions,
   type RunNote,
 } from "../journal/index.ts";
-import { leftByPlugin, needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
+import { undoOf, leftByPlugin, needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
   awsRefusals,
@@ -26,6 +26,7 @@ import {
   type World,
 } from "../platform/index.ts";
 import {
+  cleanupOf,
   arrivesWithinMs,
   machinesAmong,
   observersLeftover,
@@ -362,11 +363,9 @@ async function goingOn(
   recordChanges(world, journal);
   try {
     await work(journal, async (of, { id, kind: name, record }, cutShortMs) => {
-      const kind =
-        of === "fault"
-          ? (leftByPlugin(name, record) ?? kinds.faults[name])
-          : { ...kinds.probes, [observersLeftover.kind]: observersLeftover }[name];
-      if (!kind)
+      const fault = of === "fault" ? (leftByPlugin(name, record) ?? kinds.faults[name]) : undefined;
+      const probe = of === "fault" ? undefined : { ...kinds.probes, [observersLeftover.kind]: observersLeftover }[name];
+      if (!fault && !probe)
         return {
           verified: false,
           // Not about a run: what this version lacks.
@@ -374,8 +373,7 @@ async function goingOn(
         };
       return undoFault({
         id,
-        fault: kind,
-        record,
+        undo: fault ? undoOf(fault, record) : cleanupOf(probe!, record),
         world,
         clock,
         run: { id: started.run, drill: started.scenario.name },

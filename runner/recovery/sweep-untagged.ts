@@ -1,5 +1,5 @@
 import { messageOf, singleLine, type UndoRecord } from "../core/index.ts";
-import type { Fault } from "../kinds/index.ts";
+import { reachedBy, checkRecordedFault, undoOf, type Fault } from "../kinds/index.ts";
 import { expiryGraceMs, undoFault, whyNotToReach } from "../undoing/index.ts";
 import type { untaggedBy } from "./lock/record.ts";
 import { upgradedRecord, type FoundFault, type SweepInput, type Swept } from "./sweep.ts";
@@ -33,8 +33,9 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
       // The lock's own text has the lost machine's paths.
       const here =
         planned &&
-        fault
-          ?.byHand?.(record, world.environment, { id: run, drill: planned.drill }, () => true)
+        fault &&
+        undoOf(fault, record)
+          ?.byHand({ environment: world.environment, run: { id: run, drill: planned.drill }, isPending: () => true })
           .map(singleLine)
           .join("\n");
       forHuman.push({ code: "untagged", untagged: { ...one, byHand: here || one.byHand } });
@@ -44,8 +45,7 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
     const found: FoundFault = { run, drill, fault: id, kind, since: renewed, things: [] };
     const result = await undoFault({
       id,
-      fault,
-      record,
+      undo: undoOf(fault, record),
       world,
       clock,
       run: { id: run, drill },
@@ -66,13 +66,13 @@ async function isSeenInForce(
   run: { readonly id: string; readonly drill: string },
   { world, clock, note }: SweepInput,
 ): Promise<boolean> {
-  if (!fault.isUntagged || !fault.observe) return false;
+  if (!fault.isUntagged || !fault.isActive) return false;
   try {
     // Whoever can write to the store could name any machine.
-    const why = await whyNotToReach(fault.reaches?.(undo, world.environment) ?? [], world, false);
+    const why = await whyNotToReach(reachedBy(fault, undo, world.environment), world, false);
     if (why !== undefined) throw new Error(`its lock names ${why}`);
     const context = { world, clock, run, signal: new AbortController().signal };
-    return (await fault.observe({ targets: [], says: "", objections: [], undo }, context)).some(({ took }) => took);
+    return (await checkRecordedFault(fault, undo, context)).some(({ took }) => took);
   } catch (error) {
     note({ code: "recorded", text: `${run.id}: ${messageOf(error)}` });
     return false;

@@ -12,7 +12,7 @@ import {
 } from "../undoing/index.ts";
 import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
+import { recordFromTags, releasedLayoutOf, undoOf, leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { expiryOf } from "./marks.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
@@ -145,8 +145,7 @@ export async function sweep({
       const run = { id: found.run, drill: found.drill };
       const result = await undoFault({
         id: found.fault,
-        fault,
-        record: await upgradedRecord(fault, record, found.run, environmentOfRun),
+        undo: undoOf(fault, await upgradedRecord(fault, record, found.run, environmentOfRun)),
         world,
         clock,
         run,
@@ -189,8 +188,9 @@ export async function upgradedRecord(
   run: string,
   environmentOfRun: SweepInput["environmentOfRun"],
 ): Promise<UndoRecord> {
-  const original = fault.upgradeRecord && (await environmentOfRun?.(run));
-  return original ? fault.upgradeRecord!(record, original) : record;
+  const upgrade = releasedLayoutOf(fault)?.upgradeRecord;
+  const original = upgrade && (await environmentOfRun?.(run));
+  return original ? upgrade(record, original) : record;
 }
 
 export type SweepScope = Pick<SweepInput, "world" | "kinds" | "clock" | "expiredOnly">;
@@ -311,7 +311,8 @@ function compare(a: string, b: string): number {
 
 function recordOf(things: readonly SeenThing[], fault: Fault): UndoRecord {
   const id = things[0]!.mark.fault;
-  return fault.fromTags!(
+  return recordFromTags(
+    fault,
     id,
     things.map(({ mark, ...thing }) => ({ ...thing, left: mark.note!.left })),
   );

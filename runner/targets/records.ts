@@ -19,7 +19,7 @@ import {
   type TargetCheck,
   type TargetRecord,
 } from "../journal/index.ts";
-import { isNodeOf, nodeOfTarget, type Kinds, type MissingTarget } from "../kinds/index.ts";
+import { protectedGroups, isNodeOf, nodeOfTarget, type Kinds, type MissingTarget } from "../kinds/index.ts";
 import { scaledInNodes } from "../kubernetes-model/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
@@ -395,10 +395,8 @@ export class TargetRecords {
       live,
       baseline: this.#baseline ?? inventory,
       lookups: this.#lookups(plan, spec, live),
-      hasOwnCheck: kinds.faults[plan.kind]?.missing !== undefined,
-      protectedGroups: plan.undo
-        ? kinds.faults[plan.kind]?.aws?.protects?.(plan.undo).map(({ name }) => name)
-        : undefined,
+      hasOwnCheck: kinds.faults[plan.kind]?.checkRecovery !== undefined,
+      protectedGroups: protectedGroups(kinds.faults[plan.kind], plan.undo).map(({ name }) => name),
       listed: new Set(world.environment.machines?.map(({ name }) => name)),
     }).map((record, index) => this.#services.addTo(record, plan.targets[index]!, live));
   }

@@ -58,6 +58,7 @@ export {
   restoreAll,
   taggedByAnother,
   tagsRecord,
+  cleanupOf,
   undoAttempts,
   undoFault,
   undoWithinMs,

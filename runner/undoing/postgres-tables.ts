@@ -3,7 +3,7 @@ import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import { messageOf, withDeadline, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import type { Fault } from "../kinds/index.ts";
+import type { Probe } from "../kinds/index.ts";
 import { schemaOf, tableNameOf, type World } from "../platform/index.ts";
 
 /** The table's name is derived, so that an edited journal can't name any other table. */
@@ -30,7 +30,7 @@ export const tableCleanup = {
     const primary = url.includes(",") ? `${url}?target_session_attrs=read-write` : url;
     return [["psql", "-d", primary, ...(username ? ["-U", username] : []), "-c", sql].map(quoted).join(" ")];
   },
-} satisfies Pick<Fault, "undo" | "byHand">;
+} satisfies Pick<Probe, "undo" | "byHand">;
 
 export interface LeftTable {
   readonly database: string;

@@ -10,13 +10,16 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import {
+  protectedGroups,
   undoMs,
   type Fault,
   type FaultContext,
   type HitMachine,
   type IsPending,
   type MeshContext,
+  type Probe,
   type SurgeControl,
+  type Undo,
 } from "../kinds/index.ts";
 import { actFor, byHandText, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
 import { trackProgress } from "./progress.ts";
@@ -32,9 +35,8 @@ export const arrivesWithinMs = 10_000;
 
 export interface UndoInput {
   readonly id: string;
-  /** Of a fault, or of a probe that leaves something. */
-  readonly fault: Pick<Fault, "undo" | "undoWithinMs" | "byHand">;
-  readonly record: UndoRecord;
+  /** Undefined if the record's kind has no undo. */
+  readonly undo: Undo | undefined;
   readonly world: World;
   readonly clock: Clock;
   readonly run: FaultContext["run"];
@@ -84,9 +86,19 @@ export function machinesAmong({ targets, undo }: Pick<FaultPlan, "targets" | "un
   );
 }
 
+/** The undo of what a probe has left on the platform; undefined if it leaves nothing. */
+export function cleanupOf(probe: Pick<Probe, "undo" | "byHand">, record: UndoRecord): Undo | undefined {
+  if (!probe.undo) return undefined;
+  return {
+    timeoutMs: () => undoMs(undefined),
+    attempt: (context) => probe.undo!(record, context),
+    byHand: ({ environment }) => probe.byHand?.(record, environment) ?? [],
+  };
+}
+
 /** Whether its undo waits for machines that other faults may still keep down, and so has to come after theirs. */
 export function waitsForOthers(fault: Fault | undefined, record: UndoRecord): boolean {
-  return (fault?.aws?.protects?.(record).length ?? 0) > 0;
+  return protectedGroups(fault, record).length > 0;
 }
 
 /** Thrown by an undo that has done all it may, so that it isn't retried. The message says what a human must do. */
@@ -109,12 +121,11 @@ export function undoAttempts(work: (context: FaultContext) => Promise<string>): 
  */
 export async function undoFault({
   id,
-  fault,
-  record,
+  undo,
   world,
   clock,
   run,
-  timeoutMs = undoMs(fault, record),
+  timeoutMs,
   note,
   markRestarted = () => {},
   injection,
@@ -122,11 +133,11 @@ export async function undoFault({
   hitMachines,
   surges,
 }: UndoInput): Promise<Undone> {
-  if (!fault.undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
+  if (!undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
   // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
   if (cutShortMs !== undefined) await clock.sleep(cutShortMs + arrivesWithinMs - clock.now());
-  const untilMs = clock.now() + timeoutMs;
-  const attempt = undoAttempts((context) => fault.undo!(record, context));
+  const untilMs = clock.now() + (timeoutMs ?? undo.timeoutMs());
+  const attempt = undoAttempts(undo.attempt);
   let attemptMs = 0;
   let failure = "";
   let awaited: string | undefined;
@@ -177,7 +188,7 @@ export async function undoFault({
             aws: { hitMachines, markRestarted },
             mesh: { lostProxy },
             services: { surges, recordUse: (use) => void uses.set(use.id, use) },
-            spare: () => {},
+            spareTargets: () => {},
           }),
         ),
       );
@@ -202,7 +213,7 @@ export async function undoFault({
     }
     await clock.sleep(retryAfterMs);
   }
-  const commandsFor = (isPending: IsPending) => fault.byHand?.(record, world.environment, run, isPending) ?? [];
+  const commandsFor = (isPending: IsPending) => undo.byHand({ environment: world.environment, run, isPending });
   const byHand = byHandText(world.environment, commandsFor(progress.isPending));
   const isNoneLeft = byHand === "" && commandsFor(() => true).length > 0;
   return { verified: false, said: failure + (isNoneLeft ? "; no command is left to run by hand" : byHand), ...found() };

@@ -25,11 +25,11 @@ import { sampleScenario } from "../runner/sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
 import { fakeEtcd } from "./fake-etcd.ts";
 import { runStarted } from "../runner/journal-builder.ts";
-import { platformFor, type AnyFault } from "../runner/faults/fault-under-test.ts";
+import { platformFor, type Fault } from "../runner/faults/fault-under-test.ts";
 import { memorySink } from "../runner/journals.ts";
 
 interface LifeInput {
-  readonly fault: AnyFault;
+  readonly fault: Fault;
   /** The fault's keys in the drill, besides its kind. */
   readonly spec: Record<string, unknown>;
   /** How long a fault with an undo lasts; five minutes by default. */
@@ -90,7 +90,7 @@ export async function liveThrough({
   const run = { id: "run-1", drill: "drill" };
   let toUndo: UndoRecord | undefined;
 
-  const fault: AnyFault = {
+  const fault: Fault = {
     ...kind,
     async inject(plan, context) {
       atLast?.(aws, clock);

@@ -10,7 +10,7 @@ import { clientOf } from "../../runner/platform/machines/client.ts";
 import { runThrough } from "../../runner/platform/machines/shell.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { eventually } from "../eventually.ts";
-import type { AnyFault } from "../runner/faults/fault-under-test.ts";
+import type { Fault } from "../runner/faults/fault-under-test.ts";
 import { faultHere } from "./fault-here.ts";
 import { withTools } from "../toolsets.ts";
 
@@ -52,7 +52,7 @@ describe("in a container where processes that exit stay zombies", () => {
     await sh(`kill -KILL ${pid}`);
     await untilStatus(pid, /^State:\s+Z/m);
   }
-  async function injected(kind: AnyFault, spec: Record<string, unknown>) {
+  async function injected(kind: Fault, spec: Record<string, unknown>) {
     const fault = faultHere(kind, clientOf({ run: (machine, script) => run(machine, withTools(script)) }));
     const plan = await fault.plan({ process: { name: "shop" }, ...spec });
     assert.deepEqual(plan.objections, []);

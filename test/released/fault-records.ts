@@ -1,7 +1,7 @@
 // fault-records-0.3.0.json is what `recordFault` returned for each case in a checkout of that version.
 // fault-records-0.4.0.json has the cases for which 0.4.0 returned something else.
 import type { UndoRecord } from "../../runner/core/index.ts";
-import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
+import { loadKinds } from "../../runner/kinds/index.ts";
 import { fingerprint, type Fingerprinted } from "../../runner/planning/approval.ts";
 import { platformFor, underTest } from "../runner/faults/fault-under-test.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
@@ -30,12 +30,10 @@ export const cases: Readonly<Record<string, Case>> = {
 export async function recordFault([kind, spec, commands]: Case) {
   const fault = faults[kind]!;
   const amended: UndoRecord[] = [];
-  const inject: Fault["inject"] = (plan, context) =>
-    fault.inject(plan, { ...context, amend: async (record) => void amended.push(record) });
   const aws = platformFor(fault);
   const untouched = platformFor(fault).state();
   const world = { ...aws.world(), ...(commands && { environment: sampleEnvironment({ commands }) }) };
-  const one = underTest({ ...fault, inject }, aws, world, undefined, { id: "f", kind });
+  const one = underTest(fault, aws, world, undefined, { id: "f", kind });
   const plan = await one.plan(spec);
   const hash = fingerprint({
     scenario: { name: "d", slos: [] },
@@ -44,7 +42,7 @@ export async function recordFault([kind, spec, commands]: Case) {
     plan: { zones: {}, faults: [{ ...plan, id: "f", kind }] },
     seed: 1,
   } as unknown as Fingerprinted);
-  await one.inject(plan);
+  await one.inject(plan, "run-1", { amend: async (record) => void amended.push(record) });
   const recorded = { hash, undo: amended.at(-1) ?? plan.undo, marks: marksIn(aws.state()), calls: [...aws.changes] };
   return { one, plan, untouched, recorded };
 }

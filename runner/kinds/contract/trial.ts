@@ -3,7 +3,7 @@ import assert, { AssertionError } from "node:assert/strict";
 import { inspect, isDeepStrictEqual } from "node:util";
 import { createMask, ExpectedError, listed, messageOf, pauseMs, realClock, withDeadline } from "../../core/index.ts";
 import { runId } from "../../journal/index.ts";
-import { readAnswer } from "../fault-adapter/check.ts";
+import { readAnswer } from "../lifecycle/check.ts";
 import type { FaultTarget, OwnTarget } from "../plugin.ts";
 import { RemoteFault, type CallContext } from "../plugins/faults/remote.ts";
 import { Secrets } from "../plugins/faults/secrets.ts";

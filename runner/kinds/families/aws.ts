@@ -1,6 +1,6 @@
 /** What only faults on AWS declare, and are given. */
 import type { FaultSpec } from "../../../scenarios/schema.ts";
-import type { Clock, Group, UndoRecord } from "../../core/index.ts";
+import type { Clock, Group } from "../../core/index.ts";
 import type { World } from "../../platform/index.ts";
 
 export interface AwsPermissions {
@@ -9,7 +9,7 @@ export interface AwsPermissions {
   readonly optionalIam?: readonly string[];
 }
 
-export interface AwsCapability<P> {
+export interface AwsCapability<P, Stored> {
   /** The AWS resources that a drill names for it, to which the printed IAM policy is narrowed. */
   readonly namedResources?: {
     /** As IAM calls them. */
@@ -22,12 +22,12 @@ export interface AwsCapability<P> {
    * The Auto Scaling Groups that it keeps from replacing unhealthy machines. It is undone after the faults that hit
    * those, and they have to come back themselves.
    */
-  protects?(record: UndoRecord): readonly Pick<Group, "name" | "suspended">[];
+  protects?(state: Stored): readonly Pick<Group, "name" | "suspended">[];
   /**
    * For a fault that AWS itself carries out: logs its progress to the journal from injection until undo. Ends by
    * itself or when the signal aborts.
    */
-  follow?(record: UndoRecord, context: FollowContext): Promise<void>;
+  follow?(state: Stored, context: FollowContext): Promise<void>;
 }
 
 interface FollowContext {

@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import type { Fault, EffectCheck } from "../../../runner/kinds/fault.ts";
-import type { InjectContext } from "../../../runner/kinds/fault-context.ts";
 import type { Permissions } from "../../../runner/kinds/permissions.ts";
 import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
 import type { Blocker } from "../../../runner/journal/index.ts";
@@ -8,16 +6,22 @@ import { lookingAgain } from "../../../runner/planning/plan.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 import { trackProgress } from "../../../runner/undoing/progress.ts";
-import { type IsPending } from "../../../runner/kinds/index.ts";
+import {
+  argumentsFor,
+  checkFault,
+  injectFault,
+  prepareFault,
+  undoOf,
+  type EffectCheck,
+  type Fault,
+  type IsPending,
+  type JournalingContext,
+} from "../../../runner/kinds/index.ts";
 import type { Late } from "./aws/fake-aws-past.ts";
 import { FakeAws } from "./aws/fake-aws.ts";
 import { FakeChores } from "./etcd/fake-chores.ts";
 import { hitsManaged } from "./aws/fake-managed.ts";
 import { addRoutedService, needsRoutes } from "./mesh/fake-routes.ts";
-
-// Each kind has its own spec, which `plan` parses with its schema.
-// oxlint-disable-next-line typescript/no-explicit-any
-export type AnyFault = Fault<any>;
 
 /** One fault on its own fake platform, with a simulated clock. */
 export interface UnderTest {
@@ -28,7 +32,11 @@ export interface UnderTest {
   tellsLate(late: Late | undefined): void;
   plan(spec?: Record<string, unknown>): Promise<FaultPlan>;
   preflight(plan: FaultPlan): Promise<void>;
-  inject(plan: FaultPlan, run?: string, also?: Pick<InjectContext, "stopping" | "allMarked">): Promise<void>;
+  inject(
+    plan: FaultPlan,
+    run?: string,
+    also?: Partial<Pick<JournalingContext, "stopping" | "allMarked" | "amend">>,
+  ): Promise<void>;
   undo(plan: FaultPlan, run?: string): Promise<string>;
   /** Checks once whether it took effect. */
   observe(plan: FaultPlan): Promise<readonly EffectCheck[]>;
@@ -57,17 +65,17 @@ export interface UnderTest {
   readonly alive: string[];
 }
 
-const preparations = new WeakMap<AnyFault, (aws: FakeAws) => void>();
+const preparations = new WeakMap<Fault, (aws: FakeAws) => void>();
 
 /** The same kind, for which {@link platformFor} prepares each platform in this way. */
-export function onPlatform(fault: AnyFault, prepare: (aws: FakeAws) => void): AnyFault {
+export function onPlatform(fault: Fault, prepare: (aws: FakeAws) => void): Fault {
   const copy = { ...fault };
   preparations.set(copy, prepare);
   return copy;
 }
 
 /** The sample platform, with a mesh if the kind needs one. */
-export function platformFor(fault: AnyFault): FakeAws {
+export function platformFor(fault: Fault): FakeAws {
   const aws = new FakeAws();
   preparations.get(fault)?.(aws);
   if (needsRoutes(fault)) addRoutedService(aws.kubernetes);
@@ -77,7 +85,7 @@ export function platformFor(fault: AnyFault): FakeAws {
 }
 
 export function underTest(
-  fault: AnyFault,
+  fault: Fault,
   aws = platformFor(fault),
   world = aws.world(),
   clock = simulatedClock(),
@@ -92,7 +100,7 @@ export function underTest(
   const progress = trackProgress(clock, Infinity);
   /** Records that injections have amended, by plan and run. */
   const amended = new WeakMap<FaultPlan, Map<string, UndoRecord>>();
-  const context = (run: string, plan: FaultPlan): InjectContext => ({
+  const context = (run: string, plan: FaultPlan): JournalingContext => ({
     kind,
     world,
     clock,
@@ -102,7 +110,7 @@ export function underTest(
     progress,
     notAsBefore: (what) => void missed.push(what),
     aws: { markRestarted: (ids) => void alive.push(...ids) },
-    spare: (ids) => void spared.push(...ids),
+    spareTargets: (ids) => void spared.push(...ids),
     blockedBy: (blocker) => void blockers.push(blocker),
     async strike(ids, call) {
       const answer = await call();
@@ -111,7 +119,8 @@ export function underTest(
     },
     amend: async (record) => void amended.set(plan, new Map([...(amended.get(plan) ?? []), [run, record]])),
   });
-  const observe = (plan: FaultPlan) => clock.until(fault.observe!(plan, context("run-1", plan)));
+  const undoFor = (plan: FaultPlan, run: string) => undoOf(fault, amended.get(plan)?.get(run) ?? plan.undo!)!;
+  const observe = (plan: FaultPlan) => clock.until(checkFault(fault, plan, context("run-1", plan)));
   return {
     aws,
     kubernetes: aws.kubernetes,
@@ -125,7 +134,8 @@ export function underTest(
     alive,
     plan: ({ select, for: lastsMs, ...own } = {}) =>
       clock.until(
-        fault.plan(
+        prepareFault(
+          fault,
           { id, kind, select, for: lastsMs, ...fault.schema.parse(own) },
           {
             inventory: aws.inventory(),
@@ -137,34 +147,35 @@ export function underTest(
         ),
       ),
     preflight: (plan) =>
-      clock.until(fault.preflight!(plan, { ...context("run-1", plan), aws: { hitMachines: plan.targets } })),
-    inject: (plan, run = "run-1", also = {}) => clock.until(fault.inject(plan, { ...context(run, plan), ...also })),
-    undo: (plan, run = "run-1") =>
-      clock.until(fault.undo!(amended.get(plan)?.get(run) ?? plan.undo!, context(run, plan))),
+      clock.until(
+        fault.preflight!(
+          ...argumentsFor(fault, plan, { ...context("run-1", plan), aws: { hitMachines: plan.targets } }),
+        ),
+      ),
+    inject: (plan, run = "run-1", also = {}) =>
+      clock.until(injectFault(fault, plan, { ...context(run, plan), ...also })),
+    undo: (plan, run = "run-1") => clock.until(undoFor(plan, run).attempt(context(run, plan))),
     observe,
-    finalCheck: (plan) => clock.until(fault.finalCheck!(plan, context("run-1", plan))),
+    finalCheck: (plan) => clock.until(fault.finalCheck!(...argumentsFor(fault, plan, context("run-1", plan)))),
     seen: async (plan) => (await observe(plan)).map(({ took, says }) => [took, says]),
     took: async (plan) => (await observe(plan)).map(({ took }) => took),
     missing: async (plan) =>
-      (await clock.until(fault.missing!(plan, context("run-1", plan)))).flatMap(({ says }) => says ?? []),
+      (await clock.until(fault.checkRecovery!(...argumentsFor(fault, plan, context("run-1", plan))))).flatMap(
+        ({ says }) => says ?? [],
+      ),
     sweep: () =>
       clock.until(
         sweep({ world, kinds: { faults: { [kind]: fault }, probes: {} }, clock, onUndone: () => {}, note: () => {} }),
       ),
     byHand: (plan, isPending = () => true) =>
-      fault.byHand!(
-        amended.get(plan)?.get("run-1") ?? plan.undo!,
-        world.environment,
-        context("run-1", plan).run,
-        isPending,
-      ),
+      undoFor(plan, "run-1").byHand({ environment: world.environment, run: context("run-1", plan).run, isPending }),
     isPending: progress.isPending,
   };
 }
 
 /** A fault that has been planned. */
 export async function planned(
-  fault: AnyFault,
+  fault: Fault,
   spec?: Record<string, unknown>,
   aws?: FakeAws,
 ): Promise<[UnderTest, FaultPlan]> {
@@ -177,7 +188,7 @@ export async function planned(
 
 /** A fault that has been planned and injected. */
 export async function injected(
-  fault: AnyFault,
+  fault: Fault,
   spec?: Record<string, unknown>,
   aws?: FakeAws,
 ): Promise<[UnderTest, FaultPlan]> {
@@ -188,7 +199,7 @@ export async function injected(
 
 /** Adds a test for each change to the platform that makes the plan object. */
 export function refuses(
-  fault: AnyFault,
+  fault: Fault,
   spec: Record<string, unknown>,
   rows: readonly [name: string, change: (aws: FakeAws) => unknown, objection: RegExp, more?: object][],
 ): void {
@@ -207,7 +218,7 @@ export function refuses(
  * call took effect), when run twice, and when nothing was injected. A sweep must do the same without a record.
  */
 export function undoesEverything(
-  fault: AnyFault,
+  fault: Fault,
   spec: Record<string, unknown>,
   platform = () => platformFor(fault),
 ): void {

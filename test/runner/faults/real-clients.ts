@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { realClock, seeded, type FaultPlan } from "../../../runner/core/index.ts";
 import type { InjectContext } from "../../../runner/kinds/fault-context.ts";
 import { takeInventory, type World } from "../../../runner/platform/index.ts";
-import type { AnyFault } from "./fault-under-test.ts";
+import type { Fault } from "./fault-under-test.ts";
 
 /** Plans a fault with the real AWS clients. */
 export async function planOn(
   world: World,
-  fault: AnyFault,
+  fault: Fault,
   { select, ...own }: Record<string, unknown>,
 ): Promise<FaultPlan> {
   return fault.plan(
@@ -19,7 +19,7 @@ export async function planOn(
 /** Plans and injects it, sparing no target. @returns its undo */
 export async function injectOn(
   world: World,
-  fault: AnyFault,
+  fault: Fault,
   spec: Record<string, unknown>,
 ): Promise<() => Promise<string>> {
   const plan = await planOn(world, fault, spec);

@@ -5,7 +5,7 @@ import podKill from "../../../runner/faults/kubernetes/pod-kill/pod-kill.ts";
 import processPause from "../../../runner/faults/machines/process-pause/process-pause.ts";
 import { whatIsThere } from "../../../runner/kinds/select.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
-import type { AnyFault } from "../faults/fault-under-test.ts";
+import type { Fault } from "../faults/fault-under-test.ts";
 
 /** A self-managed etcd, on hosts that no API lists. */
 function plainHosts(listed: readonly string[]): Inventory {
@@ -25,7 +25,7 @@ function plainHosts(listed: readonly string[]): Inventory {
 }
 
 describe("a plan that finds nothing", () => {
-  const refused = async (fault: AnyFault, spec: object, inventory: Inventory): Promise<string> => {
+  const refused = async (fault: Fault, spec: object, inventory: Inventory): Promise<string> => {
     const plan = (): Promise<unknown> =>
       fault.plan(
         { id: "f", kind: "k", ...fault.schema.parse({}), ...spec },

@@ -11,14 +11,14 @@ import {
 } from "../../../runner/platform/linkerd/index.ts";
 import type { Raw } from "../../raw.ts";
 import { FakeMesh } from "../faults/mesh/fake-mesh.ts";
-import { platformFor, underTest, type AnyFault } from "../faults/fault-under-test.ts";
+import { platformFor, underTest, type Fault } from "../faults/fault-under-test.ts";
 import { commandsIn } from "../../printed-commands.ts";
 import { account, byRoute, clients, onServer, paths, policy, policyCases, server } from "./linkerd-policies.ts";
 
 const spec = { path: "/cart", select: { namespace: "shop", owner: "deployment/web" } };
 const onlyFront = [server("web"), policy("front", onServer("web"), account("front"))];
 
-function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = routeDelay) {
+function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: Fault = routeDelay) {
   const one = underTest(fault, platformFor(routeError));
   const cluster = one.kubernetes;
   const mesh = new FakeMesh(cluster, "linkerd");
@@ -51,7 +51,7 @@ function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = rou
         .join("");
     });
   }
-  const of = (other: AnyFault) => underTest(other, one.aws);
+  const of = (other: Fault) => underTest(other, one.aws);
   const refusal = async () => withOneManifest((await one.plan(spec)).objections).join("\n");
   const paste = async () => apply(objectsIn(await refusal()));
   apply(objects);
@@ -121,7 +121,7 @@ describe("Linkerd's policies", () => {
 });
 
 describe("Linkerd's retries", () => {
-  const planWith = (annotations: object, fault: AnyFault) => {
+  const planWith = (annotations: object, fault: Fault) => {
     const one = onLinkerd([], "all-unauthenticated", fault);
     one.kubernetes.get("services", "web").metadata.annotations = annotations;
     return one.plan(spec);
@@ -140,7 +140,7 @@ describe("Linkerd's retries", () => {
         [routeError, routeDelay],
       ]) {
         const one = onLinkerd(objects, defaultPolicy);
-        const objections = async (fault: AnyFault) => withOneManifest((await one.of(fault).plan(spec)).objections);
+        const objections = async (fault: Fault) => withOneManifest((await one.of(fault).plan(spec)).objections);
         one.kubernetes.get("services", "web").metadata.annotations = {
           "retry.linkerd.io/http": "5xx",
           "retry.linkerd.io/timeout": "300ms",

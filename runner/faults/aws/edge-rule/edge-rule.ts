@@ -1,16 +1,17 @@
+import { z } from "zod";
 import { requestSchema, requestShape } from "../../../../scenarios/traffic.ts";
 import { DeadlineExceeded, ExpectedError, listed, Refused, withDeadline } from "../../../core/index.ts";
 import {
-  faultKind,
+  defineFault,
   inventoryRules,
   markHeader,
   pickWorkloads,
   workloadSelects,
   workloadTarget,
-  type Clients,
+  type FaultState,
+  type ObserveContext,
   type FaultPreflightContext,
 } from "../../../kinds/index.ts";
-import { defineFault, z, type StateContext } from "../../../kinds/plugin.ts";
 import { trafficRefusals } from "../../../planning/index.ts";
 import { codeOf, hostsOfRequest, isDenied, type Sender } from "../../../platform/index.ts";
 import {
@@ -21,7 +22,6 @@ import {
   ownershipTagsFor,
   readLeft,
   removeRuleByHand,
-  ruleAt,
   undoWithinMs,
   waitUntil,
   webAclRule,
@@ -32,8 +32,8 @@ import { requireWorkloads } from "../../kubernetes/objects/pods.ts";
 /** Stored on the rule itself, so the rule never exists without its marks. */
 const left = z.strictObject({ acl: z.string(), id: z.string() });
 /** `own` has the name of the rule once it has been, or may have been, added; some journals don't record it. */
-const stateSchema = z.object({ ...left.shape, own: z.array(z.string()).optional() });
-type State = z.output<typeof stateSchema>;
+const record = z.object({ ...left.shape, own: z.array(z.string()).optional() });
+type State = z.output<typeof record>;
 
 /** Requests per address of the edge: connections rotate through the addresses, and other clients take turns too. */
 const triesForEach = 3;
@@ -44,54 +44,56 @@ const showsWithinMs = 15_000;
 const refusesWithinMs = 3_000;
 
 /** What matters is how long a new rule takes to apply everywhere. */
-export default faultKind(
-  defineFault({
-    name: "edge-rule",
-    summary: "adds a firewall rule against the drill's own requests",
-    description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes. A run is refused if \`url\` answers 403 without the rule.`,
-    undoneBy: "removing the rule",
-    example: {
-      acl: "shop",
-      url: "http://shop.example.com/",
-      for: "2m",
-      select: { namespace: "shop", owner: "deployment/web" },
-    },
-    schema: z.strictObject({
-      acl: z.string().min(1).describe("The name of the AWS WAF web ACL that protects the load balancer"),
-      url: requestShape.url.describe(
-        "The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment",
-      ),
-    }),
-    wording: { clause: "a blocking rule was added to the firewall" },
-    together: true,
-    // A rule spreads gradually, and both it and its removal may show up late.
-    timeouts: { effectMs: 60_000, undoMs: undoWithinMs + lateMs },
+export default defineFault({
+  name: "edge-rule",
+  summary: "adds a firewall rule against the drill's own requests",
+  description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once every address of \`url\` rejects them; the \`turned-away\` probe measures how long that takes. A run is refused if \`url\` answers 403 without the rule.`,
+  undoneBy: "removing the rule",
+  example: {
+    acl: "shop",
+    url: "http://shop.example.com/",
+    for: "2m",
+    select: { namespace: "shop", owner: "deployment/web" },
+  },
+  schema: z.strictObject({
+    acl: z.string().min(1).describe("The name of the AWS WAF web ACL that protects the load balancer"),
+    url: requestShape.url.describe(
+      "The URL requested through the load balancer to check that the rule applies. Its host must be listed in `traffic.hosts` of the environment",
+    ),
+  }),
+  wording: { clause: "a blocking rule was added to the firewall" },
+  together: true,
+  // A rule spreads gradually, and both it and its removal may show up late.
+  timeouts: { effectMs: 60_000, undoMs: undoWithinMs + lateMs },
 
-    async prepare({ acl: wanted, url }, { fault, world, refuse }): Promise<State> {
-      const waf = await world.waf();
-      const acls = await waf.acls();
-      const acl = acls.find(({ name }) => name === wanted);
-      const names = acls.map(({ name }) => name);
-      if (!acl) throw new ExpectedError(`fault ${fault}: there is no web ACL ${wanted}; there are ${listed(names, 3)}`);
-      const rules = (await waf.rules(acl)) ?? [];
-      const tagged = rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${wanted}`, tags) ?? []);
-      const demand = {
-        who: `fault ${fault}`,
-        hosts: hostsOfRequest({ url, proxy: undefined, headers: {} }),
-        perSecond,
-      };
-      for (const why of [...tagged, ...trafficRefusals([demand], world.environment, 0)]) refuse(why);
-      return { acl: acl.name, id: acl.id, own: [] };
-    },
-    describe: ({ acl }, { targets }: Clients) =>
-      `add a rule to web ACL ${acl} that blocks the requests of this run to ${targets.map(({ workload }) => workload).join(", ")} (UpdateWebACL, undone by removing the rule)`,
+  async prepare({ acl: wanted, url }, { fault, world, refuse }): Promise<State> {
+    const waf = await world.waf();
+    const acls = await waf.acls();
+    const acl = acls.find(({ name }) => name === wanted);
+    const names = acls.map(({ name }) => name);
+    if (!acl) throw new ExpectedError(`fault ${fault}: there is no web ACL ${wanted}; there are ${listed(names, 3)}`);
+    const rules = (await waf.rules(acl)) ?? [];
+    const tagged = rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${wanted}`, tags) ?? []);
+    const demand = {
+      who: `fault ${fault}`,
+      hosts: hostsOfRequest({ url, proxy: undefined, headers: {} }),
+      perSecond,
+    };
+    for (const why of [...tagged, ...trafficRefusals([demand], world.environment, 0)]) refuse(why);
+    return { acl: acl.name, id: acl.id, own: [] };
+  },
+  describe: ({ acl }, { targets }) =>
+    `add a rule to web ACL ${acl} that blocks the requests of this run to ${targets.map(({ workload }) => workload).join(", ")} (UpdateWebACL, undone by removing the rule)`,
 
-    async inject(_settings, context) {
-      const { fault, lastsMs, state, world, signal, run, save } = context;
-      const { acl: name, id } = state;
-      const waf = await world.waf();
-      const tags = ownershipTagsFor(fault, lastsMs, { acl: name, id }, context);
-      const rule = objectName(fault, context);
+  async inject(_settings, context) {
+    const { fault, lastsMs, state, targets, world, signal, run, save } = context;
+    const { acl: name, id } = state;
+    await requireWorkloads(targets, world, signal);
+    const waf = await world.waf();
+    const tags = ownershipTagsFor(fault, lastsMs, { acl: name, id }, context);
+    const rule = objectName(fault, context);
+    const ids = targets.map((target) => target.id);
+    await context.strike(ids, async () => {
       try {
         await waf.addRule({ name, id }, { name: rule, header: markHeader, value: run.id, tags }, signal);
       } catch (error) {
@@ -100,72 +102,64 @@ export default faultKind(
         throw error;
       }
       await save({ ...state, own: [rule] });
-    },
-
-    async isActive({ url }, context) {
-      const { state, world, run, signal, isUndoing } = context;
-      if (isUndoing) {
-        const says = `our rule was removed from web ACL ${state.acl} by someone else`;
-        return (await ownRules(context)).length > 0 || { active: false, says };
-      }
-      const { hostname } = new URL(url);
-      const addresses = await (await world.dns()).addresses(hostname, signal);
-      const tries = triesForEach * Math.max(1, addresses.length);
-      const sender = (await world.http()).sender(
-        requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: "close", expect: { status: 403 } }),
-      );
-      try {
-        const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(
-          Boolean,
-        ).length;
-        const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
-        return { active: refused === tries, partly: refused > 0 && refused < tries, says };
-      } finally {
-        sender.close();
-      }
-    },
-
-    async undo(_settings, context) {
-      const { state, world, clock, signal } = context;
-      const { acl: name, id, own } = state;
-      const waf = await world.waf();
-      // Remove what we added, whether or not it is visible yet.
-      const rules = own?.length
-        ? own
-        : await lookUntilFound(clock, signal, () => ownRules(context), own ? showsWithinMs : lateMs);
-      if (rules.length === 0) return `nothing to undo: web ACL ${name} has no rule of this run`;
-      const otherwise = `web ACL ${name} still has our rule ${rules.join(", ")}`;
-      for (const rule of rules)
-        await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
-      return `removed our rule from web ACL ${name}`;
-    },
-  }),
-  {
-    needs: ["kubernetes"],
-    permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
-    aws: { namedResources: { types: ["webacl"], names: ({ acl }) => acl } },
-    source: {
-      selects: workloadSelects,
-      pick: (spec, context) => ({ targets: pickWorkloads(spec, context).map((one) => workloadTarget(one, 0)) }),
-      preflight: ({ settings }, context) => requireNotRefused(requestShape.url.parse(settings?.["url"]), context),
-    },
-    isKnownInactive: true,
-    earlyEnd: "reported-late",
-    released: { settings: ({ url }) => ({ url }), state: stateSchema },
-    beforeInject: ({ targets, world, signal }) => requireWorkloads(targets, world, signal),
-    claims: (record) => [`web ACL ${stateSchema.parse(record).acl}`],
-    fromTags(fault, things) {
-      const [found] = readLeft(things, webAclRule, left);
-      return { fault, lastsMs: 0, ...(found?.left ?? ruleAt("").acl) };
-    },
-    byHand(record, environment, run) {
-      const { acl: name, id } = stateSchema.parse(record);
-      return [removeRuleByHand(environment, { name, id }, objectName(String(record["fault"]), { run }))];
-    },
+    });
   },
-);
 
-async function ownRules({ state, fault, run, world, signal }: StateContext<State> & Clients): Promise<string[]> {
+  async isActive({ url }, context) {
+    const { state, world, run, signal, isUndoing } = context;
+    if (isUndoing) {
+      const says = `our rule was removed from web ACL ${state.acl} by someone else`;
+      return (await ownRules(context)).length > 0 || { active: false, says };
+    }
+    const { hostname } = new URL(url);
+    const addresses = await (await world.dns()).addresses(hostname, signal);
+    const tries = triesForEach * Math.max(1, addresses.length);
+    const sender = (await world.http()).sender(
+      requestSchema.parse({ url, headers: { [markHeader]: run.id }, connection: "close", expect: { status: 403 } }),
+    );
+    try {
+      const refused = (await Promise.all(Array.from({ length: tries }, () => isRefused(sender, signal)))).filter(
+        Boolean,
+      ).length;
+      const says = `${refused} of ${tries} marked requests to ${hostname} are refused`;
+      return { active: refused === tries, partly: refused > 0 && refused < tries, says };
+    } finally {
+      sender.close();
+    }
+  },
+
+  async undo(_settings, context) {
+    const { state, world, clock, signal } = context;
+    const { acl: name, id, own } = state;
+    const waf = await world.waf();
+    // Remove what we added, whether or not it is visible yet.
+    const rules = own?.length
+      ? own
+      : await lookUntilFound(clock, signal, () => ownRules(context), own ? showsWithinMs : lateMs);
+    if (rules.length === 0) return `nothing to undo: web ACL ${name} has no rule of this run`;
+    const otherwise = `web ACL ${name} still has our rule ${rules.join(", ")}`;
+    for (const rule of rules)
+      await waitUntil(context, lateMs, otherwise, () => waf.removeRule({ name, id }, rule, signal));
+    return `removed our rule from web ACL ${name}`;
+  },
+
+  needs: ["kubernetes"],
+  permissions: { iam: ["wafv2:GetWebACL", "wafv2:ListWebACLs", "wafv2:UpdateWebACL"], rbac: inventoryRules },
+  aws: { namedResources: { types: ["webacl"], names: ({ acl }) => acl } },
+  selects: workloadSelects,
+  pick: (spec, context) => ({ targets: pickWorkloads(spec, context).map((one) => workloadTarget(one, 0)) }),
+  preflight: ({ url }, context) => requireNotRefused(url, context),
+  isKnownInactive: true,
+  earlyEnd: "reported-late",
+  record,
+  claims: ({ acl }) => [`web ACL ${acl}`],
+  fromTags: (resources) => readLeft(resources, webAclRule, left)[0]!.left,
+  byHand: ({ acl: name, id }, context) => [
+    removeRuleByHand(context.environment, { name, id }, objectName(context.fault, context)),
+  ],
+});
+
+async function ownRules({ state, fault, run, world, signal }: FaultState<State> & ObserveContext): Promise<string[]> {
   const rules = (await (await world.waf()).rules({ name: state.acl, id: state.id }, signal)) ?? [];
   return rules.flatMap(({ name, tags }) => (isTaggedBy(tags, fault, { run }) ? [name] : []));
 }

@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { basename } from "node:path";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
@@ -14,14 +15,14 @@ import {
   type Environment,
 } from "../../../environment/index.ts";
 import {
-  faultKind,
+  defineFault,
   inventoryRules,
   machinesOrPods,
-  type Clients,
+  type FaultContext,
+  type FaultState,
   type PlanContext,
   type Selection,
 } from "../../../kinds/index.ts";
-import { defineFault, z, type StateContext } from "../../../kinds/plugin.ts";
 import type { CommandsClient } from "../../../platform/index.ts";
 import { NeedsHuman, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
 import { asOwn, commandObjections, isSameCommand, runCommand, textOf, type Given } from "../running/commands.ts";
@@ -37,7 +38,8 @@ const left = z.strictObject({
   undoDigest: z.string().optional(),
   timeoutMs: z.number(),
 });
-const record = z.object(left.shape);
+/** `marks` names what it holds while it is in force. It is empty until the injection begins. */
+const record = z.object({ ...left.shape, marks: z.record(z.string(), z.unknown()).optional() });
 type State = z.output<typeof record>;
 
 /** Extra time on top of a command's own timeout. */
@@ -45,169 +47,148 @@ const graceMs = 30_000;
 /** sshd drops connections once ten are logging in, as they would on a jump host. */
 const maxChecksAtOnce = 8;
 
-export default faultKind(
-  defineFault({
-    name: "command",
-    summary: "runs a command defined in the environment file",
-    description:
-      "A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.",
-    notes: [
-      "A command with `use: response`, such as a runbook, goes under `respond` instead.",
-      "The undo gets the command's `timeout` plus 30s, which is 90s by default. A command without `undo` is not undone.",
-    ],
-    undoneBy: "running its undo command from the environment file",
-    example: { run: "power-off", for: "2m", select: { role: "etcd", pick: 1 } },
-    schema: z.strictObject({ run: z.string().min(1).describe("Its name under `commands` in the environment file") }),
-    together: true,
-    timeouts: { checkMs: 30_000 },
+export default defineFault({
+  name: "command",
+  summary: "runs a command defined in the environment file",
+  description:
+    "A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.",
+  notes: [
+    "A command with `use: response`, such as a runbook, goes under `respond` instead.",
+    "The undo gets the command's `timeout` plus 30s, which is 90s by default. A command without `undo` is not undone.",
+  ],
+  undoneBy: "running its undo command from the environment file",
+  example: { run: "power-off", for: "2m", select: { role: "etcd", pick: 1 } },
+  schema: z.strictObject({ run: z.string().min(1).describe("Its name under `commands` in the environment file") }),
+  together: true,
+  timeouts: { checkMs: 30_000, undoMs: (state) => (state?.timeoutMs ?? 60_000) + graceMs },
+  record,
 
-    async prepare({ run }, context): Promise<State> {
-      const { fault, world, refuse } = context;
-      const command = commandNamed(`fault ${fault}`, run, world.environment);
-      const targets = givenAs(context.targets);
-      for (const why of await commandObjections(command, targets, world)) refuse(why);
-      const digest = undoDigest(command, world.environment);
-      return {
-        command: run,
-        targets,
-        undo: command.undo ? textOf(command.undo, targets) : "",
-        ...(digest && { undoDigest: digest }),
-        timeoutMs: command.timeout,
-      };
-    },
-
-    describe({ run }, { fault, targets, states, world, isResponse }) {
-      const command = commandNamed(`fault ${fault}`, run, world.environment);
-      const { targets: given, undo } = states[0]!;
-      return [
-        `run ${run}: ${textOf(command.run, given)}`,
-        targets.length > 0
-          ? ` on ${targets.map(({ name }) => name).join(", ")}`
-          : isResponse
-            ? ""
-            : "; no limit applies to it, because the environment file does not say what it hits (hits)",
-        undo === "" ? " (not undone)" : ` (undone: ${undo})`,
-        given.length > 1 && command.inForce && !takesTargets(command.inForce)
-          ? "; its inForce check can't tell the targets apart, so give it $names or $ids"
-          : "",
-      ].join("");
-    },
-
-    inject(_settings, context) {
-      const { fault, lastsMs, state, run } = context;
-      const command = commandOf(context);
-      const mark = { key: changeKey(run.id, fault), tags: ownershipTagsFor(fault, lastsMs, state, context) };
-      // Its children could break the target after the undo. Without an undo, one may be the server that it has restarted.
-      return runCommand(state.command, command, state.targets, mark, context, command.undo && "on-failure");
-    },
-
-    isActive: async (_settings, context) =>
-      checkEach(await context.world.commands(), recordedCommand(context), context.state.targets, context.signal),
-
-    async undo(_settings, context) {
-      const { command: name, targets } = context.state;
-      const { fault, run, world, signal, note, awaits } = context;
-      const command = recordedCommand(context);
-      const client = await world.commands();
-      awaits?.(`${name} is still running and can't be undone until it exits`);
-      await client.ended(changeKey(run.id, fault), signal);
-      awaits?.(undefined);
-      if (!command.undo) return `nothing to do, as the environment file has no undo command for ${name}`;
-      const text = textOf(command.undo, targets);
-      const check = { words: command.inForce ?? [], folder: command.folder ?? "." };
-      const displaced = await displacedScript(check, snapshotOf(world.environment));
-      const inputs = [{ ...check, words: command.undo }, check].map((one) =>
-        replacedInputs(one, snapshotOf(world.environment)),
-      );
-      const [replaced] = (await Promise.all(inputs)).flat();
-      const isBlind =
-        (displaced || replaced) && !(await checkEach(client, command, targets, signal)).some(({ active }) => active);
-      if (isBlind && replaced)
-        throw new NeedsHuman(
-          `the undo of ${name} was not run, because it might restore something else: ${replaced} was replaced after the run began, and no inForce check sees the fault now. Restore that file, then recover the run`,
-        );
-      const ended = await client.run(asOwn(command, command.undo, targets), {
-        signal,
-        heard: (line) => note(`undo of ${name}: ${line}`),
-      });
-      if (ended.exitCode !== 0)
-        throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
-      if (isBlind)
-        throw new NeedsHuman(
-          `the undo can't be verified: scripts that ${displaced} uses have been edited, and their recorded copies did not see the fault before the undo either; restore those scripts, then recover the run`,
-        );
-      return `ran ${text}`;
-    },
-  }),
-  {
-    needs: ["commands"],
-    permissions: { iam: [], rbac: inventoryRules, eitherPlatform: true },
-    mayRespond: true,
-    source: { selects: machinesOrPods.selects, pick },
-    // A command may end by itself when its time is over.
-    earlyEnd: "watched",
-    configured({ command: name, targets }, { fault, world, isResponse }) {
-      const { run, undo, inForce, timeout } = commandNamed(`fault ${fault}`, name, world.environment);
-      const why = isResponse
-        ? `command ${name} has no inForce check`
-        : `firedrill cannot tell whether ${name} took effect: the environment file has no inForce check for it`;
+  async prepare({ run }, context): Promise<State> {
+    const { fault, world, refuse } = context;
+    const command = commandNamed(`fault ${fault}`, run, world.environment);
+    const targets = givenAs(context.targets);
+    for (const why of await commandObjections(command, targets, world)) refuse(why);
+    const digest = undoDigest(command, world.environment);
+    context.plan({
       // A script's folder would crowd out its name.
-      const runs = textOf([basename(run[0]!), ...run.slice(1)], targets);
-      const unobservable = inForce ? undefined : why;
-      return {
-        name,
-        runs,
-        hasUndo: undo !== undefined,
-        unobservable,
-        injectMs: timeout + graceMs,
-        endsWithinMs: timeout,
-      };
-    },
-    released: {
-      state: record,
-      marks(context) {
-        const { fault, lastsMs, state } = context;
-        const { run, undo = run } = commandOf(context);
-        // Another fault may run it on other targets meanwhile, unless its undo would restore those too.
-        const isPerTarget = state.targets.length > 0 && takesTargets(run) && takesTargets(undo);
-        const what = `command ${state.command}`;
-        const marked = isPerTarget ? state.targets.map(({ id }) => `${id} by ${what}`) : [what];
-        const tags = ownershipTagsFor(fault, lastsMs, state, context);
-        return Object.fromEntries(marked.map((thing) => [thing, tags]));
-      },
-    },
-    afterUndo: async ({ world, run, fault }) => (await world.commands()).unmark(changeKey(run.id, fault)),
-    undoWithinMs: (undoRecord) => (undoRecord ? record.parse(undoRecord).timeoutMs : 60_000) + graceMs,
-
-    isUntagged: true,
-    fromTags(fault, things) {
-      const [found] = readLeft(things, "command", left);
-      return { fault, lastsMs: 0, ...found!.left };
-    },
-
-    byHand(undoRecord, environment) {
-      const state = record.parse(undoRecord);
-      const { folder, undo } = commandIfUnchanged(state, environment) ?? {};
-      return undo ? [`${folder === undefined ? "" : `cd ${quoted(folder)} && `}${textOf(undo, state.targets)}`] : [];
-    },
-
-    // Version 0.4.0 recorded no digest, but kept a copy of the scripts.
-    upgradeRecord(undoRecord, original) {
-      const command = original.commands?.[record.parse(undoRecord).command];
-      const digest = command && undoDigest(command, original);
-      return { ...(digest && { undoDigest: digest }), ...undoRecord };
-    },
-
-    reaches(undoRecord, environment) {
-      const { command, targets } = record.parse(undoRecord);
-      const { undo, inForce = [] } = environment.commands?.[command] ?? {};
-      return undo && takesTargets([...undo, ...inForce]) ? targets : [];
-    },
+      runs: textOf([basename(command.run[0]!), ...command.run.slice(1)], targets),
+      waitsMs: command.timeout + graceMs,
+      ...(!command.undo && { maySurvive: true }),
+    });
+    return {
+      command: run,
+      targets,
+      undo: command.undo ? textOf(command.undo, targets) : "",
+      ...(digest && { undoDigest: digest }),
+      timeoutMs: command.timeout,
+      marks: {},
+    };
   },
-);
 
-function commandOf({ fault, state, world }: StateContext<State> & Clients): CommandSettings {
-  return commandNamed(`fault ${fault}`, state.command, world.environment);
+  describe({ run }, { fault, targets, states, world, isResponse }) {
+    const command = commandNamed(`fault ${fault}`, run, world.environment);
+    const { targets: given, undo } = states[0]!;
+    return [
+      `run ${run}: ${textOf(command.run, given)}`,
+      targets.length > 0
+        ? ` on ${targets.map(({ name }) => name).join(", ")}`
+        : isResponse
+          ? ""
+          : "; no limit applies to it, because the environment file does not say what it hits (hits)",
+      undo === "" ? " (not undone)" : ` (undone: ${undo})`,
+      given.length > 1 && command.inForce && !takesTargets(command.inForce)
+        ? "; its inForce check can't tell the targets apart, so give it $names or $ids"
+        : "",
+    ].join("");
+  },
+
+  async inject(_settings, context) {
+    const { fault, lastsMs, run } = context;
+    const { marks: _marks, ...state } = context.state;
+    const command = commandNamed(`fault ${fault}`, state.command, context.world.environment);
+    const tags = ownershipTagsFor(fault, lastsMs, state, context);
+    await context.save({ ...state, marks: Object.fromEntries(heldBy(state, command).map((one) => [one, tags])) });
+    context.allMarked?.();
+    const mark = { key: changeKey(run.id, fault), tags };
+    const ids = context.targets.map(({ id }) => id);
+    // Its children could break the target after the undo. Without an undo, one may be the server that it has restarted.
+    await context.strike(ids, () =>
+      runCommand(state.command, command, state.targets, mark, context, command.undo && "on-failure"),
+    );
+  },
+
+  isActive: async (_settings, context) =>
+    checkEach(await context.world.commands(), recordedCommand(context), context.state.targets, context.signal),
+
+  async undo(_settings, context) {
+    const { command: name, targets } = context.state;
+    const { fault, run, world, signal, note, awaits } = context;
+    const command = recordedCommand(context);
+    const client = await world.commands();
+    awaits?.(`${name} is still running and can't be undone until it exits`);
+    await client.ended(changeKey(run.id, fault), signal);
+    awaits?.(undefined);
+    if (!command.undo) return `nothing to do, as the environment file has no undo command for ${name}`;
+    const text = textOf(command.undo, targets);
+    const check = { words: command.inForce ?? [], folder: command.folder ?? "." };
+    const displaced = await displacedScript(check, snapshotOf(world.environment));
+    const inputs = [{ ...check, words: command.undo }, check].map((one) =>
+      replacedInputs(one, snapshotOf(world.environment)),
+    );
+    const [replaced] = (await Promise.all(inputs)).flat();
+    const isBlind =
+      (displaced || replaced) && !(await checkEach(client, command, targets, signal)).some(({ active }) => active);
+    if (isBlind && replaced)
+      throw new NeedsHuman(
+        `the undo of ${name} was not run, because it might restore something else: ${replaced} was replaced after the run began, and no inForce check sees the fault now. Restore that file, then recover the run`,
+      );
+    const ended = await client.run(asOwn(command, command.undo, targets), {
+      signal,
+      heard: (line) => note(`undo of ${name}: ${line}`),
+    });
+    if (ended.exitCode !== 0)
+      throw new Error(`${text} exited with code ${ended.exitCode}${ended.said && `: ${ended.said}`}`);
+    if (isBlind)
+      throw new NeedsHuman(
+        `the undo can't be verified: scripts that ${displaced} uses have been edited, and their recorded copies did not see the fault before the undo either; restore those scripts, then recover the run`,
+      );
+    return `ran ${text}`;
+  },
+
+  needs: ["commands"],
+  permissions: { iam: [], rbac: inventoryRules, eitherPlatform: true },
+  mayRespond: true,
+  selects: machinesOrPods.selects,
+  pick,
+  // A command may end by itself when its time is over.
+  earlyEnd: "watched",
+  configured({ command: name }, { fault, world, isResponse }) {
+    const { undo, inForce, timeout } = commandNamed(`fault ${fault}`, name, world.environment);
+    const why = isResponse
+      ? `command ${name} has no inForce check`
+      : `firedrill cannot tell whether ${name} took effect: the environment file has no inForce check for it`;
+    return { name, hasUndo: undo !== undefined, unobservable: inForce ? undefined : why, endsWithinMs: timeout };
+  },
+  afterUndo: async ({ world, run, fault }) => (await world.commands()).unmark(changeKey(run.id, fault)),
+
+  isUntagged: true,
+  fromTags: (resources) => readLeft(resources, "command", left)[0]!.left,
+
+  byHand(state, { environment }) {
+    const { folder, undo } = commandIfUnchanged(state, environment) ?? {};
+    return undo ? [`${folder === undefined ? "" : `cd ${quoted(folder)} && `}${textOf(undo, state.targets)}`] : [];
+  },
+
+  reaches({ command, targets }, environment) {
+    const { undo, inForce = [] } = environment.commands?.[command] ?? {};
+    return undo && takesTargets([...undo, ...inForce]) ? targets : [];
+  },
+});
+
+/** Another fault may run the command on other targets meanwhile, unless its undo would restore those too. */
+function heldBy({ command: name, targets }: State, { run, undo = run }: CommandSettings): string[] {
+  const isPerTarget = targets.length > 0 && takesTargets(run) && takesTargets(undo);
+  return isPerTarget ? targets.map(({ id }) => `${id} by command ${name}`) : [`command ${name}`];
 }
 
 /**
@@ -225,7 +206,7 @@ function commandIfUnchanged(state: State, environment: Environment): CommandSett
 }
 
 /** @throws NeedsHuman if the command has changed: it would restore something else, and its check would confirm that */
-function recordedCommand({ state, world }: StateContext<State> & Clients): CommandSettings {
+function recordedCommand({ state, world }: FaultState<State> & Pick<FaultContext, "world">): CommandSettings {
   const command = commandIfUnchanged(state, world.environment);
   if (command) return command;
   const { command: name, undo } = state;

@@ -1,6 +1,6 @@
+import { z } from "zod";
 import { messageOf } from "../../../core/index.ts";
-import { faultKind, type Clients } from "../../../kinds/index.ts";
-import { defineFault, z } from "../../../kinds/plugin.ts";
+import { defineFault } from "../../../kinds/index.ts";
 import {
   alarmTexts,
   anyMember,
@@ -8,6 +8,7 @@ import {
   oneMember,
   ownAlarmId,
   type EtcdMemberClient,
+  type World,
 } from "../../../platform/index.ts";
 import { alarmKey, etcdAlarm, lookUntilFound, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
 import { memberTargets } from "../chores/targets.ts";
@@ -22,107 +23,108 @@ const arrivesWithinMs = 10_000;
 /**
  * Simulates etcd over its quota by raising the same alarm: the state is identical, and there is no data to clean up.
  */
-export default faultKind(
-  defineFault({
-    name: "etcd-space",
-    summary: "makes etcd refuse writes, as when it is out of space",
-    description:
-      "Raises the `NOSPACE` alarm, as etcd does when it exceeds `--quota-backend-bytes`. The whole cluster then refuses writes and new leases; reads, deletes and compactions still work. No data is written to fill it.",
-    undoneBy: "disarming that alarm only",
-    notes: [
-      "It counts as the loss of every member, so it needs `quorumLoss: expected` and an `etcdMembersDown` that allows them all. It is refused with `watchdog.job`, which can't reach etcd.",
-      "The alarm's id belongs to no member; `firedrill status --health` says that it is a drill's. `etcdctl alarm disarm` clears it by hand, along with all other alarms. If a member really runs out of space meanwhile, its alarm stays and the drill can't hold.",
-      "Some health checks restart an etcd that has an alarm. The drill `etcd-out-of-space` can miss that: its alarm lasts 20s by default, and its SLOs allow a member to restart.",
-      "With authentication, etcd 3.5.30 requires the role `root` to raise or disarm alarms; 3.5.16 doesn't.",
-    ],
-    example: { for: "30s" },
-    schema: z.strictObject({}),
-    wording: { clause: "etcd was out of space" },
-    together: true,
+export default defineFault({
+  name: "etcd-space",
+  summary: "makes etcd refuse writes, as when it is out of space",
+  description:
+    "Raises the `NOSPACE` alarm, as etcd does when it exceeds `--quota-backend-bytes`. The whole cluster then refuses writes and new leases; reads, deletes and compactions still work. No data is written to fill it.",
+  undoneBy: "disarming that alarm only",
+  notes: [
+    "It counts as the loss of every member, so it needs `quorumLoss: expected` and an `etcdMembersDown` that allows them all. It is refused with `watchdog.job`, which can't reach etcd.",
+    "The alarm's id belongs to no member; `firedrill status --health` says that it is a drill's. `etcdctl alarm disarm` clears it by hand, along with all other alarms. If a member really runs out of space meanwhile, its alarm stays and the drill can't hold.",
+    "Some health checks restart an etcd that has an alarm. The drill `etcd-out-of-space` can miss that: its alarm lasts 20s by default, and its SLOs allow a member to restart.",
+    "With authentication, etcd 3.5.30 requires the role `root` to raise or disarm alarms; 3.5.16 doesn't.",
+  ],
+  example: { for: "30s" },
+  schema: z.strictObject({}),
+  wording: { clause: "etcd was out of space" },
+  together: true,
 
-    prepare(_settings, { world, refuse }) {
-      // The Job has neither etcd's addresses nor its certificates, and gets no heartbeats while its cluster's etcd
-      // refuses writes.
-      if (world.environment.watchdog?.job)
-        refuse(
-          "the watchdog of this environment is a Job in the cluster and cannot undo this fault; remove watchdog.job",
-        );
-      return {};
-    },
-    describe: () => "make etcd refuse all writes by raising its NOSPACE alarm (undone by disarming the alarm)",
-
-    inject: async (_settings, { world, run, fault }) =>
-      oneMember(await world.etcd(), (member) => member.setNoSpace(ownAlarmId(run.id, fault), true, answersWithinMs)),
-
-    /** All members apply the same log, so if one refuses writes, they all do. */
-    async isActive(_settings, { world, run, fault, isUndoing }) {
-      if (isUndoing) return (await alarms(world, ownAlarmId(run.id, fault))).length > 0;
-      const { members } = await world.etcd();
-      const folder = alarmKey(world.environment, "");
-      const answers = await Promise.all(members.map((member) => triesToWrite(member, folder)));
-      const refused = answers.filter((answer) => answer === "refused").length;
-      const taken = answers.filter((answer) => answer === "taken").length;
-      const says =
-        taken > 0
-          ? "etcd accepts writes"
-          : refused > 0
-            ? `etcd refuses writes at ${refused} of ${members.length} endpoints`
-            : `etcd does not answer: ${answers[0] ?? "it has no endpoints"}`;
-      return { active: refused > 0 && taken === 0, partly: refused === 0 && taken === 0, says };
-    },
-
-    async undo(_settings, { world, clock, signal, run, fault, notAsBefore, progress }) {
-      const etcd = await world.etcd();
-      const id = ownAlarmId(run.id, fault);
-      if ((await alarms(world, id)).length === 0) {
-        const marks = await lookUntilFound(clock, signal, () =>
-          anyMember(etcd, (member) => member.keys(alarmKey(world.environment, id), answersWithinMs)),
-        );
-        if (marks.length === 0) return "nothing to undo: etcd has no alarm from this fault";
-        await lookUntilFound(clock, signal, () => alarms(world, id), arrivesWithinMs);
-      }
-      await anyMember(etcd, (member) => member.setNoSpace(id, false, answersWithinMs));
-      const standing = await alarms(world);
-      if (standing.some(({ memberId }) => memberId === id))
-        throw new Error("etcd still has the NOSPACE alarm from this fault");
-      progress?.done("alarm");
-      await anyMember(etcd, (member) => member.deletePrefix(alarmKey(world.environment, id), answersWithinMs));
-      // A member may really have run out of space in the meantime. Writes are then still refused, and that alarm is not
-      // ours to disarm.
-      if (standing.length > 0)
-        for (const alarm of alarmTexts(standing, await anyMember(etcd, (member) => member.members(answersWithinMs))))
-          notAsBefore?.(`etcd ${alarm}`);
-      return "disarmed the NOSPACE alarm from this fault";
-    },
-  }),
-  {
-    needs: ["etcd"],
-    etcd: { rights: ["alarms", "keys"] },
-    traits: { raisesAlarm: "NOSPACE" },
-    source: { selects: [], pick: ({ id }, { inventory }) => ({ targets: memberTargets(id, inventory) }) },
-    isKnownInactive: true,
-    earlyEnd: "watched",
-    released: { state: z.object({}) },
-    // Nothing can be written while the alarm is raised.
-    async beforeInject(context) {
-      const { world, run, fault, lastsMs } = context;
-      const tags = ownershipTagsFor(fault, lastsMs, { alarm: "NOSPACE" } satisfies z.input<typeof left>, context);
-      const key = alarmKey(world.environment, ownAlarmId(run.id, fault));
-      await oneMember(await world.etcd(), (member) => member.put(key, JSON.stringify(tags), answersWithinMs));
-    },
-    fromTags(fault, things) {
-      readLeft(things, etcdAlarm, left);
-      return { fault, lastsMs: 0 };
-    },
-    byHand: ({ fault }, environment, run, isPending) => [
-      ...(isPending("alarm") ? [etcdctl(environment, "alarm", "disarm")] : []),
-      etcdctl(environment, "del", alarmKey(environment, ownAlarmId(run.id, String(fault)))),
-    ],
+  prepare(_settings, { world, refuse }) {
+    // The Job has neither etcd's addresses nor its certificates, and gets no heartbeats while its cluster's etcd
+    // refuses writes.
+    if (world.environment.watchdog?.job)
+      refuse(
+        "the watchdog of this environment is a Job in the cluster and cannot undo this fault; remove watchdog.job",
+      );
+    return {};
   },
-);
+  describe: () => "make etcd refuse all writes by raising its NOSPACE alarm (undone by disarming the alarm)",
+
+  async inject(_settings, context) {
+    const { world, run, fault, lastsMs, targets, strike } = context;
+    const etcd = await world.etcd();
+    const id = ownAlarmId(run.id, fault);
+    // The marker comes first, because nothing can be written while the alarm is raised.
+    const tags = ownershipTagsFor(fault, lastsMs, { alarm: "NOSPACE" } satisfies z.input<typeof left>, context);
+    await oneMember(etcd, (member) =>
+      member.put(alarmKey(world.environment, id), JSON.stringify(tags), answersWithinMs),
+    );
+    const ids = targets.map((target) => target.id);
+    await strike(ids, () => oneMember(etcd, (member) => member.setNoSpace(id, true, answersWithinMs)));
+  },
+
+  /** All members apply the same log, so if one refuses writes, they all do. */
+  async isActive(_settings, { world, run, fault, isUndoing }) {
+    if (isUndoing) return (await alarms(world, ownAlarmId(run.id, fault))).length > 0;
+    const { members } = await world.etcd();
+    const folder = alarmKey(world.environment, "");
+    const answers = await Promise.all(members.map((member) => triesToWrite(member, folder)));
+    const refused = answers.filter((answer) => answer === "refused").length;
+    const taken = answers.filter((answer) => answer === "taken").length;
+    const says =
+      taken > 0
+        ? "etcd accepts writes"
+        : refused > 0
+          ? `etcd refuses writes at ${refused} of ${members.length} endpoints`
+          : `etcd does not answer: ${answers[0] ?? "it has no endpoints"}`;
+    return { active: refused > 0 && taken === 0, partly: refused === 0 && taken === 0, says };
+  },
+
+  async undo(_settings, { world, clock, signal, run, fault, notAsBefore, progress }) {
+    const etcd = await world.etcd();
+    const id = ownAlarmId(run.id, fault);
+    if ((await alarms(world, id)).length === 0) {
+      const marks = await lookUntilFound(clock, signal, () =>
+        anyMember(etcd, (member) => member.keys(alarmKey(world.environment, id), answersWithinMs)),
+      );
+      if (marks.length === 0) return "nothing to undo: etcd has no alarm from this fault";
+      await lookUntilFound(clock, signal, () => alarms(world, id), arrivesWithinMs);
+    }
+    await anyMember(etcd, (member) => member.setNoSpace(id, false, answersWithinMs));
+    const standing = await alarms(world);
+    if (standing.some(({ memberId }) => memberId === id))
+      throw new Error("etcd still has the NOSPACE alarm from this fault");
+    progress?.done("alarm");
+    await anyMember(etcd, (member) => member.deletePrefix(alarmKey(world.environment, id), answersWithinMs));
+    // A member may really have run out of space in the meantime. Writes are then still refused, and that alarm is not
+    // ours to disarm.
+    if (standing.length > 0)
+      for (const alarm of alarmTexts(standing, await anyMember(etcd, (member) => member.members(answersWithinMs))))
+        notAsBefore?.(`etcd ${alarm}`);
+    return "disarmed the NOSPACE alarm from this fault";
+  },
+
+  needs: ["etcd"],
+  etcd: { rights: ["alarms", "keys"] },
+  traits: { raisesAlarm: "NOSPACE" },
+  selects: [],
+  pick: ({ id }, { inventory }) => ({ targets: memberTargets(id, inventory) }),
+  isKnownInactive: true,
+  earlyEnd: "watched",
+  record: z.object({}),
+  fromTags(resources) {
+    readLeft(resources, etcdAlarm, left);
+    return {};
+  },
+  byHand: (_state, { fault, environment, run, isPending }) => [
+    ...(isPending("alarm") ? [etcdctl(environment, "alarm", "disarm")] : []),
+    etcdctl(environment, "del", alarmKey(environment, ownAlarmId(run.id, fault))),
+  ],
+});
 
 /** All alarms, or those with this id. */
-async function alarms(world: Clients["world"], id?: string) {
+async function alarms(world: World, id?: string) {
   const all = await anyMember(await world.etcd(), (member) => member.alarms(answersWithinMs));
   return all.filter(({ memberId }) => id === undefined || memberId === id);
 }

@@ -1,22 +1,15 @@
 import type { Target } from "../../../core/index.ts";
-import { faultKind } from "../../../kinds/index.ts";
-import { defineFault } from "../../../kinds/plugin.ts";
-import { checkEnded, deletePod, deletingPods, pickDaemons, podKilling } from "../objects/pods.ts";
+import { defineFault } from "../../../kinds/index.ts";
+import { deletingPods, pickDaemons, podKilling } from "../objects/pods.ts";
 
-export default faultKind(
-  defineFault({
-    name: "daemon-kill",
-    summary: "deletes a DaemonSet's pods on the selected nodes",
-    example: { graceSeconds: 0, select: { namespace: "shop", owner: "daemonset/agent", pick: "one-per-zone" } },
-    schema: podKilling.schema,
-    wording: { participle: "killed" },
-    describe: ({ graceSeconds }, { targets }) =>
-      `${podKilling.says(targets, graceSeconds)}, on ${nodesOf(targets)}; a DaemonSet starts the new pod once the old one has terminated`,
-    inject: deletePod,
-    isActive: (_settings, context) => checkEnded(context.target, context),
-  }),
-  deletingPods(pickDaemons),
-);
+export default defineFault({
+  name: "daemon-kill",
+  summary: "deletes a DaemonSet's pods on the selected nodes",
+  example: { graceSeconds: 0, select: { namespace: "shop", owner: "daemonset/agent", pick: "one-per-zone" } },
+  describe: ({ graceSeconds }, { targets }) =>
+    `${podKilling.says(targets, graceSeconds)}, on ${nodesOf(targets)}; a DaemonSet starts the new pod once the old one has terminated`,
+  ...deletingPods(pickDaemons),
+});
 
 function nodesOf(pods: readonly Target[]): string {
   return pods.map(({ node }) => node).join(", ");

@@ -19,7 +19,7 @@ import {
   podSelects,
   podTarget,
   requireOnCluster,
-  type Binding,
+  type FaultDefinition,
   type InjectContext,
   type ObserveContext,
   type PlanContext,
@@ -79,23 +79,24 @@ export const podKilling = {
 
 type KillSettings = z.output<typeof podKilling.schema>;
 
-/** Binds a fault that only deletes the pods which `pick` chooses. */
-export function deletingPods(pick: (spec: FaultSpec, context: PlanContext) => Pod[]): Binding<KillSettings, undefined> {
+/** What the faults have in common that only delete the pods which `pick` chooses. */
+export function deletingPods(pick: (spec: FaultSpec, context: PlanContext) => Pod[]) {
   return {
+    schema: podKilling.schema,
+    wording: { participle: "killed" },
     needs: ["kubernetes"],
     permissions: podKilling.permissions,
-    source: {
-      selects: podSelects,
-      preflight: preflightDeletions,
-      pick(spec, context) {
-        const pods = pick(spec, context);
-        const effectWithinMs = goneWithinMs(pods, spec.graceSeconds);
-        return { targets: pods.map(podTarget), objections: mirrorObjections(pods), effectWithinMs };
-      },
-    },
+    selects: podSelects,
     isKnownInactive: true,
-    released: { settings: (settings) => settings },
-  };
+    pick(spec, context) {
+      const pods = pick(spec, context);
+      const effectWithinMs = goneWithinMs(pods, spec.graceSeconds);
+      return { targets: pods.map(podTarget), objections: mirrorObjections(pods), effectWithinMs };
+    },
+    preflight: preflightDeletions,
+    inject: deletePod,
+    isActive: (_settings, context) => checkEnded(context.target, context),
+  } satisfies Omit<FaultDefinition<typeof podKilling.schema>, "name">;
 }
 
 /** Deletes exactly this pod. One that is already gone, or was replaced under the same name, is spared. */

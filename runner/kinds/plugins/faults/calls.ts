@@ -1,6 +1,6 @@
 /** Calls a fault's own functions, in the plugin's process. */
 import { z } from "zod";
-import { asJson } from "../../fault-adapter/steps.ts";
+import { asJson } from "../../lifecycle/steps.ts";
 import type { FaultPlugin } from "../../plugin.ts";
 import { faultMethods, type FaultCall, type FaultDescription, type FaultReply, type Remote } from "../protocol.ts";
 import { parseReturned } from "../session.ts";

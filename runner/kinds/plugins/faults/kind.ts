@@ -1,4 +1,4 @@
-/** A plugin's fault in a run: the adapter's kind, with processes, a marker and a copy of the code around it. */
+/** A plugin's fault in a run: its definition, with processes, a marker and a copy of the code around it. */
 import {
   DeadlineExceeded,
   messageOf,
@@ -9,13 +9,14 @@ import {
 } from "../../../core/index.ts";
 import type { Kind } from "../../../../scenarios/schema.ts";
 import type { World } from "../../../platform/index.ts";
-import { readAnswer } from "../../fault-adapter/check.ts";
-import type { InjectContext, ObserveContext } from "../../fault-context.ts";
-import { undoMs, type Fault, type MissingTarget } from "../../fault.ts";
+import type { FaultState, MissingTarget, ObserveContext } from "../../fault-context.ts";
+import type { Fault, FaultHost } from "../../fault.ts";
+import { checkFault, readAnswer } from "../../lifecycle/check.ts";
+import { undoMs, type Settings } from "../../lifecycle/steps.ts";
 import type { OwnTarget } from "../../plugin.ts";
 import { settingsAmong, type FaultDescription, type PluginFile } from "../protocol.ts";
-import { adapt } from "./adapt.ts";
 import { keepCopy, readTrustedCode, whatChanged, type PluginCode } from "./code.ts";
+import { defineRemoteFault } from "./definition.ts";
 import { markerPath, writeMarker, type Marker } from "./markers.ts";
 import { RemoteFault } from "./remote.ts";
 import { Secrets } from "./secrets.ts";
@@ -32,6 +33,8 @@ interface Running {
   /** How a check first failed. The plugin's other answers can't be believed then. */
   failure?: string;
 }
+
+type RecoveryContext = ObserveContext & FaultState<unknown>;
 
 /** A missing pid as a string. systemd, supervisord and Docker report 0. */
 const noPid = /^(?:0|-1|undefined|null|NaN)$/;
@@ -52,13 +55,13 @@ export function pluginFault(
       faults.set(fault, { remote: new RemoteFault(plugin, description, new Secrets(world)), seen: new Set() });
     return faults.get(fault)!;
   }
-  const kind = adapt(description, (world, fault) => running(world, fault).remote);
+  const kind = defineRemoteFault(description, (world, fault) => running(world, fault).remote);
   let read: Promise<PluginCode> | undefined;
   const code = (): Promise<PluginCode> => (read ??= readTrustedCode(plugin));
 
-  async function inject(plan: FaultPlan, context: InjectContext): Promise<void> {
+  const inject: FaultHost["inject"] = async (fault, context, next) => {
     const { world, run, clock } = context;
-    const own = running(world, idOf(plan));
+    const own = running(world, fault);
     const { remote } = own;
     remote.note = context.note;
     own.listedBefore = remote.listed;
@@ -81,22 +84,27 @@ export function pluginFault(
         writeMarker(markerPath(record, context), own.marker);
         await context.amend(record);
       };
-      await kind.inject(plan, { ...context, amend });
+      // A kill leaves no marks, and may take long.
+      if (!kind.undo) context.allMarked?.();
+      await next({ ...context, amend });
     } finally {
       await remote.end("inject");
     }
-  }
+  };
 
   /** A target is back once it is listed again. After a kill it also has to have a new id, or be seen to have recovered. */
-  async function missing(plan: FaultPlan, context: ObserveContext): Promise<MissingTarget[]> {
-    const { remote, seen, listedBefore } = running(context.world, idOf(plan));
-    const listed = (await remote.call("targets", plan.settings!, {
-      fault: idOf(plan),
-      signal: context.signal,
-    })) as OwnTarget[];
+  async function checkRecovery(settings: Settings, context: RecoveryContext): Promise<MissingTarget[]> {
+    const { fault, signal } = context;
+    const plan = context.planned as FaultPlan;
+    const { remote, seen, listedBefore } = running(context.world, fault);
+    const listed = (await remote.call("targets", settings, { fault, signal })) as OwnTarget[];
     const ids = new Set(listed.map((one) => one.id ?? one.name));
     const same = plan.targets.filter(({ external }) => ids.has(external!.id));
-    const checks = plan.undo || same.length === 0 ? [] : await kind.observe!({ ...plan, targets: same }, context);
+    const { world, clock, run } = context;
+    const checks =
+      kind.undo || same.length === 0
+        ? []
+        : await checkFault(kind, { ...plan, targets: same }, { world, clock, run, signal });
     const found = plan.targets.map(async ({ id, name: own, external }): Promise<MissingTarget> => {
       const now = listed.find((one) =>
         ids.has(external!.id)
@@ -105,7 +113,7 @@ export function pluginFault(
       );
       if (!now) return { id, says: `plugin ${name} no longer lists ${external!.noun} ${own}` };
       if (!ids.has(external!.id)) {
-        const says = await whyNoReplacement(remote, now, plan, context);
+        const says = await whyNoReplacement(remote, now, settings, context);
         if (says !== undefined) return { id, says };
       }
       const pending = checks.find((check) => check.id === id && (check.took || !seen.has(id)));
@@ -114,28 +122,24 @@ export function pluginFault(
     return Promise.all(found);
   }
 
-  return {
-    ...kind,
-    validate,
+  const host: FaultHost = {
     inject,
-    ...(methods.includes("targets") && { missing }),
-    async plan(spec, context) {
-      const { world } = context;
+    async plan(spec, { world }, next) {
       const { digest } = await code();
       const settings = running(world, spec.id).remote.secrets.sealSettings(settingsAmong(spec, kind.schema.shape));
-      const plan = await kind.plan({ ...spec, ...settings }, context);
-      if (!plan.undo) return plan;
+      const plan = await next({ ...spec, ...settings });
+      // It isn't known what a plugin's kill leaves of its targets.
+      if (!plan.undo) return { ...plan, maySurvive: true };
       return {
         ...plan,
         undo: { ...plan.undo, plugin: { digest, undoMs: undoMs(kind), undoneBy: description.undoneBy } },
         objections: [...plan.objections, ...(world.environment.watchdog?.job ? [noJob] : [])],
       };
     },
-    async observe(plan, context) {
-      const { world, signal } = context;
-      const own = running(world, idOf(plan));
+    async check(fault, { world, signal }, next) {
+      const own = running(world, fault);
       try {
-        const checks = await kind.observe!(plan, context);
+        const checks = await next();
         for (const { id, took } of checks) if (took) own.seen.add(id);
         return checks;
       } catch (error) {
@@ -145,20 +149,27 @@ export function pluginFault(
         throw error;
       }
     },
+    async undo(record, context, next) {
+      const { remote, marker } = running(context.world, String(record["fault"]));
+      await remote.end("inject");
+      return marker ? undoAsInjected(remote, { ...marker, record }, context) : next();
+    },
+  };
+
+  return {
+    ...kind,
+    validate,
+    host,
+    ...(methods.includes("targets") && { checkRecovery }),
     ...(kind.undo && {
-      preflight: async (_plan, { world, clock }) => keepCopy(await code(), world, clock),
-      async finalCheck(plan, { world }) {
-        const own = running(world, idOf(plan));
+      preflight: async (_settings, { world, clock }) => keepCopy(await code(), world, clock),
+      async finalCheck(_settings, { world, fault }) {
+        const own = running(world, fault);
         const changed = await whatChanged(await code());
         if (changed !== undefined)
           own.failure = `plugin ${name} is no longer what was planned: ${changed} during the run`;
         if (own.failure !== undefined) throw new Error(own.failure);
         return [];
-      },
-      async undo(record, context) {
-        const { remote, marker } = running(context.world, String(record["fault"]));
-        await remote.end("inject");
-        return marker ? undoAsInjected(remote, { ...marker, record }, context) : kind.undo!(record, context);
       },
     }),
   };
@@ -168,23 +179,19 @@ export function pluginFault(
 async function whyNoReplacement(
   remote: RemoteFault,
   { id, ...listed }: OwnTarget,
-  plan: FaultPlan,
-  { run, signal }: ObserveContext,
+  settings: Settings,
+  { fault, run, signal }: RecoveryContext,
 ): Promise<string | undefined> {
   const { name, methods, together } = remote.description;
   if (id === undefined || noPid.test(id)) return `plugin ${name} lists ${listed.name} without a new id`;
-  if (plan.undo) return undefined;
+  if (methods.includes("undo")) return undefined;
   const target = { labels: {}, zone: "", ...listed, id };
-  const about = { fault: idOf(plan), signal, target, targets: [target] };
+  const about = { fault, signal, target, targets: [target] };
   // The old state may name the old process. A refusal only says that this one shouldn't be hit.
   const state = methods.includes("prepare")
-    ? await remote.call("prepare", plan.settings!, { ...about, refuse: () => {} })
+    ? await remote.call("prepare", settings, { ...about, refuse: () => {} })
     : undefined;
-  const given = await remote.call("isActive", plan.settings!, { ...about, run, state, isUndoing: false });
+  const given = await remote.call("isActive", settings, { ...about, run, state, isUndoing: false });
   const { active, partly, says } = readAnswer(name, together && Array.isArray(given) ? given[0] : given);
   return active || partly ? (says ?? `${name} is still in effect on ${listed.name}`) : undefined;
-}
-
-function idOf({ before }: FaultPlan): string {
-  return String(before!["fault"]);
 }

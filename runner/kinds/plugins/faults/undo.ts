@@ -1,13 +1,14 @@
 /** Undoes a plugin's fault, in its run or after it. No other plugin is needed for that. */
 import { z } from "zod";
 import { ExpectedError, isProcessAlive, messageOf, type UndoRecord } from "../../../core/index.ts";
-import { notBegun } from "../../fault-adapter/undo.ts";
 import type { FaultContext } from "../../fault-context.ts";
 import type { Fault } from "../../fault.ts";
+import { checkRecordedFault } from "../../lifecycle/check.ts";
+import { notBegun, undoOf } from "../../lifecycle/undo.ts";
 import type { FaultTarget } from "../../plugin.ts";
 import { describePlugin, killGroup } from "../plugin-process.ts";
-import { adapt } from "./adapt.ts";
 import { copyOf, readCode, whatChanged } from "./code.ts";
+import { defineRemoteFault } from "./definition.ts";
 import { markerPath, readMarker, undone, writeMarker, type Marker } from "./markers.ts";
 import { RemoteFault } from "./remote.ts";
 import { Secrets } from "./secrets.ts";
@@ -53,7 +54,10 @@ async function undoWith(remote: RemoteFault, record: UndoRecord, context: FaultC
   try {
     // Loading must not use up the time of the check before the undo.
     await remote.start("read");
-    return await adapt(remote.description, () => remote).undo!(record, context);
+    return await undoOf(
+      defineRemoteFault(remote.description, () => remote),
+      record,
+    )!.attempt(context);
   } finally {
     await remote.end("undo");
     remote.note = undefined;
@@ -78,16 +82,21 @@ export function leftByPlugin(name: string, written: unknown): Fault | undefined 
   if (!plugin) return undefined;
   const { digest, undoMs, undoneBy } = plugin;
   let attempt: Attempt | undefined;
-  const unloaded = adapt({ name, schema: {}, methods: ["undo"], ...(undoneBy !== undefined && { undoneBy }) }, () => {
-    throw new Error(`plugin ${name} is only loaded for its undo`);
-  });
+  const unloaded = defineRemoteFault(
+    { name, schema: {}, methods: ["undo"], ...(undoneBy !== undefined && { undoneBy }) },
+    () => {
+      throw new Error(`plugin ${name} is only loaded for its undo`);
+    },
+  );
   return {
     ...unloaded,
-    undoWithinMs: undoMs,
-    fromTags: (_fault, [thing]) => thing!.left as UndoRecord,
-    async undo(record, context) {
-      attempt ??= await chooseCode(name, digest, record, context);
-      return attempt(context);
+    timeouts: { undoMs },
+    fromTags: ([marker]) => marker!.left,
+    host: {
+      async undo(record, context) {
+        attempt ??= await chooseCode(name, digest, record, context);
+        return attempt(context);
+      },
     },
   };
 }
@@ -159,9 +168,14 @@ async function findListed(name: string, { world }: FaultContext) {
 
 /** @throws if the code that injected it still sees the fault */
 async function requireEnded(original: RemoteFault, marker: Marker, context: FaultContext): Promise<void> {
-  const plan = { targets: [], says: "", objections: [], undo: marker.record };
   const checks = await useInjectedCode(original, marker, context)
-    .then(() => adapt(marker.description, () => original).observe!(plan, context))
+    .then(() =>
+      checkRecordedFault(
+        defineRemoteFault(marker.description, () => original),
+        marker.record,
+        context,
+      ),
+    )
     .catch((error: unknown) => {
       context.signal.throwIfAborted();
       context.note(`the run's copy of the plugin could not confirm the undo: ${messageOf(error)}`);

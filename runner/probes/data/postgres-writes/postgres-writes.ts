@@ -5,7 +5,7 @@ import { advice, exitCodes, ExpectedError, listed, messageOf, withDeadline, type
 import { parsePostgresUrl, type Environment } from "../../../environment/index.ts";
 import { defineWritesProbe } from "../../../kinds/index.ts";
 import { PostgresRefusal, schemaOf } from "../../../platform/index.ts";
-import { tableCleanup, undoFault } from "../../../undoing/index.ts";
+import { cleanupOf, tableCleanup, undoFault } from "../../../undoing/index.ts";
 
 interface Settings {
   readonly database?: string | undefined;
@@ -82,7 +82,7 @@ export default defineWritesProbe<Settings>({
       );
     const cleaned = await registerCleanup(`the table ${table.name} in database ${database.name}`, record);
     const close = async (): Promise<void> => {
-      const undo = { id: probe, fault: tableCleanup, record, timeoutMs: undefined, cutShortMs: undefined };
+      const undo = { id: probe, undo: cleanupOf(tableCleanup, record), timeoutMs: undefined, cutShortMs: undefined };
       const { verified, said } = await undoFault({ ...undo, world, clock, run, note });
       cleaned(verified, said);
       if (!verified) note(`probe ${probe} could not drop its table ${table.name}: ${said}`);

@@ -5,13 +5,13 @@ import zonePartition from "../../../../runner/faults/aws/zone-partition/zone-par
 import type { MachineRef, RegisteredTarget, TcpResult, World } from "../../../../runner/platform/index.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { selecting, underTest, type AnyFault } from "../fault-under-test.ts";
+import { selecting, underTest, type Fault } from "../fault-under-test.ts";
 
 const peer4 = { select: { names: ["peer-4"], zone: "eu-west-1b" } };
 const cluster = { kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" } };
 
 /** Nine machines without etcd. Tests say what the network does, whatever the fault asked of AWS. */
-function platform(fault: AnyFault, environment: object = {}) {
+function platform(fault: Fault, environment: object = {}) {
   const aws = new FakeAws();
   for (const [index, one] of [...aws.instances.values()].entries())
     Object.assign(one, { address: `10.200.${Math.floor(index / 3)}.${index + 1}` });

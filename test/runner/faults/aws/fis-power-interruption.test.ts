@@ -11,7 +11,7 @@ import { sampleScenario } from "../../sample-scenario.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { sampleTemplate } from "./fake-fis.ts";
 import { front } from "./fake-shifts.ts";
-import { injected, onPlatform, planned, refuses, undoesEverything, type AnyFault } from "../fault-under-test.ts";
+import { injected, onPlatform, planned, refuses, undoesEverything, type Fault } from "../fault-under-test.ts";
 import { aimAt, powerInterruption, templateOf, useTemplate } from "./fis-templates.ts";
 import { verdictText } from "../../../verdict-text.ts";
 
@@ -33,7 +33,7 @@ const shift = (target: object): Parts[string] => [
 ];
 const spec = { template: sampleTemplate.id, allow: resourceClasses, for: 5 * minuteMs };
 
-function having(some: Parts, change?: Change): AnyFault {
+function having(some: Parts, change?: Change): Fault {
   return onPlatform(fisExperiment, (aws) => {
     const tag = (one: { tags?: object } | undefined, AzImpairmentPower: string) =>
       (one!.tags = { ...one!.tags, AzImpairmentPower });
@@ -49,7 +49,7 @@ function having(some: Parts, change?: Change): AnyFault {
   });
 }
 
-async function refusalsOf(fault: AnyFault, policy: Record<string, unknown>): Promise<string> {
+async function refusalsOf(fault: Fault, policy: Record<string, unknown>): Promise<string> {
   const [one, plan] = await planned(fault, spec);
   const inventory = one.aws.inventory();
   const refusals = refusalsFor({
@@ -73,7 +73,7 @@ async function refusalsOf(fault: AnyFault, policy: Record<string, unknown>): Pro
 describe("fis-experiment with AWS's scenario of a power interruption", () => {
   const whole = { ...parts, shift: shift({ resourceArns: [front.arn] }) };
   const wholeSpec = { ...spec, for: 35 * minuteMs };
-  const live = async (fault: AnyFault, lastsMs: number, meanwhile: Change = ({ fis }) => fis.proceed()) =>
+  const live = async (fault: Fault, lastsMs: number, meanwhile: Change = ({ fis }) => fis.proceed()) =>
     (await liveThrough({ fault, spec: { template: spec.template, allow: spec.allow }, lastsMs, meanwhile })).run
       .verdict;
 
@@ -233,7 +233,7 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
   );
 
   /** A cache whose first node is the primary; `nodes` can be reordered. */
-  const withCache = (nodes: string[], change?: Change): AnyFault => {
+  const withCache = (nodes: string[], change?: Change): Fault => {
     const arn = "arn:aws:elasticache:eu-west-1:123456789012:replicationgroup:sessions";
     const find = async (): Promise<ManagedResource> => ({
       service: "elasticache",
@@ -339,7 +339,7 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
 
   it("needs more permissions only for what the drill allows", () => {
     const added = (more: object) =>
-      actionsFor(fisExperiment as AnyFault, { id: "f", kind: "k", ...more }).filter(
+      actionsFor(fisExperiment as Fault, { id: "f", kind: "k", ...more }).filter(
         (one) => !fisExperiment.permissions.iam.includes(one),
       );
     assert.deepEqual(

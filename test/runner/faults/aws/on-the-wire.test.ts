@@ -27,7 +27,7 @@ import instanceIsolate from "../../../../runner/faults/aws/instance-isolate/inst
 import volumeDetach from "../../../../runner/faults/aws/volume-detach/volume-detach.ts";
 import zonePartition from "../../../../runner/faults/aws/zone-partition/zone-partition.ts";
 import { worldOf } from "../../platform/worlds.ts";
-import { selecting, type AnyFault } from "../fault-under-test.ts";
+import { selecting, type Fault } from "../fault-under-test.ts";
 import { injectOn, planOn } from "../real-clients.ts";
 
 const foreverMs = 600_000;
@@ -82,7 +82,7 @@ describe("a fault on an EC2 with IPv6 that never shows tags", () => {
     ];
   };
 
-  async function breakBy(fault: AnyFault, spec: Record<string, unknown>): Promise<() => Promise<string>> {
+  async function breakBy(fault: Fault, spec: Record<string, unknown>): Promise<() => Promise<string>> {
     lab.aws.markWhole();
     return injectOn(world, fault, spec);
   }

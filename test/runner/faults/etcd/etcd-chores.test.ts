@@ -9,7 +9,7 @@ import { leaderOf } from "../../../../runner/kinds/index.ts";
 import { quorumSum } from "../../../../runner/planning/index.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { FakeChores } from "./fake-chores.ts";
-import { injected, planned, platformFor, underTest, type AnyFault } from "../fault-under-test.ts";
+import { injected, planned, platformFor, underTest, type Fault } from "../fault-under-test.ts";
 import { verdictText } from "../../../verdict-text.ts";
 
 type Flaw = (chores: FakeChores) => unknown;
@@ -24,7 +24,7 @@ const newcomer =
 const none: Flaw = () => {};
 
 describe("etcd's chores", () => {
-  const rows: [string, AnyFault, Flaw, exitCode: number, RegExp][] = [
+  const rows: [string, Fault, Flaw, exitCode: number, RegExp][] = [
     ["a defragmentation", defrag, none, 0, /all 9 etcd members were defragmented at .*; it took/],
     ["a defragmentation that frees nothing", defrag, ignores("defrag"), 4, /8.0 MB are free/],
     ["a replacement", replace, none, 0, /etcd member peer-3 \(1 of 9\) was replaced at .*; it took/],

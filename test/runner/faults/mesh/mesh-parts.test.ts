@@ -11,11 +11,11 @@ import { undoFault } from "../../../../runner/undoing/index.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
 import { FakeMesh } from "./fake-mesh.ts";
-import { names, underTest, type AnyFault } from "../fault-under-test.ts";
+import { names, underTest, type Fault } from "../fault-under-test.ts";
 
 const ofWeb = (mesh: string, more = {}) => ({ select: { namespace: "shop", owner: "deployment/web", mesh, ...more } });
 
-function inMesh(kind: MeshKind, fault: AnyFault, settings: object = {}) {
+function inMesh(kind: MeshKind, fault: Fault, settings: object = {}) {
   const aws = new FakeAws();
   const mesh = new FakeMesh(aws.kubernetes, kind);
   const plain = aws.world();

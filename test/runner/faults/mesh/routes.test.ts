@@ -12,7 +12,7 @@ import { FakeAws } from "../aws/fake-aws.ts";
 import type { FakeKubernetes } from "../kubernetes/fake-kubernetes.ts";
 import { FakeMesh } from "./fake-mesh.ts";
 import { addRoutedService } from "./fake-routes.ts";
-import { platformFor, underTest, type AnyFault } from "../fault-under-test.ts";
+import { platformFor, underTest, type Fault } from "../fault-under-test.ts";
 import { verdictText } from "../../../verdict-text.ts";
 
 const spec = { select: { namespace: "shop", owner: "deployment/web" } };
@@ -29,7 +29,7 @@ const canary = () => [
   { matches: [{ path: { value: "/cart" } }] },
 ];
 
-function onMesh(kind: MeshKind, fault: AnyFault = routeError) {
+function onMesh(kind: MeshKind, fault: Fault = routeError) {
   const one = underTest(fault, platformFor(routeError));
   return { ...one, mesh: new FakeMesh(one.kubernetes, kind) };
 }

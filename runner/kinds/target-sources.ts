@@ -1,14 +1,20 @@
-import type { FaultSpec } from "../../../scenarios/schema.ts";
-import { byName, ExpectedError, matchesPatterns, type Target } from "../../core/index.ts";
-import type { PlanContext } from "../fault-context.ts";
-import type { FaultTarget, OwnTarget } from "../plugin.ts";
-import { pickPods, podTarget, selectsPods } from "../pod-selection.ts";
-import { machineSelects, machinesIn, matchMachines, pickFrom, requireTargets, targetOf } from "../select.ts";
-import type { Selection, TargetSource } from "./binding.ts";
+/** The two ways in which a fault that has no `pick` of its own finds its targets. */
+import type { FaultSpec } from "../../scenarios/schema.ts";
+import { byName, ExpectedError, matchesPatterns, type Target } from "../core/index.ts";
+import type { PlanContext, Selection } from "./fault-context.ts";
+import type { Fault, Requirements } from "./fault.ts";
+import type { FaultTarget } from "./plugin.ts";
+import { pickPods, podTarget, selectsPods } from "./pod-selection.ts";
+import { machineSelects, machinesIn, matchMachines, pickFrom, requireTargets, targetOf } from "./select.ts";
+import { inventoryRules } from "./rbac.ts";
 
 /** Selects pods if the selection uses pod keys, otherwise machines. */
 export const machinesOrPods = {
   selects: [...machineSelects, "namespace", "labels", "owner", "node"],
+  requirements: (select: NonNullable<FaultSpec["select"]>): Requirements =>
+    selectsPods(select) || select.node !== undefined
+      ? { needs: ["kubernetes"], permissions: { iam: [], rbac: inventoryRules } }
+      : { permissions: { iam: [] } },
   pick({ id, select }: Pick<FaultSpec, "id" | "select">, context: PlanContext): Selection {
     if (!select) throw new ExpectedError(`fault ${id} needs targets; choose machines or pods with select`);
     if (selectsPods(select) || select.node !== undefined) {
@@ -24,21 +30,21 @@ export const machinesOrPods = {
       details: detailsOf(picked.map((machine) => ({ ...machine, labels: machine.tags }))),
     };
   },
-} satisfies TargetSource;
+};
 
-type ListContext = Pick<PlanContext, "world" | "inventory" | "signal">;
+type ListContext = Pick<PlanContext, "world" | "signal">;
 
 /** Selects among the targets that a fault lists itself. */
-export function ownTargets(
-  list: (spec: FaultSpec, context: ListContext) => Promise<readonly OwnTarget[]>,
-  noun?: string,
-): TargetSource {
+export function ownTargets({
+  targets: list,
+  noun,
+}: Pick<Fault, "targets" | "noun">): Pick<Fault, "selects" | "pick" | "candidateZones"> {
   // Faults with the same noun mean the same things, and no id is mistaken for a machine's.
   const idOf = ({ kind }: FaultSpec, id: string): string => `${noun ?? kind}/${id}`;
   const hasName = (spec: FaultSpec, { name, id }: FaultTarget, wanted: string): boolean =>
     [name, id, idOf(spec, id)].includes(wanted);
-  async function find(spec: FaultSpec, context: ListContext) {
-    const all = (await list(spec, context))
+  async function find(spec: FaultSpec, { world, signal = new AbortController().signal }: ListContext) {
+    const all = (await list!(spec, { fault: spec.id, world, signal }))
       .map(({ name, id = name, labels = {}, zone = "", address }) => ({ name, id, labels, zone, address }))
       .sort((a, b) => byName(a, b) || (a.id < b.id ? -1 : 1));
     for (const [id, same] of Map.groupBy(all, (one) => one.id))

@@ -1,0 +1,110 @@
+import type { FaultSpec } from "../../../scenarios/schema.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, type FaultPlan } from "../../core/index.ts";
+import type { PlanContext, PlanDetails, Selection } from "../fault-context.ts";
+import type { Fault } from "../fault.ts";
+import { releasedLayoutOf } from "../released/layouts.ts";
+import { checkStep, on, where } from "./check.ts";
+import {
+  asJson,
+  configuredFor,
+  keyOf,
+  plannedRecord,
+  splitState,
+  stepsFor,
+  type Prepared,
+  type Settings,
+  type Work,
+} from "./steps.ts";
+
+/**
+ * Selects the targets, prepares each, and objects to those on which the fault is active already. It touches nothing.
+ *
+ * @throws ExpectedError when the selection matches nothing
+ */
+export function prepareFault(kind: Fault, spec: FaultSpec, context: PlanContext): Promise<FaultPlan> {
+  const next = (changed: FaultSpec): Promise<FaultPlan> => makePlan(kind, changed, context);
+  return kind.host?.plan?.(spec, context, next) ?? next(spec);
+}
+
+async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext): Promise<FaultPlan> {
+  const context = { ...planContext, signal: planContext.signal ?? new AbortController().signal, fault: spec.id };
+  const own = Object.entries(spec).filter(([key]) => Object.hasOwn(kind.schema.shape, key));
+  const settings = asJson(Object.fromEntries(own), `a setting of fault ${spec.id}`) as Settings;
+
+  const { details, found, ...selected }: Selection = (await kind.pick?.(spec, planContext)) ?? { targets: [] };
+  const prepared = await Promise.all(
+    stepsFor(kind, selected.targets, details).map(async ({ targets }, index) => {
+      const said: PlanDetails[] = [];
+      const state = await kind.prepare?.(spec, {
+        ...context,
+        kind: kind.name,
+        target: targets[0]!,
+        targets,
+        found: found?.[index],
+        refuse: (why) => void said.push({ objections: [why] }),
+        plan: (more) => void said.push(more),
+      });
+      return { said, state: asJson(state, `what prepare of ${kind.name} returned`) };
+    }),
+  );
+  const said = [selected, ...prepared.flatMap((one) => one.said)];
+  const { targets, ...planned } = Object.assign({}, ...said) as Selection;
+  const states = prepared.map(({ state }) => state);
+  const steps = stepsFor(kind, targets, details).map((step, index) => ({ ...step, state: states[index] }));
+  const work = { fault: spec.id, lastsMs: context.lastsMs, settings, steps, planned };
+
+  const objections = [...new Set(said.flatMap((one) => one.objections ?? []))];
+  if (objections.length === 0 && !kind.isKnownInactive && !kind.isSelfVerifying)
+    objections.push(...(await objectionsIfActive(kind, work, context)));
+
+  const { hasUndo, unobservable } = configuredFor(kind, work, steps[0], context);
+  const released = releasedLayoutOf(kind);
+  const approved = released ? released.settings?.(settings, states as Settings[]) : settings;
+  const { injectMs, effectMs } = kind.timeouts ?? {};
+  const all = steps.flatMap((step) => step.targets);
+  const withState = steps.filter(({ state }) => state !== undefined);
+  return {
+    ...(injectMs !== undefined && { waitsMs: injectMs }),
+    ...(effectMs !== undefined && { effectWithinMs: effectMs }),
+    ...(unobservable !== undefined && { unobservable }),
+    ...planned,
+    targets: hasUndo && !kind.isSelfVerifying ? targets.map((target) => ({ ...target, survives: true })) : targets,
+    says:
+      planned.says ?? (await kind.describe?.(settings, { ...context, targets: all, states })) ?? describe(kind, work),
+    undo: kind.undo ? plannedRecord(kind, work) : null,
+    objections,
+    before: {
+      fault: spec.id,
+      settings,
+      states: Object.fromEntries(withState.map((step) => [keyOf(kind, step), splitState(kind, step.state).live])),
+      ...(details && { details }),
+    } satisfies Prepared,
+    ...(approved && { settings: approved }),
+  };
+}
+
+async function objectionsIfActive(
+  kind: Fault,
+  work: Work,
+  { world, clock = realClock, signal, isResponse }: PlanContext & { readonly signal: AbortSignal },
+): Promise<string[]> {
+  const context = { world, clock, signal, isResponse, run: { id: "plan", drill: "" } };
+  const { name, hasUndo } = configuredFor(kind, work, work.steps[0], context);
+  const objections = work.steps.map(async (step) => {
+    const checks = await checkStep(kind, work, step, context).catch((error: unknown) => {
+      if (error instanceof ExpectedError) throw error;
+      const message = `fault ${work.fault}: cannot tell whether ${name} is already in effect: ${messageOf(error)}`;
+      throw new ExpectedError(message, exitCodes.inconclusive, { cause: error });
+    });
+    const isActive = checks.map(({ took, inForce = took }) => (hasUndo ? inForce : took));
+    const place = where(kind, step, isActive);
+    return place === undefined ? [] : [`${name} is already in effect${place}: the drill would prove nothing`];
+  });
+  return (await Promise.all(objections)).flat();
+}
+
+function describe({ name, undo, undoneBy }: Fault, { settings, steps }: Work): string {
+  const values = Object.entries(settings).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
+  const undone = undo ? `undone by ${undoneBy}` : "not undone";
+  return `inject ${name}${on(steps.flatMap(({ targets }) => targets))}${values.length > 0 ? ` with ${values.join(", ")}` : ""} (${undone})`;
+}

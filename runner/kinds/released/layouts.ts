@@ -1,0 +1,51 @@
+/**
+ * An approval is a hash of a plan's targets, undo record and settings, so each released kind keeps the layout that it was
+ * released with. A kind that is not listed here has all its settings in its plan. The faults know nothing of this.
+ */
+import type { UndoRecord } from "../../core/index.ts";
+import { undoDigest, type Environment } from "../../environment/index.ts";
+import type { Fault } from "../fault.ts";
+
+type Values = Readonly<Record<string, unknown>>;
+
+interface ReleasedLayout {
+  /** The plan's settings, from those of the drill and from what each call of `prepare` returned. Without it, there are none. */
+  settings?(settings: Values, states: readonly Values[]): Values | undefined;
+  /** Its undo record has no `lastsMs`. */
+  readonly omitsDuration?: true;
+  /** For a sweep: adds what an earlier version left out of a record, from the environment that the run began with. */
+  upgradeRecord?(record: UndoRecord, original: Environment): UndoRecord;
+}
+
+const aws: Readonly<Record<string, ReleasedLayout>> = {
+  "edge-rule": { settings: ({ url }) => ({ url }) },
+  "rds-failover": {
+    settings: (_settings, states) => ({
+      promote: Object.fromEntries(states.flatMap(({ id, reader }) => (reader ? [[id, reader]] : []))),
+    }),
+  },
+};
+
+const kubernetes: Readonly<Record<string, ReleasedLayout>> = {
+  "daemon-kill": { settings: (settings) => settings },
+  "pod-kill": { settings: (settings) => settings },
+};
+
+const machines: Readonly<Record<string, ReleasedLayout>> = {
+  command: {
+    // Version 0.4.0 recorded no digest, but kept a copy of the scripts.
+    upgradeRecord(record, original) {
+      const command = original.commands?.[String(record["command"])];
+      const digest = command && undoDigest(command, original);
+      return { ...(digest && { undoDigest: digest }), ...record };
+    },
+  },
+  during: {},
+  "etcd-space": {},
+};
+
+const layouts = new Map(Object.entries({ ...aws, ...kubernetes, ...machines }));
+
+export function releasedLayoutOf({ name }: Pick<Fault, "name">): ReleasedLayout | undefined {
+  return layouts.get(name);
+}
