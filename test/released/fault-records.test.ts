@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { cases, recordFault } from "./fault-records.ts";
+import { cases, recordFault, type Case } from "./fault-records.ts";
 
-type Recorded = Awaited<ReturnType<typeof recordFault>>["recorded"];
+type Recorded = Awaited<ReturnType<typeof recordFault>>["recorded"] & { readonly given?: Case };
 
 for (const release of ["0.3.0", "0.4.0"])
   describe(`a fault of version ${release}`, () => {
     const file = new URL(`fault-records-${release}.json`, import.meta.url);
     const released = JSON.parse(readFileSync(file, "utf8")) as Record<string, Recorded>;
-    for (const [name, { undo, ...expected }] of Object.entries(released)) {
-      const given = cases[name]!;
+    for (const [name, { undo, given = cases[name]!, ...expected }] of Object.entries(released)) {
       it(`keeps its plan hash, calls and marks: ${name}`, async () => {
         const { hash, calls, marks } = (await recordFault(given)).recorded;
         assert.deepEqual({ hash, calls, marks }, expected);
@@ -18,10 +17,10 @@ for (const release of ["0.3.0", "0.4.0"])
       if (!undo) continue;
       for (const from of ["record", "marks"])
         it(`is undone from its ${from}: ${name}`, async () => {
-          const { one, plan, untouched } = await recordFault(given);
-          assert.notDeepEqual(one.aws.state(), untouched);
+          const { one, plan, untouched, state } = await recordFault(given);
+          assert.notDeepEqual(state(), untouched);
           await (from === "record" ? one.undo({ ...plan, undo }) : one.sweep());
-          assert.deepEqual(one.aws.state(), untouched);
+          assert.deepEqual(state(), untouched);
         });
     }
   });

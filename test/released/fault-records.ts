@@ -1,16 +1,16 @@
 // fault-records-0.3.0.json is what `recordFault` returned for each case in a checkout of that version.
-// fault-records-0.4.0.json has the cases for which 0.4.0 returned something else.
+// fault-records-0.4.0.json has the cases for which 0.4.0 returned something else, and the example of each of its kinds.
 import type { UndoRecord } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { fingerprint, type Fingerprinted } from "../../runner/planning/approval.ts";
-import { platformFor, underTest } from "../runner/faults/fault-under-test.ts";
+import { platformFor, restorableState, underTest } from "../runner/faults/fault-under-test.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 
 const { faults } = await loadKinds();
 const web = { namespace: "shop", owner: "deployment/web" };
 const fixed = { run: ["x", "off", "i-2"], undo: ["x", "on", "i-2"] };
 
-type Case = readonly [kind: string, spec: Record<string, unknown>, commands?: object];
+export type Case = readonly [kind: string, spec: Record<string, unknown>, commands?: object];
 
 export const cases: Readonly<Record<string, Case>> = {
   "command on machines": ["command", { run: "power-off", select: { role: "etcd", pick: 2 } }],
@@ -31,7 +31,7 @@ export async function recordFault([kind, spec, commands]: Case) {
   const fault = faults[kind]!;
   const amended: UndoRecord[] = [];
   const aws = platformFor(fault);
-  const untouched = platformFor(fault).state();
+  const untouched = restorableState(platformFor(fault), fault);
   const world = { ...aws.world(), ...(commands && { environment: sampleEnvironment({ commands }) }) };
   const one = underTest(fault, aws, world, undefined, { id: "f", kind });
   const plan = await one.plan(spec);
@@ -44,10 +44,10 @@ export async function recordFault([kind, spec, commands]: Case) {
   } as unknown as Fingerprinted);
   await one.inject(plan, "run-1", { amend: async (record) => void amended.push(record) });
   const recorded = { hash, undo: amended.at(-1) ?? plan.undo, marks: marksIn(aws.state()), calls: [...aws.changes] };
-  return { one, plan, untouched, recorded };
+  return { one, plan, untouched, recorded, state: () => restorableState(aws, fault) };
 }
 
 function marksIn(value: unknown): object[] {
   if (typeof value !== "object" || value === null) return [];
-  return "firedrill:run" in value ? [value] : Object.values(value).flatMap(marksIn);
+  return "firedrill:run" in value || "firedrill.dev/run" in value ? [value] : Object.values(value).flatMap(marksIn);
 }

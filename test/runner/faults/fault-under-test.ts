@@ -222,10 +222,7 @@ export function undoesEverything(
   spec: Record<string, unknown>,
   platform = () => platformFor(fault),
 ): void {
-  const stateOf = (aws: FakeAws): unknown => {
-    replaceKilled(aws, fault.permissions);
-    return aws.state();
-  };
+  const stateOf = (aws: FakeAws): unknown => restorableState(aws, fault);
   // From an identical second platform, because the plan needs what the comparison removes.
   const untouched = (): unknown => stateOf(platform());
   const undo = async (one: UnderTest, plan: FaultPlan): Promise<void> => void (await one.undo(plan));
@@ -366,6 +363,12 @@ export function undoesEverything(
     for (const tag of ['run":"run-1"', 'drill":"d"', 'expires":"2026-'])
       assert.ok(text.includes(`"firedrill:${tag}`) || text.includes(`"firedrill.dev/${tag}`), tag);
   });
+}
+
+/** The state of a platform, as far as the undo of this fault restores it. */
+export function restorableState(aws: FakeAws, { permissions }: Fault): unknown {
+  replaceKilled(aws, permissions);
+  return aws.state();
 }
 
 /** Kills aren't undone: groups launch new machines, and pods are left out of the comparison. */
