@@ -9,7 +9,16 @@ import { closeError, noteFact } from "../../runner/execution/record.ts";
 import { run } from "../../runner/execution/run.ts";
 import { openJournal, parseJournal, type JournalSink } from "../../runner/journal/index.ts";
 import type { Entry, EntryType, Outcome } from "../../runner/journal/entries.ts";
-import type { Fault, Kinds, Probe } from "../../runner/kinds/index.ts";
+import {
+  defineFault,
+  type ActiveCheck,
+  type Fault,
+  type FaultState,
+  type Kinds,
+  type ObserveContext,
+  type PlanDetails,
+  type Probe,
+} from "../../runner/kinds/index.ts";
 import { prepare } from "../../runner/planning/prepare.ts";
 import type { World } from "../../runner/platform/world.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -46,8 +55,8 @@ export class Service {
   /** What the injection adds to its undo record. */
   learns: string | undefined;
   /** By default, the effect is seen at once. */
-  observe: NonNullable<Fault["observe"]> = async ({ targets }) =>
-    targets.map(({ id, name }) => ({ id, took: true, says: `${name} is hit` }));
+  isActive: (context: ObserveContext & FaultState<unknown>) => Promise<readonly ActiveCheck[]> = async ({ targets }) =>
+    targets.map(({ id, name }) => ({ id, active: true, says: `${name} is hit` }));
   /** Its effect can be seen after the undo, too. */
   leavesTrace = false;
   answer: () => Answer = () => (this.broken.size > 0 ? { value: "bad", why: "broken" } : { value: "good" });
@@ -57,33 +66,33 @@ export class Service {
 export function serviceKinds(service: Service): Kinds {
   const targets = [sampleTarget("instance", "svc", { id: "i-1", zone: "z" })];
   const base = { summary: "", example: {}, schema: z.strictObject({}), selects: [], permissions: { iam: [] } };
-  const observe: Fault["observe"] = (plan, context) => service.observe(plan, context);
-  const stop: Fault = {
+  const stop = defineFault({
     ...base,
-    observe,
+    name: "stop",
+    together: true,
+    isSelfVerifying: true,
     ...(service.leavesTrace ? { leavesTrace: true } : {}),
-    plan: async (spec) => ({
-      targets: targets.map((target) => ({ ...target, id: service.machineOf(spec.id), survives: true })),
+    record: z.object({ service: z.string(), learned: z.string().optional() }),
+    // Without this, the fault would count as untagged, and be listed in the lock.
+    fromTags: (_resources, fault) => ({ service: fault }),
+    pick: ({ id }) => ({
+      targets: targets.map((target) => ({ ...target, id: service.machineOf(id), survives: true })),
       says: "stop it",
-      undo: { service: spec.id },
-      objections: [],
     }),
-    async inject(plan, { clock, amend, stopping, allMarked, spare }) {
-      service.log.push(`inject ${String(plan.undo?.["service"])}`);
-      if (service.learns !== undefined) await amend({ ...plan.undo, learned: service.learns });
-      if (service.spares)
-        spare(
-          plan.targets.map(({ id }) => id),
-          "it is gone",
-        );
+    prepare: ({ id }) => ({ service: id }),
+    async inject(_settings, { state, clock, save, stopping, allMarked, spare }) {
+      service.log.push(`inject ${state.service}`);
+      if (service.learns !== undefined) await save({ ...state, learned: service.learns });
+      if (service.spares) spare("it is gone");
       if (service.marksFirst) allMarked?.();
       await clock.sleep(service.injectTakesMs, service.heedsStop ? stopping : undefined);
       const error = service.injectErrors.shift();
-      service.broken.add(String(plan.undo?.["service"]));
+      service.broken.add(state.service);
       if (error) throw error;
     },
-    async undo(record, { clock, awaits, notAsBefore, hadEnded, aws }) {
-      service.log.push(["undo", record["service"], record["learned"] ?? []].flat().join(" "));
+    isActive: (_settings, context) => service.isActive(context),
+    async undo(_settings, { state, clock, awaits, notAsBefore, hadEnded, aws }) {
+      service.log.push(["undo", state.service, state.learned ?? []].flat().join(" "));
       awaits?.(service.undoAwaits);
       if (service.undoMisses !== undefined) notAsBefore?.(service.undoMisses);
       if (service.undoFindsEnded !== undefined) hadEnded?.(service.undoFindsEnded);
@@ -91,23 +100,19 @@ export function serviceKinds(service: Service): Kinds {
       await clock.sleep(service.undoTakesMs);
       const error = service.undoErrors.shift();
       if (error) throw error;
-      service.broken.delete(String(record["service"]));
+      service.broken.delete(state.service);
       return "started it again";
     },
-  };
-  const kill: Fault = {
+  });
+  const kill = defineFault({
     ...base,
-    observe,
-    plan: async (spec) => ({
-      targets,
-      says: "kill it",
-      undo: null,
-      objections: spec.id === "bad" ? ["it must not be"] : [],
-    }),
-    async inject() {
-      service.log.push("kill");
-    },
-  };
+    name: "kill",
+    together: true,
+    isSelfVerifying: true,
+    pick: ({ id }) => ({ targets, says: "kill it", objections: id === "bad" ? ["it must not be"] : [] }),
+    inject: () => void service.log.push("kill"),
+    isActive: (_settings, context) => service.isActive(context),
+  });
   const ping: Probe = {
     ...base,
     defaults: { everyMs: 100, timeoutMs: 1_000 },
@@ -117,6 +122,17 @@ export function serviceKinds(service: Service): Kinds {
     }),
   };
   return { faults: { stop, kill }, probes: { ping } };
+}
+
+/** The same fault, with these details in its plan. */
+export function planning(fault: Fault, details: PlanDetails): Fault {
+  return {
+    ...fault,
+    prepare(spec, context) {
+      context.plan(details);
+      return fault.prepare?.(spec, context);
+    },
+  };
 }
 
 export interface Ran {

@@ -1,4 +1,5 @@
 /** Drills on three database machines whose answers follow a script, in simulated time. */
+import { z } from "zod";
 import { inWords } from "../../reports/words/report.ts";
 import { verdictText } from "../verdict-text.ts";
 import { judge } from "../../runner/judging/index.ts";
@@ -6,7 +7,7 @@ import { machineSelects, machinesIn, matchMachines, targetOf, type Fault } from 
 import type { AskCandidate, World } from "../../runner/platform/index.ts";
 import roleHolders from "../../runner/probes/data/role-holders/role-holders.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
-import { runDrill, Service, serviceKinds } from "./engine.ts";
+import { planning, runDrill, Service, serviceKinds } from "./engine.ts";
 
 /**
  * From when, in ms since the run began, db-1 to db-3 say yes, no, or nothing: `yn-`. The fault is at about 1.5 s, and
@@ -33,30 +34,25 @@ function faultKinds(service: Service): Record<string, Fault> {
     ...serviceKinds(service).faults["stop"]!,
     selects: machineSelects,
     traits: { wording: { participle: "cut off" } },
-    plan: async ({ id, select }, { inventory }) => ({
+    pick: ({ select }, { inventory }) => ({
       targets: (select ? matchMachines(machinesIn(inventory), select) : []).map((one) => ({
         ...targetOf(one, inventory),
         survives: true,
       })),
       says: "cut it off",
-      undo: { service: id, command: id },
-      objections: [],
     }),
+    record: z.object({ service: z.string(), command: z.string() }),
+    prepare: ({ id }) => ({ service: id, command: id }),
   };
   return {
     cut: plain,
     isolate: { ...plain, traits: { ...plain.traits, cutsOffPeers: true } },
-    script: { ...plain, observe: async () => [{ id: "", took: true, says: "it ran" }] },
+    script: { ...plain, isActive: () => [{ id: "", active: true, says: "it ran" }] },
     demote: {
-      ...plain,
-      missing: async () => [{ id: "db-1", says: "nothing listens on port 2888", lacksSomePorts: true }],
-      plan: async (spec, context) => ({ ...(await plain.plan(spec, context)), ports: { "db-1": [2888, 8008] } }),
+      ...planning(plain, { ports: { "db-1": [2888, 8008] } }),
+      checkRecovery: async () => [{ id: "db-1", says: "nothing listens on port 2888", lacksSomePorts: true }],
     },
-    "pause-agent": {
-      ...plain,
-      missing: async () => [],
-      plan: async (spec, context) => ({ ...(await plain.plan(spec, context)), ports: { "db-1": [8008] } }),
-    },
+    "pause-agent": { ...planning(plain, { ports: { "db-1": [8008] } }), checkRecovery: async () => [] },
   };
 }
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Permissions } from "../../../runner/kinds/permissions.ts";
 import { seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
 import type { Blocker } from "../../../runner/journal/index.ts";
+import type { FaultSpec } from "../../../scenarios/schema.ts";
 import { lookingAgain } from "../../../runner/planning/plan.ts";
 import { sweep, type Swept } from "../../../runner/recovery/sweep.ts";
 import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
@@ -134,17 +135,13 @@ export function underTest(
     alive,
     plan: ({ select, for: lastsMs, ...own } = {}) =>
       clock.until(
-        prepareFault(
-          fault,
-          { id, kind, select, for: lastsMs, ...fault.schema.parse(own) },
-          {
-            inventory: aws.inventory(),
-            rng: seeded(1),
-            world,
-            lastsMs: typeof lastsMs === "number" ? lastsMs : 60_000,
-            waitToRetry: lookingAgain(clock),
-          },
-        ),
+        prepareFault(fault, { id, kind, select, for: lastsMs, ...fault.schema.parse(own) } as FaultSpec, {
+          inventory: aws.inventory(),
+          rng: seeded(1),
+          world,
+          lastsMs: typeof lastsMs === "number" ? lastsMs : 60_000,
+          waitToRetry: lookingAgain(clock),
+        }),
       ),
     preflight: (plan) =>
       clock.until(

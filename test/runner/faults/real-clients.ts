@@ -1,8 +1,15 @@
 import assert from "node:assert/strict";
 import { realClock, seeded, type FaultPlan } from "../../../runner/core/index.ts";
-import type { InjectContext } from "../../../runner/kinds/fault-context.ts";
+import {
+  argumentsFor,
+  injectFault,
+  prepareFault,
+  undoOf,
+  type Fault,
+  type JournalingContext,
+} from "../../../runner/kinds/index.ts";
 import { takeInventory, type World } from "../../../runner/platform/index.ts";
-import type { Fault } from "./fault-under-test.ts";
+import type { FaultSpec } from "../../../scenarios/schema.ts";
 
 /** Plans a fault with the real AWS clients. */
 export async function planOn(
@@ -10,10 +17,12 @@ export async function planOn(
   fault: Fault,
   { select, ...own }: Record<string, unknown>,
 ): Promise<FaultPlan> {
-  return fault.plan(
-    { id: "f", kind: "k", select, ...fault.schema.parse(own) },
-    { inventory: await takeInventory(world, { kubernetes: false }), lastsMs: 60_000, rng: seeded(1), world },
-  );
+  return prepareFault(fault, { id: "f", kind: "k", select, ...fault.schema.parse(own) } as FaultSpec, {
+    inventory: await takeInventory(world, { kubernetes: false }),
+    lastsMs: 60_000,
+    rng: seeded(1),
+    world,
+  });
 }
 
 /** Plans and injects it, sparing no target. @returns its undo */
@@ -25,18 +34,18 @@ export async function injectOn(
   const plan = await planOn(world, fault, spec);
   assert.deepEqual(plan.objections, []);
   let record = plan.undo!;
-  const context: InjectContext = {
+  const context: JournalingContext = {
     kind: "k",
     world,
     clock: realClock,
     run: { id: "run-1", drill: "d" },
     signal: new AbortController().signal,
     note: () => {},
-    spare: (ids, why) => assert.fail(`${ids.join()}: ${why}`),
+    spareTargets: (ids, why) => assert.fail(`${ids.join()}: ${why}`),
     strike: (_ids, call) => call(),
     amend: async (amended) => void (record = amended),
   };
-  await fault.preflight?.(plan, { ...context, aws: { hitMachines: [] } });
-  await fault.inject(plan, context);
-  return () => fault.undo!(record, context);
+  await fault.preflight?.(...argumentsFor(fault, plan, { ...context, aws: { hitMachines: [] } }));
+  await injectFault(fault, plan, context);
+  return () => undoOf(fault, record)!.attempt(context);
 }
