@@ -26,6 +26,10 @@ describe("every kind of fault", () => {
 });
 
 function honours(kind: string, fault: Fault): void {
+  it("is named after its file", () => assert.equal(fault.name, kind));
+
+  it("runs through the engine's own lifecycle, without a plugin's host", () => assert.equal(fault.host, undefined));
+
   it("has a summary that fits into 80 columns", () => {
     assert.match(fault.summary, /^[a-z].{20,58}[^.]$/);
     assert.match(fault.description ?? "None.", /^[A-Z].*\.$/);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Refused } from "../../runner/core/index.ts";
-import { loadKinds } from "../../runner/kinds/kinds.ts";
+import { claimedBy, loadKinds } from "../../runner/kinds/index.ts";
 import { failure } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import { injected, planned, underTest } from "../runner/faults/fault-under-test.ts";
 import { someTargets } from "./some-targets.ts";
@@ -35,7 +35,7 @@ describe("a second fault on the same targets", () => {
       const [{ aws, clock }, first] = await injected(fault, spec);
       const second = underTest(fault, aws, aws.world(), clock, { id: "g", kind: "k" });
       const said = await second.plan(spec).then(({ objections }) => objections.join(), String);
-      const claims = fault.claims?.(first.undo!) ?? [];
+      const claims = claimedBy(fault, first.undo);
       if (claims.length === 0) assert.doesNotMatch(said, /tags of run/);
       else assert.ok(said !== "" || aws.changes.some((change) => /^(Stop|Detach|patch nodes)/.test(change)), said);
     });

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { z } from "zod";
 import { journalWords } from "../../reports/words/endings.ts";
-import { createMask, type UndoRecord } from "../../runner/core/index.ts";
+import { createMask } from "../../runner/core/index.ts";
 import { HealthChecker, TargetRecords } from "../../runner/targets/index.ts";
 import { Injector } from "../../runner/execution/inject.ts";
 import { traitsToRecord } from "../../runner/execution/record.ts";
@@ -15,7 +15,7 @@ import {
   type RawObservation,
 } from "../../runner/journal/index.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/judged-run.ts";
-import type { Fault, Kinds } from "../../runner/kinds/index.ts";
+import { defineFault, undoOf, type Fault, type Kinds } from "../../runner/kinds/index.ts";
 import { makePlan } from "../../runner/planning/plan.ts";
 import type { World } from "../../runner/platform/world.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -25,7 +25,7 @@ import { sampleScenario } from "../runner/sample-scenario.ts";
 import { simulatedClock, type SimulatedClock } from "../runner/simulated-clock.ts";
 import { fakeEtcd } from "./fake-etcd.ts";
 import { runStarted } from "../runner/journal-builder.ts";
-import { platformFor, type Fault } from "../runner/faults/fault-under-test.ts";
+import { platformFor } from "../runner/faults/fault-under-test.ts";
 import { memorySink } from "../runner/journals.ts";
 
 interface LifeInput {
@@ -56,16 +56,16 @@ export interface Life {
 }
 
 /** Something for responses to respond to. */
-const trouble: Fault = {
-  summary: "does nothing",
-  example: {},
+const trouble = defineFault({
+  name: "trouble",
   schema: z.strictObject({}),
   selects: [],
-  permissions: { iam: [] },
-  plan: async () => ({ targets: [], says: "do nothing", undo: null, objections: [] }),
-  observe: async () => [{ id: "trouble", took: true, says: "there is trouble" }],
-  inject: async () => {},
-};
+  together: true,
+  isSelfVerifying: true,
+  describe: () => "do nothing",
+  inject: () => {},
+  isActive: () => [{ id: "trouble", active: true, says: "there is trouble" }],
+});
 
 /**
  * Runs one fault on a fake platform through the real engine and judge. The only probe is always good and all targets
@@ -88,19 +88,20 @@ export async function liveThrough({
   const fleet = aws.chores ? await aws.world().etcd() : fakeEtcd(aws);
   const world = { ...aws.world(), etcd: async () => fleet, mask: createMask(), onChange: () => {} } as World;
   const run = { id: "run-1", drill: "drill" };
-  let toUndo: UndoRecord | undefined;
+  let isInjecting = false;
 
   const fault: Fault = {
     ...kind,
-    async inject(plan, context) {
-      atLast?.(aws, clock);
-      toUndo = plan.undo ?? undefined;
-      await kind.inject(plan, { ...context, amend: (record) => context.amend((toUndo = record)) });
+    inject(settings, context) {
+      // A fault that doesn't hit its targets together is called for each of them.
+      if (!isInjecting) atLast?.(aws, clock);
+      isInjecting = true;
+      return kind.inject(settings, context);
     },
     ...(kind.undo && {
-      async undo(record, context) {
+      undo(settings, context) {
         beforeUndo?.(aws, clock);
-        return kind.undo!(record, context);
+        return kind.undo!(settings, context);
       },
     }),
   };
@@ -172,8 +173,13 @@ export async function liveThrough({
 
   if (meanwhile) clock.schedule(clock.now() + lastsMs / 2, () => meanwhile(aws, clock));
   const ended = Promise.withResolvers<void>();
-  const end = async (): Promise<void> =>
-    void (await kind.undo!(toUndo!, { world, clock, run, signal: stopping.signal, note: () => {}, spare: () => {} }));
+  const end = async (): Promise<void> => {
+    const records = [...parseJournal(written.join(""), "journal")].flatMap((entry) =>
+      (entry.type === "fault.intent" || entry.type === "fault.amended") && entry.undo ? [entry.undo] : [],
+    );
+    const context = { world, clock, run, signal: stopping.signal, note: () => {}, spareTargets: () => {} };
+    await undoOf(kind, records.at(-1)!)!.attempt(context);
+  };
   if (endedMeanwhile) clock.schedule(clock.now() + lastsMs / 2, () => void end().then(ended.resolve, ended.reject));
   journal.append("phase", { phase: "inject" });
   const broke = await clock.until(

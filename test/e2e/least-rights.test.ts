@@ -6,7 +6,7 @@ import { healthCheck } from "../../cli/platform/health.ts";
 import { pods, startInformer } from "../../lab/kubernetes/client/index.ts";
 import { realClock, seeded, type UndoRecord } from "../../runner/core/index.ts";
 import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
-import { loadKinds, type InjectContext } from "../../runner/kinds/index.ts";
+import { injectFault, loadKinds, prepareFault, undoOf, type JournalingContext } from "../../runner/kinds/index.ts";
 import { bindingsFor, examine, namespacesHit, rightsOf, rolesFor, type Role } from "../../runner/planning/index.ts";
 import { mayWe } from "../../runner/platform/kubernetes/api.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
@@ -150,7 +150,7 @@ describe("a harness with only the printed roles", function () {
         await assert.rejects(cluster.kubectl([...beyond, `--token=${ownToken}`]), /forbidden/i, beyond.join(" "));
       }
       const notes: string[] = [];
-      const plan = await fault.plan(spec, {
+      const plan = await prepareFault(fault, spec, {
         inventory: await takeInventory(world, {
           kubernetes: true,
           namespaces: namespacesHit(scenario, kinds, environment),
@@ -161,22 +161,22 @@ describe("a harness with only the printed roles", function () {
       });
       assert.deepEqual(plan.objections, []);
       let record: UndoRecord | null = plan.undo;
-      const context: InjectContext = {
+      const context: JournalingContext = {
         kind,
         world,
         clock: realClock,
         run: { id: "run-1", drill: "d" },
         signal: AbortSignal.timeout(120_000),
         note: (text) => void notes.push(text),
-        spare: (_ids, why = "") => void notes.push(why),
+        spareTargets: (_ids, why = "") => void notes.push(why),
         strike: (_ids, call) => call(),
         amend: async (amended) => void (record = amended),
       };
-      await fault.inject(plan, context);
+      await injectFault(fault, plan, context);
       const { unseen } = await look();
       if (fault.undo) {
         assert.deepEqual(unseen, []);
-        await fault.undo(record!, context);
+        await undoOf(fault, record!)!.attempt(context);
         assert.deepEqual((await look()).seen, []);
       }
       assert.doesNotMatch(notes.join("\n"), /403|not allowed|may not/);

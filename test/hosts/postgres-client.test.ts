@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:net";
 import { realClock } from "../../runner/core/index.ts";
 import { PostgresRefusal, tableNameOf } from "../../runner/platform/index.ts";
-import { dropLeftTables, tableCleanup, undoFault } from "../../runner/undoing/index.ts";
+import { cleanupOf, dropLeftTables, tableCleanup, undoFault } from "../../runner/undoing/index.ts";
 import { createAuthority } from "../e2e/certificates.ts";
 import { eventually, settlesAt } from "../eventually.ts";
 import { afterTest, listen, put, setVariable, tempFolder } from "../scratch.ts";
@@ -116,8 +116,7 @@ describe("writes to a real PostgreSQL", () => {
     const failed = Promise.withResolvers<string>();
     const undone = undoFault({
       id: "rows",
-      fault: tableCleanup,
-      record: { ...owner, database: "main", schema: "public" },
+      undo: cleanupOf(tableCleanup, { ...owner, database: "main", schema: "public" }),
       world,
       clock: realClock,
       run: { id: owner.run, drill: "d" },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { z } from "zod";
 import {
-  definePlatformFault,
+  defineFault,
   loadKinds,
   machineSelects,
   pickInstances,
@@ -86,19 +86,20 @@ describe("a drill whose only probe is unrelated to its fault", function () {
     });
 
   describe("with a fault that nobody has listed", () => {
-    const shred = definePlatformFault({
+    const shred = defineFault({
+      name: "shred",
       summary: "shreds machines",
       example: { select: { role: "etcd", pick: 1 } },
       schema: z.strictObject({}),
       selects: machineSelects,
       permissions: { iam: ["ec2:DescribeInstances", "ec2:TerminateInstances"] },
-      plan: async (spec, context) => ({
+      together: true,
+      isSelfVerifying: true,
+      pick: (spec, context) => ({
         targets: pickInstances(spec, context).map((one) => targetOf(one, context.inventory)),
         says: "shred them",
-        undo: null,
-        objections: [],
       }),
-      async inject({ targets }, { world, strike }) {
+      async inject(_settings, { targets, world, strike }) {
         const ids = targets.map(({ id }) => id);
         await strike(ids, async () => (await world.ec2()).terminate(ids));
       },
@@ -111,11 +112,7 @@ describe("a drill whose only probe is unrelated to its fault", function () {
     });
 
     const flaws: readonly [string, Partial<Fault>, RegExp][] = [
-      [
-        "is always refused",
-        { plan: async (...args) => ({ ...(await shred.plan(...args)), objections: ["not today"] }) },
-        /cells ran on 0 of 3/,
-      ],
+      ["is always refused", { prepare: (_spec, { refuse }) => refuse("not today") }, /cells ran on 0 of 3/],
       ["does nothing", { inject: async () => {} }, /the fault was not injected/],
     ];
     for (const [flaw, change, says] of flaws)

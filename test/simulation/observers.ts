@@ -50,9 +50,9 @@ async function runFleet({ fates, faultMs, slo, timeoutMs = 1_000 }: Fleet) {
   /** By observer, on the true clock. */
   const sent = fates.map((): number[] => []);
   let [zeroMs, exits, isRemoved] = [Infinity, 0, false];
-  service.observe = async ({ targets }, { clock }) => {
+  service.isActive = async ({ targets, clock }) => {
     zeroMs = Math.min(zeroMs, clock.now());
-    return targets.map(({ id }) => ({ id, took: true, says: "it is hit" }));
+    return targets.map(({ id }) => ({ id, active: true, says: "it is hit" }));
   };
   const asking = (send: Sender["send"]): OpenProbe => ({
     streams: [],

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { PlannedFault } from "../../runner/core/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { sampleTemplate } from "../runner/faults/aws/fake-fis.ts";
 import { root, textAt } from "../scratch.ts";
@@ -115,10 +114,10 @@ export function impatient({ drill, ...rest }: Trial): Trial {
 export function withNoOp(kinds: Kinds, { id, kind }: DrawnFault): { kinds: Kinds; wasReached(): boolean } {
   const real = kinds.faults[kind]!;
   let wasReached = false;
-  const inject: typeof real.inject = async (plan, context) => {
+  const inject: typeof real.inject = async (settings, context) => {
     // The steps of a rolling fault have ids such as `defrag/1`.
-    if ((plan as PlannedFault).id.split("/")[0] === id) wasReached = true;
-    else await real.inject(plan, context);
+    if (context.fault.split("/")[0] === id) wasReached = true;
+    else await real.inject(settings, context);
   };
   return {
     kinds: { ...kinds, faults: { ...kinds.faults, [kind]: { ...real, inject } } },

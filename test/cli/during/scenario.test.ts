@@ -2,17 +2,14 @@ import assert from "node:assert/strict";
 import { z } from "zod";
 import { environmentFor, inPlaceOfFaults, scenarioFor } from "../../../cli/during/scenario.ts";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
-import { definePlatformFault, loadKinds } from "../../../runner/kinds/index.ts";
+import { defineFault, loadKinds } from "../../../runner/kinds/index.ts";
 import { namespacesHit } from "../../../runner/planning/target-policy.ts";
 
 const known = await loadKinds();
-const command = definePlatformFault({
-  summary: "",
-  example: {},
+const command = defineFault({
+  name: "during",
   schema: z.strictObject({}),
   selects: [],
-  permissions: { iam: [] },
-  plan: async () => ({ targets: [], says: "", undo: null, objections: [] }),
   inject: async () => {},
 });
 const kinds = { ...known, faults: { ...known.faults, during: command } };

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import type { Clock } from "../../../runner/core/index.ts";
-import type { Fault } from "../../../runner/kinds/index.ts";
 import type { World } from "../../../runner/platform/index.ts";
 import type { Scenario, Slo } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
-import { runDrill, Service, serviceKinds } from "../engine.ts";
+import { planning, runDrill, Service, serviceKinds } from "../engine.ts";
 import { verdictText } from "../../verdict-text.ts";
 
 /** What becomes of a call that is sent so long after the fault began: its status, and how long that takes. */
@@ -56,11 +55,7 @@ function callerOf(service: Service, clock: Clock, faulted: Faulted) {
 async function ran(form: Partial<Slo>, faulted: Faulted, drill: Partial<Scenario> = {}) {
   const service = new Service();
   service.answer = () => ({ value: "good" });
-  const stop = serviceKinds(service).faults["stop"]!;
-  const inMesh: Fault = {
-    ...stop,
-    plan: async (...args) => ({ ...(await stop.plan(...args)), meshNamespaces: ["shop"] }),
-  };
+  const inMesh = planning(serviceKinds(service).faults["stop"]!, { meshNamespaces: ["shop"] });
   let brokenMs: number[] = [];
   const { entries } = await runDrill(
     service,

@@ -111,7 +111,7 @@ describe("a drill with undoEarly", () => {
   it("waits until the fault is seen to take effect", async () => {
     const service = new Service();
     let checks = 0;
-    service.observe = async ({ targets }) => targets.map(({ id }) => ({ id, took: (checks += 1) > 7, says: "hit" }));
+    service.isActive = async ({ targets }) => targets.map(({ id }) => ({ id, active: (checks += 1) > 7, says: "hit" }));
     const { verdict, downMs } = await ran({ undoEarly: true, slos: [slo({ always: true })] }, { service });
     assertBetween(downMs, 4_000, 6_000);
     assert.equal(verdict.exitCode, 1);

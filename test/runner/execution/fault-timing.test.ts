@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { z } from "zod";
 import { readHistory } from "../../../runner/judging/history.ts";
 import { notTogether } from "../../../runner/judging/timing.ts";
-import type { Fault } from "../../../runner/kinds/fault.ts";
+import { defineFault } from "../../../runner/kinds/index.ts";
 import type { FaultSpec, Scenario } from "../../../scenarios/schema.ts";
 import { judge } from "../../judged.ts";
 import { interruptAfter, runDrill, Service, serviceKinds } from "../engine.ts";
@@ -19,32 +20,33 @@ async function ran(
   service = unharmed(),
 ) {
   const spans: Record<string, { from: number; to: number }> = {};
-  const stop = serviceKinds(service).faults["stop"]!;
-  const kind: Fault = {
-    ...stop,
-    plan: async ({ id }, { lastsMs }) => ({
-      targets: [],
-      says: id,
-      objections: [],
-      waitsMs: 600_000,
-      undo: { id, lastsMs },
-      ...(slow[id]!.heals !== undefined && { maySurvive: true }),
-    }),
-    async inject({ says: id }, { clock, allMarked }) {
+  const kind = defineFault({
+    name: "slow",
+    schema: z.strictObject({}),
+    selects: [],
+    together: true,
+    isSelfVerifying: true,
+    record: z.object({}),
+    fromTags: () => ({}),
+    prepare({ id }, { plan }) {
+      plan({ says: id, waitsMs: 600_000, ...(slow[id]!.heals !== undefined && { maySurvive: true }) });
+      return {};
+    },
+    async inject(_settings, { fault: id, clock, allMarked }) {
       const { takes = 0, bites = 0, heals = Infinity } = slow[id]!;
       allMarked?.();
       await clock.sleep(takes);
       spans[id] = { from: clock.now() + bites, to: clock.now() + heals };
     },
-    observe: async ({ says: id }, { clock }) => [
-      { id, says: id, inForce: true, took: spans[id]!.from <= clock.now() && clock.now() < spans[id]!.to },
+    isActive: (_settings, { fault: id, clock }) => [
+      { id, says: id, inForce: true, active: spans[id]!.from <= clock.now() && clock.now() < spans[id]!.to },
     ],
-    async undo({ id }, { clock }) {
-      const span = spans[String(id)];
+    undo(_settings, { fault: id, clock }) {
+      const span = spans[id];
       if (span) span.to = Math.min(span.to, clock.now());
       return "undone";
     },
-  };
+  });
   const faults = Object.entries(slow).map(([id, spec]) => ({ ...spec, id, kind: "slow" }));
   const { entries, of } = await runDrill(service, { faults, ...drill }, { ...options, faults: { slow: kind } });
   /** Negative for a gap. */

@@ -1,25 +1,25 @@
 import assert from "node:assert/strict";
 import { faultField } from "../../../reports/words/verdict/fault.ts";
 import { judge } from "../../../runner/judging/judge.ts";
-import type { EffectCheck, Fault } from "../../../runner/kinds/fault.ts";
-import { runDrill, Service, serviceKinds, type Ran } from "../engine.ts";
+import type { ActiveCheck } from "../../../runner/kinds/index.ts";
+import { planning, runDrill, Service, serviceKinds, type Ran } from "../engine.ts";
 
 describe("the engine, observing a fault's effect,", () => {
   const target = "i-1";
 
   async function observedBy(
-    look: (times: number, nowMs: number) => readonly EffectCheck[],
+    look: (times: number, nowMs: number) => readonly ActiveCheck[],
     faults: { kind: string; for?: number },
   ): Promise<Ran> {
     let times = 0;
     const service = new Service();
-    service.observe = async (_, { clock }) => look((times += 1), clock.now());
+    service.isActive = async ({ clock }) => look((times += 1), clock.now());
     return runDrill(service, { faults: [{ id: "f", at: 0, ...faults }] });
   }
 
   it("polls until the fault takes effect, records when, and counts no recovery before that", async () => {
     const { outcome, of } = await observedBy(
-      (times) => [{ id: target, took: times > 20, says: times > 20 ? "svc is gone" : "svc runs" }],
+      (times) => [{ id: target, active: times > 20, says: times > 20 ? "svc is gone" : "svc runs" }],
       { kind: "kill" },
     );
     assert.equal(outcome, "finished");
@@ -31,7 +31,7 @@ describe("the engine, observing a fault's effect,", () => {
   });
 
   it("records no effect, and what it saw instead, if the fault is undone first", async () => {
-    const { outcome, of } = await observedBy(() => [{ id: target, took: false, says: "svc still answers" }], {
+    const { outcome, of } = await observedBy(() => [{ id: target, active: false, says: "svc still answers" }], {
       kind: "stop",
       for: 2_000,
     });
@@ -50,16 +50,14 @@ describe("the engine, observing a fault's effect,", () => {
       [false, false, "unobservable"],
     ] as const) {
       const service = new Service();
-      service.observe = async () => [{ id: target, took, says: "svc was checked" }];
+      service.isActive = async () => [{ id: target, active: took, says: "svc was checked" }];
       if (!isFelt) service.answer = () => ({ value: "good" });
-      const stop = serviceKinds(service).faults["stop"]!;
-      const plan: Fault["plan"] = async (...args) => ({
-        ...(await stop.plan(...args)),
+      const stop = planning(serviceKinds(service).faults["stop"]!, {
         verifiedBy: "its heartbeats",
         unobservable: "they may get through",
       });
       const faults = [{ id: "f", kind: "stop", at: 0, for: 2_000 }];
-      const { entries } = await runDrill(service, { faults }, { faults: { stop: { ...stop, plan } } });
+      const { entries } = await runDrill(service, { faults }, { faults: { stop } });
       const judged = judge(entries);
       assert.equal(judged.faults[0]!.effect!.value, effect);
       if (!isFelt) assert.equal(judged.verdict.value, took ? "held" : "inconclusive");
@@ -70,9 +68,9 @@ describe("the engine, observing a fault's effect,", () => {
     async function toldAfterMs(lateMs: number): Promise<Ran> {
       const service = new Service();
       service.leavesTrace = true;
-      service.observe = async (_, { clock, undoneMs }) => {
+      service.isActive = async ({ clock, undoneMs }) => {
         const took = undoneMs !== undefined && clock.wall() - undoneMs > lateMs;
-        return [{ id: target, took, says: took ? "a launch failed" : "no launch has failed yet" }];
+        return [{ id: target, active: took, says: took ? "a launch failed" : "no launch has failed yet" }];
       };
       return runDrill(service, { faults: [{ id: "f", at: 0, kind: "stop", for: 2_000 }] });
     }
@@ -110,7 +108,7 @@ describe("the engine, observing a fault's effect,", () => {
           looksAtMs.push(nowMs);
           const is = isInForce(nowMs - looksAtMs[0]!);
           if (is === undefined) throw new Error("the API is down");
-          return [{ id: target, took: is, says: is ? "svc is stopped" : "svc runs" }];
+          return [{ id: target, active: is, says: is ? "svc is stopped" : "svc runs" }];
         },
         { kind, ...(kind === "stop" ? { for: whole } : {}) },
       );
@@ -142,7 +140,7 @@ describe("the engine, observing a fault's effect,", () => {
     it("tells the platform's own repair from somebody else's", async () => {
       let checks = 0;
       const observe = () => [
-        { id: target, took: ++checks < 3, inForce: true, isHealed: checks >= 3, says: "svc exited" },
+        { id: target, active: ++checks < 3, inForce: true, isHealed: checks >= 3, says: "svc exited" },
       ];
       const { entries } = await observedBy(observe, { kind: "stop", for: whole });
       const run = judge(entries);

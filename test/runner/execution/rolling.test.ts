@@ -22,11 +22,11 @@ async function roll(heals: () => boolean, options: Parameters<typeof runDrill>[2
   const service = new Service();
   const kill: Fault = {
     ...serviceKinds(service).faults["kill"]!,
-    plan: async ({ select }) => {
+    pick: ({ select }) => {
       const targets = [1, 2, 3].map(target).filter(({ id }) => select?.names?.includes(id) ?? true);
-      return { targets, says: "kill", undo: null, objections: [] };
+      return { targets, says: "kill" };
     },
-    async inject({ targets }, { clock }) {
+    async inject(_settings, { targets, clock }) {
       const id = targets.map((one) => one.id).join();
       service.log.push(`kill ${id} at ${Math.round(clock.now() / 1000)}`);
       service.broken.add(id);
@@ -93,12 +93,8 @@ describe("a rolling fault", () => {
     const inventory = samplePlatform();
     const kind = (undo: object | null): Fault => ({
       ...serviceKinds(new Service()).faults["kill"]!,
-      plan: async () => ({
-        targets: inventory.instances.map((one) => targetOf(one, inventory)),
-        says: "",
-        undo: undo as never,
-        objections: [],
-      }),
+      pick: () => ({ targets: inventory.instances.map((one) => targetOf(one, inventory)), says: "" }),
+      ...(undo && { undo: () => "undone" }),
     });
     const scenario = sampleScenario({ limits: { etcdMembersDown: 1, quorumLoss: "refuse" } });
     const world = { environment: sampleEnvironment() } as World;

@@ -184,7 +184,7 @@ describe("a run", () => {
     assert.ok(service.log.includes("undo f id-1"));
     assert.deepEqual(
       of("fault.amended").map(({ fault, undo }) => [fault, undo]),
-      [["f", { service: "f", learned: "id-1" }]],
+      [["f", { fault: "f", lastsMs: 60_000, service: "f", learned: "id-1" }]],
     );
   });
 
@@ -224,7 +224,8 @@ describe("a run", () => {
     const log = service.log;
     log.push = (...items) => {
       if (items[0] === "inject f")
-        intentOnDisk = written.join("").includes('"undo":{"service":"f"}') && written.at(-1) === "SYNC";
+        intentOnDisk =
+          written.join("").includes('"undo":{"fault":"f","lastsMs":60000,"service":"f"}') && written.at(-1) === "SYNC";
       return Array.prototype.push.apply(log, items);
     };
     await runDrill(

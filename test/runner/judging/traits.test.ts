@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { z } from "zod";
 import { wordingOf } from "../../../reports/words/probes.ts";
 import type { FaultTraits, ProbeTraits } from "../../../runner/core/index.ts";
-import { defineProbe, type Fault } from "../../../runner/kinds/index.ts";
+import { defineProbe } from "../../../runner/kinds/index.ts";
 import { judge } from "../../judged.ts";
-import { runDrill, Service, serviceKinds } from "../engine.ts";
+import { planning, runDrill, Service, serviceKinds } from "../engine.ts";
 import { verdictText } from "../../verdict-text.ts";
 
 const wording = { failed: "cache reads failed", still: "cache reads were still failing", fine: "no cache read failed" };
@@ -31,11 +31,7 @@ async function journalOf(options: {
     }),
   });
   const stop = serviceKinds(service).faults["stop"]!;
-  const fault: Fault = {
-    ...stop,
-    traits: options.fault,
-    plan: async (spec, context) => ({ ...(await stop.plan(spec, context)), unobservable: "no API shows it" }),
-  };
+  const fault = planning({ ...stop, traits: options.fault }, { unobservable: "no API shows it" });
   const { entries } = await runDrill(
     service,
     {

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { seeded, type Inventory, type PlannedFault } from "../../../runner/core/index.ts";
 import { changesMachines } from "../../../runner/faults/machines/changes/change.ts";
 import { checksNames } from "../../../runner/faults/machines/network/packet-rules.ts";
-import { targetOf } from "../../../runner/kinds/index.ts";
+import { argumentsFor, prepareFault, targetOf } from "../../../runner/kinds/index.ts";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
 import { listedMachines } from "../../../runner/platform/index.ts";
@@ -106,7 +106,7 @@ describe("a fault on a whole host that is reached as localhost @linux", () => {
     );
     const inventory = { ...nothing, machines: listedMachines(world.environment) };
     const spec = { id: "f", kind: "k", peer, select: { names: ["m1"] } };
-    return { world, plan: await fault.plan(spec, { world, inventory, rng: seeded(1), lastsMs: 1_000 }) };
+    return { world, plan: await prepareFault(fault, spec, { world, inventory, rng: seeded(1), lastsMs: 1_000 }) };
   }
 
   it("is refused if the login leads back to this machine", async () => {
@@ -121,7 +121,8 @@ describe("a fault on a whole host that is reached as localhost @linux", () => {
     const preflight = async (peer: string) => {
       const { world, plan } = await planned(ownNetwork, peer);
       const [clock, run, { signal }] = [simulatedClock(), { id: "run-1", drill: "d" }, new AbortController()];
-      await fault.preflight!(plan, { world, clock, run, signal, kind: "k", aws: { hitMachines: [] }, note: () => {} });
+      const context = { world, clock, run, signal, kind: "k", aws: { hitMachines: [] }, note: () => {} };
+      await fault.preflight!(...argumentsFor(fault, plan, context));
     };
     await preflight("localhost");
     await assert.rejects(preflight("peer.invalid"), /m1: peer\.invalid does not resolve here/);

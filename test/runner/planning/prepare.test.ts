@@ -107,14 +107,14 @@ describe("a drill on targets that an earlier run tagged", () => {
   const refusalsWhen = async (toldForMs: number): Promise<readonly string[]> => {
     const clock = simulatedClock();
     const untilMs = clock.now() + toldForMs;
-    const plan: Fault["plan"] = async (spec, context) => {
+    const pick: Fault["pick"] = async (spec, context) => {
       const { marked } = await waitOutStaleTags(context, async () => ({
         marked: clock.now() < untilMs ? ["it carries the tags of run a"] : [],
       }));
-      return { ...(await plainFaults["stop"]!.plan(spec, context)), objections: marked };
+      return { ...(await plainFaults["stop"]!.pick!(spec, context)), objections: marked };
     };
     const scenario = drillOf(["f", "g"].map((id) => ({ id, kind: "stop", at: 0 })));
-    const { refusals } = await prepared(bareWorld(), { scenario, kinds: stopWith({ plan }) }, clock);
+    const { refusals } = await prepared(bareWorld(), { scenario, kinds: stopWith({ pick }) }, clock);
     assert.ok(clock.now() < untilMs || toldForMs < 30_000, "it does not wait for each fault");
     return refusals;
   };
@@ -132,12 +132,12 @@ describe("a drill whose planning is throttled", () => {
   const plannedAfter = async (failures: number): Promise<number> => {
     const throttled = Object.assign(new Error("Rate exceeded"), { name: "Throttling", $metadata: { attempts: 5 } });
     let looks = 0;
-    const plan: Fault["plan"] = async (spec, context) => {
+    const pick: Fault["pick"] = async (spec, context) => {
       looks += 1;
       if (looks <= failures) throw explain(throttled, "DescribeAutoScalingGroups", sampleEnvironment().aws!);
-      return plainFaults["stop"]!.plan(spec, context);
+      return plainFaults["stop"]!.pick!(spec, context);
     };
-    await prepared(bareWorld(), { kinds: stopWith({ plan }) });
+    await prepared(bareWorld(), { kinds: stopWith({ pick }) });
     return looks;
   };
 

@@ -6,6 +6,7 @@ import { refusalsFor, toleranceInWords } from "../../../runner/planning/index.ts
 import { makePlan } from "../../../runner/planning/plan.ts";
 import { loadScenario } from "../../../scenarios/load.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
+import { planning } from "../engine.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { FakeMesh } from "../faults/mesh/fake-mesh.ts";
 import { bareWorld, drillOf, kinds, plainFaults, prepared, stopWith } from "./prepared.ts";
@@ -45,7 +46,7 @@ function meshed(kind: MeshKind) {
 
 describe("a fault that the platform only tolerates for a time", () => {
   const tolerance = { maxMs: 600_000, resumesMs: 5_000, why: "it leaks", setting: { name: "size", valueMs: 1 } };
-  const leaking = stopWith({ plan: async (...args) => ({ ...(await plainFaults["stop"]!.plan(...args)), tolerance }) });
+  const leaking = stopWith(planning(plainFaults["stop"]!, { tolerance }));
   async function refusalsOf(...faults: object[]): Promise<readonly string[]> {
     const specs = faults.map((fault, at) => ({ id: `f${at}`, kind: "stop", at: 0, overlaps: true as const, ...fault }));
     const scenario = { ...drillOf(specs), recovery: { timeout: 900_000, stableFor: 1_000, undoTimeout: 100_000 } };

@@ -3,9 +3,9 @@ import { seeded, type Inventory } from "../../../runner/core/index.ts";
 import networkCut from "../../../runner/faults/machines/network-cut/network-cut.ts";
 import podKill from "../../../runner/faults/kubernetes/pod-kill/pod-kill.ts";
 import processPause from "../../../runner/faults/machines/process-pause/process-pause.ts";
+import { prepareFault, type Fault } from "../../../runner/kinds/index.ts";
 import { whatIsThere } from "../../../runner/kinds/select.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
-import type { Fault } from "../faults/fault-under-test.ts";
 
 /** A self-managed etcd, on hosts that no API lists. */
 function plainHosts(listed: readonly string[]): Inventory {
@@ -27,7 +27,8 @@ function plainHosts(listed: readonly string[]): Inventory {
 describe("a plan that finds nothing", () => {
   const refused = async (fault: Fault, spec: object, inventory: Inventory): Promise<string> => {
     const plan = (): Promise<unknown> =>
-      fault.plan(
+      prepareFault(
+        fault,
         { id: "f", kind: "k", ...fault.schema.parse({}), ...spec },
         { inventory, rng: seeded(1), world: new FakeAws().world(), lastsMs: 60_000 },
       );

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import routeDelay from "../../../runner/faults/mesh/route-delay/route-delay.ts";
 import routeError from "../../../runner/faults/mesh/route-error/route-error.ts";
+import type { Fault } from "../../../runner/kinds/index.ts";
 import { authorize } from "../../../runner/platform/linkerd/authorization.ts";
 import {
   defaultPolicyAnnotation,
@@ -11,7 +12,7 @@ import {
 } from "../../../runner/platform/linkerd/index.ts";
 import type { Raw } from "../../raw.ts";
 import { FakeMesh } from "../faults/mesh/fake-mesh.ts";
-import { platformFor, underTest, type Fault } from "../faults/fault-under-test.ts";
+import { platformFor, underTest } from "../faults/fault-under-test.ts";
 import { commandsIn } from "../../printed-commands.ts";
 import { account, byRoute, clients, onServer, paths, policy, policyCases, server } from "./linkerd-policies.ts";
 

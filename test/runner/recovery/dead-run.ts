@@ -19,7 +19,14 @@ export async function writeDeadRun(
   const journal = await journalIn(folder);
   journal.append("run.started", runStarted({ run: basename(folder), environment }));
   for (const fault of faults) {
-    journal.append("fault.intent", { fault, kind, says: "stop it", sum: "", targets: [], undo: { service: fault } });
+    journal.append("fault.intent", {
+      fault,
+      kind,
+      says: "stop it",
+      sum: "",
+      targets: [],
+      undo: { fault, service: fault },
+    });
     if (!underWay.includes(fault)) journal.append("fault.injected", { fault });
   }
   for (const fault of undone) journal.append("fault.undone", { fault, verified: true, said: "done" });

@@ -139,7 +139,7 @@ describe("what a dead run left behind", () => {
 
   it("is undone with what its injection learned", async () => {
     const last = (journal: Journal) =>
-      journal.append("fault.amended", { fault: "a", undo: { service: "a", learned: "id-1" } });
+      journal.append("fault.amended", { fault: "a", undo: { fault: "a", service: "a", learned: "id-1" } });
     await recoverNow(await deadRun({ faults: ["a"], last }));
     assert.deepEqual(service.log, ["undo a id-1"]);
   });

@@ -8,7 +8,7 @@ describe("a process that its supervisor restarts at once", () => {
     const service = new Service();
     const stop: Fault = {
       ...serviceKinds(service).faults["stop"]!,
-      missing: async ({ targets }, { clock }) =>
+      checkRecovery: async (_settings, { targets, clock }) =>
         targets.map(({ id }) => ({ id, restartedAs: String(Math.floor(clock.now() / lifetimeMs)) })),
     };
     const { entries } = await runDrill(
@@ -30,7 +30,7 @@ describe("a service whose start fails long after its undo", () => {
     const service = new Service();
     const stop: Fault = {
       ...serviceKinds(service).faults["stop"]!,
-      missing: async ({ targets }) =>
+      checkRecovery: async (_settings, { targets }) =>
         targets.map(({ id }) => ({ id, says: "db.service is failed", isUndoPending: true })),
     };
     const faults = [{ id: "f", kind: "stop", for: 5_000 }];

@@ -8,12 +8,13 @@ import { simulatedClock, type SimulatedClock } from "../simulated-clock.ts";
 
 const given = {
   id: "f",
-  record: {},
   world: {} as World,
   run: { id: "run-1", drill: "drill" },
   timeoutMs: 60_000,
   cutShortMs: undefined,
 };
+
+const plainUndo = { timeoutMs: () => 60_000, byHand: () => [] };
 
 /** How long the fault lasts, and what its undo reports. */
 interface Lasting extends Pick<UndoInput, "injection"> {
@@ -32,8 +33,9 @@ async function undoneOf({ injection, doubt, first }: Lasting): Promise<readonly 
       clock,
       injection,
       note: () => {},
-      fault: {
-        async undo(_record, { hadEnded }) {
+      undo: {
+        ...plainUndo,
+        async attempt({ hadEnded }) {
           attempts += 1;
           if (attempts === 1) await first?.(clock);
           hadEnded?.("it goes on", doubt);
@@ -102,8 +104,9 @@ describe("an undo with concurrent writers", () => {
         ...given,
         clock,
         note: (text) => void notes.push(text),
-        fault: {
-          async undo() {
+        undo: {
+          ...plainUndo,
+          async attempt() {
             left -= 1;
             if (left >= 0) throw failure(409, "Conflict");
             return "as before";

@@ -3,7 +3,7 @@ import type { FaultPlan } from "../../../runner/core/index.ts";
 import { seedFor } from "../../../runner/core/rng.ts";
 import { parseJournal } from "../../../runner/journal/read-journal.ts";
 import type { JudgedRun } from "../../../runner/judging/index.ts";
-import { defineProbe, type Fault, type Kinds } from "../../../runner/kinds/index.ts";
+import { defineProbe, type ActiveCheck, type Fault, type FaultState, type Kinds } from "../../../runner/kinds/index.ts";
 import { judge } from "../../judged.ts";
 import { hitsManaged } from "../../runner/faults/aws/fake-managed.ts";
 import { addRoutedService, needsRoutes } from "../../runner/faults/mesh/fake-routes.ts";
@@ -96,39 +96,56 @@ function watched(fault: Fault, { platform }: Scene, witness: Witness, steps: Ste
     if (!sabotage.has("machine-dies")) return;
     for (const id of hit) platform.lose([...aws.instances.keys()].indexOf(id) + 1);
   };
+  // A fault that doesn't hit its targets together is called once for each, so these track the calls that are under way.
+  let injecting = 0;
+  const undoing = new Set<string | undefined>();
+  const undone = ({ targets }: FaultState<unknown>): void => {
+    undoing.delete(targets[0]?.id);
+    if (undoing.size === 0) over();
+  };
+  let callsBefore = 0;
+  const begin = (plan: FaultPlan): Step => {
+    const needsProbe = plan.unobservable !== undefined;
+    const step = { plan, before: witness.shortfall(), isInjected: false, isUndone: false, needsProbe };
+    steps.push(step);
+    hit.push(...plan.targets.flatMap((target) => witness.idsOf(target)));
+    callsBefore = calls();
+    return step;
+  };
   return {
     ...fault,
-    async inject(plan, context) {
-      const step = {
-        plan,
-        before: witness.shortfall(),
-        isInjected: false,
-        isUndone: false,
-        needsProbe: plan.unobservable !== undefined,
-      };
-      steps.push(step);
-      hit.push(...plan.targets.flatMap((target) => witness.idsOf(target)));
-      const callsBefore = calls();
-      await fault.inject(plan, context);
+    async inject(settings, context) {
+      const { planned, clock } = context;
+      const step = steps.find(({ plan }) => plan === planned) ?? begin(planned as FaultPlan);
+      injecting += 1;
+      await fault.inject(settings, context);
+      injecting -= 1;
+      if (injecting > 0) return;
       step.isInjected = calls() > callsBefore;
       for (const id of hit) sabotage.victims.add(id);
       platform.changed();
-      if (!plan.undo) context.clock.schedule(context.clock.now() + diesAfterMs, over);
+      if (!step.plan.undo) clock.schedule(clock.now() + diesAfterMs, over);
     },
-    ...(fault.observe && {
-      async observe(plan, context) {
-        const sightings = await fault.observe!(plan, context);
-        if (sightings.some(({ mayMiss }) => mayMiss)) steps.at(-1)!.needsProbe = true;
-        return sightings;
+    ...(fault.isActive && {
+      async isActive(settings, context) {
+        const answer = await fault.isActive!(settings, context);
+        if (fault.isSelfVerifying && (answer as readonly ActiveCheck[]).some(({ mayMiss }) => mayMiss))
+          steps.at(-1)!.needsProbe = true;
+        return answer;
       },
     }),
     ...(fault.undo && {
-      async undo(record, context) {
+      async undo(settings, context) {
         if (!isUndoing) aws.meddle = failUndo;
         isUndoing = true;
-        const said = await fault.undo!(record, context);
-        over();
+        undoing.add(context.targets[0]?.id);
+        const said = await fault.undo!(settings, context);
+        if (fault.isSelfVerifying) undone(context);
         return said;
+      },
+      async afterUndo(context) {
+        await fault.afterUndo?.(context);
+        undone(context);
       },
     }),
   };

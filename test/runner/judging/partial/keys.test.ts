@@ -47,7 +47,7 @@ async function play({ fails, mode = "stored", follows, slos, faultMs = 40_000, d
   };
   const stop: (typeof faults)[string] = {
     ...faults["stop"]!,
-    inject: (plan, context) => ((faultAtMs = context.clock.now()), faults["stop"]!.inject(plan, context)),
+    inject: (settings, context) => ((faultAtMs = context.clock.now()), faults["stop"]!.inject(settings, context)),
   };
   const writes = defineWritesProbe({
     summary: "",

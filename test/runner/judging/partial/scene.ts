@@ -43,7 +43,7 @@ export async function play(scene: Scene): Promise<JudgedRun> {
   let faultAtMs: number | undefined;
   const stop: (typeof faults)[string] = {
     ...faults["stop"]!,
-    inject: (plan, context) => ((faultAtMs = context.clock.now()), faults["stop"]!.inject(plan, context)),
+    inject: (settings, context) => ((faultAtMs = context.clock.now()), faults["stop"]!.inject(settings, context)),
   };
   const users: Probe = {
     ...probes["ping"]!,

@@ -192,7 +192,7 @@ export function check(stream: Pick<ProbeStream, "check">): Promise<Answer> {
 
 /** What `recover` hands to a probe's undo. */
 export function undoContext({ world, clock, run, note }: SampleContext) {
-  return { world, clock, run, note, signal: new AbortController().signal, spare: () => {} };
+  return { world, clock, run, note, signal: new AbortController().signal, spareTargets: () => {} };
 }
 
 /** A step that lets time pass. */
