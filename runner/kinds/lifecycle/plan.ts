@@ -1,6 +1,6 @@
 import type { FaultSpec } from "../../../scenarios/schema.ts";
 import { exitCodes, ExpectedError, messageOf, realClock, type FaultPlan } from "../../core/index.ts";
-import type { PlanContext, PlanDetails, Selection } from "../fault-context.ts";
+import type { ObserveContext, PlanContext, PlanDetails, Selection } from "../fault-context.ts";
 import type { Fault } from "../fault.ts";
 import { releasedLayoutOf } from "../released/layouts.ts";
 import { checkStep, on, where } from "./check.ts";
@@ -27,7 +27,8 @@ export function prepareFault(kind: Fault, spec: FaultSpec, context: PlanContext)
 }
 
 async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext): Promise<FaultPlan> {
-  const context = { ...planContext, signal: planContext.signal ?? new AbortController().signal, fault: spec.id };
+  const { signal = new AbortController().signal } = planContext;
+  const context = { ...planContext, signal, run: { id: "plan", drill: "" }, fault: spec.id };
   const own = Object.entries(spec).filter(([key]) => Object.hasOwn(kind.schema.shape, key));
   const settings = asJson(Object.fromEntries(own), `a setting of fault ${spec.id}`) as Settings;
 
@@ -86,13 +87,15 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
 async function objectionsIfActive(
   kind: Fault,
   work: Work,
-  { world, clock = realClock, signal, isResponse }: PlanContext & { readonly signal: AbortSignal },
+  { world, clock = realClock, signal, run, isResponse }: PlanContext & Pick<ObserveContext, "signal" | "run">,
 ): Promise<string[]> {
-  const context = { world, clock, signal, isResponse, run: { id: "plan", drill: "" } };
+  const context = { world, clock, signal, run, isResponse };
   const { name, hasUndo } = configuredFor(kind, work, work.steps[0], context);
+  // An error of a platform's client is passed on as it is, so that planning can retry or explain it.
+  const runsUserCode = kind.configured !== undefined || releasedLayoutOf(kind) === undefined;
   const objections = work.steps.map(async (step) => {
     const checks = await checkStep(kind, work, step, context).catch((error: unknown) => {
-      if (error instanceof ExpectedError) throw error;
+      if (!runsUserCode || error instanceof ExpectedError) throw error;
       const message = `fault ${work.fault}: cannot tell whether ${name} is already in effect: ${messageOf(error)}`;
       throw new ExpectedError(message, exitCodes.inconclusive, { cause: error });
     });

@@ -46,6 +46,7 @@ const machines: Readonly<Record<string, ReleasedLayout>> = {
 
 const layouts = new Map(Object.entries({ ...aws, ...kubernetes, ...machines }));
 
-export function releasedLayoutOf({ name }: Pick<Fault, "name">): ReleasedLayout | undefined {
-  return layouts.get(name);
+/** A plugin has none, even if it is called `during`, which no built-in kind reserves. */
+export function releasedLayoutOf({ name, host }: Pick<Fault, "name" | "host">): ReleasedLayout | undefined {
+  return host ? undefined : layouts.get(name);
 }

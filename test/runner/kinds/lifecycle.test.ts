@@ -1,19 +1,29 @@
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
-import type { UndoRecord } from "../../../runner/core/index.ts";
-import { faultKind, machinesOrPods, type Fault } from "../../../runner/kinds/index.ts";
+import { createMask, seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
+import { readEnvironment } from "../../../runner/environment/index.ts";
+import {
+  defineFault as defineBuiltIn,
+  loadKinds,
+  prepareFault,
+  undoOf,
+  type Fault,
+} from "../../../runner/kinds/index.ts";
 import { defineFault, z, type FaultPlugin } from "../../../runner/kinds/plugin.ts";
+import { defineRemoteFault } from "../../../runner/kinds/plugins/faults/definition.ts";
 import { isSameFault } from "../../../runner/planning/approval.ts";
 import { undoFault } from "../../../runner/undoing/index.ts";
+import { afterTest, put, tempFolder } from "../../scratch.ts";
+import { worldFor } from "../../world.ts";
+import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";
 
 const schema = z.strictObject({ to: z.int().default(0) });
 type Definition = FaultPlugin<typeof schema, number>;
 const spec = selecting("peer-1", "peer-2", "peer-3");
+const about = { id: "f", kind: "dial", when: "0s" };
 const never = new Promise<never>(() => {});
 
-/** A fault that sets a number on each of three machines. */
+/** A fault that sets a number on each of three machines. The built-in `defineFault` gets it as a plugin would export it. */
 async function setUp(change: (sound: Definition) => Partial<Definition> = () => ({})) {
   const values = new Map([1, 2, 3].map((n) => [`peer-${n}`, n]));
   const sound = defineFault({
@@ -24,20 +34,19 @@ async function setUp(change: (sound: Definition) => Partial<Definition> = () => 
     isActive: ({ to }, { target }) => values.get(target.name) === to,
     undo: (_settings, { target, state }) => values.set(target.name, state),
   });
-  const fault = faultKind({ ...sound, ...change(sound) }, { source: machinesOrPods });
+  const fault = defineBuiltIn({ ...sound, ...change(sound) });
   const now = () => [...values.values()];
   const journal: { record: UndoRecord; values: number[] }[] = [];
   const amend = async (record: UndoRecord) => void journal.push({ record: structuredClone(record), values: now() });
-  const inject: Fault["inject"] = (plan, context) => fault.inject(plan, { ...context, amend });
-  const one = underTest({ ...fault, inject });
+  const tested = underTest(fault);
+  const one = { ...tested, inject: (plan: FaultPlan) => tested.inject(plan, "run-1", { amend }) };
   const { clock } = one;
   const plan = await one.plan(spec);
   const undo = (timeoutMs?: number) =>
     clock.until(
       undoFault({
         id: "f",
-        fault,
-        record: structuredClone(journal.at(-1)?.record ?? plan.undo!),
+        undo: undoOf(fault, structuredClone(journal.at(-1)?.record ?? plan.undo!)),
         world: one.aws.world(),
         clock,
         run: { id: "run-1", drill: "d" },
@@ -75,7 +84,6 @@ describe("a fault that is written with the public defineFault", () => {
 
   it("keeps its approval when a state changes, but not a setting", async () => {
     const { one, plan, values } = await setUp();
-    const about = { id: "f", kind: "dial", when: "0s" };
     values.set("peer-1", 7);
     assert.ok(isSameFault({ ...plan, ...about }, { ...(await one.plan(spec)), ...about }));
     assert.ok(!isSameFault({ ...plan, ...about }, { ...(await one.plan({ ...spec, to: 9 })), ...about }));
@@ -207,24 +215,116 @@ describe("a fault that is written with the public defineFault", () => {
     assert.deepEqual([verified, hadEnded, calls], [true, undefined, 4]);
   });
 
-  it("can't reach the engine through its context", async () => {
+  it("changes its undo record only through save", async () => {
     const keys: string[] = [];
     const { one, plan } = await setUp(() => ({ inject: (_settings, context) => keys.push(...Object.keys(context)) }));
     await one.inject(plan);
     assert.deepEqual(
-      ["save", "strike", "amend"].filter((key) => keys.includes(key)),
+      ["save", "amend"].filter((key) => keys.includes(key)),
       ["save"],
     );
   });
 });
 
-describe("the public core", () => {
-  const folder = fileURLToPath(new URL("../../../runner/faults/", import.meta.url));
-  for (const kind of ["command", "pod-kill", "daemon-kill", "rds-failover", "etcd-space", "edge-rule"])
-    it(`is what ${kind} is written with`, () => {
-      const source = readFileSync(folder + globSync(`**/${kind}.ts`, { cwd: folder })[0]!, "utf8");
-      assert.match(source, /^import \{ defineFault\b.*\/kinds\/plugin\.ts";$/m);
-      assert.match(source, new RegExp(`^export default faultKind\\(\\s*defineFault\\(\\{\\s*name: "${kind}"`, "m"));
-      assert.doesNotMatch(source, /\bFaultPlan\b|\b(?:observe|missing|finalCheck|follow|strike|amend)[(:]|\bplan\(/);
+describe("a fault with a record", () => {
+  /** The dial's `original` is needed to undo it, and its `load` changes all the time. */
+  function recorded() {
+    const dial = { original: 1, load: 50 };
+    const given: Record<string, unknown> = {};
+    const fault = defineBuiltIn({
+      name: "dial",
+      schema,
+      together: true,
+      isSelfVerifying: true,
+      record: z.object({ original: z.int(), marks: z.record(z.string(), z.unknown()).optional() }),
+      prepare: () => ({ ...dial, marks: {} }),
+      inject: (_settings, { state, save }) => save({ ...state, marks: { dial: {} } }),
+      isActive: (_settings, { state }) => ((given["isActive"] = state), []),
+      undo: (_settings, { state }) => ((given["undo"] = state), "restored"),
     });
+    return { one: underTest(fault), dial, given };
+  }
+
+  it("gives undo only the keys of the record, and isActive the whole state", async () => {
+    const { one, given } = recorded();
+    const plan = await one.plan(spec);
+    assert.deepEqual(plan.undo, { fault: "f", lastsMs: 60_000, original: 1, marks: {} });
+    await one.inject(plan);
+    await one.observe(plan);
+    assert.equal(await one.undo(plan), "restored");
+    const stored = { original: 1, marks: { dial: {} } };
+    assert.deepEqual(given, { isActive: { ...stored, load: 50 }, undo: stored });
+  });
+
+  it("is not asked to undo an injection that has marked nothing", async () => {
+    const { one, given } = recorded();
+    assert.match(await one.undo(await one.plan(spec)), /^nothing to undo/);
+    assert.deepEqual(given, {});
+  });
+
+  it("is not asked to undo a record that is invalid", async () => {
+    const { one, given } = recorded();
+    const plan = await one.plan(spec);
+    const undo = { ...plan.undo, original: "one", marks: { dial: {} } };
+    await assert.rejects(one.undo({ ...plan, undo }), /original/);
+    assert.deepEqual(given, {});
+  });
+
+  it("keeps its approval unless a key of the record changes", async () => {
+    const { one, dial } = recorded();
+    const planned = async () => ({ ...(await one.plan(spec)), ...about });
+    const approved = await planned();
+    dial.load = 90;
+    assert.ok(isSameFault(approved, await planned()));
+    dial.original = 2;
+    assert.ok(!isSameFault(approved, await planned()));
+  });
+});
+
+describe("a fault of a plugin", () => {
+  const internal = { isSelfVerifying: true, sparesZone: true, responds: true } as const;
+
+  async function loaded(name: string, members = ""): Promise<Fault> {
+    const folder = tempFolder();
+    put(
+      folder,
+      "mine.ts",
+      `import { defineFault, z } from "firedrill/plugin";
+export default defineFault({
+  name: "${name}", schema: z.object({ to: z.int().default(0) }), inject() {}, isActive: () => false, ${members}
+});`,
+    );
+    const file = put(folder, "env.yaml", "name: x\nplugins: [mine.ts]");
+    const { faults } = await loadKinds(await readEnvironment(file, { variables: {}, mask: createMask() }));
+    return faults[name]!;
+  }
+
+  async function planOf(fault: Fault): Promise<FaultPlan> {
+    const world = worldFor({});
+    afterTest(() => world.close());
+    const context = { world, inventory: new FakeAws().inventory(), rng: seeded(1), lastsMs: 60_000 };
+    return prepareFault(fault, { id: "f", kind: fault.name, ...spec, ...schema.parse({}) }, context);
+  }
+
+  for (const key of Object.keys(internal))
+    it(`is rejected if it sets ${key}`, () =>
+      assert.rejects(loaded("mine", `${key}: true`), new RegExp(`${key} is not known here`)));
+
+  it("gains nothing by such keys in a description that was not checked, as one from a marker", () => {
+    const description = { name: "mine", schema: {}, methods: [], together: true, ...internal };
+    const fault = defineRemoteFault(description, () => assert.fail("it is not called"));
+    assert.deepEqual(
+      Object.keys(internal).filter((key) => key in fault),
+      [],
+    );
+  });
+
+  it("has its settings approved, even if it has the name of firedrill's own `during`", async () => {
+    assert.deepEqual((await planOf(await loaded("during"))).settings, { to: 0 });
+  });
+
+  it("is told while it is being planned that the run is `plan`", async () => {
+    const fault = await loaded("mine", "prepare: (_, { run }) => run.id, describe: (_, { states }) => states.join()");
+    assert.equal((await planOf(fault)).says, "plan,plan,plan");
+  });
 });
