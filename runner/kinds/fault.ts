@@ -36,7 +36,11 @@ import { machinesOrPods, ownTargets } from "./target-sources.ts";
 type Awaitable<T> = T | Promise<T>;
 
 /** The state during a run: what `prepare` returned, with the types that `record` gives its keys. */
-type Live<State, Stored> = [Stored] extends [never] ? State : unknown extends Stored ? State : Omit<State, keyof Stored> & Stored;
+type Live<State, Stored> = [Stored] extends [never]
+  ? State
+  : unknown extends Stored
+    ? State
+    : Omit<State, keyof Stored> & Stored;
 /** The state that survives a crash. */
 type Durable<State, Stored> = [Stored] extends [never] ? State : Stored;
 
@@ -53,7 +57,8 @@ interface Functions<Settings, State, Current, Stored> {
   undo?(settings: Settings, context: FaultContext & FaultState<Stored>): unknown;
   describe?(
     settings: Settings,
-    context: PlanContext & Pick<FaultState<unknown>, "fault" | "targets"> & { readonly states: readonly Current[] },
+    context: PlanContext &
+      Pick<PrepareContext, "fault" | "targets" | "signal"> & { readonly states: readonly Current[] },
   ): Awaitable<string>;
 
   /**
