@@ -12,7 +12,7 @@ import {
 } from "../core/index.ts";
 import type { FaultContext } from "../kinds/index.ts";
 import { codeOf, isConflict, isDenied, isGone, missingRight, type MachineRef } from "../platform/index.ts";
-import { patiently } from "../undoing/index.ts";
+import { retry } from "../undoing/index.ts";
 
 export const machineRef = z.strictObject({ id: z.string(), name: z.string(), address: z.string().optional() });
 
@@ -86,7 +86,7 @@ export async function requireAdmitted(
   context: Pick<FaultContext, "clock" | "signal" | "note">,
 ): Promise<void> {
   try {
-    await patiently(context, dryRun);
+    await retry(context, dryRun);
   } catch (error) {
     if (isGone(error) || isConflict(error)) return;
     if (context.signal.aborted || !(error instanceof ExpectedError)) throw error;

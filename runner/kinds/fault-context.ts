@@ -47,7 +47,10 @@ export interface PlanContext {
 }
 
 /** What a fault can say about its plan. The engine derives the rest from the state. */
-export type PlanDetails = Partial<Omit<FaultPlan, "undo" | "before" | "settings">>;
+export interface PlanDetails extends Partial<Omit<FaultPlan, "undo" | "before" | "settings">> {
+  /** The kind has an undo, but with these settings there is nothing to undo, so the plan has no undo record. */
+  readonly isIrreversible?: true;
+}
 
 /** The targets that `pick` chose. */
 export interface Selection extends PlanDetails {

@@ -1,21 +1,17 @@
 /** What a fault needs to be undone, even without a journal: ownership tags, finding them again, and the undo itself. */
+export { annotationMarks, ifUnchanged } from "./annotation-marks.ts";
 export { denial, denialOfManaged, denialOfMachine, deniedOnAws, whyNotToReach } from "./denied.ts";
 export { experimentType, isExperimentOver, isOfExperiment } from "./experiments.ts";
 export { leftObservers, observersLeftover } from "./observers.ts";
 export {
   alreadyAnnotated,
-  alreadyHit,
   annotationOf,
   annotationsFor,
   environmentKey,
-  forgetPods,
-  hitLabelOf,
   isOwn,
   leftOn,
   noAnnotations,
-  noHitLabel,
-  ownAmong,
-  patiently,
+  retry,
   withoutMarks,
 } from "./ownership-annotations.ts";
 export {

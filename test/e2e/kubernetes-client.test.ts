@@ -14,7 +14,7 @@ import { listAll } from "../../runner/platform/kubernetes/list.ts";
 import { mayWe, resources, versionOf, whoAreWe } from "../../runner/platform/kubernetes/api.ts";
 import type { KubernetesClient, PodRef } from "../../runner/platform/kubernetes/client.ts";
 import type { V1EndpointSlice } from "../../runner/platform/kubernetes/index.ts";
-import { patiently } from "../../runner/undoing/ownership-annotations.ts";
+import { retry } from "../../runner/undoing/ownership-annotations.ts";
 import { openWire } from "./cut-connections.ts";
 import { connectTo, withClient } from "./kubernetes-clients.ts";
 import { compact, putMany, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
@@ -197,7 +197,7 @@ describe("our client, against a real API server,", () => {
     proxy.change(weathers.throttled);
     const context = { clock, signal: new AbortController().signal, note: () => {} };
     try {
-      await withClient(proxy.kubeconfig, (throttled) => patiently(context, () => throttled.nodes()));
+      await withClient(proxy.kubeconfig, (throttled) => retry(context, () => throttled.nodes()));
     } finally {
       await proxy.close();
     }

@@ -49,7 +49,7 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
     }),
   );
   const said = [selected, ...prepared.flatMap((one) => one.said)];
-  const { targets, ...planned } = Object.assign({}, ...said) as Selection;
+  const { targets, isIrreversible, ...planned } = Object.assign({}, ...said) as Selection;
   const states = prepared.map(({ state }) => state);
   const steps = stepsFor(kind, targets, details).map((step, index) => ({ ...step, state: states[index] }));
   const work = { fault: spec.id, lastsMs: context.lastsMs, settings, steps, planned };
@@ -63,6 +63,8 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
   const approved = released ? released.settings?.(settings, states as Settings[]) : settings;
   const { injectMs, effectMs } = kind.timeouts ?? {};
   const all = steps.flatMap((step) => step.targets);
+  const undo = kind.undo && !isIrreversible ? plannedRecord(kind, work) : null;
+  const liveState = (state: unknown): unknown => (undo ? splitState(kind, state).live : state);
   const withState = steps.filter(({ state }) => state !== undefined);
   return {
     ...(injectMs !== undefined && { waitsMs: injectMs }),
@@ -72,12 +74,12 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
     targets: hasUndo && !kind.isSelfVerifying ? targets.map((target) => ({ ...target, survives: true })) : targets,
     says:
       planned.says ?? (await kind.describe?.(settings, { ...context, targets: all, states })) ?? describe(kind, work),
-    undo: kind.undo ? plannedRecord(kind, work) : null,
+    undo,
     objections,
     before: {
       fault: spec.id,
       settings,
-      states: Object.fromEntries(withState.map((step) => [keyOf(kind, step), splitState(kind, step.state).live])),
+      states: Object.fromEntries(withState.map((step) => [keyOf(kind, step), liveState(step.state)])),
       ...(details && { details }),
     } satisfies Prepared,
     ...(approved && { settings: approved }),

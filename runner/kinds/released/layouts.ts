@@ -26,9 +26,28 @@ const aws: Readonly<Record<string, ReleasedLayout>> = {
   },
 };
 
+const signalLayout: ReleasedLayout = {
+  settings: (_settings, [state]) => ({ signal: state!["signal"], pods: state!["pods"] }),
+};
+
 const kubernetes: Readonly<Record<string, ReleasedLayout>> = {
+  "chaos-mesh": {},
+  "container-signal": signalLayout,
+  "cpu-throttle": {},
   "daemon-kill": { settings: (settings) => settings },
+  "daemon-stop": signalLayout,
+  "deployment-scale": {},
+  "network-deny": {},
+  "node-drain": {
+    settings: ({ within, kill, workloads }, [state]) => ({
+      withinMs: within,
+      ...(kill === true && { kill }),
+      ...(workloads !== undefined && { keptOut: { workloads, select: state!["drained"] } }),
+    }),
+  },
+  "pod-evict": { settings: ({ within, ...others }) => ({ withinMs: within, ...others }) },
   "pod-kill": { settings: (settings) => settings },
+  "rollout-restart": {},
 };
 
 const machines: Readonly<Record<string, ReleasedLayout>> = {

@@ -35,7 +35,7 @@ import {
   lookUntilFound,
   NeedsHuman,
   noAnnotations,
-  patiently,
+  retry,
   readLeft,
   waitUntil,
 } from "../../../undoing/index.ts";
@@ -135,8 +135,8 @@ async function changePool(
 async function readZone(zone: string, context: FaultPreflightContext | InjectContext) {
   const { world, signal } = context;
   const client = await world.kubernetes();
-  const claims = await patiently(context, () => listNodeClaims(client, { zone, signal }));
-  const excluded = await patiently(context, () => chooseExclusion(zone, claims, client, signal));
+  const claims = await retry(context, () => listNodeClaims(client, { zone, signal }));
+  const excluded = await retry(context, () => chooseExclusion(zone, claims, client, signal));
   if ("objection" in excluded) throw new Refused([excluded.objection]);
   return { claims, excluded };
 }
@@ -160,7 +160,7 @@ export async function excludeNodePools(record: NodePoolsRecord, context: InjectC
   const { claims, excluded } = await readZone(zone, context);
   const annotations = annotationsFor(fault, lastsMs, { zone, claims: claims.map(({ name }) => name) }, context);
   for (const ref of pools)
-    await patiently(context, () => changePool(ref, { excluded, paused: true, annotations }, record, context));
+    await retry(context, () => changePool(ref, { excluded, paused: true, annotations }, record, context));
   await clock.sleep(cacheLagMs, signal);
 }
 

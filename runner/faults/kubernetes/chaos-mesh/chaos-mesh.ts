@@ -37,7 +37,7 @@ import {
   annotationsFor,
   isOwn,
   lookUntilFound,
-  patiently,
+  retry,
   readLeft,
   withoutMarks,
   type TagContext,
@@ -192,9 +192,7 @@ export default definePlatformFault<{
       [...pods, ...peers].map(({ uid }) => uid),
       async () => {
         try {
-          await patiently(context, () =>
-            client.create(ref.resource, ref.namespace, object, { signal: context.signal }),
-          );
+          await retry(context, () => client.create(ref.resource, ref.namespace, object, { signal: context.signal }));
         } catch (error) {
           // An earlier attempt may have succeeded.
           const there = isConflict(error) ? await client.find(ref, { signal: context.signal }) : undefined;
@@ -363,7 +361,7 @@ async function stillThere(pods: readonly PodRef[], client: KubernetesClient, con
   const { signal } = context;
   const live = await Promise.all(
     pods.map(({ namespace, name }) =>
-      patiently(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal })),
+      retry(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal })),
     ),
   );
   return pods.filter(({ uid }, index) => live[index]?.metadata?.uid === uid);

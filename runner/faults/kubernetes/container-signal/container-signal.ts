@@ -1,15 +1,15 @@
 import { z } from "zod";
 import { ExpectedError } from "../../../core/index.ts";
-import { definePlatformFault, pickPods, pickProxies, podSelects } from "../../../kinds/index.ts";
-import { signalNames, type SignalName } from "../containers/container-processes.ts";
+import { defineFault, pickPods, pickProxies, podSelects } from "../../../kinds/index.ts";
+import { signalNames } from "../containers/container-processes.ts";
 import { planSignals, signalling, signallingKeys } from "../containers/container-signalling.ts";
 import { pickMemberPods } from "./etcd-pods.ts";
-import type { WayName } from "../containers/signal-way.ts";
 import { withAdvice } from "../../mesh/control-plane/advice.ts";
 import { withCutOff } from "../../mesh/control-plane/blast-radius.ts";
 
-export default definePlatformFault<{ signal: SignalName; container?: string; via?: WayName }>({
+export default defineFault({
   ...signalling,
+  name: "container-signal",
   summary: "sends a signal to the processes of a container",
   undoneBy: "sending `CONT`, if the signal was `STOP`",
   notes: [
@@ -24,19 +24,18 @@ export default definePlatformFault<{ signal: SignalName; container?: string; via
     ...signallingKeys,
   }),
   selects: [...podSelects, "mesh", "etcdMember"],
-  needs: ["kubernetes"],
   standardFailure: ({ signal, select }) => (signal === "STOP" && !select?.mesh ? "frozen" : undefined),
   traits: { wording: { clause: "a signal was sent to {targets}", lastingParticiple: "frozen" } },
 
-  async plan(spec, context) {
-    if (spec.select?.mesh) {
-      if (spec.select.etcdMember)
-        throw new ExpectedError(`fault ${spec.id}: select by mesh or by etcdMember, not both`);
-      const { pods, container, cutOff } = pickProxies(spec, context);
-      const plan = await planSignals(pods, { container, ...spec, lastsMs: context.lastsMs }, context);
-      return cutOff.length > 0 ? withCutOff(plan, cutOff) : withAdvice(plan, "proxy", pods, context);
-    }
-    const picked = spec.select?.etcdMember ? pickMemberPods(spec, context) : pickPods(spec, context);
-    return planSignals(picked, { ...spec, lastsMs: context.lastsMs }, context);
+  async prepare(spec, context) {
+    const { mesh, etcdMember } = spec.select ?? {};
+    if (mesh && etcdMember) throw new ExpectedError(`fault ${spec.id}: select by mesh or by etcdMember, not both`);
+    const proxies = mesh && pickProxies(spec, context);
+    const pods = proxies?.pods ?? (etcdMember ? pickMemberPods : pickPods)(spec, context);
+    const { plan, state } = await planSignals(pods, { container: proxies?.container, ...spec }, context);
+    if (!proxies) context.plan(plan);
+    else if (proxies.cutOff.length > 0) context.plan(withCutOff(plan, proxies.cutOff));
+    else context.plan(await withAdvice(plan, "proxy", pods, context));
+    return state;
   },
 });

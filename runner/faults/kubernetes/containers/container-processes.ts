@@ -1,7 +1,6 @@
 import { constants } from "node:os";
-import { z } from "zod";
 import type { Target } from "../../../core/index.ts";
-import type { ObserveContext, EffectCheck } from "../../../kinds/index.ts";
+import type { ActiveCheck, ObserveContext } from "../../../kinds/index.ts";
 import { isNotStarted, type KubernetesClient, type V1Pod } from "../../../platform/index.ts";
 import { containerStatusOf } from "../objects/pods.ts";
 
@@ -167,15 +166,15 @@ const cancelTimer = each(`read -r name < "$d/comm"; [ "$name" != ${timerName} ] 
 
 export const goOn = (isShared = false): string[] => ["/bin/sh", "-c", `${resuming(isShared)}; ${cancelTimer}`];
 
-export const containerBefore = z.object({
-  container: z.string(),
+/** A container as it was when the fault was planned. */
+export interface ContainerBefore {
+  readonly container: string;
   /** The runtime's container id, which changes on every restart; undefined if the kubelet doesn't report it. */
-  id: z.string().optional(),
-  processes: z.array(z.object({ pid: z.number(), started: z.string(), name: z.string() })),
+  readonly id?: string | undefined;
+  readonly processes: readonly Omit<ContainerProcess, "state">[];
   /** The name of a PID 1 that the signal misses, and that may do work of its own. */
-  spared: z.string().optional(),
-});
-export type ContainerBefore = z.output<typeof containerBefore>;
+  readonly spared?: string | undefined;
+}
 
 /** Signals whose meaning is up to the program. */
 const anyMeaning: readonly SignalName[] = ["HUP", "USR1", "USR2"];
@@ -203,7 +202,7 @@ export async function seenFromInside(
   signal: SignalName,
   { container, processes, spared }: ContainerBefore,
   context: ObserveContext,
-): Promise<EffectCheck> {
+): Promise<ActiveCheck> {
   const stops = signal === "STOP";
   const client = await context.world.kubernetes();
   const look = await lookInto(
@@ -211,17 +210,17 @@ export async function seenFromInside(
     { namespace, pod: name, container, isShared: pod.spec?.shareProcessNamespace },
     context.signal,
   );
-  if ("refused" in look) return { id, took: false, inForce: true, says: `${name}: ${look.refused}` };
+  if ("refused" in look) return { id, active: false, inForce: true, says: `${name}: ${look.refused}` };
   const now = processes.map((process) => ({ process, is: look.processes.find((one) => isSame(one, process)) }));
   const hit = now.find(({ is }) => (stops ? is?.state === "T" : !is))?.process;
   const [first] = processes;
   // The kubelet reports a restart a moment after it.
   if (stops && now.every(({ is }) => !is))
-    return { id, took: false, inForce: true, isHealed: true, says: `the stopped processes of ${name} have exited` };
-  if (!hit) return { id, took: false, says: `${first?.name} (${first?.pid}) of ${name} is still running` };
+    return { id, active: false, inForce: true, isHealed: true, says: `the stopped processes of ${name} have exited` };
+  if (!hit) return { id, active: false, says: `${first?.name} (${first?.pid}) of ${name} is still running` };
   const says = `${hit.name} (${hit.pid}) of ${name} ${stops ? "is stopped" : "has exited"}`;
-  if (spared === undefined) return { id, took: true, says };
-  return { id, took: true, partly: true, says: `${says}, but its PID 1 (${spared}) was not hit` };
+  if (spared === undefined) return { id, active: true, says };
+  return { id, active: true, partly: true, says: `${says}, but its PID 1 (${spared}) was not hit` };
 }
 
 function isSame(one: ContainerProcess, other: Pick<ContainerProcess, "pid" | "started">): boolean {

@@ -1,34 +1,24 @@
 import { z } from "zod";
-import { count, type FaultPlan, type Pod, type Target } from "../../../core/index.ts";
+import { count, type Pod, type Target } from "../../../core/index.ts";
 import {
   inNamespaces,
   inventoryRules,
   podTarget,
-  type EffectCheck,
+  type ActiveCheck,
   type FaultDefinition,
+  type InjectContext,
   type ObserveContext,
   type PlanContext,
+  type PlanDetails,
 } from "../../../kinds/index.ts";
 import { applicationOf, isConflict, isGone, resources, type V1Pod } from "../../../platform/index.ts";
-import {
-  alreadyAnnotated,
-  annotationsFor,
-  forgetPods,
-  noAnnotations,
-  ownAmong,
-  patiently,
-  readLeft,
-  withoutMarks,
-} from "../../../undoing/index.ts";
-import { refOfMachine } from "../../undo-records.ts";
+import { annotationMarks, retry, withoutMarks } from "../../../undoing/index.ts";
 import { runtimeIdOf } from "./container-cgroup.ts";
 import {
-  containerBefore,
   containerId,
   hasExited,
   lookInto,
   seenFromInside,
-  signalNames,
   unseenSignal,
   type ContainerBefore,
   type SignalName,
@@ -48,7 +38,6 @@ import { fromEphemeralContainer } from "./signal-from-ephemeral.ts";
 import { fromNode } from "./signal-from-node.ts";
 import { signalMark, signalTarget, wayNames, type SignalTarget, type WayName } from "./signal-way.ts";
 import { preflightMarks } from "../objects/dry-runs.ts";
-import { claimsPods } from "../../undo-records.ts";
 
 const ways = { exec: byExec, node: fromNode, "ephemeral-container": fromEphemeralContainer };
 const wayOf = ({ via = "exec" }: SignalTarget) => ways[via];
@@ -62,12 +51,21 @@ export const signallingKeys = {
     .describe("How the signal gets there; defaults to the first of these that can deliver it"),
 };
 
-const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(signalTarget) });
-const settings = z.object({ signal: z.enum(signalNames), pods: z.array(signalTarget) });
+const record = z.strictObject({ pods: z.array(signalTarget) });
+const marks = annotationMarks({
+  record,
+  mark: signalMark,
+  changes: { list: "pods", resource: resources.pods },
+  alsoOnMachines: true,
+});
+
+interface SignalState extends z.output<typeof record> {
+  readonly signal: SignalName;
+  /** By pod uid. */
+  readonly before: Readonly<Record<string, ContainerBefore>>;
+}
 
 interface Signalling {
-  readonly id: string;
-  readonly lastsMs: number;
   readonly signal: SignalName;
   readonly container?: string | undefined;
   readonly via?: WayName | undefined;
@@ -83,8 +81,8 @@ export async function planSignals(
   request: Signalling,
   context: Pick<PlanContext, "world" | "inventory">,
   where = "",
-): Promise<FaultPlan> {
-  const { id, lastsMs, signal } = request;
+): Promise<{ state: SignalState; plan: PlanDetails & { readonly says: string } }> {
+  const { signal } = request;
   const looks = await Promise.all(picked.map((pod) => chooseWay(pod, request, context)));
   const pods = looks.map(({ target }) => target);
   const routes = [...Map.groupBy(looks, (one) => ("says" in one ? ` ${one.says}` : ""))].map(
@@ -93,7 +91,7 @@ export async function planSignals(
   );
   const stops = signal === "STOP";
   const unobservable = unseenSignal(signal);
-  return {
+  const plan: PlanDetails & { readonly says: string } = {
     targets: picked.map((pod, index) => ({
       ...podTarget(pod),
       container: pods[index]!.container,
@@ -103,17 +101,20 @@ export async function planSignals(
     says: `send ${signal} to ${routes.join(", and to ")}; ${stops ? "undone by CONT" : "not undone: the kubelet restarts a container that exits"}`,
     ...(pods.some(({ via }) => via === "ephemeral-container") && { waitsMs: helperStartMs }),
     ...(signal === "KILL" && { participle: "killed" }),
-    undo: stops ? { fault: id, lastsMs, pods } : null,
-    settings: { signal, pods },
-    before: Object.fromEntries(
-      looks.flatMap((one, index) => ("before" in one ? [[picked[index]!.uid, one.before]] : [])),
-    ),
+    ...(!stops && { isIrreversible: true }),
     ...(unobservable === undefined ? { effectWithinMs: goneWithinMs(picked) } : { unobservable }),
     objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
   };
+  const before = Object.fromEntries(looks.flatMap((one) => ("before" in one ? [[one.target.uid, one.before]] : [])));
+  return { plan, state: { signal, pods, before } };
 }
 
+/** What the faults that send signals have in common. */
 export const signalling = {
+  ...marks.recovery,
+  together: true,
+  isSelfVerifying: true,
+  needs: ["kubernetes"],
   permissions: {
     rbac: [
       ...inventoryRules,
@@ -129,116 +130,66 @@ export const signalling = {
   },
   observesFromNodes: true,
 
-  claims: claimsPods,
-  preflight: preflightMarks,
+  async preflight(settings, context) {
+    if (context.state.signal === "STOP") await preflightMarks(settings, context);
+  },
 
-  async inject({ undo, settings: given }, context) {
-    const { signal: name, pods } = settings.parse(given);
-    const client = await context.world.kubernetes();
-    const { signal } = context;
-    const gone: string[] = [];
-    const freeze = undo ? record.parse(undo) : undefined;
-    const present: SignalTarget[] = [];
-    for (const target of pods) {
-      const { namespace, name: pod, uid, machine: _machine, ...mark } = target;
-      try {
-        if (freeze) {
-          const patch = { metadata: { uid, annotations: annotationsFor(freeze.fault, freeze.lastsMs, mark, context) } };
-          await patiently(context, () =>
-            client.merge({ resource: resources.pods, namespace, name: pod }, patch, { signal }),
-          );
-        } else if ((await patiently(context, () => client.podUid({ namespace, name: pod }, { signal }))) !== uid) {
-          context.spare([uid], `${pod} was replaced`);
-          continue;
-        }
-      } catch (error) {
-        if (!isGone(error) && !isConflict(error)) throw error;
-        gone.push(uid);
-        context.spare([uid], `${pod} is gone`);
-        continue;
-      }
-      present.push(target);
-    }
-    if (freeze) await forgetPods(freeze, gone, context);
+  async inject(_settings, context) {
+    const { signal, pods } = context.state;
+    const freeze = signal === "STOP" ? context : undefined;
+    const present = await (freeze ? marks.annotatePods(context) : spareMissing(pods, context));
     context.allMarked?.();
-    const sends = await allFinished(present.map((target) => wayOf(target).prepare(target, name, freeze, context)));
+    const sends = await allFinished(present.map((target) => wayOf(target).prepare(target, signal, freeze, context)));
     await allFinished(present.map(({ uid }, index) => context.strike([uid], sends[index]!)));
   },
 
-  async observe(plan, context) {
-    const { signal, pods } = settings.parse(plan.settings);
-    const before = z.record(z.string(), containerBefore).parse(plan.before);
-    return Promise.all(
-      plan.targets.map((target) =>
-        checkEffect(
-          target,
-          pods.find(({ uid }) => uid === target.id)!,
-          signal,
-          before[target.id]!,
-          context,
-        ),
-      ),
-    );
-  },
+  isActive: (_settings, context) =>
+    Promise.all(context.targets.map((target) => checkEffect(target, context.state, context))),
 
-  async undo(undoRecord, context) {
-    const freeze = record.parse(undoRecord);
-    const { fault, pods } = freeze;
-    const { signal } = context;
-    const client = await context.world.kubernetes();
-    const own = await ownAmong<V1Pod>(
-      client,
-      pods.map(({ namespace, name, uid }) => ({ resource: resources.pods, namespace, name, uid })),
-      fault,
-      context,
-    );
+  async undo(_settings, context) {
+    const own = await marks.findMarked<V1Pod>(context);
     const resume = async (target: SignalTarget): Promise<string[]> => {
       const { uid, name, container, runtimeId } = target;
       const marked = own.find(({ ref }) => ref.uid === uid);
       const live = marked?.object ?? (await readPod({ ...target, id: uid }, context));
       // A node or an ephemeral container has its own proof of whose freeze it is.
-      if (marked || target.via) await wayOf(target).resume(target, live, freeze, context);
+      if (marked || target.via) await wayOf(target).resume(target, live, context);
       else if (live && (await isStopped(target, context))) throw new Error(withoutMarks(`pod ${name}`));
       context.progress?.done(uid);
       if (!marked) return [];
-      await client.merge(marked.ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
+      await marks.remove(marked, context);
       const exited = runtimeId
         ? runtimeIdOf(marked.object, container) !== runtimeId
         : hasExited(marked.object, container);
       return [exited ? `nothing to resume in ${name}: the frozen ${container} has exited` : `resumed ${name}`];
     };
-    const said = (await allFinished(pods.map(resume))).flat();
+    const said = (await allFinished(context.state.pods.map(resume))).flat();
     return said.join("; ") || "nothing to resume: no pod has the annotations of this run";
   },
 
-  fromTags(fault, things) {
-    const { machines = [], others = [] } = Object.groupBy(things, ({ type }) =>
-      type === "machine" ? "machines" : "others",
-    );
-    const pods = [
-      ...readLeft(others, "pods", signalMark).map(({ namespace = "", name, id: uid, left }) => ({
-        namespace,
-        name,
-        uid,
-        ...left,
-      })),
-      ...readLeft(machines, "machine", signalTarget).map(({ left, ...found }) => ({
-        ...left,
-        machine: refOfMachine(found),
-      })),
-    ];
-    return { fault, lastsMs: 0, pods: [...new Map(pods.map((pod) => [pod.uid, pod])).values()] };
-  },
+  reaches: ({ pods }) => pods.flatMap(({ machine }) => machine ?? []),
 
-  reaches: (undoRecord) => record.parse(undoRecord).pods.flatMap(({ machine }) => machine ?? []),
+  byHand: ({ pods }, context) =>
+    pods.filter(({ uid }) => context.isPending(uid)).map((target) => wayOf(target).byHand(target, context)),
+} satisfies Omit<FaultDefinition<z.ZodObject, SignalState, z.output<typeof record>>, "name" | "schema">;
 
-  byHand(undoRecord, environment, run, isPending) {
-    const freeze = record.parse(undoRecord);
-    return freeze.pods
-      .filter(({ uid }) => isPending(uid))
-      .map((target) => wayOf(target).byHand(target, freeze, environment, run));
-  },
-} satisfies Omit<FaultDefinition, "summary" | "example" | "schema" | "selects" | "needs" | "plan">;
+/** Spares the pods that are gone or were replaced, and returns the others. */
+async function spareMissing(pods: readonly SignalTarget[], context: InjectContext): Promise<SignalTarget[]> {
+  const client = await context.world.kubernetes();
+  const present: SignalTarget[] = [];
+  for (const pod of pods) {
+    const { namespace, name, uid } = pod;
+    try {
+      const current = await retry(context, () => client.podUid({ namespace, name }, { signal: context.signal }));
+      if (current === uid) present.push(pod);
+      else context.spareTargets([uid], `${name} was replaced`);
+    } catch (error) {
+      if (!isGone(error) && !isConflict(error)) throw error;
+      context.spareTargets([uid], `${name} is gone`);
+    }
+  }
+  return present;
+}
 
 /** False if the container can't be inspected. */
 async function isStopped(
@@ -249,18 +200,15 @@ async function isStopped(
   return "processes" in look && look.processes.some(({ state }) => state === "T");
 }
 
-async function checkEffect(
-  target: Target,
-  hit: SignalTarget,
-  signal: SignalName,
-  before: ContainerBefore,
-  context: ObserveContext,
-): Promise<EffectCheck> {
+async function checkEffect(target: Target, state: SignalState, context: ObserveContext): Promise<ActiveCheck> {
   const { id, name } = target;
+  const { signal } = state;
+  const hit = state.pods.find(({ uid }) => uid === id)!;
+  const before = state.before[id]!;
   const stops = signal === "STOP";
   const what = `${hit.container} of ${name}`;
   // A process that was killed while stopped, for example by a health check, does not count as resumed.
-  const ended = (says: string): EffectCheck => ({ id, took: !stops, inForce: true, isHealed: stops, says });
+  const ended = (says: string): ActiveCheck => ({ id, active: !stops, inForce: true, isHealed: stops, says });
   const pod = await readPod(target, context);
   if (!pod) return { ...ended(`${name} is gone`), isHealed: false };
   if (before.id !== undefined && containerId(pod, hit.container) !== before.id) {
@@ -269,10 +217,10 @@ async function checkEffect(
   }
   const way = wayOf(hit);
   if (!way.mainProcess) return seenFromInside(target, pod, signal, before, context);
-  if (!stops) return { id, took: false, says: `${what} is still running` };
+  if (!stops) return { id, active: false, says: `${what} is still running` };
   const main = await way.mainProcess(hit, pod, context);
   if (!main) return ended(`${what} has exited`);
-  return { id, took: main.isStopped, says: `${main.name} in ${what} is ${main.isStopped ? "stopped" : "running"}` };
+  return { id, active: main.isStopped, says: `${main.name} in ${what} is ${main.isStopped ? "stopped" : "running"}` };
 }
 
 type Choice = { readonly target: SignalTarget } & (
@@ -292,7 +240,7 @@ async function chooseWay(
   const live = await (await context.world.kubernetes()).find<V1Pod>({ resource: resources.pods, namespace, name });
   if (!live) return refuse(`${name} is gone`);
   if (!containerOf(live, container)) return refuse(`${name} ${noSuchContainer(live, container)}`);
-  const marked = alreadyAnnotated(`pod ${name}`, live.metadata?.annotations);
+  const marked = marks.objection(`pod ${name}`, live.metadata);
   if (marked !== undefined) return refuse(marked);
   if (live.spec?.hostPID)
     return refuse(`${name} shares its node's process namespace: a signal would reach the node's processes too`);

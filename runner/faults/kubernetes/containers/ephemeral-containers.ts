@@ -14,7 +14,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 
 /** Includes pulling the image. */
 export const helperStartMs = 120_000;
@@ -80,7 +80,7 @@ export async function launchHelper(
 ): Promise<void> {
   const { world, clock, signal, stopping } = context;
   const client = await world.kubernetes();
-  await patiently(context, () => client.addEphemeralContainer(pod, helper, { signal }));
+  await retry(context, () => client.addEphemeralContainer(pod, helper, { signal }));
   const deadlineMs = clock.now() + helperStartMs;
   for (;;) {
     const { running, waiting, terminated } = helpersIn(await read(), helper.name)[0]?.state ?? {};

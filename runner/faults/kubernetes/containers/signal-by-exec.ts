@@ -1,4 +1,4 @@
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { kubectl } from "../../../platform/index.ts";
 import { goOn, hasExited, isShieldedFrom, lookInto, meantBy, sending, shielded } from "./container-processes.ts";
 import { timerSeconds, type SignalWay } from "./signal-way.ts";
@@ -38,7 +38,7 @@ export const byExec: SignalWay = {
     const client = await context.world.kubernetes();
     const command = sending(signal, isShared, freeze && timerSeconds(freeze));
     return async () => {
-      const { exitCode, output } = await patiently(context, () =>
+      const { exitCode, output } = await retry(context, () =>
         client.exec({ namespace, pod, container, command }, { signal: context.signal }),
       );
       // The shell may die with its container.
@@ -47,7 +47,7 @@ export const byExec: SignalWay = {
     };
   },
 
-  async resume({ namespace, name: pod, container, isShared }, live, _freeze, { world, signal }) {
+  async resume({ namespace, name: pod, container, isShared }, live, { world, signal }) {
     if (!live || hasExited(live, container)) return;
     const client = await world.kubernetes();
     await client.exec({ namespace, pod, container, command: goOn(isShared) }, { signal });
@@ -58,6 +58,6 @@ export const byExec: SignalWay = {
       throw new Error(`${pod}: still stopped: ${still.map(({ name, pid }) => `${name} (${pid})`).join(", ")}`);
   },
 
-  byHand: ({ namespace, name, container, isShared }, _freeze, environment) =>
+  byHand: ({ namespace, name, container, isShared }, { environment }) =>
     kubectl(environment, "-n", namespace, "exec", name, "-c", container, "--", ...goOn(isShared)),
 };

@@ -3,7 +3,7 @@ import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError } from "../../../core/index.ts";
 import type { FaultContext, ObserveContext } from "../../../kinds/index.ts";
 import { deletePodsByHand, observerImage, type V1Container, type V1Pod, type World } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { mainProcessIn, mainProcessScript, resumeScript, runtimeIdOf, signalScript } from "./container-cgroup.ts";
 import { isShieldedFrom } from "./container-processes.ts";
 import { helpersIn, launchHelper, runIn, subresource, tryHelper } from "./ephemeral-containers.ts";
@@ -94,7 +94,7 @@ export const fromEphemeralContainer: SignalWay = {
     return mainProcessFrom(helper.name, target, context);
   },
 
-  async resume(target, live, _freeze, context) {
+  async resume(target, live, context) {
     if (!live || runtimeIdOf(live, target.container) !== target.runtimeId) return;
     const started = helpersOf(target, live, context).filter(({ state }) => state?.running ?? state?.terminated);
     // 128 is the runtime's code for a program that it couldn't start.
@@ -105,7 +105,7 @@ export const fromEphemeralContainer: SignalWay = {
     await runIn(helper, target, endHelper, context);
   },
 
-  byHand: (target, _freeze, environment) => deletePodsByHand(environment, [target])[0]!,
+  byHand: (target, { environment }) => deletePodsByHand(environment, [target])[0]!,
 };
 
 interface HelperOptions {
@@ -156,7 +156,7 @@ async function startHelper(target: SignalTarget, seconds: number, context: Fault
 async function addHelper(target: SignalTarget, options: HelperOptions, context: FaultContext) {
   const { world } = context;
   const read = async (): Promise<V1Pod> => {
-    const pod = await patiently(context, () => readPod({ ...target, id: target.uid }, context));
+    const pod = await retry(context, () => readPod({ ...target, id: target.uid }, context));
     if (pod && runtimeIdOf(pod, target.container) === target.runtimeId) return pod;
     throw new ExpectedError(`${target.container} of ${target.name} has exited`);
   };

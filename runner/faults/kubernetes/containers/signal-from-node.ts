@@ -24,7 +24,7 @@ import {
   signalScript,
 } from "./container-cgroup.ts";
 import { machineOfPod } from "../objects/pods.ts";
-import type { Freeze, SignalTarget, SignalWay } from "./signal-way.ts";
+import type { SignalTarget, SignalWay } from "./signal-way.ts";
 
 /** The kernel delivers STOP and KILL to a container's PID 1 if they come from the node. */
 export const fromNode: SignalWay = {
@@ -63,7 +63,7 @@ export const fromNode: SignalWay = {
     const begin = signalScript(target.runtimeId!, name);
     if (!freeze) return async () => void (await machines.act(machine!, begin, { signal }));
     const { fault, lastsMs } = freeze;
-    const change = { ...changeOf(target, freeze, context.run), begin, lastsMs };
+    const change = { ...changeOf(target, fault, context.run), begin, lastsMs };
     return () =>
       machines.begin(machine!, { ...change, tags: ownershipTagsFor(fault, lastsMs, target, context) }, { signal });
   },
@@ -74,15 +74,15 @@ export const fromNode: SignalWay = {
     return mainProcessIn(output);
   },
 
-  async resume(target, live, freeze, context) {
-    const { world, signal, run } = context;
+  async resume(target, live, context) {
+    const { fault, lastsMs, world, signal, run } = context;
     const machine = target.machine ?? (live && (await machineUnder(live, world)));
     if (!machine) return;
     try {
-      const { said } = await (await world.machines()).restore(machine, changeOf(target, freeze, run), { signal });
+      const { said } = await (await world.machines()).restore(machine, changeOf(target, fault, run), { signal });
       if (said === restoredBefore)
         context.hadEnded?.(`${target.name} had already been resumed`, {
-          endsItselfAfterMs: restoresItselfAfterMs(freeze.lastsMs),
+          endsItselfAfterMs: restoresItselfAfterMs(lastsMs),
         });
     } catch (error) {
       if (!(await isEnded(machine, error, context))) throw error;
@@ -90,13 +90,13 @@ export const fromNode: SignalWay = {
     }
   },
 
-  byHand: (target, freeze, environment, run) =>
+  byHand: (target, { fault, environment, run }) =>
     target.machine
-      ? onMachineByHand(environment, target.machine, restoringCommand(changeOf(target, freeze, run).key))
+      ? onMachineByHand(environment, target.machine, restoringCommand(changeOf(target, fault, run).key))
       : deletePodsByHand(environment, [target])[0]!,
 };
 
-function changeOf({ runtimeId = "" }: SignalTarget, { fault }: Freeze, run: FaultContext["run"]) {
+function changeOf({ runtimeId = "" }: SignalTarget, fault: string, run: FaultContext["run"]) {
   return {
     key: `${changeKey(run.id, fault)}_${runtimeId.slice(0, 12)}`,
     restore: resumeScript(runtimeId),

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import type { Pod } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
-import type { FaultContext, InjectContext, ObserveContext, PlanContext } from "../../../kinds/index.ts";
+import type { ByHandContext, FaultContext, InjectContext, ObserveContext, PlanContext } from "../../../kinds/index.ts";
 import type { V1Pod } from "../../../platform/index.ts";
 import { machineRef } from "../../undo-records.ts";
 import { runtimeIdSchema, type MainProcess } from "./container-cgroup.ts";
@@ -11,7 +10,7 @@ import type { ContainerBefore, SignalName } from "./container-processes.ts";
 export const wayNames = ["exec", "node", "ephemeral-container"] as const;
 export type WayName = (typeof wayNames)[number];
 
-/** Stored on each pod before it is frozen. */
+/** What a fault leaves on each pod before it freezes it. */
 export const signalMark = z.strictObject({
   container: z.string(),
   isShared: z.boolean().optional(),
@@ -76,9 +75,9 @@ export interface SignalWay {
    * @param live undefined if the pod is gone
    * @throws if a process is still stopped
    */
-  resume(target: SignalTarget, live: V1Pod | undefined, freeze: Freeze, context: FaultContext): Promise<void>;
-  byHand(target: SignalTarget, freeze: Freeze, environment: Environment, run: FaultContext["run"]): string;
+  resume(target: SignalTarget, live: V1Pod | undefined, context: FaultContext & Freeze): Promise<void>;
+  byHand(target: SignalTarget, context: ByHandContext): string;
 }
 
 /** When a timer in the pod ends a freeze. It leaves time for the regular undo. */
-export const timerSeconds = ({ lastsMs }: Freeze): number => Math.ceil(lastsMs / 1_000) + 10;
+export const timerSeconds = ({ lastsMs }: Pick<Freeze, "lastsMs">): number => Math.ceil(lastsMs / 1_000) + 10;

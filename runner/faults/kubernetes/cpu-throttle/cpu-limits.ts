@@ -9,7 +9,7 @@ import {
   type PodRef,
   type V1Pod,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import type { ContainerRef } from "../containers/container-processes.ts";
 import { containerOf, containerStatusOf, noSuchContainer } from "../objects/pods.ts";
 
@@ -153,7 +153,7 @@ export async function resizeFrom(
     if (isSameCpu(limit, to.limit)) return { resized: { ...ref, limit: to.limit, generation } };
     if (!isSameCpu(limit, from.limit)) return { other: limit ?? "none" };
     try {
-      const changed = await patiently(context, () =>
+      const changed = await retry(context, () =>
         client.resizePod({ namespace, name, uid, resourceVersion }, container, to, {
           signal,
           isSidecar: isNativeSidecar(pod, container),
@@ -202,7 +202,7 @@ async function readExactPod(
   { namespace, name, uid }: PodRef,
   context: FaultContext,
 ): Promise<V1Pod | undefined> {
-  const pod = await patiently(context, () =>
+  const pod = await retry(context, () =>
     client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }),
   );
   return pod?.metadata?.uid === uid ? pod : undefined;

@@ -27,7 +27,7 @@ import {
   forgetPods,
   noAnnotations,
   ownAmong,
-  patiently,
+  retry,
   readLeft,
 } from "../../../undoing/index.ts";
 import {
@@ -124,7 +124,7 @@ export default definePlatformFault<{ to: string; container?: string }>({
         metadata: { uid, annotations: annotationsFor(fault, lastsMs, mark, context) },
       };
       try {
-        await patiently(context, () => client.merge({ resource: resources.pods, namespace, name }, marks, { signal }));
+        await retry(context, () => client.merge({ resource: resources.pods, namespace, name }, marks, { signal }));
       } catch (error) {
         if (!isGone(error) && !isConflict(error)) throw error;
         gone.push(uid);

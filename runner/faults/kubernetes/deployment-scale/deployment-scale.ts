@@ -28,7 +28,7 @@ import {
   noAnnotations,
   noHitLabel,
   ownAmong,
-  patiently,
+  retry,
   readLeft,
 } from "../../../undoing/index.ts";
 import { webhooksServedBy, whyStuckAtZero } from "../workloads/own-webhooks.ts";
@@ -235,7 +235,7 @@ export default definePlatformFault<{ to: number }>({
         spec: { replicas: to },
       };
       await context.strike([uid], () =>
-        patiently(context, () =>
+        retry(context, () =>
           client.merge({ resource: resources[`${kind}s`], namespace, name }, patch, { signal: context.signal }),
         ),
       );

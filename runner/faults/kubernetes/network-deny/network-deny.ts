@@ -1,34 +1,32 @@
 import { z } from "zod";
-import type { FaultPlan, Pod, Target } from "../../../core/index.ts";
+import type { Pod, Target } from "../../../core/index.ts";
 import {
-  definePlatformFault,
+  defineFault,
   inNamespaces,
   inventoryRules,
   pickPods,
   podSelects,
   podTarget,
-  type PlanContext,
-  type EffectCheck,
+  type ActiveCheck,
+  type PrepareContext,
 } from "../../../kinds/index.ts";
 import type { PolicyType } from "../../../kubernetes-model/index.ts";
 import { resources, type V1NetworkPolicy, type V1Pod } from "../../../platform/index.ts";
-import { alreadyAnnotated } from "../../../undoing/index.ts";
 import {
-  checksSchema,
   findCheck,
   neighboursOf,
   seenCut,
   whyNothingIsCut,
   type ConnectionCheck,
 } from "../policies/network-policies.ts";
-import { claimsPods } from "../../undo-records.ts";
-import { podNames, readPod } from "../objects/pods.ts";
+import { podNames, readPod, refOfPod } from "../objects/pods.ts";
 import {
   createPolicy,
+  deletePolicy,
+  deletePolicyByHand,
   namespacesOf,
-  policyRecord,
+  policyMarks,
   preflightPolicy,
-  undoesPolicy,
 } from "../policies/temporary-policy.ts";
 
 type Direction = "both" | "ingress" | "egress";
@@ -38,7 +36,8 @@ const typesOf: Readonly<Record<Direction, readonly PolicyType[]>> = {
   egress: ["Egress"],
 };
 
-export default definePlatformFault<{ direction: Direction }>({
+export default defineFault({
+  name: "network-deny",
   summary: "cuts Kubernetes pods off with a NetworkPolicy",
   undoneBy: "deleting the policy",
   notes: [
@@ -54,7 +53,8 @@ export default definePlatformFault<{ direction: Direction }>({
   }),
   selects: podSelects,
   needs: ["kubernetes"],
-  traits: { wording: { participle: "cut off" }, cutsOffPeers: true },
+  wording: { participle: "cut off" },
+  traits: { cutsOffPeers: true },
   observesFromNodes: true,
   permissions: {
     rbac: [
@@ -64,11 +64,13 @@ export default definePlatformFault<{ direction: Direction }>({
     ],
     optionalRbac: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
+  together: true,
+  isSelfVerifying: true,
+  ...policyMarks.recovery,
 
-  async plan(spec, context) {
-    const { inventory, world } = context;
+  async prepare(spec, context) {
     const picked = pickPods(spec, context);
-    const client = await world.kubernetes();
+    const client = await context.world.kubernetes();
     const live = await Promise.all(
       picked.map(({ namespace, name }) => client.find<V1Pod>({ resource: resources.pods, namespace, name })),
     );
@@ -85,9 +87,9 @@ export default definePlatformFault<{ direction: Direction }>({
       ...picked
         .filter(({ hostNetwork }) => !hostNetwork)
         .flatMap((pod) => whyNothingIsCut(pod, types, policies.flat()) ?? []),
-      ...picked.flatMap(({ name }, index) => alreadyAnnotated(`pod ${name}`, live[index]?.metadata?.annotations) ?? []),
+      ...picked.flatMap(({ name }, index) => policyMarks.objection(`pod ${name}`, live[index]?.metadata) ?? []),
     ];
-    return {
+    context.plan({
       // A pod with only its egress blocked still answers.
       targets: picked.map((pod) => ({
         ...podTarget(pod),
@@ -95,35 +97,30 @@ export default definePlatformFault<{ direction: Direction }>({
         ...(types.includes("Ingress") && { silenced: true as const, isCutOff: true as const }),
       })),
       says: `cut ${podNames(picked)} off (${types.join(" and ")}) with a temporary NetworkPolicy (undone by deleting it); replacement pods are not cut off`,
-      undo: {
-        fault: spec.id,
-        lastsMs: context.lastsMs,
-        types,
-        pods: picked.map(({ namespace, name, uid }) => ({ namespace, name, uid })),
-      },
       objections,
-      ...(objections.length > 0 ? {} : await planLooks(picked, types, { inventory, world })),
-    };
+    });
+    const checks = objections.length > 0 ? {} : await planChecks(picked, types, context);
+    return { types: [...types], pods: picked.map(refOfPod), checks };
   },
 
-  claims: claimsPods,
-
-  preflight: preflightPolicy,
-  inject: ({ undo }, context) => createPolicy(undo, context),
+  preflight: (_settings, context) => preflightPolicy(context),
+  inject: (_settings, context) => createPolicy(context),
 
   /**
    * Connections that worked must now fail. A pod that can't be checked is judged by the others, since the policy is the
    * same.
    */
-  async observe({ targets, before, undo }, context) {
-    const { types } = policyRecord.parse(undo);
-    const checks = checksSchema.parse(before);
-    const look = async (target: Target, its: ConnectionCheck[]): Promise<Omit<EffectCheck, "id">> => {
+  async isActive(_settings, context) {
+    const {
+      targets,
+      state: { types, checks },
+    } = context;
+    const look = async (target: Target, its: ConnectionCheck[]): Promise<Omit<ActiveCheck, "id">> => {
       const seen = await seenCut(its, target.name, types, context);
       // A new pod with the same name was never cut off.
-      return seen.took || (await readPod(target, context))
+      return seen.active || (await readPod(target, context))
         ? seen
-        : { took: false, inForce: true, says: `${target.name} is gone` };
+        : { active: false, inForce: true, says: `${target.name} is gone` };
     };
     const looks = new Map(
       await Promise.all(
@@ -133,13 +130,13 @@ export default definePlatformFault<{ direction: Direction }>({
       ),
     );
     const others = [...looks.values()];
-    const isInForce = others.every(({ took, inForce = took }) => inForce);
+    const isInForce = others.every(({ active, inForce = active }) => inForce);
     return targets.map(({ id, name }) => {
-      const all = others.length > 0 && others.every(({ took }) => took);
+      const all = others.length > 0 && others.every(({ active }) => active);
       return {
         id,
         ...(looks.get(id) ?? {
-          took: all,
+          active: all,
           inForce: isInForce,
           says: `${name} can't be checked; ${all ? "the others are" : "not all others are"} cut off`,
         }),
@@ -147,14 +144,16 @@ export default definePlatformFault<{ direction: Direction }>({
     });
   },
 
-  ...undoesPolicy,
+  undo: (_settings, context) => deletePolicy(context),
+  byHand: deletePolicyByHand,
 });
 
-async function planLooks(
+/** By pod uid: one check for each direction that can be verified. Without any, the plan says that it is unobservable. */
+async function planChecks(
   picked: readonly Pod[],
   types: readonly PolicyType[],
-  { inventory, world }: Pick<PlanContext, "inventory" | "world">,
-): Promise<Pick<FaultPlan, "before" | "unobservable">> {
+  { inventory, world, plan }: PrepareContext,
+): Promise<Record<string, ConnectionCheck[]>> {
   const others = neighboursOf(picked, inventory);
   const found = await Promise.all(
     picked.map((pod) =>
@@ -162,13 +161,9 @@ async function planLooks(
     ),
   );
   const checks = found.map((ways) => ways.filter((way) => typeof way !== "string"));
-  if (checks.some((ways) => ways.length > 0))
-    return {
-      before: Object.fromEntries(
-        checks.flatMap((ways, index) => (ways.length > 0 ? [[picked[index]!.uid, ways]] : [])),
-      ),
-    };
-  return {
-    unobservable: `firedrill cannot check whether the network plugin enforces the policy: ${[...new Set(found[0])].join("; ")}`,
-  };
+  if (checks.every((ways) => ways.length === 0))
+    plan({
+      unobservable: `firedrill cannot check whether the network plugin enforces the policy: ${[...new Set(found[0])].join("; ")}`,
+    });
+  return Object.fromEntries(checks.flatMap((ways, index) => (ways.length > 0 ? [[picked[index]!.uid, ways]] : [])));
 }

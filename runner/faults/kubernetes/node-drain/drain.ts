@@ -3,7 +3,7 @@ import type { Target } from "../../../core/index.ts";
 import { inNamespaces, type InjectContext } from "../../../kinds/index.ts";
 import { budgetSelects } from "../../../kubernetes-model/index.ts";
 import { resources, unlessForbidden, type V1PodDisruptionBudget } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { evict } from "../objects/eviction.ts";
 import { readPod } from "../objects/pods.ts";
 
@@ -45,7 +45,7 @@ export async function drain(
 /** Empty if the credentials may not list them. */
 async function budgetsOf(target: Target, context: InjectContext): Promise<string[]> {
   const client = await context.world.kubernetes();
-  return patiently(context, async () => {
+  return retry(context, async () => {
     const labels = (await readPod(target, context))?.metadata?.labels ?? {};
     const nameIfCovering = ({ metadata, spec }: V1PodDisruptionBudget) =>
       budgetSelects(spec, labels) ? metadata?.name : undefined;
@@ -60,7 +60,7 @@ async function waitUntilGone(target: Target, withinMs: number, context: InjectCo
   const { clock, signal, stopping = signal } = context;
   const untilMs = clock.now() + withinMs;
   while (!stopping.aborted) {
-    const pod = await patiently(context, () => readPod(target, context));
+    const pod = await retry(context, () => readPod(target, context));
     if (!pod) return undefined;
     if (clock.now() >= untilMs) return pod.metadata?.finalizers ?? [];
     await clock.sleep(lookEveryMs, AbortSignal.any([signal, stopping])).catch(() => signal.throwIfAborted());

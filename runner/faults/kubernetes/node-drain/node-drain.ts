@@ -18,14 +18,7 @@ import {
 } from "../../../kinds/index.ts";
 import { mostDown, workloadSums } from "../../../planning/index.ts";
 import { kubectl, resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
-import {
-  alreadyAnnotated,
-  annotationsFor,
-  noAnnotations,
-  ownAmong,
-  patiently,
-  readLeft,
-} from "../../../undoing/index.ts";
+import { alreadyAnnotated, annotationsFor, noAnnotations, ownAmong, retry, readLeft } from "../../../undoing/index.ts";
 import { askBudgets, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, podKilling, podNames, seenToEnd } from "../objects/pods.ts";
 import { preflightDeletions, preflightEvictions } from "../objects/dry-runs.ts";
@@ -189,7 +182,7 @@ export default definePlatformFault<Spec>({
         spec: { unschedulable: true },
       };
       await context.strike([uid], () =>
-        patiently(context, () => client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal })),
+        retry(context, () => client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal })),
       );
     }
     const pods = targets.filter(({ kind }) => kind === "pod");

@@ -1,9 +1,11 @@
-// For `Fault.preflight`: whether the cluster's admission policies let a fault do to its pods what it is going to.
-import type { FaultPlan, Labels, Target } from "../../../core/index.ts";
-import type { FaultPreflightContext } from "../../../kinds/index.ts";
+/** Preflight checks: dry runs show whether the cluster's admission policies let a fault do its work on its pods. */
+import type { Labels, Target } from "../../../core/index.ts";
+import type { FaultPreflightContext, FaultState } from "../../../kinds/index.ts";
 import { hasTwoBudgets, KubernetesFailure, resources, type PodRef } from "../../../platform/index.ts";
 import { annotationsFor } from "../../../undoing/index.ts";
 import { requireAdmitted } from "../../undo-records.ts";
+
+export type DryRunContext = FaultPreflightContext & Pick<FaultState<unknown>, "fault" | "targets">;
 
 /** One pod of each workload stands for the others, which come from the same template. */
 function samplePods(targets: readonly Target[]): PodRef[] {
@@ -12,8 +14,8 @@ function samplePods(targets: readonly Target[]): PodRef[] {
   return [...alike.values()].map(([one]) => ({ namespace: one!.namespace!, name: one!.name, uid: one!.id }));
 }
 
-export async function preflightDeletions({ targets }: FaultPlan, context: FaultPreflightContext): Promise<void> {
-  const { world, signal } = context;
+export async function preflightDeletions(_settings: unknown, context: DryRunContext): Promise<void> {
+  const { targets, world, signal } = context;
   for (const pod of samplePods(targets))
     await requireAdmitted(
       "it",
@@ -22,10 +24,10 @@ export async function preflightDeletions({ targets }: FaultPlan, context: FaultP
     );
 }
 
-/** The plan has asked the disruption budgets, and one that refuses now may yet let the pod go. */
-export async function preflightEvictions({ targets }: FaultPlan, context: FaultPreflightContext): Promise<void> {
+/** Disruption budgets are ignored: the plan has asked them, and one that refuses now may allow the eviction later. */
+export async function preflightEvictions(_settings: unknown, context: DryRunContext): Promise<void> {
   const client = await context.world.kubernetes();
-  for (const pod of samplePods(targets)) {
+  for (const pod of samplePods(context.targets)) {
     const dryRun = () =>
       client.evictPod(pod, { signal: context.signal, dryRun: true }).catch((error: unknown) => {
         const isBudget = error instanceof KubernetesFailure && error.reason === "DisruptionBudget";
@@ -35,20 +37,17 @@ export async function preflightEvictions({ targets }: FaultPlan, context: FaultP
   }
 }
 
-/** For a fault that puts its ownership annotations on its pods, and maybe more. */
+/** Tries to put the ownership annotations on the pods, together with any others and with labels. */
 export async function preflightMarks(
-  { targets, undo }: FaultPlan,
-  context: FaultPreflightContext,
+  _settings: unknown,
+  context: DryRunContext,
   more: { readonly annotations?: Labels; readonly labels?: Labels } = {},
 ): Promise<void> {
-  if (!undo) return;
   const client = await context.world.kubernetes();
-  const annotations = { ...annotationsFor(String(undo["fault"]), 0, {}, context), ...more.annotations };
-  for (const { namespace, name, uid } of samplePods(targets)) {
-    const [ref, metadata] = [
-      { resource: resources.pods, namespace, name },
-      { ...more, uid, annotations },
-    ];
+  const annotations = { ...annotationsFor(context.fault, 0, {}, context), ...more.annotations };
+  for (const { namespace, name, uid } of samplePods(context.targets)) {
+    const ref = { resource: resources.pods, namespace, name };
+    const metadata = { ...more, uid, annotations };
     await requireAdmitted(
       "it",
       () => client.merge(ref, { metadata }, { signal: context.signal, dryRun: true }),

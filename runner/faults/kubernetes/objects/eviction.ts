@@ -8,7 +8,7 @@ import {
   type KubernetesClient,
   type World,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { ending, podNames, podRef } from "./pods.ts";
 
 /** In addition to the inventory's rules. */
@@ -96,7 +96,7 @@ async function evictOne(
 ): Promise<Evicted> {
   const { clock, signal, note, stopping = signal } = context;
   const spare = (outcome: Evicted, noted: string, why: string): Evicted => {
-    context.spare([target.id], why);
+    context.spareTargets([target.id], why);
     note(noted);
     return outcome;
   };
@@ -112,7 +112,7 @@ async function evictOne(
   for (let pauseMs = againAfterMs.first; ; pauseMs = Math.min(2 * pauseMs, againAfterMs.most)) {
     try {
       // An eviction that fails on the uid has already used up the budget, so check first.
-      if ((await patiently(context, () => client.podUid(pod, { signal }))) !== pod.uid) {
+      if ((await retry(context, () => client.podUid(pod, { signal }))) !== pod.uid) {
         return spare(
           "gone",
           `pod ${pod.name} in ${pod.namespace} was replaced before it could be evicted`,
@@ -120,7 +120,7 @@ async function evictOne(
         );
       }
       // A pod counts as hit from the moment of the eviction call, so first check with a dry run that it would succeed.
-      await patiently(context, () => client.evictPod(pod, { graceSeconds, signal, dryRun: true }));
+      await retry(context, () => client.evictPod(pod, { graceSeconds, signal, dryRun: true }));
       await context.strike([target.id], () => ending(context, () => client.evictPod(pod, { graceSeconds, signal })));
       if (refused > 0) note(`pod ${pod.name} in ${pod.namespace} was evicted after ${refused} refusals`);
       return "evicted";

@@ -19,11 +19,11 @@ import {
   podSelects,
   podTarget,
   requireOnCluster,
+  type ActiveCheck,
   type FaultDefinition,
   type InjectContext,
   type ObserveContext,
   type PlanContext,
-  type EffectCheck,
 } from "../../../kinds/index.ts";
 import { isReady } from "../../../kubernetes-model/index.ts";
 import {
@@ -38,8 +38,15 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { preflightDeletions } from "./dry-runs.ts";
+
+/** How an undo record identifies a pod. */
+export const podRefSchema = z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() });
+
+export function refOfPod({ namespace, name, uid }: PodRef): z.output<typeof podRefSchema> {
+  return { namespace, name, uid };
+}
 
 type NamedPod = Pick<Target, "name" | "namespace" | "workload">;
 type PodIdentity = Pick<Target, "name" | "namespace" | "id">;
@@ -70,7 +77,7 @@ export const podKilling = {
   async inject(targets: readonly Target[], graceSeconds: number | undefined, context: InjectContext): Promise<void> {
     await Promise.all(
       targets.map((target) => {
-        const spare = (why: string): void => context.spare([target.id], why);
+        const spare = (why: string): void => context.spareTargets([target.id], why);
         return context.strike([target.id], () => deletePod({ graceSeconds }, { ...context, target, spare }));
       }),
     );
@@ -123,7 +130,7 @@ export async function deletePod(
  */
 export function ending(context: CallContext, call: () => Promise<void>): Promise<void> {
   let unanswered = false;
-  return patiently(context, async () => {
+  return retry(context, async () => {
     try {
       await call();
     } catch (error) {
@@ -209,12 +216,8 @@ export async function checkEnded(target: PodIdentity, context: ObserveContext) {
   return { active: !ready, says: `${name} is terminating ${ready ? "but still ready" : "and no longer ready"}` };
 }
 
-export function seenToEnd(targets: readonly Target[], context: ObserveContext): Promise<EffectCheck[]> {
-  const checks = targets.map(async (target) => {
-    const { active, says } = await checkEnded(target, context);
-    return { id: target.id, took: active, says };
-  });
-  return Promise.all(checks);
+export function seenToEnd(targets: readonly Target[], context: ObserveContext): Promise<ActiveCheck[]> {
+  return Promise.all(targets.map(async (target) => ({ id: target.id, ...(await checkEnded(target, context)) })));
 }
 
 /** Throws ExpectedError if the owner is not a DaemonSet, or no pod matches. */

@@ -1,7 +1,6 @@
-import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { messageOf, shortName, type Inventory, type Labels, type Pod } from "../../../core/index.ts";
-import { isOwnPod, type ObserveContext, type EffectCheck } from "../../../kinds/index.ts";
+import { isOwnPod, type ActiveCheck, type ObserveContext } from "../../../kinds/index.ts";
 import { allowancesOf, policyIsolates, type PolicyType } from "../../../kubernetes-model/index.ts";
 import {
   answersFunction,
@@ -17,7 +16,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { machineRef, refOfMachine } from "../../undo-records.ts";
+import { refOfMachine } from "../../undo-records.ts";
 import { machineOfPod } from "../objects/pods.ts";
 
 interface Selected {
@@ -61,22 +60,16 @@ export function whyNothingIsCut(
 }
 
 /** A connection that works before the cut: from a container to an address, or to the API server if none is given. */
-const checkSchema = z.object({
-  namespace: z.string(),
-  pod: z.string(),
-  container: z.string(),
+export interface ConnectionCheck {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
   /** A proxy accepts all its connections, so the far end has to answer. */
-  isMeshed: z.boolean().optional(),
-  to: z.object({ host: z.string(), port: z.number() }).optional(),
-  /**
-   * For images with no tool to connect with: the pod's uid and its node's machine, whose tools run in the pod's network
-   * namespace.
-   */
-  onNode: z.object({ uid: z.string(), machine: machineRef }).optional(),
-});
-export type ConnectionCheck = z.output<typeof checkSchema>;
-/** By pod uid: one check for each direction that can be verified. */
-export const checksSchema = z.record(z.string(), z.array(checkSchema));
+  readonly isMeshed?: boolean;
+  readonly to?: { readonly host: string; readonly port: number } | undefined;
+  /** If the image has no tool to connect with, the tools of the pod's node run in the pod's network namespace. */
+  readonly onNode?: { readonly uid: string; readonly machine: MachineRef };
+}
 
 /** How many other pods to try as the client: images differ in which tools they have. */
 const mostNeighbours = 6;
@@ -277,7 +270,7 @@ export async function seenCut(
   name: string,
   types: readonly string[],
   { world, signal }: ObserveContext,
-): Promise<Omit<EffectCheck, "id">> {
+): Promise<Omit<ActiveCheck, "id">> {
   const looks = await Promise.all(
     checks.map(async (check) => {
       const first = await canConnect(check, world, signal);
@@ -292,10 +285,10 @@ export async function seenCut(
   const hint = looks.some(({ check, answer }) => answer === true && !check.isMeshed)
     ? "does the network plugin enforce policies?"
     : "the mesh's proxy may have kept a connection open, or the network plugin doesn't enforce policies";
-  if (open.length > 0) return { took: false, says: `${open.join(" and ")} as before: ${hint}` };
+  if (open.length > 0) return { active: false, says: `${open.join(" and ")} as before: ${hint}` };
   if (cut.length === 0)
     return {
-      took: false,
+      active: false,
       inForce: true,
       says: looks.flatMap(({ answer }) => (typeof answer === "string" ? [answer] : [])).join("; "),
     };
@@ -309,7 +302,7 @@ export async function seenCut(
     )
     .join("");
   return {
-    took: true,
+    active: true,
     partly: true,
     says: `${cut.join(" and ")} before, but ${cut.length > 1 ? "neither does" : "does not"} any more${doubt}; existing connections may have survived`,
   };

@@ -1,42 +1,23 @@
 /** A NetworkPolicy that a fault creates for its pods, and deletes again. */
 import { z } from "zod";
-import type { FaultPlan, UndoRecord } from "../../../core/index.ts";
-import type { Fault, FaultPreflightContext, InjectContext } from "../../../kinds/index.ts";
-import {
-  isConflict,
-  isGone,
-  isPassing,
-  kubectl,
-  resources,
-  type V1NetworkPolicy,
-  type V1Pod,
-} from "../../../platform/index.ts";
-import {
-  annotationsFor,
-  forgetPods,
-  isOwn,
-  noAnnotations,
-  ownAmong,
-  patiently,
-  readLeft,
-  type TagContext,
-} from "../../../undoing/index.ts";
+import type { ByHandContext, FaultContext, FaultState, InjectContext, SavesState } from "../../../kinds/index.ts";
+import { isPassing, kubectl, resources, type V1NetworkPolicy, type V1Pod } from "../../../platform/index.ts";
+import { annotationMarks, ifUnchanged, isOwn, type TagContext } from "../../../undoing/index.ts";
 import { objectName, requireAdmitted } from "../../undo-records.ts";
-import { preflightMarks } from "../objects/dry-runs.ts";
+import { createOwned } from "../objects/create.ts";
+import { preflightMarks, type DryRunContext } from "../objects/dry-runs.ts";
+import { podRefSchema } from "../objects/pods.ts";
 
-/**
- * Stored on each pod, and on each policy created afterwards: a policy is in the namespace of its pods, which may be
- * gone by the undo.
- */
-const left = z.strictObject({
-  types: z.array(z.string()),
-  pods: z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() })),
-});
-export const policyRecord = left.extend({
-  fault: z.string(),
-  lastsMs: z.number(),
-  /** A fault may keep more about each pod. */
-  pods: z.array(left.shape.pods.element.loose()),
+/** The pods' entries are loose, because a fault may record more about each. */
+const record = z.strictObject({ types: z.array(z.string()), pods: z.array(podRefSchema.loose()) });
+export type PolicyState = z.output<typeof record>;
+
+/** Each policy lists the pods of its namespace too, because they may be gone by the time of the undo. */
+export const policyMarks = annotationMarks({
+  record,
+  mark: record.extend({ pods: z.array(podRefSchema) }),
+  changes: { list: "pods", resource: resources.pods },
+  creates: resources.networkpolicies,
 });
 
 /** The label that our policy selects on. The pods' own labels may also match pods that were not picked. */
@@ -47,150 +28,107 @@ export type Egress = NonNullable<NonNullable<V1NetworkPolicy["spec"]>["egress"]>
 type EgressOf = (namespace: string) => Egress;
 
 export async function preflightPolicy(
-  plan: FaultPlan,
-  context: FaultPreflightContext,
+  context: DryRunContext & FaultState<PolicyState>,
   egress?: EgressOf,
 ): Promise<void> {
-  const known = policyRecord.parse(plan.undo);
   const client = await context.world.kubernetes();
-  await preflightMarks(plan, context, { labels: { [cutOff]: objectName(known.fault, context) } });
+  await preflightMarks({}, context, { labels: { [cutOff]: objectName(context.fault, context) } });
   const options = { signal: context.signal, dryRun: true };
-  for (const namespace of namespacesOf(known.pods)) {
-    const policy = policyFor(known, context, egress?.(namespace));
+  for (const namespace of namespacesOf(context.state.pods)) {
+    const policy = policyFor(context.state.pods, context, egress?.(namespace));
     await requireAdmitted("it", () => client.create(resources.networkpolicies, namespace, policy, options), context);
   }
 }
 
-/** Labels the pods of the record, and creates a policy for them in each of their namespaces. */
-export async function createPolicy(undo: UndoRecord | null, context: InjectContext, egress?: EgressOf): Promise<void> {
-  const known = policyRecord.parse(undo);
-  const { fault, lastsMs, types } = known;
-  const { signal } = context;
-  const gone: string[] = [];
-  const client = await context.world.kubernetes();
-  const name = objectName(fault, context);
-  for (const { namespace, name: pod, uid } of known.pods) {
-    try {
-      const annotations = annotationsFor(fault, lastsMs, { types, pods: [{ namespace, name: pod, uid }] }, context);
-      const patch = { metadata: { uid, annotations, labels: { [cutOff]: name } } };
-      await patiently(context, () =>
-        client.merge({ resource: resources.pods, namespace, name: pod }, patch, { signal }),
-      );
-    } catch (error) {
-      if (!isGone(error) && !isConflict(error)) throw error;
-      gone.push(uid);
-      context.spare([uid], `${pod} is gone`);
-    }
-  }
-  await forgetPods(known, gone, context);
-  const pods = known.pods.filter(({ uid }) => !gone.includes(uid));
+/**
+ * Labels the pods of the state, and creates a policy for them in each of their namespaces.
+ *
+ * @returns the pods that still existed
+ */
+export async function createPolicy<State extends PolicyState>(
+  context: InjectContext & FaultState<State> & SavesState<State>,
+  egress?: EgressOf,
+): Promise<State["pods"][number][]> {
+  const name = objectName(context.fault, context);
+  const pods = await policyMarks.annotatePods(context, { labels: { [cutOff]: name } });
   for (const namespace of namespacesOf(pods)) {
-    const inIt = pods.filter((pod) => pod.namespace === namespace);
-    const policy = policyFor({ ...known, pods: inIt }, context, egress?.(namespace));
-    try {
-      await context.strike(
-        inIt.map(({ uid }) => uid),
-        () => patiently(context, () => client.create(resources.networkpolicies, namespace, policy, { signal })),
+    const selected = pods.filter((pod) => pod.namespace === namespace);
+    const policy = policyFor(selected, context, egress?.(namespace));
+    const strike = (create: () => Promise<unknown>) =>
+      context.strike(
+        selected.map(({ uid }) => uid),
+        create,
       );
-    } catch (error) {
-      // An earlier attempt may have succeeded.
-      const there = isConflict(error)
-        ? await client.find<V1NetworkPolicy>({ resource: resources.networkpolicies, namespace, name }, { signal })
-        : undefined;
-      if (!there || !isOwn(there, fault, context)) throw error;
-    }
+    await createOwned({ resource: resources.networkpolicies, namespace, name }, policy, context, strike);
   }
+  return pods;
 }
 
-export const undoesPolicy = {
-  async undo(undoRecord, context) {
-    const { fault, pods } = policyRecord.parse(undoRecord);
-    const { signal } = context;
-    const client = await context.world.kubernetes();
-    const name = objectName(fault, context);
-    const own = await ownAmong<V1Pod>(
-      client,
-      pods.map(({ namespace, name: pod, uid }) => ({ resource: resources.pods, namespace, name: pod, uid })),
-      fault,
-      context,
-      ({ metadata }) => metadata?.labels?.[cutOff] === name,
-    );
-    const unlabel = async (some: typeof own): Promise<void> => {
-      for (const { ref, object } of some) {
-        const { uid, resourceVersion } = object.metadata!;
-        await client.merge(
-          ref,
-          { metadata: { uid, resourceVersion, annotations: noAnnotations, labels: { [cutOff]: null } } },
-          { signal },
-        );
-        context.progress?.done(ref.uid);
-      }
-    };
-    const said: string[] = [];
-    for (const namespace of namespacesOf(pods)) {
-      const ref = { resource: resources.networkpolicies, namespace, name };
-      const policy = await client.find<V1NetworkPolicy>(ref, { signal });
-      if (!policy) {
-        context.progress?.done(namespace);
-        if (own.length > 0) context.hadEnded?.(`network policy ${name} in ${namespace} was deleted by someone else`);
-        continue;
-      }
-      if (!isOwn(policy, fault, context)) {
-        context.notAsBefore?.(`network policy ${name} in ${namespace} no longer has our tags: left unchanged`);
-        continue;
-      }
-      try {
-        await client.remove(ref, policy.metadata?.uid ?? "", { signal });
-      } catch (error) {
-        // Some clusters forbid deleting policies. Without the label, ours selects no pod.
-        if (!isPassing(error) && !signal.aborted) await unlabel(own);
-        throw error;
-      }
-      if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} still exists`);
-      context.progress?.done(namespace);
-      said.push(`deleted network policy ${name} in ${namespace}`);
+export async function deletePolicy(context: FaultContext & FaultState<PolicyState>): Promise<string> {
+  const {
+    fault,
+    state: { pods },
+    signal,
+  } = context;
+  const client = await context.world.kubernetes();
+  const name = objectName(fault, context);
+  const marked = await policyMarks.findMarked<V1Pod>(context, ({ metadata }) => metadata?.labels?.[cutOff] === name);
+  const unlabel = async (): Promise<void> => {
+    for (const { ref, object } of marked) {
+      await client.merge(ref, policyMarks.removal(ifUnchanged(object), { labels: { [cutOff]: null } }), { signal });
+      context.progress?.done(ref.uid);
     }
-    // Remove the labels last: they tell the next undo that there may be a policy.
-    await unlabel(own);
-    return said.length > 0 ? said.join("; ") : "nothing to delete: this run has no network policy";
-  },
+  };
+  const said: string[] = [];
+  for (const namespace of namespacesOf(pods)) {
+    const ref = { resource: resources.networkpolicies, namespace, name };
+    const policy = await client.find<V1NetworkPolicy>(ref, { signal });
+    if (!policy) {
+      context.progress?.done(namespace);
+      if (marked.length > 0) context.hadEnded?.(`network policy ${name} in ${namespace} was deleted by someone else`);
+      continue;
+    }
+    if (!isOwn(policy, fault, context)) {
+      context.notAsBefore?.(`network policy ${name} in ${namespace} no longer has our tags: left unchanged`);
+      continue;
+    }
+    try {
+      await client.remove(ref, policy.metadata?.uid ?? "", { signal });
+    } catch (error) {
+      // Some clusters forbid deleting policies. Without the label, ours selects no pod.
+      if (!isPassing(error) && !signal.aborted) await unlabel();
+      throw error;
+    }
+    if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} still exists`);
+    context.progress?.done(namespace);
+    said.push(`deleted network policy ${name} in ${namespace}`);
+  }
+  // Remove the labels last: they tell the next undo that there may be a policy.
+  await unlabel();
+  return said.length > 0 ? said.join("; ") : "nothing to delete: this run has no network policy";
+}
 
-  fromTags(fault, things) {
-    const found = things.flatMap((thing) =>
-      readLeft([thing], thing.type === "pods" ? "pods" : "networkpolicies", left),
-    );
-    const pods = new Map(found.flatMap(({ left: one }) => one.pods).map((pod) => [pod.uid, pod]));
-    return { fault, lastsMs: 0, types: found[0]?.left.types ?? [], pods: [...pods.values()] };
-  },
-
-  byHand(undoRecord, environment, run, isPending) {
-    const { fault, pods } = policyRecord.parse(undoRecord);
-    const name = objectName(fault, { run });
-    return namespacesOf(pods).flatMap((namespace) => [
-      ...(isPending(namespace) ? [kubectl(environment, "-n", namespace, "delete", "networkpolicy", name)] : []),
-      ...(pods.some((pod) => pod.namespace === namespace && isPending(pod.uid))
-        ? [kubectl(environment, "-n", namespace, "label", "pods", "-l", `${cutOff}=${name}`, `${cutOff}-`)]
-        : []),
-    ]);
-  },
-} satisfies Partial<Fault>;
+export function deletePolicyByHand(
+  { pods }: PolicyState,
+  { fault, run, environment, isPending }: ByHandContext,
+): string[] {
+  const name = objectName(fault, { run });
+  return namespacesOf(pods).flatMap((namespace) => [
+    ...(isPending(namespace) ? [kubectl(environment, "-n", namespace, "delete", "networkpolicy", name)] : []),
+    ...(pods.some((pod) => pod.namespace === namespace && isPending(pod.uid))
+      ? [kubectl(environment, "-n", namespace, "label", "pods", "-l", `${cutOff}=${name}`, `${cutOff}-`)]
+      : []),
+  ]);
+}
 
 export function namespacesOf(pods: readonly { readonly namespace: string }[]): string[] {
   return [...new Set(pods.map(({ namespace }) => namespace))].sort();
 }
 
-function policyFor(
-  { fault, lastsMs, types, pods }: z.output<typeof policyRecord>,
-  context: TagContext,
-  egress?: Egress,
-): object {
-  const name = objectName(fault, context);
-  const annotations = annotationsFor(
-    fault,
-    lastsMs,
-    { types, pods: pods.map(({ namespace, name: pod, uid }) => ({ namespace, name: pod, uid })) },
-    context,
-  );
+function policyFor(pods: PolicyState["pods"], context: TagContext & FaultState<PolicyState>, egress?: Egress): object {
+  const name = objectName(context.fault, context);
+  const { types } = context.state;
+  const annotations = policyMarks.annotations({ ...context, state: { types, pods } });
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",

@@ -12,7 +12,7 @@ import {
 } from "../../../kinds/index.ts";
 import { replicaCountsOf, strategyOf } from "../../../kubernetes-model/index.ts";
 import { resources } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { withAdvice } from "../../mesh/control-plane/advice.ts";
 import { withWholeMesh } from "../../mesh/control-plane/blast-radius.ts";
 import { waitUntilRestarted } from "../../mesh/control-plane/control-plane-outage.ts";
@@ -89,7 +89,7 @@ export default definePlatformFault({
   async inject({ targets, waitsMs }, context) {
     const annotations = restartAnnotations(context);
     for (const target of targets)
-      await context.strike([target.id], () => patiently(context, () => restart(target, annotations, context)));
+      await context.strike([target.id], () => retry(context, () => restart(target, annotations, context)));
     if (waitsMs !== undefined) await waitUntilRestarted(targets, annotations, waitsMs, context);
   },
 

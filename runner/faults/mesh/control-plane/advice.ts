@@ -1,8 +1,8 @@
 /** The outages that a fault on a mesh will probably cause, and the settings that prevent them. */
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import type { FaultPlan, Pod, Remedy, Workload } from "../../../core/index.ts";
+import type { Pod, Remedy, Workload } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import { workloadKey, type PlanContext } from "../../../kinds/index.ts";
+import { workloadKey, type PlanContext, type PlanDetails } from "../../../kinds/index.ts";
 import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import {
   defaultPolicyAnnotation,
@@ -39,20 +39,20 @@ interface Weakness extends Omit<Remedy, "symptom"> {
 
 const maxWorkloads = 3;
 
-/** @param pods those that the drill is about */
+/** Adds warnings and remedies to a plan. @param pods the pods that the drill is about */
 export async function withAdvice(
-  plan: FaultPlan,
+  plan: PlanDetails,
   part: Part,
   pods: readonly Pod[],
   context: PlanContext,
-): Promise<FaultPlan> {
+): Promise<PlanDetails> {
   const samples = [...Map.groupBy(pods, workloadKey).values()].slice(0, maxWorkloads);
   const subjects = (await Promise.all(samples.map(([pod]) => read(pod!, part, context)))).flat();
   const weaknesses = subjects.flatMap((subject) => {
     const outages = [singleReplica, stopsAllPods, outrunsDiscovery].flatMap((check) => check(subject) ?? []);
     // No retry gets through an outage.
     if (outages.length > 0) return outages;
-    return part === "proxy" && plan.undo ? slowReadiness(subject) : noRetries(subject);
+    return part === "proxy" && !plan.isIrreversible ? slowReadiness(subject) : noRetries(subject);
   });
   return {
     ...plan,

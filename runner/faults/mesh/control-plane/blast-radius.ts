@@ -1,12 +1,15 @@
 /** What else a fault on a part of a mesh affects. */
-import { count, listed, type FaultPlan, type Pod } from "../../../core/index.ts";
-import { podTarget, type ControlPlane, type PlanContext } from "../../../kinds/index.ts";
+import { count, listed, type Pod } from "../../../core/index.ts";
+import { podTarget, type ControlPlane, type PlanContext, type PlanDetails } from "../../../kinds/index.ts";
 import { denialOfPod } from "../../../planning/index.ts";
 import { meshFacts } from "../../../platform/index.ts";
 import { podNames } from "../../kubernetes/objects/pods.ts";
 
+/** A plan whose description the functions for meshes extend. */
+export type DraftPlan = PlanDetails & { readonly says: string };
+
 /** Adds the pods behind a ztunnel to a plan, so that the guard counts them. */
-export function withCutOff(plan: FaultPlan, pods: readonly Pod[]): FaultPlan {
+export function withCutOff(plan: DraftPlan, pods: readonly Pod[]): DraftPlan {
   return {
     ...plan,
     says: `${plan.says}; that cuts off ${count(pods.length, "pod")} on the same node: ${podNames(pods)}`,
@@ -16,7 +19,7 @@ export function withCutOff(plan: FaultPlan, pods: readonly Pod[]): FaultPlan {
 }
 
 /** Adds to a plan that it affects the whole mesh. The control plane's opt-in covers that, but `deny` still applies. */
-export function withWholeMesh(plan: FaultPlan, { mesh, served }: ControlPlane, context: PlanContext): FaultPlan {
+export function withWholeMesh(plan: DraftPlan, { mesh, served }: ControlPlane, context: PlanContext): DraftPlan {
   const namespaces = [...new Set(served.map(({ namespace }) => namespace))].sort();
   const cluster = context.inventory.kubernetes!;
   const denied = Map.groupBy(served, (pod) => denialOfPod(context.world.environment, pod, cluster));
@@ -27,7 +30,7 @@ export function withWholeMesh(plan: FaultPlan, { mesh, served }: ControlPlane, c
     meshNamespaces: namespaces,
     meshPods: served.length,
     objections: [
-      ...plan.objections,
+      ...(plan.objections ?? []),
       ...[...denied].map(([why, pods]) => `the control plane also serves ${podNames(pods)}, ${why}`),
     ],
   };

@@ -29,7 +29,7 @@ import {
   type V1Pod,
   type V1ReplicaSet,
 } from "../../../platform/index.ts";
-import { patiently, waitUntil } from "../../../undoing/index.ts";
+import { retry, waitUntil } from "../../../undoing/index.ts";
 import { webhooksServedBy } from "../../kubernetes/workloads/own-webhooks.ts";
 import { goneWithinMs } from "../../kubernetes/objects/pods.ts";
 import { failingOpen, findUnproxied, replaceUnproxied } from "./unproxied-pods.ts";
@@ -139,7 +139,7 @@ export async function waitUntilDown(deployment: Named, timeoutMs: number, contex
   context.allMarked?.();
   const client = await context.world.kubernetes();
   await waitUntil(context, timeoutMs, `deployment/${deployment.name} still has pods`, () =>
-    patiently(context, async () => {
+    retry(context, async () => {
       const live = await client.find<V1Deployment>(
         { ...deployment, resource: resources.deployments },
         { signal: context.signal },
@@ -163,7 +163,7 @@ export async function waitUntilRestarted(
 ): Promise<void> {
   context.allMarked?.();
   await waitUntil(context, timeoutMs, "the control plane still has pods from before its restart", async () => {
-    const pods = await patiently(context, () => Promise.all(deployments.map((one) => podsOf(one, context))));
+    const pods = await retry(context, () => Promise.all(deployments.map((one) => podsOf(one, context))));
     return pods.flat().every(({ metadata }) => matchesPatterns(metadata?.annotations ?? {}, annotations));
   });
 }

@@ -25,7 +25,7 @@ import {
   forgetPods,
   noAnnotations,
   ownAmong,
-  patiently,
+  retry,
   readLeft,
   waitUntil,
 } from "../../../undoing/index.ts";
@@ -73,7 +73,7 @@ async function untilInForce(
 ): Promise<void> {
   const otherwise = `${name}: its proxy has not confirmed that it ${delay === undefined ? "has stopped delaying requests" : "is delaying requests"} (annotation ${delayKeys.inForce})`;
   await waitUntil(context, forMs, otherwise, async () => {
-    const pod = await patiently(context, () =>
+    const pod = await retry(context, () =>
       client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }),
     );
     return pod?.metadata?.uid !== uid || pod.metadata.annotations?.[delayKeys.inForce] === delay;
@@ -170,7 +170,7 @@ export default definePlatformFault<{ delay: number; of: string[]; share: string 
       const annotations = { ...annotationsFor(fault, lastsMs, { delay }, context), [delayKeys.delay]: delay };
       try {
         await context.strike([uid], () =>
-          patiently(context, () =>
+          retry(context, () =>
             client.merge({ resource: resources.pods, namespace, name }, { metadata: { uid, annotations } }, { signal }),
           ),
         );

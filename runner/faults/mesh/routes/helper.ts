@@ -23,7 +23,7 @@ import {
   type V1Pod,
   type V1Service,
 } from "../../../platform/index.ts";
-import { patiently } from "../../../undoing/index.ts";
+import { retry } from "../../../undoing/index.ts";
 import { objectName } from "../../undo-records.ts";
 import { helperScript, notVerified, type PodPort, type Sample } from "./helper-script.ts";
 import { slowUpstreams, type RouteRecord } from "./record.ts";
@@ -54,7 +54,7 @@ export const wasDiverted = (sample: Sample): boolean => sample[2] === true;
 /** Its name is unique to this fault of this run, so a conflict means that an earlier attempt got through. */
 export function createOnce<T extends KubernetesObject>(ref: ObjectRef, object: object, context: FaultContext) {
   const { signal } = context;
-  return patiently(context, async () => {
+  return retry(context, async () => {
     const client = await context.world.kubernetes();
     return client.create<T>(ref.resource, ref.namespace, object, { signal }).catch(async (error: unknown) => {
       const there = isConflict(error) && (await client.find<T>(ref, { signal }));
@@ -192,7 +192,7 @@ async function untilNone(context: FaultContext, withinMs: number, obstacle: () =
 
 async function whyNotRunning(job: V1Job, { mesh }: RouteRecord, context: FaultContext): Promise<string | undefined> {
   const client = await context.world.kubernetes();
-  const { pod, obstacle } = await patiently(context, () => jobProgress(client, job, { signal: context.signal }));
+  const { pod, obstacle } = await retry(context, () => jobProgress(client, job, { signal: context.signal }));
   const why = obstacle && `its helper pod was not ${obstacle.stage}${obstacle.message ? `: ${obstacle.message}` : ""}`;
   if (obstacle?.hasFailed) throw new Error(`${why}; check the observers section of the environment file`);
   if (!obstacle && podMeshOf(pod!)?.kind !== mesh)

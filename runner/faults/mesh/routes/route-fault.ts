@@ -26,7 +26,7 @@ import {
   isOwn,
   lookUntilFound,
   noAnnotations,
-  patiently,
+  retry,
   withoutMarks,
 } from "../../../undoing/index.ts";
 import { objectName, requireAdmitted } from "../../undo-records.ts";
@@ -150,7 +150,7 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
     // The helper may have taken minutes to start.
     const client = await context.world.kubernetes();
     const ref = { resource: resources.services, namespace, name: record.service };
-    const service = await patiently(context, () => client.find(ref, { signal: context.signal }));
+    const service = await retry(context, () => client.find(ref, { signal: context.signal }));
     if (service?.metadata?.uid !== before?.["uid"])
       throw new Error(`Service ${record.service} was replaced after planning`);
     await context.strike(
@@ -159,7 +159,7 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
         for (const edit of editsOf(record, objectName(fault, context))) {
           if (edit.isNew)
             await createOnce(edit.ref, newRoute(edit, record, { ...owned, annotations: marks() }), context);
-          else await patiently(context, () => change(edit, fault, marks(), context));
+          else await retry(context, () => change(edit, fault, marks(), context));
         }
       },
     );

@@ -13,7 +13,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import { annotationsFor, forgetPods, noAnnotations, ownAmong, patiently, readLeft } from "../../../undoing/index.ts";
+import { annotationsFor, forgetPods, noAnnotations, ownAmong, retry, readLeft } from "../../../undoing/index.ts";
 import { preflightMarks } from "../../kubernetes/objects/dry-runs.ts";
 import {
   allFinished,
@@ -61,7 +61,7 @@ export const inPods = {
     for (const { namespace, name, uid } of planned.pods) {
       const patch = { metadata: { uid, annotations: annotationsFor(fault, lastsMs, {}, context) } };
       try {
-        await patiently(context, () => client.merge({ resource: resources.pods, namespace, name }, patch, { signal }));
+        await retry(context, () => client.merge({ resource: resources.pods, namespace, name }, patch, { signal }));
       } catch (error) {
         if (!isGone(error) && !isConflict(error)) throw error;
         gone.push(uid);

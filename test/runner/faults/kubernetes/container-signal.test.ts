@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import containerSignal from "../../../../runner/faults/kubernetes/container-signal/container-signal.ts";
+import { recordFromTags } from "../../../../runner/kinds/index.ts";
 import { planned, refuses, selecting, underTest } from "../fault-under-test.ts";
 
 describe("container-signal", () => {
@@ -44,10 +45,10 @@ describe("container-signal", () => {
     const pod = { type: "pods", id: "u", name: "web-1", namespace: "shop", left: mark };
     const left = { ...mark, uid: "u", name: "web-1", namespace: "shop", machine: { id: "other", name: "other" } };
     const machine = { id: "i-1", name: "node-1" };
-    assert.deepEqual(containerSignal.fromTags!("f", [{ type: "machine", ...machine, left }, pod])["pods"], [
+    assert.deepEqual(recordFromTags(containerSignal, "f", [{ type: "machine", ...machine, left }, pod])["pods"], [
       { ...left, machine },
     ]);
-    assert.throws(() => containerSignal.fromTags!("f", [{ ...pod, left: { ...mark, runtimeId: "'; true" } }]));
+    assert.throws(() => recordFromTags(containerSignal, "f", [{ ...pod, left: { ...mark, runtimeId: "'; true" } }]));
   });
 
   it("has nothing to undo after TERM", async () => {
