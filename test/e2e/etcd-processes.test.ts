@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { createMask, realClock, seeded, type FaultPlan } from "../../runner/core/index.ts";
-import { loadKinds } from "../../runner/kinds/index.ts";
+import { loadKinds, prepareFault } from "../../runner/kinds/index.ts";
 import { connect, takeInventory } from "../../runner/platform/index.ts";
 import { eventually } from "../eventually.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
@@ -82,7 +82,8 @@ for (const { name, program, etcdctl } of outerEtcds)
         }));
         const inventory = { ...found, etcd: { ...found.etcd!, members } };
         const fault = faults[kind]!;
-        return await fault.plan(
+        return await prepareFault(
+          fault,
           { id: "f", kind, ...fault.schema.parse(spec) },
           { inventory, world, rng: seeded(1), lastsMs: 1000 },
         );

@@ -28,10 +28,8 @@ export const realTime = (): SimulatedClock => ({
  * @param machines another machine, such as one with its own kernel
  * @param instances its names on the platform
  */
-// Each kind has its own spec type, which its schema has already checked.
 export function faultHere(
-  // oxlint-disable-next-line typescript/no-explicit-any
-  fault: Fault<any>,
+  fault: Fault,
   machines = thisMachine,
   instances = samplePlatform().instances.slice(0, 1),
 ): UnderTest {

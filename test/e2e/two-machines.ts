@@ -26,7 +26,7 @@ export interface TwoMachines {
    * @param more other machines' addresses by name
    * @param listed a machine that the environment file lists
    */
-  underTest(fault: Fault<never>, from?: string, more?: Readonly<Record<string, string>>, listed?: Machine): UnderTest;
+  underTest(fault: Fault, from?: string, more?: Readonly<Record<string, string>>, listed?: Machine): UnderTest;
   end(): Promise<void>;
 }
 
@@ -90,10 +90,8 @@ export async function twoMachines(toolset?: Toolset): Promise<TwoMachines> {
 }
 
 /** A fault on the two machines, through a client. */
-// Each kind has its own spec type, which its schema has already checked.
 export function onTwoMachines(
-  // oxlint-disable-next-line typescript/no-explicit-any
-  fault: Fault<any>,
+  fault: Fault,
   client: MachinesClient,
   clock?: SimulatedClock,
   more: Readonly<Record<string, string>> = {},

@@ -59,8 +59,36 @@ const machines: Readonly<Record<string, ReleasedLayout>> = {
       return { ...(digest && { undoDigest: digest }), ...record };
     },
   },
+  "clock-skew": {},
+  "cpu-pressure": {},
+  "dependency-failure": { settings: (settings) => settings },
+  "disk-fail": {},
+  "disk-fill": {},
+  "disk-slow": {},
+  "dns-failure": {},
   during: {},
+  "etcd-defrag": { settings: ({ timeout }) => ({ timeoutMs: timeout }) },
+  "etcd-member-add": {},
+  "etcd-member-replace": {},
+  "etcd-restore": {
+    settings: ({ snapshotAge }, [state]) => ({ snapshot: state!["snapshot"], snapshotAgeMs: snapshotAge }),
+  },
   "etcd-space": {},
+  "event-poison": { settings: ({ text, count }, [state]) => ({ topic: state!["topic"], text, count }) },
+  "memory-pressure": {},
+  "mesh-latency": {},
+  "network-cut": {},
+  "network-slow": {},
+  "process-kill": {
+    settings: (_settings, [state]) => ({
+      places: (state!["places"] as Values[]).map(({ target, machine }) => ({ target, machine })),
+    }),
+  },
+  "process-pause": {},
+  "route-delay": { settings: (_settings, [state]) => state!["helper"] as Values },
+  "route-error": { settings: (_settings, [state]) => state!["helper"] as Values },
+  "service-stop": {},
+  surge: { omitsDuration: true },
 };
 
 const layouts = new Map(Object.entries({ ...aws, ...kubernetes, ...machines }));

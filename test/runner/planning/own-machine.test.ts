@@ -83,13 +83,14 @@ describe("the guard, on the machine that firedrill runs on,", () => {
 });
 
 describe("a fault on a whole host that is reached as localhost @linux", () => {
-  const fault = changesMachines<{ peer: string }>({
+  const fault = changesMachines({
+    name: "k",
     summary: "cuts off",
     example: { peer: "localhost" },
     schema: z.strictObject({ peer: z.string() }),
     settings: z.strictObject({ peer: z.string() }),
     scripts: ({ peer }) => ({ check: "", preflight: checksNames([peer]), begin: "", restore: "", seen: "" }),
-    says: () => "cut off",
+    describe: () => "cut off",
   });
   const ownNetwork = ["unshare", "--user", "--map-root-user", "--net"];
 

@@ -2,19 +2,20 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
-import { advice, count, ExpectedError, messageOf, type FaultPlan } from "../../../core/index.ts";
+import { advice, count, ExpectedError, messageOf, type Target } from "../../../core/index.ts";
 import { commandNamed, type Environment, type EtcdUse } from "../../../environment/index.ts";
 import {
   inventoryRules,
   type FaultDefinition,
   type FaultContext,
+  type FaultState,
   type InjectContext,
-  type PlanContext,
+  type PrepareContext,
+  type SavesState,
 } from "../../../kinds/index.ts";
-import { NeedsHuman, notBegun, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
+import { NeedsHuman, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
 import { commandObjections, runCommand, textOf, type Given } from "../../custom/running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
-import { hasNotBegun } from "../../undo-records.ts";
 import { etcdctl } from "../../../platform/index.ts";
 import { hasHealthyVoters, readCluster, type ClusterState, type MemberState } from "./cluster-state.ts";
 import { unhealthyVoters } from "./targets.ts";
@@ -30,7 +31,7 @@ const left = z.strictObject({
   /** Only harmless work has begun, such as a snapshot. */
   isPreparing: z.literal(true).optional(),
 });
-export const choreRecord = left.extend({ fault: z.string(), lastsMs: z.number(), marks: tagsRecord });
+const choreRecord = left.extend({ marks: tagsRecord });
 export type ChoreRecord = z.output<typeof choreRecord>;
 
 export const choreSchema = z.strictObject({
@@ -45,7 +46,6 @@ export const choreSchema = z.strictObject({
       "How long etcd may take to show the result, once the command has exited. The undo gets this, the command's `timeout` and 30s",
     ),
 });
-export type ChoreSettings = z.output<typeof choreSchema>;
 
 const pollEveryMs = 200;
 const graceMs = 30_000;
@@ -61,18 +61,16 @@ export function choreCommand(fault: string, use: EtcdUse, name: string | undefin
   );
 }
 
-/** The common part of a plan, and the command line for its sentence. */
-export async function planChore(
-  spec: FaultSpec & ChoreSettings,
+/** Adds what all chores have to the plan. @returns the undo record, and the command for the plan's sentence */
+export async function prepareChore(
+  spec: FaultSpec & z.output<typeof choreSchema>,
   use: EtcdUse,
   given: Given,
-  { world, inventory, lastsMs }: PlanContext,
+  { world, inventory, plan, refuse }: PrepareContext,
 ) {
   const { name, command } = choreCommand(spec.id, use, spec.run, world.environment);
   const { clusterId, members } = inventory.etcd!;
-  const undo: ChoreRecord = {
-    fault: spec.id,
-    lastsMs,
+  const record: ChoreRecord = {
     marks: {},
     command: name,
     timeoutMs: command.timeout,
@@ -81,27 +79,24 @@ export async function planChore(
     memberIds: members.map(({ id }) => id).sort(),
     voters: members.filter(({ learner }) => !learner).length,
   };
-  const objections = [...unhealthyVoters(inventory), ...(await commandObjections(command, given, world))];
+  const waitsMs = command.timeout + spec.settleTimeout + graceMs;
+  plan({ waitsMs, objections: [...unhealthyVoters(inventory), ...(await commandObjections(command, given, world))] });
   if (world.environment.watchdog?.job && !command.undo)
-    objections.push(
-      "the watchdog of this environment is a Job in the cluster and cannot reach etcd; remove watchdog.job",
-    );
-  // The injection has already waited for the effect.
-  const plan = { undo, objections, waitsMs: command.timeout + spec.settleTimeout + graceMs, effectWithinMs: 5_000 };
-  return { plan, command, text: textOf(command.run, given) };
+    refuse("the watchdog of this environment is a Job in the cluster and cannot reach etcd; remove watchdog.job");
+  return { record, command, waitsMs, text: textOf(command.run, given) };
 }
 
 /** Records that the chore may have begun. @returns a function that runs one of its commands */
-export async function beginChore(
-  record: ChoreRecord,
-  context: InjectContext,
+export async function beginChore<State extends ChoreRecord>(
+  state: State,
+  context: InjectContext & FaultState<unknown> & SavesState<State>,
 ): Promise<(name: string, given?: Given) => Promise<void>> {
-  const { fault, lastsMs, marks: _marks, ...about } = record;
-  const { world, run } = context;
-  const tags = ownershipTagsFor(fault, lastsMs, about, context);
-  await context.amend({ ...record, marks: { "the membership of etcd": tags } });
+  const { world, run, fault, lastsMs } = context;
+  const marker = Object.fromEntries(Object.entries(state).filter(([key]) => key in left.shape));
+  const tags = ownershipTagsFor(fault, lastsMs, marker, context);
+  await context.save({ ...state, marks: { "the membership of etcd": tags } });
   context.allMarked?.();
-  (await world.etcd()).followMembers?.(record.memberIds);
+  (await world.etcd()).followMembers?.(state.memberIds);
   return async (name, given = []) => {
     const command = commandNamed(`fault ${fault}`, name, world.environment);
     await runCommand(name, command, given, { key: changeKey(run.id, fault), tags }, context);
@@ -109,7 +104,7 @@ export async function beginChore(
 }
 
 /** The targets count as hit from the start of the work, however long it takes, and even if it fails. */
-export function startWork({ targets }: Pick<FaultPlan, "targets">, { strike, stopping }: InjectContext): Promise<void> {
+export function startWork(targets: readonly Target[], { strike, stopping }: InjectContext): Promise<void> {
   stopping?.throwIfAborted();
   return strike(
     targets.map(({ id }) => id),
@@ -147,23 +142,28 @@ export async function requireHealthy(record: ChoreRecord, context: FaultContext)
   );
 }
 
+export type ChoreUndoContext = FaultContext & FaultState<ChoreRecord>;
+
 /** The common members of these kinds. `finish` is their undo, which runs once the command has exited. */
-export function chore(finish: (record: ChoreRecord, context: FaultContext) => Promise<string>) {
+export function chore(finish: (record: ChoreRecord, context: ChoreUndoContext) => Promise<string>) {
   return {
     needs: ["etcd", "commands"],
     permissions: { rbac: inventoryRules, eitherPlatform: true },
     sparesZone: true,
     isUntagged: true,
-    undoWithinMs(undo) {
-      const { timeoutMs = 60_000, settleMs = 60_000 } = undo ? choreRecord.parse(undo) : {};
-      return timeoutMs + settleMs + graceMs;
+    traits: { isChore: true },
+    together: true,
+    isSelfVerifying: true,
+    record: choreRecord,
+    timeouts: {
+      // The injection has already waited for the effect.
+      effectMs: 5_000,
+      undoMs: (record?: ChoreRecord) => (record?.timeoutMs ?? 60_000) + (record?.settleMs ?? 60_000) + graceMs,
     },
-    async undo(undo, context) {
-      const record = choreRecord.parse(undo);
-      if (hasNotBegun(record)) return notBegun;
-      const { world, run, signal, awaits } = context;
+    async undo(_settings, context) {
+      const { world, run, fault, state: record, signal, awaits } = context;
       const commands = await world.commands();
-      const key = changeKey(run.id, record.fault);
+      const key = changeKey(run.id, fault);
       awaits?.(`${record.command} is still running`);
       await commands.ended(key, signal);
       awaits?.(undefined);
@@ -175,13 +175,11 @@ export function chore(finish: (record: ChoreRecord, context: FaultContext) => Pr
       await commands.unmark(key);
       return said;
     },
-    async missing({ targets, undo }, { world }) {
-      const state = await readCluster(world);
-      return hasHealthyVoters(state, choreRecord.parse(undo).voters)
-        ? []
-        : targets.map(({ id }) => ({ id, says: state.says }));
+    async checkRecovery(_settings, { world, targets, state: { voters } }) {
+      const cluster = await readCluster(world);
+      return hasHealthyVoters(cluster, voters) ? [] : targets.map(({ id }) => ({ id, says: cluster.says }));
     },
-    fromTags: (fault, things) => ({ fault, lastsMs: 0, ...readLeft(things, "command", left)[0]!.left }),
-    byHand: (_undo, environment) => [etcdctl(environment, "member", "list")],
-  } satisfies Partial<FaultDefinition>;
+    fromTags: (resources) => readLeft(resources, "command", left)[0]!.left,
+    byHand: (_record, { environment }) => [etcdctl(environment, "member", "list")],
+  } satisfies Partial<FaultDefinition<z.ZodObject, ChoreRecord, ChoreRecord>>;
 }

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { positiveDuration } from "../../../../scenarios/values.ts";
 import { messageOf } from "../../../core/index.ts";
-import { definePlatformFault } from "../../../kinds/index.ts";
+import { defineFault } from "../../../kinds/index.ts";
 import { askMembership, EtcdFailure } from "../../../platform/index.ts";
 import { startWork } from "../chores/chore.ts";
 import { readCluster } from "../chores/cluster-state.ts";
@@ -10,7 +10,8 @@ import { memberSelects, pickVoters, unhealthyVoters } from "../chores/targets.ts
 /** Writes free a few pages again at once, so a file without any is never seen. */
 const maxFree = { share: 0.1, bytes: 256 * 1024 };
 
-export default definePlatformFault<{ timeout: number }>({
+export default defineFault({
+  name: "etcd-defrag",
   summary: "defragments etcd members one at a time, the leader last",
   description:
     "Asks each member to rewrite its database file, as `etcdctl defrag` does. The member serves no reads or writes meanwhile. Nothing is compacted.",
@@ -24,36 +25,38 @@ export default definePlatformFault<{ timeout: number }>({
   needs: ["etcd"],
   etcd: { rights: ["defragment"] },
   sparesZone: true,
-  traits: { isChore: true, wording: { participle: "defragmented" } },
+  wording: { participle: "defragmented" },
+  traits: { isChore: true },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  prepare(spec, context) {
     const { inventory } = context;
     const targets = pickVoters(spec, "all", context);
-    return {
+    context.plan({
       targets,
       says: `defragment etcd member ${targets.map(({ name }) => name).join(", then ")}`,
-      undo: null,
-      settings: { timeoutMs: spec.timeout },
       waitsMs: spec.timeout * targets.length,
-      before: Object.fromEntries(inventory.etcd!.members.map(({ id, status }) => [id, status?.dbSizeBytes ?? 0])),
       objections: unhealthyVoters(inventory),
-    };
+    });
+    const sizes = inventory.etcd!.members.map(({ id, status }) => [id, status?.dbSizeBytes ?? 0] as const);
+    return { sizesBytes: Object.fromEntries(sizes) };
   },
 
-  async inject({ targets, settings }, context) {
-    const { world, note, stopping } = context;
+  async inject({ timeout }, context) {
+    const { world, targets, note, stopping } = context;
     context.allMarked?.();
     for (const target of targets) {
       const { members, says } = await readCluster(world);
       const client = members.find(({ id }) => id === target.id)?.client;
       if (!client || members.some(({ learner, problem }) => !learner && problem !== undefined))
         throw new Error(`${target.name} was not defragmented: ${says}`);
-      await startWork({ targets: [target] }, context);
+      await startWork([target], context);
       const goesOn = `${target.name} may still be defragmenting, which can't be stopped, and serves again when it is done`;
       const onStop = (): void => note(goesOn);
       stopping?.addEventListener("abort", onStop);
       try {
-        await client.defragment(Number(settings!["timeoutMs"]));
+        await client.defragment(timeout);
       } catch (error) {
         const isOpen = error instanceof EtcdFailure && error.kind === "silent";
         throw new Error(
@@ -66,16 +69,16 @@ export default definePlatformFault<{ timeout: number }>({
     }
   },
 
-  async observe({ targets, before = {} }, { world }) {
+  async isActive(_settings, { world, targets, state }) {
     const { asked } = await askMembership(world);
     return targets.map(({ id, name }) => {
       const status = asked.find((one) => one.status?.memberId === id)?.status;
-      if (!status) return { id, took: false, says: `${name} does not answer` };
+      if (!status) return { id, active: false, says: `${name} does not answer` };
       const { dbSizeBytes, dbSizeInUseBytes = 0 } = status;
-      const [beforeBytes, freeBytes] = [Number(before[id]), dbSizeBytes - dbSizeInUseBytes];
+      const [beforeBytes, freeBytes] = [state.sizesBytes[id]!, dbSizeBytes - dbSizeInUseBytes];
       return {
         id,
-        took: dbSizeBytes < beforeBytes || freeBytes <= Math.max(maxFree.bytes, maxFree.share * dbSizeBytes),
+        active: dbSizeBytes < beforeBytes || freeBytes <= Math.max(maxFree.bytes, maxFree.share * dbSizeBytes),
         says: `the database of ${name} went from ${size(beforeBytes)} to ${size(dbSizeBytes)}, of which ${size(freeBytes)} are free`,
       };
     });

@@ -1,25 +1,25 @@
 import { quoted } from "../../../../scenarios/shell.ts";
-import { definePlatformFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
+import { defineFault, type ActiveCheck } from "../../../kinds/index.ts";
 import { NeedsHuman } from "../../../undoing/index.ts";
 import { asOwn, textOf } from "../../custom/running/commands.ts";
 import {
   beginChore,
   chore,
   choreCommand,
-  choreRecord,
   choreSchema,
   newMembers,
-  planChore,
+  prepareChore,
   settle,
   startWork,
   type ChoreRecord,
-  type ChoreSettings,
+  type ChoreUndoContext,
 } from "../chores/chore.ts";
 import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
 import { memberTargets } from "../chores/targets.ts";
 import { byHandText, etcdctl } from "../../../platform/index.ts";
 
-export default definePlatformFault<ChoreSettings>({
+export default defineFault({
+  name: "etcd-member-add",
   summary: "adds an etcd member for a while, by your own command",
   description:
     "Runs the command that has `use: etcd-member-add`. It has worked once one new member votes and has caught up, and `for` counts from then.",
@@ -31,50 +31,51 @@ export default definePlatformFault<ChoreSettings>({
   example: { for: "30s" },
   schema: choreSchema,
   selects: [],
-  traits: { isChore: true, wording: { clause: "an extra etcd member joined and caught up" } },
+  wording: { clause: "an extra etcd member joined and caught up" },
   ...chore(removeMember),
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     // None of them is taken down, but all have to opt in to a change of their cluster.
     const targets = memberTargets(spec.id, context.inventory).map((target) => ({
       ...target,
       etcdMember: undefined,
       addsVoter: true as const,
     }));
-    const { plan, command, text } = await planChore(spec, "etcd-member-add", [], context);
-    return { ...plan, targets, says: `add a member to etcd by running ${text} (undone: ${textOf(command.undo!, [])})` };
+    const { record, command, text } = await prepareChore(spec, "etcd-member-add", [], context);
+    context.plan({ targets, says: `add a member to etcd by running ${text} (undone: ${textOf(command.undo!, [])})` });
+    return record;
   },
 
-  async inject(plan, context) {
-    const record = choreRecord.parse(plan.undo);
+  async inject(_settings, context) {
+    const { state: record, targets } = context;
     const run = await beginChore(record, context);
-    await startWork(plan, context);
+    await startWork(targets, context);
     await run(record.command);
-    await settle(record, context, (state) => effectIn(state, record).took);
+    await settle(record, context, (state) => effectIn(state, record).active);
   },
 
-  async observe({ targets, undo }, { world }) {
-    const effect = effectIn(await readCluster(world), choreRecord.parse(undo));
+  async isActive(_settings, { world, targets, state: record }) {
+    const effect = effectIn(await readCluster(world), record);
     // A sweep knows no targets.
     return (targets.length > 0 ? targets : [{ id: "etcd" }]).map(({ id }) => ({ id, ...effect }));
   },
 
-  byHand(record, environment) {
-    const { folder = ".", undo } = environment.commands?.[choreRecord.parse(record).command] ?? {};
+  byHand({ command }, { environment }) {
+    const { folder = ".", undo } = environment.commands?.[command] ?? {};
     return [...(undo ? [`cd ${quoted(folder)} && ${textOf(undo, [])}`] : []), etcdctl(environment, "member", "list")];
   },
 });
 
-function effectIn(state: ClusterState, record: ChoreRecord): Omit<EffectCheck, "id"> {
+function effectIn(state: ClusterState, record: ChoreRecord): Omit<ActiveCheck, "id"> {
   const added = newMembers(state, record);
-  if (added.length === 0 && state.clusterId !== undefined) return { took: false, says: "etcd has no new member" };
-  const took = added.length === 1 && added[0]!.problem === undefined && hasHealthyVoters(state, record.voters + 1);
-  return { took, inForce: true, says: took ? `${labelOf(added[0]!)} votes and has caught up` : state.says };
+  if (added.length === 0 && state.clusterId !== undefined) return { active: false, says: "etcd has no new member" };
+  const active = added.length === 1 && added[0]!.problem === undefined && hasHealthyVoters(state, record.voters + 1);
+  return { active, inForce: true, says: active ? `${labelOf(added[0]!)} votes and has caught up` : state.says };
 }
 
-async function removeMember(record: ChoreRecord, context: FaultContext): Promise<string> {
-  const { world, signal, note } = context;
-  const { command } = choreCommand(record.fault, "etcd-member-add", record.command, world.environment);
+async function removeMember(record: ChoreRecord, context: ChoreUndoContext): Promise<string> {
+  const { world, fault, signal, note } = context;
+  const { command } = choreCommand(fault, "etcd-member-add", record.command, world.environment);
   const text = textOf(command.undo!, []);
   const before = await readCluster(world);
   if (before.clusterId !== record.clusterId)

@@ -1,22 +1,21 @@
 import type { Target } from "../../../core/index.ts";
-import { definePlatformFault, type EffectCheck } from "../../../kinds/index.ts";
+import { defineFault, type ActiveCheck } from "../../../kinds/index.ts";
 import {
   beginChore,
   chore,
-  choreRecord,
   choreSchema,
   newMembers,
-  planChore,
+  prepareChore,
   requireHealthy,
   settle,
   startWork,
   type ChoreRecord,
-  type ChoreSettings,
 } from "../chores/chore.ts";
 import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
 import { memberSelects, pickVoters } from "../chores/targets.ts";
 
-export default definePlatformFault<ChoreSettings>({
+export default defineFault({
+  name: "etcd-member-replace",
   summary: "replaces an etcd member, by your own command",
   description:
     "Runs the command that has `use: etcd-member-replace`, with the member's name as `$names` and its id as `$ids`. It has worked once that id is gone, and one new member votes and has caught up.",
@@ -28,37 +27,38 @@ export default definePlatformFault<ChoreSettings>({
   example: { select: { follower: true, pick: 1 } },
   schema: choreSchema,
   selects: memberSelects,
-  traits: { isChore: true, wording: { participle: "replaced" } },
+  wording: { participle: "replaced" },
   ...chore(async (record, context) => (await requireHealthy(record, context)).says),
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const targets = pickVoters(spec, 1, context).map(({ survives: _survives, ...target }) => target);
-    const { plan, text } = await planChore(spec, "etcd-member-replace", targets, context);
-    if (targets.length > 1) plan.objections.push("it replaces one member at a time; use pick: 1");
+    const { record, text } = await prepareChore(spec, "etcd-member-replace", targets, context);
+    if (targets.length > 1) context.refuse("it replaces one member at a time; use pick: 1");
     const says = `replace etcd member ${targets.map(labelOf).join(", ")} by running ${text} (not undone)`;
-    return { ...plan, targets, says, undoOnlyCleansUp: true };
+    context.plan({ targets, says, undoOnlyCleansUp: true });
+    return record;
   },
 
-  async inject(plan, context) {
-    const record = choreRecord.parse(plan.undo);
+  async inject(_settings, context) {
+    const { state: record, targets } = context;
     const run = await beginChore(record, context);
-    await startWork(plan, context);
-    await run(record.command, plan.targets);
-    await settle(record, context, (state) => effectOn(plan.targets[0]!, state, record).took);
+    await startWork(targets, context);
+    await run(record.command, targets);
+    await settle(record, context, (state) => effectOn(targets[0]!, state, record).active);
   },
 
-  async observe({ targets, undo }, { world }) {
+  async isActive(_settings, { world, targets, state: record }) {
     const state = await readCluster(world);
-    return targets.map((target) => ({ ...effectOn(target, state, choreRecord.parse(undo)), inForce: true }));
+    return targets.map((target) => ({ ...effectOn(target, state, record), inForce: true }));
   },
 });
 
-function effectOn(old: Target, state: ClusterState, record: ChoreRecord): EffectCheck {
+function effectOn(old: Target, state: ClusterState, record: ChoreRecord): ActiveCheck {
   const { id } = old;
   if (state.members.some((member) => member.id === id))
-    return { id, took: false, says: `${labelOf(old)} is still a member` };
+    return { id, active: false, says: `${labelOf(old)} is still a member` };
   const added = newMembers(state, record);
   return added.length === 1 && added[0]!.problem === undefined && hasHealthyVoters(state, record.voters)
-    ? { id, took: true, says: `${labelOf(old)} is gone, and ${labelOf(added[0]!)} votes and has caught up` }
-    : { id, took: false, says: state.says };
+    ? { id, active: true, says: `${labelOf(old)} is gone, and ${labelOf(added[0]!)} votes and has caught up` }
+    : { id, active: false, says: state.says };
 }

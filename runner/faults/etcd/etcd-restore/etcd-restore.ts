@@ -2,20 +2,20 @@ import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { duration } from "../../../../scenarios/schema.ts";
 import { messageOf } from "../../../core/index.ts";
-import { definePlatformFault, type EffectCheck, type FaultContext } from "../../../kinds/index.ts";
+import { defineFault, type ActiveCheck } from "../../../kinds/index.ts";
 import { anyMember, oneMember } from "../../../platform/index.ts";
 import { commandObjections, textOf } from "../../custom/running/commands.ts";
 import {
   beginChore,
   chore,
   choreCommand,
-  choreRecord,
   choreSchema,
-  planChore,
+  prepareChore,
   requireHealthy,
   settle,
   startWork,
   type ChoreRecord,
+  type ChoreUndoContext,
 } from "../chores/chore.ts";
 import { hasHealthyVoters, readCluster, requestTimeoutMs, type ClusterState } from "../chores/cluster-state.ts";
 import { memberTargets } from "../chores/targets.ts";
@@ -30,15 +30,15 @@ const schema = choreSchema.extend({
     .default(5_000)
     .describe("How long after the snapshot the restore begins. What is written meanwhile is lost"),
 });
-const settings = z.object({ snapshot: z.string(), snapshotAgeMs: z.number() });
 
-type Context = Pick<FaultContext, "world" | "run">;
+type Context = Pick<ChoreUndoContext, "world" | "run" | "fault">;
 
 /**
  * Ids and revisions can't prove a restore: ids may stay the same, and the revision may be bumped. So one key is written
  * before the snapshot, which has to survive, and one after it, which must not.
  */
-export default definePlatformFault<z.output<typeof schema>>({
+export default defineFault({
+  name: "etcd-restore",
   summary: "restores etcd from a snapshot, by your own commands",
   description:
     "Runs the command that has `use: etcd-snapshot`, waits, and runs the one that has `use: etcd-restore`. It has worked once every voter is healthy and has the data of that snapshot.",
@@ -50,10 +50,10 @@ export default definePlatformFault<z.output<typeof schema>>({
   example: { snapshotAge: "5s" },
   schema,
   selects: [],
-  traits: { isChore: true, wording: { clause: "etcd was restored from a snapshot" } },
+  wording: { clause: "etcd was restored from a snapshot" },
   ...chore(async (record, context) => {
     const etcd = await context.world.etcd();
-    const prefix = markerPrefix(record, context);
+    const prefix = markerPrefix(context);
     etcd.followRestore?.(prefix);
     const state = await requireHealthy(record, context);
     const { says } = record.isPreparing
@@ -65,28 +65,25 @@ export default definePlatformFault<z.output<typeof schema>>({
 
   etcd: { rights: ["keys"] },
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { world, inventory } = context;
     const targets = memberTargets(spec.id, inventory).map(({ survives: _survives, ...target }) => target);
-    const { plan, text } = await planChore(spec, "etcd-restore", [], context);
+    const { record, text, waitsMs } = await prepareChore(spec, "etcd-restore", [], context);
     const { name, command } = choreCommand(spec.id, "etcd-snapshot", spec.snapshot, world.environment);
-    return {
-      ...plan,
+    context.plan({
       targets,
       says: `take a snapshot of etcd by running ${textOf(command.run, [])}, and restore it ${formatDuration(spec.snapshotAge)} later by running ${text} (not undone: what any client writes in between is lost)`,
-      settings: { snapshot: name, snapshotAgeMs: spec.snapshotAge },
-      waitsMs: plan.waitsMs + command.timeout + spec.snapshotAge,
-      objections: [...new Set([...plan.objections, ...(await commandObjections(command, [], world))])],
+      waitsMs: waitsMs + command.timeout + spec.snapshotAge,
+      objections: await commandObjections(command, [], world),
       undoOnlyCleansUp: true,
-    };
+    });
+    return { ...record, snapshot: name };
   },
 
-  async inject(plan, context) {
-    const { world, clock, signal, stopping = signal } = context;
-    const record = choreRecord.parse(plan.undo);
-    const { snapshot, snapshotAgeMs } = settings.parse(plan.settings);
+  async inject({ snapshotAge }, context) {
+    const { world, clock, state: record, targets, signal, stopping = signal } = context;
     const etcd = await world.etcd();
-    const prefix = markerPrefix(record, context);
+    const prefix = markerPrefix(context);
     const mark = (key: string) =>
       oneMember(etcd, (member) => member.put(prefix + key, String(clock.wall()), requestTimeoutMs));
     const prepare = await beginChore({ ...record, isPreparing: true }, context);
@@ -95,54 +92,54 @@ export default definePlatformFault<z.output<typeof schema>>({
       // The snapshot may come from any member, so each must have applied the marker.
       const state = await readCluster(world);
       if (!hasHealthyVoters(state, record.voters)) throw new Error(state.says);
-      await prepare(snapshot);
-      await clock.sleep(snapshotAgeMs, AbortSignal.any([signal, stopping]));
+      await prepare(record.snapshot);
+      await clock.sleep(snapshotAge, AbortSignal.any([signal, stopping]));
       await mark("after");
     } catch (error) {
-      context.spare(plan.targets.map(({ id }) => id));
+      context.spareTargets(targets.map(({ id }) => id));
       throw new Error(`${messageOf(error)}; the restore was not begun`, { cause: error });
     }
     const run = await beginChore(record, context);
     etcd.followRestore?.(prefix);
-    await startWork(plan, context);
+    await startWork(targets, context);
     await run(record.command);
-    await settle(record, context, async (state) => (await effectIn(state, record, context)).took);
+    await settle(record, context, async (state) => (await effectIn(state, record, context)).active);
   },
 
-  async observe({ targets, undo }, context) {
-    const effect = await effectIn(await readCluster(context.world), choreRecord.parse(undo), context);
-    return targets.map(({ id }) => ({ id, ...effect, inForce: true }));
+  async isActive(_settings, context) {
+    const effect = await effectIn(await readCluster(context.world), context.state, context);
+    return context.targets.map(({ id }) => ({ id, ...effect, inForce: true }));
   },
 });
 
-function markerPrefix({ fault }: ChoreRecord, { world, run }: Context): string {
+function markerPrefix({ world, run, fault }: Context): string {
   return `${world.environment.etcd?.prefix ?? ""}${run.id}/${fault}.restore/`;
 }
 
-async function effectIn(state: ClusterState, record: ChoreRecord, context: Context): Promise<Omit<EffectCheck, "id">> {
-  if (!hasHealthyVoters(state, record.voters)) return { took: false, says: state.says };
-  const prefix = markerPrefix(record, context);
+async function effectIn(state: ClusterState, record: ChoreRecord, context: Context): Promise<Omit<ActiveCheck, "id">> {
+  if (!hasHealthyVoters(state, record.voters)) return { active: false, says: state.says };
+  const prefix = markerPrefix(context);
   const voters = state.members.filter(({ learner }) => !learner);
   let keys: string[][];
   try {
     keys = await Promise.all(voters.map(({ client }) => client!.keys(prefix, requestTimeoutMs)));
   } catch (error) {
-    return { took: false, says: `etcd can't be read: ${messageOf(error)}` };
+    return { active: false, says: `etcd can't be read: ${messageOf(error)}` };
   }
   const where = (key: string, isThere: boolean): string =>
     voters.flatMap(({ name }, index) => (keys[index]!.includes(prefix + key) === isThere ? name : [])).join(", ");
   const [older, untouched] = [where("before", false), where("after", true)];
   if (older)
-    return { took: false, says: `a key from before the snapshot is missing on ${older}: the data is older, or gone` };
+    return { active: false, says: `a key from before the snapshot is missing on ${older}: the data is older, or gone` };
   if (untouched)
     return {
-      took: false,
+      active: false,
       says: `a key from after the snapshot is still on ${untouched}, so that data was not restored`,
     };
   return state.clusterId === record.clusterId
-    ? { took: true, says: "every member has the data of the snapshot" }
+    ? { active: true, says: "every member has the data of the snapshot" }
     : {
-        took: true,
+        active: true,
         partly: true,
         says: `the restored cluster has a new id: set etcd.clusterId to ${state.clusterId} in the environment file`,
       };

@@ -2,10 +2,13 @@ import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { Refused, shortName, type Target } from "../../../core/index.ts";
 import {
+  defineFault,
   machineSelects,
   nodeInventoryRules,
   type Fault,
   type FaultContext,
+  type FaultDefinition,
+  type FaultState,
   type PlanContext,
 } from "../../../kinds/index.ts";
 import {
@@ -27,7 +30,6 @@ import {
   refusalsOf,
   type Looked,
 } from "../selection/targets.ts";
-import { footprintSchema } from "../selection/process-tree.ts";
 import { isEnded, notRunning, placedProcessSchema, processSchema, type ProcessRef } from "../selection/processes.ts";
 import { machineRef, refOfMachine } from "../../undo-records.ts";
 
@@ -50,41 +52,48 @@ export interface ScriptPlace {
   readonly facts: Readonly<Record<string, string>>;
 }
 
-/** A fault that changes something on machines, which restore themselves when its time is up. */
-interface MachineFault<P extends object, S extends object> extends Pick<
-  Fault<P>,
-  "summary" | "description" | "notes" | "undoneBy" | "example" | "traits" | "sparesZone" | "involves"
+type Values = Readonly<Record<string, unknown>>;
+type Description = "name" | "summary" | "description" | "notes" | "example" | "undoneBy" | "wording" | "traits";
+
+/** What differs among the faults that change machines by scripts. `Settings` is what those scripts are made from. */
+interface MachineFault<Schema extends z.ZodObject = z.ZodObject, Settings = Values> extends Pick<
+  FaultDefinition<Schema>,
+  Description | "schema" | "sparesZone" | "involves"
 > {
-  readonly schema: z.ZodObject;
   /** Whether it always hits processes, named by `process`, or hits whole machines when the drill names none. */
   readonly hits?: "processes" | "machines or processes";
-  /** Whether its targets stop answering entirely. */
-  silences?(settings: S): boolean;
-  /** The only ports whose traffic it affects; undefined if it isn't limited to some. */
-  ports?(settings: S): readonly number[] | undefined;
-  /** Validates settings that come back from journals and markers, which may have been edited. */
-  readonly settings: z.ZodType<S>;
-  /** Everything that the scripts need, as plain data. Defaults to the drill's settings. */
-  settle?(spec: FaultSpec & P, context: PlanContext, targets: readonly Target[]): S | Promise<S>;
-  scripts(settings: S, place: ScriptPlace): ChangeScripts;
-  /** Further script inputs from the platform's current state. These may change without invalidating the approval. */
-  around?(settings: S, context: PlanContext, targets: readonly Target[]): Promise<Partial<S>>;
-  /** For the plan: `pause etcd on peer-3 (SIGSTOP, …)`. */
-  says(settings: S, names: string): string;
+  /** The settings in the undo record. They come back from journals and markers, which may have been edited. */
+  readonly settings: z.ZodType<Settings>;
+  /**
+   * Derives the settings from those of the drill, which are the default. `current` overrides them with what may change
+   * without invalidating the approval.
+   */
+  readonly prepare?: (
+    spec: FaultSpec & z.output<Schema>,
+    context: PlanContext,
+    targets: readonly Target[],
+  ) => Promise<NoInfer<{ readonly settings: Settings; readonly current: Partial<Settings> }>>;
+  readonly scripts: (settings: Settings, place: ScriptPlace) => ChangeScripts;
+  /** The plan's sentence: `pause etcd on peer-3 (SIGSTOP, …)`. */
+  readonly describe: (settings: Settings, names: string) => string;
   /** See {@link FaultPlan.how}. */
-  how?(settings: S): string;
-  /** Whether the fault may miss the work that its targets do, even while it is in effect. */
-  mayMiss?(settings: S): boolean;
-  /** Gets what the script `restore` printed, also if the machine's timer ran it. */
-  onRestored?(output: string, target: Pick<Target, "id" | "name">, context: FaultContext): void;
+  readonly how?: (settings: Settings) => string;
   /** Objections that don't come from checking a machine. */
-  objections?(settings: S, places: readonly Looked[]): readonly string[];
+  readonly objections?: (settings: Settings, places: readonly Looked[]) => readonly string[];
+  /** Whether its targets stop answering entirely. */
+  readonly silences?: (settings: Settings) => boolean;
+  /** The only ports whose traffic it affects; undefined if it isn't limited to some. */
+  readonly ports?: (settings: Settings) => readonly number[] | undefined;
+  /** Whether the fault may miss the work that its targets do, even while it is in effect. */
+  readonly mayMiss?: (settings: Settings) => boolean;
+  /** Gets what the script `restore` printed, also if the machine's timer ran it. */
+  readonly onRestored?: (output: string, target: Pick<Target, "id" | "name">, context: FaultContext) => void;
 }
 
 /** What is hit when a drill names no processes. */
 const otherwise = { processes: "the selected etcd members", "machines or processes": "the whole machines" } as const;
 
-const place = z.strictObject({
+const placeSchema = z.strictObject({
   target: z.string(),
   also: z.array(z.string()).optional(),
   number: z.int().optional(),
@@ -92,66 +101,75 @@ const place = z.strictObject({
   process: placedProcessSchema.optional(),
   facts: z.record(z.string(), z.string()).optional(),
 });
-const settingsSchema = z.record(z.string(), z.unknown());
-const left = z.strictObject({ place, settings: settingsSchema });
-const record = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
-  /** In a sweep, each place has the settings of its own marker. */
-  places: z.array(place.extend({ settings: settingsSchema.optional() })),
-  settings: settingsSchema,
-});
+type Place = z.output<typeof placeSchema>;
 
-const footprintsSchema = z.record(z.string(), footprintSchema);
+/** In a sweep, each place has the settings of its own marker, and the common ones are empty. */
+export const machineRecord = (settings: z.ZodType<Values>) =>
+  z.strictObject({
+    places: z.array(placeSchema.extend({ settings: settings.optional() })),
+    settings: z.union([settings, z.strictObject({})]),
+  });
 
-const hitAt = ({ target, also = [] }: z.output<typeof place>): readonly string[] => [target, ...also];
+type ChangeContext = Pick<FaultContext, "run"> & Pick<FaultState<unknown>, "fault">;
+
+const hitAt = ({ target, also = [] }: Place): readonly string[] => [target, ...also];
 
 /** The name of a change on its machines; valid for a file, a systemd unit and an nftables table. */
 export function changeKey(run: string, fault: string): string {
   return `firedrill-${run}-${fault}`.replaceAll(/[^\w-]/g, "_");
 }
 
-export function changesMachines<P extends object, S extends object = P>(
-  kind: MachineFault<P, S>,
-): Fault<P & { process?: ProcessRef }> {
-  const { summary, description, notes, undoneBy, example, schema, hits, traits, sparesZone, involves } = kind;
-  const scriptsFor = (
-    settings: unknown,
-    key: string,
-    { process, facts = {} }: Partial<z.output<typeof place>>,
-  ): ChangeScripts => kind.scripts(kind.settings.parse(settings), { key, process, facts });
-  /** Several target processes may be on one host, and each gets its own change. */
-  const keyFor = ({ run }: Pick<FaultContext, "run">, fault: string, { number }: z.output<typeof place>): string =>
-    `${changeKey(run.id, fault)}${number === undefined ? "" : `_${number}`}`;
-  return {
-    summary,
-    ...(involves && { involves }),
-    ...(description === undefined ? {} : { description }),
-    ...(notes && { notes }),
-    ...(traits && { traits }),
-    ...(sparesZone && { sparesZone }),
-    ...(undoneBy === undefined ? {} : { undoneBy }),
-    example,
+/** Several target processes may be on one host, and each gets its own change. */
+function keyAt({ number }: Place, { run, fault }: ChangeContext): string {
+  return `${changeKey(run.id, fault)}${number === undefined ? "" : `_${number}`}`;
+}
+
+/** Defines a fault that changes something on machines, which restore themselves when its time is up. */
+export function changesMachines<Schema extends z.ZodObject, Settings extends Values>(
+  kind: MachineFault<Schema, Settings>,
+): Fault {
+  const {
+    hits,
+    settings: settingsSchema,
+    prepare,
+    scripts,
+    describe,
+    how,
+    objections,
+    silences,
+    ports,
+    mayMiss,
+    onRestored,
+    ...declared
+  } = kind as unknown as MachineFault;
+
+  function changeAt(place: Place, settings: Values, context: ChangeContext) {
+    const key = keyAt(place, context);
+    return { ...scripts(settings, { key, process: place.process, facts: place.facts ?? {} }), key };
+  }
+
+  return defineFault({
+    ...declared,
     schema: hits
-      ? schema.extend({
+      ? kind.schema.extend({
           process: processSchema
             .optional()
             .describe(`The processes on the selected machines; defaults to ${otherwise[hits]}`),
         })
-      : schema,
+      : declared.schema,
     selects: [...machineSelects, "node"],
-    permissions: { iam: [] },
     needs: ["reach"],
     requirements: ({ node }) =>
       node === undefined
         ? { needs: ["reach"], permissions: { iam: [] } }
         : { needs: ["reach", "kubernetes"], permissions: { iam: [], rbac: nodeInventoryRules } },
+    together: true,
+    isSelfVerifying: true,
+    record: machineRecord(settingsSchema),
 
-    async plan(spec, context) {
+    async prepare(spec: FaultSpec & Values & { readonly process?: ProcessRef | undefined }, context) {
       const own = Object.fromEntries(
-        Object.keys(schema.shape).flatMap((key) =>
-          (spec as Record<string, unknown>)[key] === undefined ? [] : [[key, (spec as Record<string, unknown>)[key]]],
-        ),
+        Object.keys(kind.schema.shape).flatMap((key) => (spec[key] === undefined ? [] : [[key, spec[key]]])),
       );
       // Settings may depend on the targets, and checking the targets on the settings. The drill's own values are enough
       // for the check.
@@ -160,127 +178,112 @@ export function changesMachines<P extends object, S extends object = P>(
         context,
         hits === "processes" || spec.process ? { process: spec.process } : undefined,
         (process) =>
-          `${tellsFolder}\n${checksTimer}\n${kind.scripts(own as S, { key: changeKey("plan", spec.id), process, facts: {} }).check}`,
+          `${tellsFolder}\n${checksTimer}\n${scripts(own, { key: changeKey("plan", spec.id), process, facts: {} }).check}`,
       );
-      const settings = (await kind.settle?.(spec, context, chosen.drawn)) ?? (own as S);
-      const before = await kind.around?.(settings, context, chosen.drawn);
-      const footprints = Object.fromEntries(chosen.places.map(({ target, footprint }) => [target, footprint]));
-      const ports = kind.ports?.(settings);
-      const targets = chosen.targets.map((one) => (ports ? limitedToPorts(one, ports, context.inventory) : one));
+      const { places } = chosen;
+      const { settings, current } = (await prepare?.(spec, context, chosen.drawn)) ?? { settings: own, current: {} };
+      const only = ports?.(settings);
+      const targets = chosen.targets.map((one) => (only ? limitedToPorts(one, only, context.inventory) : one));
       // The guard only knows this machine by its addresses.
-      const itself = sparesZone || ports ? [] : chosen.places.filter((one) => one.isOwnMachine && !one.process);
-      const silences = kind.silences?.(settings) ?? false;
-      const bystanders = silences ? podsOnNodes(targets, context.inventory) : [];
-      return {
+      const itself = kind.sparesZone || only ? [] : places.filter((one) => one.isOwnMachine && !one.process);
+      const isSilenced = silences?.(settings) ?? false;
+      const bystanders = isSilenced ? podsOnNodes(targets, context.inventory) : [];
+      context.plan({
         ...(bystanders.length > 0 && { bystanders }),
-        ...(before && { before }),
-        ...(chosen.places.some(({ process }) => process) && {
-          before: { ...before, footprints },
-          ports: portsByTarget(chosen.places),
-        }),
-        targets: silences ? targets.map((target) => ({ ...target, silenced: true as const })) : targets,
-        says: kind.says(settings, placeNames(chosen)),
-        ...(kind.how && { how: kind.how(settings) }),
-        undo: {
-          fault: spec.id,
-          lastsMs: context.lastsMs,
-          places: chosen.places.map(({ target, also, machine, process, facts }, index) => ({
-            target,
-            ...(process && index > 0 && { number: index + 1 }),
-            ...(also.length > 0 && { also: also.map(({ id }) => id) }),
-            machine,
-            ...(process && { process }),
-            ...(Object.keys(facts).length > 0 && { facts }),
-          })),
-          settings,
-        },
+        ...(places.some(({ process }) => process) && { ports: portsByTarget(places) }),
+        targets: isSilenced ? targets.map((target) => ({ ...target, silenced: true })) : targets,
+        says: describe(settings, placeNames(chosen)),
+        ...(how && { how: how(settings) }),
         objections: [
-          ...refusalsOf(chosen.places),
+          ...refusalsOf(places),
           ...itself.map(
             ({ machine }) => `firedrill itself runs on ${shortName(machine.name)}; select another, or run it elsewhere`,
           ),
-          ...(kind.objections?.(settings, chosen.places) ?? []),
+          ...(objections?.(settings, places) ?? []),
         ],
+      });
+      return {
+        places: places.map(({ target, also, machine, process, facts }, index) => ({
+          target,
+          ...(process && index > 0 && { number: index + 1 }),
+          ...(also.length > 0 && { also: also.map(({ id }) => id) }),
+          machine,
+          process,
+          ...(Object.keys(facts).length > 0 && { facts }),
+        })),
+        settings,
+        current,
+        footprints: Object.fromEntries(places.map(({ target, footprint }) => [target, footprint])),
       };
     },
 
-    async preflight({ undo, before: { footprints: _footprints, ...before } = {} }, context) {
-      const { fault, places, settings } = record.parse(undo);
-      const refusals = places.map(async (one) => {
-        const { preflight } = scriptsFor({ ...settings, ...before }, keyFor(context, fault, one), one);
+    async preflight(_settings, context) {
+      const { places, settings, current } = context.state;
+      const refusals = places.map(async (place) => {
+        const { preflight } = changeAt(place, { ...settings, ...current }, context);
         if (!preflight) return [];
-        const { output } = await (await context.world.machines()).run(one.machine, preflight, context);
-        return [...output.matchAll(/^refused: (.*)$/gm)].map(([, why]) => `${shortName(one.machine.name)}: ${why}`);
+        const { output } = await (await context.world.machines()).run(place.machine, preflight, context);
+        return [...output.matchAll(/^refused: (.*)$/gm)].map(([, why]) => `${shortName(place.machine.name)}: ${why}`);
       });
       const reasons = (await Promise.all(refusals)).flat();
       if (reasons.length > 0) throw new Refused(reasons);
     },
 
-    async inject({ undo, before: { footprints: _footprints, ...before } = {} }, context) {
-      const { fault, lastsMs, places, settings } = record.parse(undo);
+    async inject(_settings, context) {
+      const { fault, lastsMs, signal } = context;
+      const { places, settings, current } = context.state;
       const machines = await context.world.machines();
-      const begun = places.map((one) => {
-        const {
-          check: _check,
-          preflight: _preflight,
-          ...scripts
-        } = scriptsFor({ ...settings, ...before }, keyFor(context, fault, one), one);
+      const begun = places.map((place) => {
+        const { key, begin, restore, seen } = changeAt(place, { ...settings, ...current }, context);
         const change = {
-          ...scripts,
-          key: keyFor(context, fault, one),
-          services: one.facts?.["services"]?.split(" "),
-          keepsOutput: kind.onRestored !== undefined,
+          key,
+          begin,
+          restore,
+          seen,
+          services: place.facts?.["services"]?.split(" "),
+          keepsOutput: onRestored !== undefined,
           lastsMs,
-          tags: ownershipTagsFor(fault, lastsMs, { place: one, settings }, context),
+          tags: ownershipTagsFor(fault, lastsMs, { place, settings }, context),
         };
-        return context.strike(hitAt(one), () => machines.begin(one.machine, change, { signal: context.signal }));
+        return context.strike(hitAt(place), () => machines.begin(place.machine, change, { signal }));
       });
       const failed = (await Promise.allSettled(begun)).find((one) => one.status === "rejected");
       if (failed) throw failed.reason;
     },
 
-    async observe({ undo, targets, before: { footprints: _footprints, ...before } = {} }, context) {
-      const { fault, places, settings } = record.parse(undo);
+    async isActive(_settings, context) {
+      const { places, settings, current } = context.state;
       const machines = await context.world.machines();
-      const seen = places.map(async (one) => {
-        const there = targets.filter(({ id }) => hitAt(one).includes(id));
+      const checks = places.map(async (place) => {
+        const there = context.targets.filter(({ id }) => hitAt(place).includes(id));
         if (there.length === 0) return [];
-        const { machine } = one;
-        const key = keyFor(context, fault, one);
-        const { took, inForce, says } = await machines.see(
-          machine,
-          { key, seen: scriptsFor({ ...settings, ...before }, key, one).seen },
-          { signal: context.signal },
-        );
+        const { key, seen } = changeAt(place, { ...settings, ...current }, context);
+        const { took, inForce, says } = await machines.see(place.machine, { key, seen }, { signal: context.signal });
         return there.map(({ id, name }) => ({
           id,
-          took,
+          active: took,
           inForce,
-          ...(kind.mayMiss?.(settings as unknown as S) && { mayMiss: true as const }),
+          ...(mayMiss?.(settings) && { mayMiss: true as const }),
           says: `${name}: ${says}`,
         }));
       });
-      return (await Promise.all(seen)).flat();
+      return (await Promise.all(checks)).flat();
     },
 
-    async undo(undoRecord, context) {
-      const { fault, lastsMs, places, settings } = record.parse(undoRecord);
+    async undo(_settings, context) {
+      const { state, lastsMs, signal } = context;
       const machines = await context.world.machines();
-      const restored = places.map(async (one) => {
-        const { machine } = one;
-        const key = keyFor(context, fault, one);
+      const restored = state.places.map(async (place) => {
+        const { target, machine } = place;
         try {
-          const { said, started, timerOutput } = await machines.restore(
-            machine,
-            { key, seen: scriptsFor(one.settings ?? settings, key, one).seen },
-            { signal: context.signal },
-          );
-          context.progress?.done(one.target);
+          const { key, seen } = changeAt(place, place.settings ?? state.settings, context);
+          const { said, started, timerOutput } = await machines.restore(machine, { key, seen }, { signal });
+          context.progress?.done(target);
           if (said === restoredBefore)
             context.hadEnded?.(`the change was no longer present on ${machine.name}`, {
               endsItselfAfterMs: restoresItselfAfterMs(lastsMs),
             });
-          kind.onRestored?.(timerOutput ?? said, { id: one.target, name: machine.name }, context);
+          onRestored?.(timerOutput ?? said, { id: target, name: machine.name }, context);
           // The platform did not recover by itself.
           const helped =
             started.length === 0 ? [] : [`systemd had given up on ${started.join(", ")}, which firedrill restarted`];
@@ -288,7 +291,7 @@ export function changesMachines<P extends object, S extends object = P>(
           return `${machine.name}: ${[said || "restored", ...helped].join("; ")}`;
         } catch (error) {
           if (!(await isEnded(machine, error, context))) throw error;
-          context.progress?.done(one.target);
+          context.progress?.done(target);
           context.notAsBefore?.(`${machine.name} is gone`);
           return `${machine.name} is gone`;
         }
@@ -300,48 +303,36 @@ export function changesMachines<P extends object, S extends object = P>(
       return (await Promise.all(restored)).join("; ");
     },
 
-    missing: ({ undo, before }, context) =>
-      notRunning(
-        record.parse(undo).places.flatMap(({ target, machine, process, facts }) =>
-          process
-            ? [
-                {
-                  target,
-                  machine,
-                  process,
-                  services: facts?.["services"],
-                  stoppedUnits: facts?.["units"],
-                  footprint: footprintsSchema.parse(before?.["footprints"])[target]!,
-                },
-              ]
-            : [],
-        ),
-        context,
-      ),
+    checkRecovery(_settings, context) {
+      const { places, footprints } = context.state;
+      const hit = places.flatMap(({ target, machine, process, facts: { services, units } = {} }) =>
+        process ? [{ target, machine, process, services, stoppedUnits: units, footprint: footprints[target]! }] : [],
+      );
+      return notRunning(hit, context);
+    },
 
-    fromTags(fault, things) {
+    fromTags(resources) {
+      const markers = readLeft(resources, "machine", z.strictObject({ place: placeSchema, settings: settingsSchema }));
       // A marker only speaks for the machine that it was found on, whichever one it names.
-      const places = readLeft(things, "machine", left).map(({ left: { place: marked, settings }, ...found }) => ({
-        ...marked,
+      const places = markers.map(({ left: { place, settings }, ...found }) => ({
+        ...place,
         machine: refOfMachine(found),
-        settings: kind.settings.parse(settings),
+        settings,
       }));
-      return { fault, lastsMs: 0, places, settings: {} };
+      return { places, settings: {} };
     },
 
-    reaches: (undoRecord) => record.parse(undoRecord).places.map(({ machine }) => machine),
+    reaches: ({ places }) => places.map(({ machine }) => machine),
 
-    byHand(undoRecord, environment, run, isPending) {
-      const { fault, places } = record.parse(undoRecord);
-      return places
-        .filter((one) => isPending(one.target))
-        .map((one) =>
+    byHand: ({ places }, context) =>
+      places
+        .filter(({ target }) => context.isPending(target))
+        .map((place) =>
           onMachineByHand(
-            environment,
-            one.machine,
-            restoringCommand(keyFor({ run }, fault, one), one.facts?.["folder"]),
+            context.environment,
+            place.machine,
+            restoringCommand(keyAt(place, context), place.facts?.["folder"]),
           ),
-        );
-    },
-  };
+        ),
+  });
 }

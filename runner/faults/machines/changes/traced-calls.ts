@@ -26,7 +26,7 @@ export const callsShape = {
     .describe("Only every nth call of each thread, such as `10`; defaults to every call"),
 };
 
-export interface HitCalls {
+interface HitCalls {
   readonly calls: readonly (keyof typeof systemCalls)[];
   readonly oneIn?: number | undefined;
 }

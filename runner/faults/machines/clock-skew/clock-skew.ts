@@ -4,10 +4,8 @@ import { positiveDuration } from "../../../../scenarios/values.ts";
 import { changesMachines } from "../changes/change.ts";
 import { identityLibrary } from "../selection/processes.ts";
 
-interface Skew {
-  readonly ahead?: number;
-  readonly behind?: number;
-}
+const skewSchema = z.object({ ahead: z.number().exactOptional(), behind: z.number().exactOptional() });
+type Skew = z.output<typeof skewSchema>;
 
 const usualMs = 5 * 60_000;
 
@@ -58,7 +56,8 @@ set_clock() {
 /** Time daemons, with their names truncated as the kernel does. */
 const keepers = "systemd-timesyn | chronyd | ntpd | openntpd | ptp4l | phc2sys";
 
-export default changesMachines<Skew>({
+export default changesMachines({
+  name: "clock-skew",
   summary: "sets the clock of machines forward or back",
   description:
     "The time daemons systemd-timesyncd, chronyd, ntpd, openntpd, ptp4l and phc2sys are stopped during the fault. Scheduled work, such as cron jobs, may run when the clock passes its time.",
@@ -69,8 +68,8 @@ export default changesMachines<Skew>({
     behind: positiveDuration.optional().describe("How far to set it back, instead of `ahead`"),
   }),
   sparesZone: true,
-  traits: { wording: { clause: "{targets} had {its clock|their clocks} skewed" } },
-  settings: z.object({ ahead: z.number().exactOptional(), behind: z.number().exactOptional() }),
+  wording: { clause: "{targets} had {its clock|their clocks} skewed" },
+  settings: skewSchema,
 
   scripts: (skew) => ({
     // This is the id of the kernel's initial PID namespace; any other id means a container.
@@ -115,7 +114,7 @@ if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "to
   }),
 
   how: offsetInWords,
-  says: (skew, names) =>
+  describe: (skew, names) =>
     `set the clock of ${names} ${offsetInWords(skew)} (undone by resetting it from the uptime, which the machine does itself if necessary)`,
 
   objections({ ahead, behind }) {
@@ -126,6 +125,6 @@ if [ "\${off#-}" -gt ${Math.round(Math.abs(skewMs(skew)) / 20)} ]; then echo "to
   },
 });
 
-function offsetInWords(skew: Parameters<typeof skewMs>[0]): string {
+function offsetInWords(skew: Skew): string {
   return `${formatDuration(Math.abs(skewMs(skew)))} ${skewMs(skew) < 0 ? "behind" : "ahead"}`;
 }

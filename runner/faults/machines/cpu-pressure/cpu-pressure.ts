@@ -3,7 +3,8 @@ import { percentage } from "../../../../scenarios/values.ts";
 import { changesMachines } from "../changes/change.ts";
 import { loadsMachine, lowersLimit, perMille } from "../changes/pressure.ts";
 
-export default changesMachines<{ take: number }>({
+export default changesMachines({
+  name: "cpu-pressure",
   summary: "takes CPU time from machines, services or containers",
   description:
     "Runs busy loops on a whole machine, or lowers the cgroup limit of a service or container. Without cgroup v2 or root, the loops run at `nice` 5, and may take more or less than `take`.",
@@ -13,7 +14,7 @@ export default changesMachines<{ take: number }>({
     take: percentage.default(0.8).describe("The share to take, up to 95%: of all CPUs, or of what the cgroup may use"),
   }),
   sparesZone: true,
-  traits: { wording: { participle: "put under CPU pressure" } },
+  wording: { participle: "put under CPU pressure" },
   settings: z.object({ take: z.number() }),
   hits: "machines or processes",
 
@@ -55,7 +56,7 @@ done`,
   },
 
   how: ({ take }) => `${percentage.encode(take)} of the CPU time taken`,
-  says: ({ take }, names) =>
+  describe: ({ take }, names) =>
     `take ${percentage.encode(take)} of the CPU time from ${names} (the machine undoes this itself if necessary)`,
   objections: ({ take }) =>
     take === 0 || take > 0.95 ? ["take must be more than 0% and at most 95%: the undo needs some CPU too"] : [],

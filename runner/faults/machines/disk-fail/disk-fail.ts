@@ -1,10 +1,11 @@
 import { z } from "zod";
 import { changesMachines } from "../changes/change.ts";
-import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "../changes/traced-calls.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith } from "../changes/traced-calls.ts";
 
 const errors = ["EIO", "ENOSPC", "EDQUOT", "EROFS"] as const;
 
-export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
+export default changesMachines({
+  name: "disk-fail",
   summary: "makes disk calls fail for selected processes",
   description: "Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.",
   undoneBy: "detaching `strace`",
@@ -18,12 +19,12 @@ export default changesMachines<HitCalls & { error: (typeof errors)[number] }>({
     ...callsShape,
   }),
   sparesZone: true,
-  traits: { wording: { clause: "{targets} got disk errors" } },
+  wording: { clause: "{targets} got disk errors" },
   settings: z.object({ error: z.enum(errors), ...callsShape }),
   hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `error=${settings.error}`, place),
   how: (settings) => `${callWords(settings)} failed with ${settings.error}`,
-  says: (settings, names) =>
+  describe: (settings, names) =>
     `make ${callWords(settings)} of ${names} fail with ${settings.error} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

@@ -31,7 +31,8 @@ holders() { ls -l /proc/[0-9]*/fd 2>/dev/null | awk -F / -v file="/$key (deleted
  * A process holds the space through a deleted file, so the kernel frees it when that process exits or the machine
  * reboots.
  */
-export default changesMachines<{ path: string; to: number }>({
+export default changesMachines({
+  name: "disk-fill",
   summary: "fills a file system on machines to a given level",
   description: "On the file systems of /, /usr, /etc, /var, /var/log, /tmp and /home, 10% stays free, up to 1 GB.",
   undoneBy: "freeing the space",
@@ -50,7 +51,7 @@ export default changesMachines<{ path: string; to: number }>({
     to: percentage.default(1).describe("How full it gets"),
   }),
   sparesZone: true,
-  traits: { wording: { clause: "{targets} had {its disk|their disks} filled" } },
+  wording: { clause: "{targets} had {its disk|their disks} filled" },
   settings: z.object({ path: z.string().startsWith("/"), to: z.number() }),
 
   scripts: ({ path, to }) => ({
@@ -97,6 +98,6 @@ echo "$took \${full:-there is no such folder}"`,
   }),
 
   how: ({ path, to }) => `${path} to ${Math.round(to * 1000) / 10}%`,
-  says: ({ path, to }, names) =>
+  describe: ({ path, to }, names) =>
     `fill the file system of ${path} on ${names} to ${Math.round(to * 1000) / 10}% (undone by freeing the space, which the machine does itself if necessary)`,
 });

@@ -2,9 +2,10 @@ import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
 import { changesMachines } from "../changes/change.ts";
-import { callsShape, callWords, missesSomeFiles, tampersWith, type HitCalls } from "../changes/traced-calls.ts";
+import { callsShape, callWords, missesSomeFiles, tampersWith } from "../changes/traced-calls.ts";
 
-export default changesMachines<HitCalls & { delay: number }>({
+export default changesMachines({
+  name: "disk-slow",
   summary: "makes disk calls slow for selected processes",
   description: "Each `fsync`, or whichever calls `calls` lists, takes longer.",
   undoneBy: "detaching `strace`",
@@ -18,12 +19,12 @@ export default changesMachines<HitCalls & { delay: number }>({
     ...callsShape,
   }),
   sparesZone: true,
-  traits: { wording: { clause: "{targets} had {its|their} disk I/O slowed down" } },
+  wording: { clause: "{targets} had {its|their} disk I/O slowed down" },
   settings: z.object({ delay: z.number(), ...callsShape }),
   hits: "processes",
   mayMiss: missesSomeFiles,
   scripts: (settings, place) => tampersWith(settings, `delay_enter=${Math.round(settings.delay * 1000)}`, place),
   how: (settings) => `${callWords(settings)} delayed by ${formatDuration(settings.delay)}`,
-  says: (settings, names) =>
+  describe: (settings, names) =>
     `delay ${callWords(settings)} of ${names} by ${formatDuration(settings.delay)} (using strace; undone by detaching it, which the machine does itself if necessary)`,
 });

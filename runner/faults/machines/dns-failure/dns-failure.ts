@@ -20,11 +20,8 @@ import {
 
 const answerKinds = ["none", "error", "nothing"] as const;
 
-interface Settings {
-  readonly answers?: (typeof answerKinds)[number] | undefined;
-  /** Milliseconds. */
-  readonly delay?: number | undefined;
-}
+const settingsSchema = z.object({ answers: z.enum(answerKinds).optional(), delay: z.number().optional() });
+type Settings = z.output<typeof settingsSchema>;
 
 /** Port 53, and 853 for DNS over TLS. */
 const answers = ["udp sport 53", "tcp sport { 53, 853 }"];
@@ -56,7 +53,8 @@ const words = {
 };
 
 /** DNS responses are changed in transit; the name servers and the caches of programs keep working. */
-export default changesMachines<Settings>({
+export default changesMachines({
+  name: "dns-failure",
   summary: "makes DNS fail or slow on machines",
   description:
     "Affects lookups on port 53 and TCP port 853, including those that the machine routes for containers. Names that programs have cached, and those in /etc/hosts, still resolve.",
@@ -72,8 +70,8 @@ export default changesMachines<Settings>({
     delay: positiveDuration.optional().describe("Instead of `answers`: delays queries on a default route's device"),
   }),
   sparesZone: true,
-  traits: { wording: { clause: "DNS was disrupted on {targets}" } },
-  settings: z.object({ answers: z.enum(answerKinds).optional(), delay: z.number().optional() }),
+  wording: { clause: "DNS was disrupted on {targets}" },
+  settings: settingsSchema,
 
   scripts(settings, { key }) {
     const { delay } = settings;
@@ -88,19 +86,13 @@ if [ "$hits" = 0 ]; then echo 'not no DNS lookup has been made yet'; else echo "
   },
 
   how: failureInWords,
-  says: (settings, names) =>
+  describe: (settings, names) =>
     `make DNS fail on ${names}: ${failureInWords(settings)} (undone by removing the rules, which the machine does itself if necessary)`,
 
   objections: ({ answers: kind, delay }) =>
     kind !== undefined && delay !== undefined ? ["give answers or delay, not both"] : [],
 });
 
-function failureInWords({
-  answers: kind = "none",
-  delay,
-}: {
-  answers?: keyof typeof words | undefined;
-  delay?: number | undefined;
-}): string {
+function failureInWords({ answers: kind = "none", delay }: Settings): string {
   return delay === undefined ? words[kind] : `responses are delayed by ${formatDuration(delay)}`;
 }

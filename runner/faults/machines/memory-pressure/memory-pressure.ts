@@ -3,7 +3,8 @@ import { percentage } from "../../../../scenarios/values.ts";
 import { changesMachines } from "../changes/change.ts";
 import { loadsMachine, lowersLimit, perMille } from "../changes/pressure.ts";
 
-export default changesMachines<{ take: number }>({
+export default changesMachines({
+  name: "memory-pressure",
   summary: "takes memory from machines, services or containers",
   description:
     "On a whole machine, processes hold the memory with an `oom_score_adj` of 1000, so they are among the first to be killed if it runs out. For a service or container, `memory.high` of its cgroup is lowered, which slows it down but kills nothing.",
@@ -15,7 +16,7 @@ export default changesMachines<{ take: number }>({
       .describe("The share to take, up to 95%: of the available memory of the machine, or of what the cgroup uses"),
   }),
   sparesZone: true,
-  traits: { wording: { participle: "put under memory pressure" } },
+  wording: { participle: "put under memory pressure" },
   settings: z.object({ take: z.number() }),
   hits: "machines or processes",
 
@@ -50,7 +51,7 @@ done`,
   },
 
   how: ({ take }) => `${percentage.encode(take)} of the memory taken`,
-  says: ({ take }, names) =>
+  describe: ({ take }, names) =>
     `take ${percentage.encode(take)} of the memory from ${names} (the machine undoes this itself if necessary)`,
   objections: ({ take }) => (take === 0 || take > 0.95 ? ["take must be more than 0% and at most 95%"] : []),
 });

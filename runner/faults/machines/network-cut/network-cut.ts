@@ -2,15 +2,12 @@ import { z } from "zod";
 import { ExpectedError } from "../../../core/index.ts";
 import { changesMachines } from "../changes/change.ts";
 import {
+  currentAddresses,
   neverOnNetwork,
-  othersThan,
   peersOf,
   peersSchema,
   peersShape,
   portsSchema,
-  withOtherAddresses,
-  type Peers,
-  type PeersSelect,
 } from "../network/network-peers.ts";
 import {
   checksDefaultRoute,
@@ -27,27 +24,17 @@ import {
 
 const directions = ["both", "in", "out"] as const;
 
-interface Cut {
-  readonly direction: (typeof directions)[number];
-  readonly ports?: readonly number[];
-}
-
-/** It has no `hosts` if the machines are cut off from everything. */
-interface Settings extends Cut, Partial<Peers> {
-  /** In that case, the platform's other machines. Traffic to them shows whether the fault took effect. */
-  readonly known?: readonly string[] | undefined;
-}
-
 const drop = ["counter drop"];
 
 /** What is dropped. With `in` or `out`, the other direction still works, so open connections hang half-open. */
-function effectsOf({ direction }: Cut): PacketEffects {
+function effectsOf(direction: (typeof directions)[number]): PacketEffects {
   return { ...(direction === "out" ? {} : { arriving: drop }), ...(direction === "in" ? {} : { leaving: drop }) };
 }
 
 const ways = { both: "both ways", in: "incoming packets only", out: "outgoing packets only" };
 
-export default changesMachines<Cut & { peers?: PeersSelect | "everything" }, Settings>({
+export default changesMachines({
+  name: "network-cut",
   summary: "cuts machines off from others, in one direction or both",
   description:
     "Packets to or from the peers' addresses are dropped on the machines themselves, including those of open connections and containers. The SSH connection of firedrill is not affected.",
@@ -67,39 +54,28 @@ export default changesMachines<Cut & { peers?: PeersSelect | "everything" }, Set
       .describe("`in` drops packets from the peers, `out` drops packets to them"),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),
-  traits: { wording: { participle: "cut off" }, cutsOffPeers: true },
-  settings: z.object({
-    direction: z.enum(directions),
-    ports: portsSchema.exactOptional(),
-    hosts: peersShape.hosts.exactOptional(),
-    peerNames: peersShape.peerNames.exactOptional(),
-    known: peersShape.hosts.optional(),
-  }),
+  wording: { participle: "cut off" },
+  traits: { cutsOffPeers: true },
+  settings: z.object({ direction: z.enum(directions), ...peersShape }),
   silences: ({ hosts, ports }) => hosts === undefined && ports === undefined,
 
-  settle({ peers, direction, ports, ...spec }, context, targets) {
+  async prepare({ peers, direction, ports, ...spec }, context, targets) {
     if (peers === "everything" && !context.world.environment.reach?.ssh)
       throw new ExpectedError(
         `fault ${spec.id}: a machine that is cut off from everything can only be reached by SSH; add reach: { ssh: { user: <user> } } to the environment file, in place of any other way`,
       );
-    return {
-      direction,
-      ...(ports && { ports }),
-      ...(peers !== "everything" && peersOf(spec, peers, targets, context)),
-    };
+    const others = peers === "everything" ? undefined : peersOf(spec, peers, targets, context);
+    return { settings: { direction, ports, ...others }, current: await currentAddresses(others, targets, context) };
   },
-
-  around: async ({ hosts }, context, targets) =>
-    hosts ? { hosts: await withOtherAddresses(hosts, targets, context) } : { known: othersThan(targets, context) },
 
   scripts: (cut, { key }) => ({
     // The check is given the drill's own settings.
-    check: `${checksRules(effectsOf(cut))}${"peers" in cut && cut.peers === "everything" ? checksDefaultRoute("name the peers in the drill, such as peers: { role: etcd }") : ""}`,
+    check: `${checksRules(effectsOf(cut.direction))}${"peers" in cut && cut.peers === "everything" ? checksDefaultRoute("name the peers in the drill, such as peers: { role: etcd }") : ""}`,
     preflight: checksNames(cut.hosts),
     begin: makesRules(
       key,
       { hosts: cut.hosts ?? "everybody", known: cut.known, on: onPorts(cut.ports) },
-      effectsOf(cut),
+      effectsOf(cut.direction),
     ),
     restore: removesRules(key),
     seen: `${countsHits(key, { absent: "nothing is cut off", knocks: knocksAt(cut.hosts ?? cut.known, cut.ports) })}
@@ -110,6 +86,6 @@ if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
-  says: ({ peerNames = "everything but the SSH connection of firedrill", direction, ports }, names) =>
+  describe: ({ peerNames = "everything but the SSH connection of firedrill", direction, ports }, names) =>
     `cut ${names} off from ${peerNames}${ports ? ` on port ${ports.join(", ")}` : ""} (${ways[direction]}; undone by removing the rules, which the machine does itself if necessary)`,
 });

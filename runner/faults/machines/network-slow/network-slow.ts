@@ -4,15 +4,12 @@ import { share } from "../../../../scenarios/select.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
 import { changesMachines } from "../changes/change.ts";
 import {
+  currentAddresses,
   neverOnNetwork,
-  othersThan,
   peersOf,
   peersSchema,
   peersShape,
   portsSchema,
-  withOtherAddresses,
-  type Peers,
-  type PeersSelect,
 } from "../network/network-peers.ts";
 import {
   bitRate,
@@ -33,22 +30,14 @@ import {
   type Slowness,
 } from "../network/packet-rules.ts";
 
-interface Settings extends Slowness, Partial<Peers> {
-  readonly ports?: readonly number[] | undefined;
-  /**
-   * Without peers: the addresses or names of the platform's other machines. Traffic to them shows whether the fault
-   * took effect.
-   */
-  readonly known?: readonly string[] | undefined;
-}
-
 const usualDelayMs = 200;
 const withDefault = ({ delay, jitter, loss, duplicates, bandwidth }: Slowness): Slowness =>
   (delay ?? jitter ?? loss ?? duplicates ?? bandwidth) === undefined
     ? { delay: usualDelayMs }
     : { delay, jitter, loss, duplicates, bandwidth };
 
-export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonly number[] }, Settings>({
+export default changesMachines({
+  name: "network-slow",
   summary: "delays, drops, duplicates or throttles packets on machines",
   description:
     "Affects outgoing packets; loss and bandwidth also affect incoming ones. Container traffic is included. The SSH connection of firedrill is not affected.",
@@ -70,28 +59,23 @@ export default changesMachines<Slowness & { peers?: PeersSelect; ports?: readonl
       ),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),
-  traits: { wording: { clause: "{targets} had {its|their} network degraded" } },
+  wording: { clause: "{targets} had {its|their} network degraded" },
   settings: z.object({
     delay: z.number().optional(),
     jitter: z.number().optional(),
     loss: share.optional(),
     duplicates: share.optional(),
     bandwidth: bitRate.optional(),
-    ports: portsSchema.optional(),
-    hosts: peersShape.hosts.exactOptional(),
-    peerNames: peersShape.peerNames.exactOptional(),
-    known: peersShape.hosts.optional(),
+    ...peersShape,
   }),
 
-  settle({ delay, jitter, loss, duplicates, bandwidth, ports, peers, ...spec }, context, targets) {
-    const own = Object.entries({ delay, jitter, loss, duplicates, bandwidth, ports }).filter(
-      ([, value]) => value !== undefined,
-    );
-    return { ...Object.fromEntries(own), ...(peers && peersOf(spec, peers, targets, context)) };
+  async prepare({ delay, jitter, loss, duplicates, bandwidth, ports, peers, ...spec }, context, targets) {
+    const others = peers && peersOf(spec, peers, targets, context);
+    return {
+      settings: { delay, jitter, loss, duplicates, bandwidth, ports, ...others },
+      current: await currentAddresses(others, targets, context),
+    };
   },
-
-  around: async ({ hosts }, context, targets) =>
-    hosts ? { hosts: await withOtherAddresses(hosts, targets, context) } : { known: othersThan(targets, context) },
 
   scripts({ hosts, known, ports, ...settings }, { key }) {
     const slowness = withDefault(settings);
@@ -111,12 +95,12 @@ if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
   how: packetsInWords,
-  says({ peerNames, ports, ...settings }, names) {
+  describe({ peerNames, ports, ...settings }, names) {
     return `slow down the network of ${names}${peerNames === undefined ? "" : ` with ${peerNames}`}${ports ? ` on port ${ports.join(", ")}` : ""}: ${packetsInWords(settings)} (undone by removing queues and rules, which the machine does itself if necessary)`;
   },
 });
 
-function packetsInWords(settings: Parameters<typeof withDefault>[0]): string {
+function packetsInWords(settings: Slowness): string {
   const { delay, jitter, loss, duplicates, bandwidth } = withDefault(settings);
   const how = [
     delay !== undefined && `${formatDuration(delay)} late`,

@@ -27,18 +27,25 @@ export const peersSchema = z.strictObject({
   follower,
   pick,
 });
-export type PeersSelect = z.output<typeof peersSchema>;
+type PeersSelect = z.output<typeof peersSchema>;
 
 export const portsSchema = z.array(z.int().min(1).max(65_535)).min(1);
 
-export interface Peers {
+interface Peers {
   /** Their addresses, or a name that the machines can resolve if that is all the environment file gives. */
-  readonly hosts: readonly string[];
+  readonly hosts: string[];
   /** `peer-1 and peer-2`, `8 other machines` */
   readonly peerNames: string;
 }
 
-export const peersShape = { hosts: z.array(z.string()), peerNames: z.string() };
+/** The settings that say which traffic a fault affects. Without `hosts`, that is the traffic to everybody. */
+export const peersShape = {
+  ports: portsSchema.optional(),
+  hosts: z.array(z.string()).optional(),
+  peerNames: z.string().optional(),
+  /** Without `hosts`: the platform's other machines. Traffic to them shows whether the fault took effect. */
+  known: z.array(z.string()).optional(),
+};
 
 /**
  * The matching machines, or all without a selection, except the targets: those stay connected to each other. Throws
@@ -125,11 +132,12 @@ export async function withOtherAddresses(
   return [...new Set([...known, ...theirs.filter((address) => !spared.has(address))])];
 }
 
-export function othersThan(targets: readonly Target[], { inventory }: PlanContext): string[] {
+/** The addresses that the packet rules match now: those of the peers, or else those of all other machines. */
+export async function currentAddresses(peers: Peers | undefined, targets: readonly Target[], context: PlanContext) {
+  if (peers) return { hosts: await withOtherAddresses(peers.hosts, targets, context) };
   const ids = new Set(targets.map(({ id }) => id));
-  return machinesIn(inventory)
-    .instances.filter(({ id, state }) => state === "running" && !ids.has(id))
-    .flatMap(hostsOf);
+  const others = machinesIn(context.inventory).instances.filter(({ id, state }) => state === "running" && !ids.has(id));
+  return { known: others.flatMap(hostsOf) };
 }
 
 /**

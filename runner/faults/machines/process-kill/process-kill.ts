@@ -1,6 +1,5 @@
 import { z } from "zod";
-import type { FaultPlan } from "../../../core/index.ts";
-import { definePlatformFault, machineSelects, type InjectContext } from "../../../kinds/index.ts";
+import { defineFault, machineSelects, type FaultState, type InjectContext } from "../../../kinds/index.ts";
 import { MachineUnreachable } from "../../../platform/index.ts";
 import { changeKey } from "../changes/change.ts";
 import { choosePlaces, placeNames, portsByTarget, refusalsOf } from "../selection/targets.ts";
@@ -8,28 +7,18 @@ import {
   findsProcesses,
   identityLibrary,
   notRunning,
-  placedProcessSchema,
   processSchema,
   type HitProcesses,
-  type ProcessRef,
 } from "../selection/processes.ts";
-import { footprintSchema } from "../selection/process-tree.ts";
 import { dependents, unitLibrary } from "../selection/units.ts";
-import { machineRef } from "../../undo-records.ts";
 
-const settingsSchema = z.object({ places: z.array(z.object({ target: z.string(), machine: machineRef })) });
-/** By target: which processes are selected, and the PID, start time and name of each at planning time. */
-const beforeSchema = z.record(
-  z.string(),
-  z.object({
-    process: placedProcessSchema,
-    processes: z.array(z.string()),
-    footprint: footprintSchema,
-    services: z.string().optional(),
-  }),
-);
+interface ProcessesToKill extends HitProcesses {
+  /** The PID, start time and name of each, at planning time. */
+  readonly processes: readonly string[];
+}
 
-export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string }>({
+export default defineFault({
+  name: "process-kill",
   summary: "kills processes, for their supervisor to restart",
   description:
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill needs `restartedBy`.",
@@ -50,9 +39,11 @@ export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string 
   selects: machineSelects,
   needs: ["reach"],
   sparesZone: true,
-  traits: { wording: { participle: "killed" } },
+  wording: { participle: "killed" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const chosen = await choosePlaces(
       spec,
       context,
@@ -62,57 +53,51 @@ export default definePlatformFault<{ process?: ProcessRef; restartedBy?: string 
     );
     const { targets, places } = chosen;
     const restarters = [...new Set(places.flatMap(({ facts }) => facts["restarter"] ?? spec.restartedBy ?? []))];
-    return {
-      targets: targets.map((target) => ({ ...target, silenced: true as const })),
+    context.plan({
+      targets: targets.map((target) => ({ ...target, silenced: true })),
       says: `kill ${placeNames(chosen)} (SIGKILL, not undone: ${restarters.join(", ") || "nothing"} restarts ${targets.length === 1 ? "it" : "them"})`,
-      undo: null,
-      settings: { places: places.map(({ target, machine }) => ({ target, machine })) },
-      before: Object.fromEntries(
-        places.map(({ target, process, processes, footprint, facts: { services } }) => [
-          target,
-          { process, processes, footprint, ...(services !== undefined && { services }) },
-        ]),
-      ),
       ports: portsByTarget(places),
       objections: refusalsOf(places),
+    });
+    return {
+      places: places.map(
+        ({ target, machine, process, processes, footprint, facts: { services } }): ProcessesToKill => ({
+          target,
+          machine,
+          process: process!,
+          processes,
+          footprint,
+          services,
+        }),
+      ),
     };
   },
 
-  async inject(plan, context) {
-    await Promise.all(placesOf(plan).map((place) => kill(place, context)));
+  async inject(_settings, context) {
+    await Promise.all(placesOf(context).map((place) => kill(place, context)));
   },
 
-  async observe(plan, { world, run, signal }) {
+  async isActive(_settings, context) {
+    const { world, run, signal } = context;
     const machines = await world.machines();
     return Promise.all(
-      placesOf(plan).map(async ({ target, name, machine, processes }) => {
+      placesOf(context).map(async ({ target, name, machine, processes }) => {
         const { took, says } = await machines.see(
           machine,
           { key: changeKey(run.id, target), seen: seenToEnd(processes) },
           { signal },
         );
-        return { id: target, took, says: `${name} ${says}` };
+        return { id: target, active: took, says: `${name} ${says}` };
       }),
     );
   },
 
-  missing: (plan, context) => notRunning(placesOf(plan), context),
+  checkRecovery: (_settings, context) => notRunning(placesOf(context), context),
 });
 
-interface ProcessesToKill extends HitProcesses {
-  readonly name: string;
-  readonly processes: readonly string[];
-}
-
-function placesOf({ targets, settings, before }: FaultPlan): ProcessesToKill[] {
-  const known = beforeSchema.parse(before);
-  const { places } = settingsSchema.parse(settings);
-  return targets.map(({ id, name }) => ({
-    target: id,
-    name,
-    machine: places.find(({ target }) => target === id)!.machine,
-    ...known[id]!,
-  }));
+/** The places of the targets that were not spared. */
+function placesOf({ targets, state }: FaultState<{ readonly places: readonly ProcessesToKill[] }>) {
+  return targets.map(({ id, name }) => ({ ...state.places.find(({ target }) => target === id)!, name }));
 }
 
 const each = (processes: readonly string[], work: string): string => `while read -r pid since comm; do
@@ -148,8 +133,8 @@ echo 'took has exited'`;
 
 /** Kills exactly these processes, never one that has reused a PID. */
 async function kill(
-  { target, name, machine, processes }: ProcessesToKill,
-  { world, signal, strike, spare, note }: InjectContext,
+  { target, name, machine, processes }: ProcessesToKill & { readonly name: string },
+  { world, signal, strike, spareTargets, note }: InjectContext,
 ): Promise<void> {
   const machines = await world.machines();
   const once = (): Promise<string> => machines.act(machine, killing(processes), { signal });
@@ -164,7 +149,7 @@ async function kill(
     }
   });
   if (said !== "gone") return;
-  spare([target], "it had already exited");
+  spareTargets([target], "it had already exited");
   note(`${name} exited before it could be killed`);
 }
 

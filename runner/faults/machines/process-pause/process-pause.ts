@@ -6,7 +6,8 @@ import { findsProcesses, processLibrary } from "../selection/processes.ts";
 
 const seconds = (ms: number): string => String(ms / 1000);
 
-export default changesMachines<{ pause?: number; every?: number }>({
+export default changesMachines({
+  name: "process-pause",
   summary: "pauses processes on machines, once or repeatedly",
   description:
     "Connections stay open, but nothing answers. With `pause` and `every`, the process alternates between hanging and running.",
@@ -23,7 +24,7 @@ export default changesMachines<{ pause?: number; every?: number }>({
       .describe("With `pause`: the time from the start of one pause to the start of the next, such as `1s`"),
   }),
   sparesZone: true,
-  traits: { wording: { participle: "paused" } },
+  wording: { participle: "paused" },
   settings: z.object({ pause: z.number().exactOptional(), every: z.number().exactOptional() }),
   hits: "processes",
   silences: ({ pause }) => pause === undefined,
@@ -64,7 +65,7 @@ else echo 'idle the stopped processes were killed'; fi`,
     };
   },
 
-  says: ({ pause, every }, names) =>
+  describe: ({ pause, every }, names) =>
     `pause ${names}${pause === undefined || every === undefined ? "" : ` for ${formatDuration(pause)} every ${formatDuration(every)}`} (SIGSTOP; undone by SIGCONT, which the machine does itself if necessary)`,
 
   objections: ({ pause, every }) =>

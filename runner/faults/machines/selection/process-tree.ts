@@ -1,4 +1,3 @@
-import { z } from "zod";
 import { count, listed } from "../../../core/index.ts";
 
 /**
@@ -92,16 +91,15 @@ export function mainPids({ processes }: ProcessTree, ports: readonly number[]): 
 }
 
 /** What has to be there again for processes to count as back. */
-export const footprintSchema = z.object({
-  ports: z.array(z.number()),
-  publicPorts: z.array(z.number()),
-  mainPids: z.string(),
+export interface Footprint {
+  readonly ports: readonly number[];
+  readonly publicPorts: readonly number[];
+  readonly mainPids: string;
   /** The name of each long-lived process; a pool of workers counts once. */
-  programs: z.array(z.string()),
+  readonly programs: readonly string[];
   /** The PIDs of those that were stopped anyway. */
-  stopped: z.array(z.string()),
-});
-export type Footprint = z.output<typeof footprintSchema>;
+  readonly stopped: readonly string[];
+}
 
 /** A younger process is still long-lived if it is half as old as the oldest one. */
 const longLivedSeconds = 600;

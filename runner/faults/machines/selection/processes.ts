@@ -201,7 +201,7 @@ export interface HitProcesses {
 }
 
 /**
- * Implements `Fault.missing`: the processes that are not back as before, with the command to start them if systemd has
+ * Implements `checkRecovery`: the processes that are not back as before, with the command to start them if systemd has
  * given up.
  */
 export async function notRunning(all: readonly HitProcesses[], context: Context): Promise<MissingTarget[]> {

@@ -38,7 +38,8 @@ is_up() {
   done
 }`;
 
-export default changesMachines<object>({
+export default changesMachines({
+  name: "service-stop",
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that require them.",
   notes: [
@@ -48,7 +49,7 @@ export default changesMachines<object>({
   example: { for: "30s", select: { leader: true } },
   schema: z.strictObject({}),
   sparesZone: true,
-  traits: { wording: { participle: "stopped" } },
+  wording: { participle: "stopped" },
   settings: z.object({}),
   hits: "processes",
   silences: () => true,
@@ -83,6 +84,6 @@ echo took ${services} is stopped`,
     };
   },
 
-  says: (_settings, names) =>
+  describe: (_settings, names) =>
     `stop the systemd service of ${names} (systemctl stop; undone by starting it again, which the machine does itself if necessary)`,
 });

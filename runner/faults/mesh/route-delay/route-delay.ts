@@ -1,13 +1,14 @@
 import { z } from "zod";
 import { duration } from "../../../../scenarios/schema.ts";
 import { callFailures } from "../../../core/index.ts";
-import { definePlatformFault, inNamespaces } from "../../../kinds/index.ts";
+import { defineFault, inNamespaces } from "../../../kinds/index.ts";
 import { routeFault, routeShape } from "../routes/route-fault.ts";
 
 const { permissions } = routeFault;
 
-export default definePlatformFault({
+export default defineFault({
   ...routeFault,
+  name: "route-delay",
   summary: "makes the mesh delay a share of a Service's requests",
   description:
     "A VirtualService delays them itself. An HTTPRoute sends them through the helper pod, so they arrive with its identity.",
@@ -20,9 +21,6 @@ export default definePlatformFault({
     ...routeShape,
   }),
   permissions: { ...permissions, rbac: [...permissions!.rbac!, inNamespaces("", ["services"], ["create"])] },
-  traits: {
-    hasSetup: true,
-    failsRequests: [callFailures.noResponse, callFailures.timeout],
-    wording: { clause: "the mesh delayed requests to {targets}" },
-  },
+  wording: { clause: "the mesh delayed requests to {targets}" },
+  traits: { hasSetup: true, failsRequests: [callFailures.noResponse, callFailures.timeout] },
 });

@@ -1,18 +1,16 @@
 import { z } from "zod";
-import { definePlatformFault } from "../../../kinds/index.ts";
+import { defineFault } from "../../../kinds/index.ts";
 import { routeFault, routeShape } from "../routes/route-fault.ts";
 import { errorStatus } from "../routes/rules.ts";
 
-export default definePlatformFault({
+export default defineFault({
   ...routeFault,
+  name: "route-error",
   summary: "makes the mesh fail a share of a Service's requests",
   description:
     "An HTTPRoute or VirtualService gives them status 500 before they reach the Service's pods. Where Linkerd retries that status, the helper pod sends it.",
   example: { share: "20%", for: "1m", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject(routeShape),
-  traits: {
-    hasSetup: true,
-    failsRequests: [String(errorStatus)],
-    wording: { clause: "the mesh injected errors into requests to {targets}" },
-  },
+  wording: { clause: "the mesh injected errors into requests to {targets}" },
+  traits: { hasSetup: true, failsRequests: [String(errorStatus)] },
 });

@@ -1,7 +1,13 @@
 // The pod that a route fault places in the mesh: it sends the requests that show the effect, and may be its backend.
 import { serviceHost } from "../../../../scenarios/service.ts";
 import { advice, messageOf, mostFrequent, type Labels, type PodMesh } from "../../../core/index.ts";
-import { staysAnnotations, type FaultContext, type InjectContext, type ObserveContext } from "../../../kinds/index.ts";
+import {
+  staysAnnotations,
+  type FaultContext,
+  type FaultState,
+  type InjectContext,
+  type ObserveContext,
+} from "../../../kinds/index.ts";
 import {
   defaultPolicyAnnotation,
   deleteJob,
@@ -77,9 +83,16 @@ export interface HelperPlan {
   readonly defaultPolicy?: string;
   /** A path that Linkerd allows anybody on the workload, and so has to on the helper. */
   readonly probePath?: string;
-  /** The pods that it would relay to without knowing their policies. */
-  readonly unverified?: readonly PodPort[];
 }
+
+export interface RouteState extends RouteRecord {
+  readonly helper: HelperPlan;
+  /** The pods that the helper would relay to without knowing their policies. */
+  readonly unverified: readonly PodPort[];
+  readonly serviceUid: string | undefined;
+}
+
+type RouteContext = FaultContext & FaultState<RouteRecord>;
 
 /** By which a policy selects the helper that relays to one Service. */
 export const backendLabels = (service: string): Labels => ({ "firedrill/backend-for": service });
@@ -99,17 +112,17 @@ export function helperMarks(record: RouteRecord, { mesh, defaultPolicy = "all-au
  *
  * @returns the metadata by which an object goes with the helper's Job
  */
-export async function startHelper(record: RouteRecord, plan: HelperPlan, annotations: Labels, context: InjectContext) {
-  const { namespace, service, port, delayMs = 0 } = record;
-  const { world, clock } = context;
-  const name = objectName(record.fault, context);
+export async function startHelper(annotations: Labels, context: InjectContext & FaultState<RouteState>) {
+  const { world, clock, fault, lastsMs, state: record } = context;
+  const { namespace, service, port, delayMs = 0, helper: plan } = record;
+  const name = objectName(fault, context);
   const settings = await podSettings(
     { namespace, mesh: plan.mesh },
     world.environment.observers ?? {},
     await world.kubernetes(),
   );
   const { startWithin = defaultStartMs } = settings;
-  const lifeMs = startWithin + record.lastsMs + graceMs;
+  const lifeMs = startWithin + lastsMs + graceMs;
   const relays = slowUpstreams(record).map(({ name: to, namespace: where = namespace, port: at = port }, index) => ({
     listen: firstSlowPort + index,
     // A request to the Service itself could be diverted again.
@@ -126,7 +139,7 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
     requests: batchSize(record),
     waitMs,
     relays,
-    unverified: (plan.unverified ?? []).map(({ address, port: at, metricsPort }) => {
+    unverified: record.unverified.map(({ address, port: at, metricsPort }) => {
       const origin = `http://${address.includes(":") ? `[${address}]` : address}`;
       return {
         url: `${origin}:${at}${plan.path}`,
@@ -175,7 +188,7 @@ export async function startHelper(record: RouteRecord, plan: HelperPlan, annotat
   context.allMarked?.();
 
   await untilNone(context, startWithin, () => whyNotRunning(job, record, context));
-  await untilNone(context, propagationMs, () => whyNotServed(record, isBackend, context).catch(messageOf));
+  await untilNone(context, propagationMs, () => whyNotServed(isBackend, context).catch(messageOf));
   return owned;
 }
 
@@ -203,16 +216,17 @@ async function whyNotRunning(job: V1Job, { mesh }: RouteRecord, context: FaultCo
 }
 
 /** Requests that already fail or lag would pass for the fault's effect, and a broken detour would turn delays into errors. */
-async function whyNotServed(record: RouteRecord, isBackend: boolean, context: FaultContext) {
+async function whyNotServed(isBackend: boolean, context: RouteContext) {
+  const record = context.state;
   const failureOf = (samples: readonly Sample[]) =>
     mostFrequent(samples.flatMap(([one]) => (typeof one === "string" || one >= 500 || one === 403 ? String(one) : [])));
   const remedy = "check the fault's path, and that network and authorization policies admit the helper pod";
-  const samples = await sendRequests(record, context);
+  const samples = await sendRequests(context);
   const failure = failureOf(samples);
   if (failure) return `requests to Service ${record.service} fail even without the fault (${failure}); ${remedy}`;
   if (hitsAmong(samples, record) > 0)
     return `requests to Service ${record.service} are that slow even without the fault; give a longer delay, or another path`;
-  const detour = isBackend && failureOf(await sendRequests(record, context, "detour"));
+  const detour = isBackend && failureOf(await sendRequests(context, "detour"));
   if (detour === notVerified)
     return `a policy of Linkerd's may deny the delayed requests to Service ${record.service}, and these credentials may not list Servers; see ${advice("permissions")}`;
   if (!detour || (record.delayMs === undefined && detour === String(errorStatus))) return undefined;
@@ -220,13 +234,16 @@ async function whyNotServed(record: RouteRecord, isBackend: boolean, context: Fa
 }
 
 /** Has the helper send one batch. @throws if it can't be asked */
-export async function sendRequests(record: RouteRecord, context: ObserveContext, via = "service"): Promise<Sample[]> {
-  const { namespace, delayMs = 0 } = record;
-  const { signal } = context;
+export async function sendRequests(
+  context: ObserveContext & FaultState<RouteRecord>,
+  via = "service",
+): Promise<Sample[]> {
+  const { namespace, delayMs = 0 } = context.state;
+  const { fault, signal } = context;
   const client = await context.world.kubernetes();
   const [pod] = await client.all(
     resources.pods,
-    { namespace, labelSelector: `job-name=${objectName(record.fault, context)}` },
+    { namespace, labelSelector: `job-name=${objectName(fault, context)}` },
     (one: V1Pod) => (one.status?.phase === "Running" && podMeshOf(one) ? one.metadata?.name : undefined),
     { signal },
   );
@@ -244,14 +261,14 @@ export async function sendRequests(record: RouteRecord, context: ObserveContext,
 }
 
 /** Waits until requests are served as before, since proxies may still use the slow backend. @returns whether there was a helper */
-export async function removeHelper(record: RouteRecord, wasInForce: boolean, context: FaultContext): Promise<boolean> {
-  const { signal, clock } = context;
+export async function removeHelper(wasInForce: boolean, context: RouteContext): Promise<boolean> {
+  const { fault, state: record, signal, clock } = context;
   const client = await context.world.kubernetes();
-  const ref = { resource: resources.jobs, namespace: record.namespace, name: objectName(record.fault, context) };
+  const ref = { resource: resources.jobs, namespace: record.namespace, name: objectName(fault, context) };
   if (!(await client.find(ref, { signal }))) return false;
   if (wasInForce) {
     await untilNone(context, propagationMs, async () => {
-      const samples = await sendRequests(record, context);
+      const samples = await sendRequests(context);
       const hits = hitsAmong(samples, record);
       return hits === 0 ? undefined : `${hits} of ${samples.length} were still affected`;
     }).catch((error: unknown) => {

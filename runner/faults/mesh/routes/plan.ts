@@ -1,14 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import {
-  byName,
-  ExpectedError,
-  listed,
-  NothingSelected,
-  type ClusterWatch,
-  type FaultPlan,
-} from "../../../core/index.ts";
+import { byName, ExpectedError, listed, NothingSelected, type ClusterWatch } from "../../../core/index.ts";
 import {
   clusterOf,
   findService,
@@ -19,6 +12,7 @@ import {
   workloadTarget,
   type FoundService,
   type PlanContext,
+  type PrepareContext,
 } from "../../../kinds/index.ts";
 import {
   meshFacts,
@@ -31,25 +25,25 @@ import {
 } from "../../../platform/index.ts";
 import { findRoutes } from "./find-routes.ts";
 import { requestsPerSecond } from "./helper-script.ts";
-import { defaultStartMs, propagationMs, type HelperPlan } from "./helper.ts";
+import { defaultStartMs, propagationMs, type HelperPlan, type RouteState } from "./helper.ts";
 import { fitToLinkerd } from "./linkerd.ts";
 import { editsOf, slowUpstreams, type RouteRecord } from "./record.ts";
 import { errorStatus } from "./rules.ts";
 
-export interface RouteSettings {
+interface RouteSettings {
   readonly share: string;
   /** Milliseconds. */
-  readonly delay?: number;
-  readonly service?: string;
-  readonly port?: number;
-  readonly path?: string;
+  readonly delay?: number | undefined;
+  readonly service?: string | undefined;
+  readonly port?: number | undefined;
+  readonly path?: string | undefined;
 }
 
 /** The limits of an HTTPRoute's rule. */
 const max = { backends: 16, weight: 1_000_000 };
 
-export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanContext): Promise<FaultPlan> {
-  const { world, inventory, lastsMs } = context;
+export async function prepareRoutes(spec: FaultSpec & RouteSettings, context: PrepareContext): Promise<RouteState> {
+  const { world, inventory } = context;
   const client = await world.kubernetes();
   const { service, workloads } = await serviceOf(spec, client, context);
   const { namespace, name, port, mesh } = service;
@@ -66,8 +60,6 @@ export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanC
     object,
   });
   const record: RouteRecord = {
-    fault: spec.id,
-    lastsMs,
     namespace,
     service: name,
     port,
@@ -93,17 +85,15 @@ export async function planRoutes(spec: FaultSpec & RouteSettings, context: PlanC
           world,
         )
       : { helper: plain, unverified: [], objections: obstacles };
-  return {
-    targets: workloads.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
+  context.plan({
+    targets: workloads.map((one) => ({ ...workloadTarget(one, 0), survives: true })),
     says: describe(record, helper),
     how: `${record.percent}% of them, ${record.delayMs === undefined ? `with status ${errorStatus}` : `by ${formatDuration(record.delayMs)}`}`,
-    undo: record,
-    settings: { ...helper },
-    before: { uid: object.metadata?.uid, ...(unverified.length > 0 && { unverified }) },
     hitsWholeService: true,
     waitsMs: (world.environment.observers?.startWithin ?? defaultStartMs) + propagationMs + (spec.delay ?? 0),
     ...advice,
-  };
+  });
+  return { ...record, helper, unverified, serviceUid: object.metadata?.uid };
 }
 
 function backendsIn(namespace: string, client: KubernetesClient) {

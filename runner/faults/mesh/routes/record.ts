@@ -28,7 +28,7 @@ export const leftSchema = z.strictObject({
   routes: z.array(routeSchema),
 });
 
-export const recordSchema = leftSchema.extend({ fault: z.string(), lastsMs: z.number(), namespace: z.string() });
+export const recordSchema = leftSchema.extend({ namespace: z.string() });
 export type RouteRecord = z.output<typeof recordSchema>;
 
 export interface ParentRef {

@@ -37,9 +37,9 @@ import {
   sendRequests,
   startHelper,
   wasDiverted,
-  type HelperPlan,
+  type RouteState,
 } from "./helper.ts";
-import { planRoutes, type RouteSettings } from "./plan.ts";
+import { prepareRoutes } from "./plan.ts";
 import {
   editsOf,
   leftSchema,
@@ -49,6 +49,7 @@ import {
   rulesOf,
   type RouteEdit,
   type RouteObject,
+  type RouteRecord,
 } from "./record.ts";
 import { errorStatus, isInForce, withoutFault } from "./rules.ts";
 
@@ -88,7 +89,10 @@ function ruleFor(type: RouteType) {
   );
 }
 
-export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "example" | "schema"> = {
+export const routeFault: Omit<
+  FaultDefinition<z.ZodObject<typeof routeShape>, RouteState, RouteRecord>,
+  "name" | "schema" | "example"
+> = {
   undoneBy: "restoring the Service's routes and deleting the helper pod",
   notes: [
     "Needs a plain HTTP/1 port, and Linkerd 2, Istio with sidecars, or Istio ambient with a waypoint. Only callers in the mesh are affected, so give probes `mesh: true`.",
@@ -97,7 +101,7 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
   ],
   selects: workloadSelects,
   needs: ["kubernetes"],
-  undoWithinMs: 120_000,
+  timeouts: { undoMs: 120_000 },
   permissions: {
     rbac: [
       ...inventoryRules,
@@ -115,19 +119,19 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
       inNamespaces("", ["services"], ["create"]),
     ],
   },
+  together: true,
+  isSelfVerifying: true,
+  record: recordSchema,
 
-  plan: planRoutes,
+  prepare: prepareRoutes,
 
-  claims(undoRecord) {
-    const { namespace, service, routes } = recordSchema.parse(undoRecord);
-    return routes.map(({ name = service }) => `route ${name} in ${namespace}`);
-  },
+  claims: ({ namespace, service, routes }) => routes.map(({ name = service }) => `route ${name} in ${namespace}`),
 
-  async preflight({ undo }, context) {
-    const record = recordSchema.parse(undo);
+  async preflight(_settings, context) {
+    const { fault, state: record } = context;
     const client = await context.world.kubernetes();
     const options = { signal: context.signal, dryRun: true };
-    for (const edit of editsOf(record, objectName(record.fault, context))) {
+    for (const edit of editsOf(record, objectName(fault, context))) {
       const { ref, type, uid, isNew, before, after } = edit;
       const merge = (rules: unknown) => () =>
         client.merge(ref, { metadata: { uid }, spec: { [rulesKeyOf(type)]: rules } }, options);
@@ -137,22 +141,16 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
     }
   },
 
-  async inject({ undo, settings, targets, before }, context) {
-    const record = recordSchema.parse(undo);
-    const { fault, lastsMs, namespace, ...left } = record;
+  async inject(_settings, context) {
+    const { fault, lastsMs, targets, state: record } = context;
+    const { namespace, serviceUid, helper: _helper, unverified: _unverified, ...left } = record;
     const marks = () => annotationsFor(fault, lastsMs, left, context);
-    const owned = await startHelper(
-      record,
-      { ...settings, unverified: before?.["unverified"] } as HelperPlan,
-      marks(),
-      context,
-    );
+    const owned = await startHelper(marks(), context);
     // The helper may have taken minutes to start.
     const client = await context.world.kubernetes();
     const ref = { resource: resources.services, namespace, name: record.service };
     const service = await retry(context, () => client.find(ref, { signal: context.signal }));
-    if (service?.metadata?.uid !== before?.["uid"])
-      throw new Error(`Service ${record.service} was replaced after planning`);
+    if (service?.metadata?.uid !== serviceUid) throw new Error(`Service ${record.service} was replaced after planning`);
     await context.strike(
       targets.map(({ id }) => id),
       async () => {
@@ -165,34 +163,33 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
     );
   },
 
-  async observe({ undo, targets, settings }, context) {
-    const record = recordSchema.parse(undo);
+  async isActive(_settings, context) {
+    const { fault, targets, state: record } = context;
     const client = await context.world.kubernetes();
-    for (const edit of editsOf(record, objectName(record.fault, context))) {
+    for (const edit of editsOf(record, objectName(fault, context))) {
       const live = await client.find<RouteObject>(edit.ref, { signal: context.signal });
       if (!isInForce(rulesOf(edit.type, live), edit))
         return targets.map(({ id }) => ({
           id,
-          took: false,
+          active: false,
           says: `${edit.title} was ${live ? "changed" : "deleted"}`,
         }));
     }
-    const samples = await sendRequests(record, context);
+    const samples = await sendRequests(context);
     const hits = hitsAmong(samples, record);
     const says = `${hits} of ${samples.length} requests to Service ${record.service} from inside the mesh ${record.delayMs === undefined ? `got ${errorStatus}` : "were delayed"}`;
-    const took = hits >= minHits || samples.some(wasDiverted);
-    const inForce = hits > 0 || (settings as unknown as HelperPlan).hasCircuitBreaker === true;
-    return targets.map(({ id }) => ({ id, took, inForce, says }));
+    const active = hits >= minHits || samples.some(wasDiverted);
+    const inForce = hits > 0 || record.helper.hasCircuitBreaker === true;
+    return targets.map(({ id }) => ({ id, active, inForce, says }));
   },
 
-  async undo(undoRecord, context) {
-    const record = recordSchema.parse(undoRecord);
+  async undo(_settings, context) {
+    const { fault, state: record } = context;
     const [done, failures]: [string[], string[]] = [[], []];
     // One that can't be restored must not keep the others broken.
-    for (const edit of editsOf(record, objectName(record.fault, context))) {
+    for (const edit of editsOf(record, objectName(fault, context))) {
       try {
-        if (await restore(edit, record.fault, context))
-          done.push(`${edit.isNew ? "deleted" : "restored"} ${edit.title}`);
+        if (await restore(edit, fault, context)) done.push(`${edit.isNew ? "deleted" : "restored"} ${edit.title}`);
         context.progress?.done(edit.title);
       } catch (error) {
         context.signal.throwIfAborted();
@@ -200,19 +197,18 @@ export const routeFault: Omit<FaultDefinition<RouteSettings>, "summary" | "examp
       }
     }
     if (failures.length > 0) throw new Error(failures.join("; "));
-    if (await removeHelper(record, done.length > 0, context)) done.push("removed the helper pod");
+    if (await removeHelper(done.length > 0, context)) done.push("removed the helper pod");
     return done.join(", and ") || "nothing to undo: no route has the annotations of this run";
   },
 
-  fromTags(fault, things) {
+  fromTags(marked) {
     // A route's own note goes first: whoever may only write Jobs must not choose its rules.
-    const { left, namespace = "" } = things.find(({ type }) => type !== "jobs") ?? things[0]!;
-    return { ...leftSchema.parse(left), fault, lastsMs: 0, namespace };
+    const { left, namespace = "" } = marked.find(({ type }) => type !== "jobs") ?? marked[0]!;
+    return { ...leftSchema.parse(left), namespace };
   },
 
-  byHand(undoRecord, environment, run, isPending) {
-    const record = recordSchema.parse(undoRecord);
-    const own = objectName(record.fault, { run });
+  byHand(record, { fault, environment, run, isPending }) {
+    const own = objectName(fault, { run });
     const commands = editsOf(record, own)
       .filter(({ title }) => isPending(title))
       .map(({ type, ref: { name }, isNew, before }) => {

@@ -1,21 +1,10 @@
 import { z } from "zod";
 import { ExpectedError, matchesPattern, Refused } from "../../../core/index.ts";
-import {
-  definePlatformFault,
-  inventoryRules,
-  pickWorkloads,
-  workloadSelects,
-  workloadTarget,
-} from "../../../kinds/index.ts";
+import { defineFault, inventoryRules, pickWorkloads, workloadSelects, workloadTarget } from "../../../kinds/index.ts";
 import { requireWorkloads } from "../../kubernetes/objects/pods.ts";
 
-interface Settings {
-  readonly topic: string;
-  readonly text: string;
-  readonly count: number;
-}
-
-export default definePlatformFault<Partial<Settings> & Pick<Settings, "text" | "count">>({
+export default defineFault({
+  name: "event-poison",
   summary: "publishes events that their consumers can't process",
   description: "They stay in the log. The environment has to list the topic in `events.topics`.",
   example: { topic: "orders.placed", select: { namespace: "shop", owner: "deployment/web" } },
@@ -39,38 +28,34 @@ export default definePlatformFault<Partial<Settings> & Pick<Settings, "text" | "
     },
   },
   permissions: { rbac: inventoryRules },
-  traits: { wording: { clause: "consumers were sent events that they can't process" } },
+  wording: { clause: "consumers were sent events that they can't process" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
-    const { world } = context;
+  prepare(spec, context) {
     const picked = pickWorkloads(spec, context);
-    const { environment } = world;
+    const { environment } = context.world;
     const topics = environment.events?.topics ?? [];
-    const { topic = topics.find((one) => !one.includes("*")) ?? "", text, count } = spec;
-    const isAllowed = topics.some((pattern) => matchesPattern(topic, pattern));
+    const { topic = topics.find((one) => !one.includes("*")) ?? "", count } = spec;
     const what = count === 1 ? "an event" : `${count} events`;
-    return {
-      targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true as const })),
+    context.plan({
+      targets: picked.map((one) => ({ ...workloadTarget(one, 0), survives: true })),
       says: `publish ${what} to ${topic} that ${picked.map(({ ref }) => ref).join(", ")} can't process (not undone: events stay in the log)`,
-      undo: null,
-      settings: { topic, text, count } satisfies Settings,
       unobservable: "the brokers have the event, but only its consumers know how they handled it",
-      objections: isAllowed
-        ? []
-        : [
-            `${topic === "" ? "no topic is given" : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(", ") || "none"} in events.topics`,
-          ],
-    };
+    });
+    if (!topics.some((pattern) => matchesPattern(topic, pattern)))
+      context.refuse(
+        `${topic === "" ? "no topic is given" : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(", ") || "none"} in events.topics`,
+      );
+    return { topic };
   },
 
-  async preflight({ settings }, { world }) {
-    const { topic } = settings as unknown as Settings;
+  async preflight(_settings, { world, state: { topic } }) {
     const { denied } = await (await world.events()).describe(topic);
     if (denied.includes("Write")) throw new Refused([`these credentials may not write to topic ${topic}`]);
   },
 
-  async inject({ targets, settings }, { world, strike, signal }) {
-    const { topic, text, count } = settings as unknown as Settings;
+  async inject({ text, count }, { world, targets, state: { topic }, strike, signal }) {
     await requireWorkloads(targets, world, signal);
     const log = await world.events();
     const publish = async (): Promise<void> => {

@@ -3,13 +3,7 @@ import { formatDuration } from "../../../../scenarios/duration.ts";
 import type { ServiceRef } from "../../../../scenarios/service.ts";
 import { duration, formatRate, identifier, positiveDuration, rate } from "../../../../scenarios/values.ts";
 import { ExpectedError, isOwnedBy, rounded, type Target } from "../../../core/index.ts";
-import {
-  definePlatformFault,
-  inventoryRules,
-  podTarget,
-  serviceAskedBy,
-  type PlanContext,
-} from "../../../kinds/index.ts";
+import { defineFault, inventoryRules, podTarget, serviceAskedBy, type PlanContext } from "../../../kinds/index.ts";
 import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import { resources, type V1Service } from "../../../platform/index.ts";
 
@@ -25,9 +19,9 @@ const schema = z.strictObject({
     .optional()
     .describe("Instead of `for`: when to give up if the load is still not carried; by default `recovery.timeout`"),
 });
-const record = z.strictObject({ fault: z.string() });
 
-export default definePlatformFault<z.output<typeof schema>>({
+export default defineFault({
+  name: "surge",
   summary: "raises the request rate of an http probe",
   description:
     "Without `for`, it stays for as long as its SLOs allow an outage to last, and then until the probes are steady at the peak, or `maxDuration` is over.",
@@ -42,8 +36,11 @@ export default definePlatformFault<z.output<typeof schema>>({
   schema,
   selects: [],
   permissions: { rbac: inventoryRules, eitherPlatform: true },
+  together: true,
+  isSelfVerifying: true,
+  record: z.strictObject({}),
 
-  async plan({ id, probe, to, ramp: rampMs = 0 }, context) {
+  async prepare({ id, probe, to, ramp: rampMs = 0 }, context) {
     const { probes, lastsMs } = context;
     const service = serviceAskedBy(probes![probe]!);
     const baseRate = Number(probes![probe]!["rate"]);
@@ -55,23 +52,19 @@ export default definePlatformFault<z.output<typeof schema>>({
       throw new ExpectedError(
         `fault ${id}: its ramp takes ${ramp}, but it may only last ${formatDuration(lastsMs)}; shorten the ramp, or let it last longer`,
       );
-    return {
-      targets: [],
+    context.plan({
       says: `raise the rate of probe ${probe} from ${base} to ${peak}${rampMs > 0 ? ` over ${ramp}` : ""}`,
       surge: { probe, baseRate, peakRate, rampMs },
       ...(service && { loadedPods: await podsOf(service, context) }),
-      undo: { fault: id },
-      objections: [],
-    };
+    });
+    return {};
   },
 
-  async inject({ surge, undo }, { services, signal }) {
-    await services!.surges!.start(record.parse(undo).fault, surge!, signal);
-  },
+  inject: (_settings, { fault, planned, services, signal }) => services!.surges!.start(fault, planned.surge!, signal),
 
-  async undo(undo, { services, signal }) {
+  async undo(_settings, { fault, services, signal }) {
     if (!services?.surges) return "nothing to do, as the load ends with its run";
-    await services.surges.end(record.parse(undo).fault, signal);
+    await services.surges.end(fault, signal);
     return "returned to the probe's own rate";
   },
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { stuckInWords } from "../../../../reports/words/cleanup.ts";
 import etcdSpace from "../../../../runner/faults/etcd/etcd-space/etcd-space.ts";
+import { prepareFault } from "../../../../runner/kinds/index.ts";
 import { refusalsFor } from "../../../../runner/planning/guard.ts";
 import type { FaultPlan, PlannedFault } from "../../../../runner/core/plan.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
@@ -30,7 +31,7 @@ describe("etcd-space", () => {
       world: undefined as never,
     };
     await assert.rejects(
-      etcdSpace.plan({ id: "f", kind: "etcd-space" }, context),
+      prepareFault(etcdSpace, { id: "f", kind: "etcd-space" }, context),
       /^ExpectedError: fault f: the environment file names no etcd/,
     );
   });

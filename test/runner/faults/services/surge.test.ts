@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { drillWithFault, loadKinds } from "../../../../runner/kinds/index.ts";
+import { drillWithFault, loadKinds, prepareFault } from "../../../../runner/kinds/index.ts";
 import type { Outcome } from "../../../../runner/platform/http/request.ts";
 import { seeded } from "../../../../runner/core/index.ts";
 import { namespacesHit, targetPolicyRefusals } from "../../../../runner/planning/index.ts";
@@ -170,7 +170,7 @@ describe("a surge", () => {
     const refusals = async (probe: object, policy: object): Promise<string> => {
       const scenario = load({}, { probes: { pay: probe } });
       const context = { ...scenario, inventory, world: aws.world(), rng: seeded(1), lastsMs: 60_000 };
-      const plan = await kinds.faults["surge"]!.plan(scenario.faults[0]!, context);
+      const plan = await prepareFault(kinds.faults["surge"]!, scenario.faults[0]!, context);
       const environment = sampleEnvironment({ ...policy, kubernetes: { kubeconfig: "k", context: "c" } });
       assert.deepEqual(namespacesHit(scenario, kinds, environment), probe === pay ? [] : ["shop"]);
       return targetPolicyRefusals({ ...plan, ...surge, when: "0s" }, environment, inventory).join();
@@ -196,7 +196,11 @@ describe("a surge", () => {
     };
     const scenario = load({}, { probes });
     const context = { ...scenario, inventory, world, rng: seeded(1), lastsMs: 60_000 };
-    const fault = { ...(await kinds.faults["surge"]!.plan(scenario.faults[0]!, context)), ...surge, when: "0s" };
+    const fault = {
+      ...(await prepareFault(kinds.faults["surge"]!, scenario.faults[0]!, context)),
+      ...surge,
+      when: "0s",
+    };
     const relation = await relationOf(scenario.probes, kinds, { inventory, world });
     assert.deepEqual(
       linksOf([fault], relation, { scenario, kinds, inventory }).map(({ probe, reach }) => `${probe} ${reach}`),
