@@ -173,14 +173,17 @@ export interface Configured {
   readonly endsWithinMs: number;
 }
 
+type RecordLayout = Pick<z.ZodObject, "shape">;
+
 /** How a fault is undone after its run has died. Except for `afterUndo`, the functions only read the undo record. */
 export interface Recovery<Stored> {
   /**
    * The keys of the state that make up the undo record, which the engine validates whenever it reads one. They are part
    * of an approval, so leave out what changes all the time. It needs `together`, and `inject` times its calls with
-   * `strike`. Without it, the record has the settings and each target's whole state.
+   * `strike`. Without it, the record has the settings and each target's whole state. A fault with several layouts
+   * gives a union of objects.
    */
-  readonly record?: z.ZodType<Stored> & Pick<z.ZodObject, "shape">;
+  readonly record?: z.ZodType<Stored> & (RecordLayout | { readonly options: readonly RecordLayout[] });
   /**
    * Rebuilds the record from the resources that one fault of one run has marked, for when the journal is lost.
    *

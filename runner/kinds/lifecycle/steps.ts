@@ -95,7 +95,8 @@ export function storedState(kind: Fault, { fault: _fault, lastsMs: _lastsMs, ...
 /** Splits a state into the keys of the fault's `record` and the others. */
 export function splitState({ record }: Fault, state: unknown): { stored: object; live: unknown } {
   if (!record) return { stored: {}, live: state };
-  const entries = Object.groupBy(Object.entries(state as object), ([key]) => (key in record.shape ? "stored" : "live"));
+  const keys = ("options" in record ? record.options : [record]).flatMap(({ shape }) => Object.keys(shape));
+  const entries = Object.groupBy(Object.entries(state as object), ([key]) => (keys.includes(key) ? "stored" : "live"));
   return { stored: Object.fromEntries(entries.stored ?? []), live: Object.fromEntries(entries.live ?? []) };
 }
 

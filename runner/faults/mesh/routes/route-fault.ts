@@ -22,7 +22,8 @@ import {
 } from "../../../platform/index.ts";
 import {
   alreadyAnnotated,
-  annotationsFor,
+  annotationMarks,
+  ifUnchanged,
   isOwn,
   lookUntilFound,
   noAnnotations,
@@ -76,6 +77,9 @@ export const routeShape = {
     ),
 };
 
+/** A route's own marks go first: whoever may only write Jobs must not choose its rules. */
+const marks = annotationMarks({ record: recordSchema, mark: leftSchema, leastTrusted: "jobs" });
+
 /** Of the seven that a batch is expected to have. One or two may be chance. */
 const minHits = 3;
 
@@ -121,7 +125,7 @@ export const routeFault: Omit<
   },
   together: true,
   isSelfVerifying: true,
-  record: recordSchema,
+  ...marks.recovery,
 
   prepare: prepareRoutes,
 
@@ -142,10 +146,9 @@ export const routeFault: Omit<
   },
 
   async inject(_settings, context) {
-    const { fault, lastsMs, targets, state: record } = context;
-    const { namespace, serviceUid, helper: _helper, unverified: _unverified, ...left } = record;
-    const marks = () => annotationsFor(fault, lastsMs, left, context);
-    const owned = await startHelper(marks(), context);
+    const { fault, targets, state: record } = context;
+    const { namespace, serviceUid } = record;
+    const owned = await startHelper(marks.annotations(context), context);
     // The helper may have taken minutes to start.
     const client = await context.world.kubernetes();
     const ref = { resource: resources.services, namespace, name: record.service };
@@ -156,8 +159,12 @@ export const routeFault: Omit<
       async () => {
         for (const edit of editsOf(record, objectName(fault, context))) {
           if (edit.isNew)
-            await createOnce(edit.ref, newRoute(edit, record, { ...owned, annotations: marks() }), context);
-          else await retry(context, () => change(edit, fault, marks(), context));
+            await createOnce(
+              edit.ref,
+              newRoute(edit, record, { ...owned, annotations: marks.annotations(context) }),
+              context,
+            );
+          else await retry(context, () => change(edit, fault, marks.annotations(context), context));
         }
       },
     );
@@ -199,12 +206,6 @@ export const routeFault: Omit<
     if (failures.length > 0) throw new Error(failures.join("; "));
     if (await removeHelper(done.length > 0, context)) done.push("removed the helper pod");
     return done.join(", and ") || "nothing to undo: no route has the annotations of this run";
-  },
-
-  fromTags(marked) {
-    // A route's own note goes first: whoever may only write Jobs must not choose its rules.
-    const { left, namespace = "" } = marked.find(({ type }) => type !== "jobs") ?? marked[0]!;
-    return { ...leftSchema.parse(left), namespace };
   },
 
   byHand(record, { fault, environment, run, isPending }) {
@@ -254,10 +255,9 @@ async function restore(edit: RouteEdit, fault: string, context: FaultContext): P
     context.notAsBefore?.(`${title} was changed by someone else`);
   if (!own) return false;
 
-  const { uid = "", resourceVersion } = own.metadata!;
-  const metadata = { uid, resourceVersion, annotations: noAnnotations };
-  if (isNew) await client.remove(ref, uid, { signal });
-  else await client.merge(ref, { metadata, ...(hasFault && { spec: { [rulesKeyOf(type)]: restored } }) }, { signal });
+  const spec = hasFault ? { [rulesKeyOf(type)]: restored } : undefined;
+  if (isNew) await client.remove(ref, own.metadata?.uid ?? "", { signal });
+  else await client.merge(ref, marks.removal(ifUnchanged(own), { spec }), { signal });
   if ((await readOwn()).length > 0) throw new Error("it still has the fault");
   return true;
 }

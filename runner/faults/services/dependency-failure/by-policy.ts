@@ -4,8 +4,15 @@
  */
 import { isIP } from "node:net";
 import { z } from "zod";
-import { count, ExpectedError, messageOf, type FaultPlan, type Pod } from "../../../core/index.ts";
-import type { EffectCheck, Fault, InjectContext, ObserveContext, TaggedResource } from "../../../kinds/index.ts";
+import { count, ExpectedError, messageOf, type Pod } from "../../../core/index.ts";
+import type {
+  ActiveCheck,
+  FaultDefinition,
+  FaultState,
+  InjectContext,
+  ObserveContext,
+  TaggedResource,
+} from "../../../kinds/index.ts";
 import { policyIsolates } from "../../../kubernetes-model/index.ts";
 import {
   applicationOf,
@@ -20,33 +27,43 @@ import {
 import { allFinished } from "../../kubernetes/containers/ephemeral-containers.ts";
 import { connects } from "../../kubernetes/policies/network-policies.ts";
 import { readPod } from "../../kubernetes/objects/pods.ts";
-import { createPolicy, preflightPolicy, undoesPolicy } from "../../kubernetes/policies/temporary-policy.ts";
-import { destinationSchema, isName, type Destination } from "./destination.ts";
+import {
+  createPolicy,
+  deletePolicy,
+  deletePolicyByHand,
+  policyMarks,
+  preflightPolicy,
+} from "../../kubernetes/policies/temporary-policy.ts";
+import { isName, type Destination } from "./destination.ts";
 import { egressWithout, isAmong } from "./egress-rules.ts";
 import { podSchema } from "./in-pods.ts";
+import { lapsesInPods, type Coverage } from "./lapses.ts";
 import { prepareRestart, restartOutcome } from "./restart.ts";
-import { dependencyName, describeFailure, storedFailure, type Failure } from "./settings.ts";
+import { dependencyName, describeFailure, type Failure, type failureSchema } from "./settings.ts";
 
 /** For the plugin to enforce the policy, and for idle connections to be closed. */
 export const cutWithinMs = 15_000;
 const pollMs = 500;
 
-const checkSchema = z.object({
-  from: z.object({ namespace: z.string(), pod: z.string(), container: z.string() }),
+interface Check {
+  readonly from: { readonly namespace: string; readonly pod: string; readonly container: string };
   /** Each accepted a connection before the fault. */
-  to: z.array(z.object({ host: z.string(), port: z.int() })),
+  readonly to: readonly { readonly host: string; readonly port: number }[];
+}
+
+/** A pod's `uncut` says why it could still use the dependency when the fault's time began. */
+const record = z.strictObject({
+  types: z.array(z.string()),
+  pods: z.array(podSchema.extend({ uncut: z.string().optional() })),
 });
-type Check = z.output<typeof checkSchema>;
-const beforeSchema = z.object({
+type PolicyRecord = z.output<typeof record>;
+
+export interface PolicyState extends PolicyRecord, Coverage {
   /** By the namespace of the pods; with addresses in place of names. */
-  blocked: z.record(z.string(), destinationSchema),
+  readonly blocked: Record<string, Destination>;
   /** By the pod's uid. */
-  checks: z.record(z.string(), checkSchema),
-});
-/** `uncut`: why it could still use the dependency when the fault's time began. */
-const podRecord = podSchema.extend({ uncut: z.string().optional() });
-type PodRecord = z.output<typeof podRecord>;
-const podsIn = (undo: FaultPlan["undo"]) => z.array(podRecord).parse(undo?.["pods"]);
+  readonly checks: Record<string, Check>;
+}
 
 export const isPolicyLeft = ({ type, left }: TaggedResource): boolean =>
   type === "networkpolicies" || z.object({ types: z.array(z.string()) }).safeParse(left).success;
@@ -58,7 +75,7 @@ export async function planPolicy(
   { to, restart }: Failure,
   world: World,
 ) {
-  const before: z.output<typeof beforeSchema> = { blocked: {}, checks: {} };
+  const state: Pick<PolicyState, "blocked" | "checks"> = { blocked: {}, checks: {} };
   const refusals: string[] = [];
   let keepsConnections = false;
   const planFor = async (pod: Pod): Promise<void> => {
@@ -67,13 +84,13 @@ export async function planPolicy(
     const why = await whyPolicyFails(pod, world);
     if (why !== undefined) return void refusals.push(why);
     const peers = await addressesOf(destination, from, world);
-    const blocked = (before.blocked[pod.namespace] ??= { ...destination, peers: [] });
+    const blocked = (state.blocked[pod.namespace] ??= { ...destination, peers: [] });
     blocked.peers.push(
       ...peers.filter((peer) => !blocked.peers.some(({ host, port }) => host === peer.host && port === peer.port)),
     );
     const sockets = await socketsTo(peers, from, world);
     if (!sockets) return void refusals.push(`${pod.name} has no shell and no cat, so its effect couldn't be checked`);
-    keepsConnections ||= !restart && sockets.some(({ state }) => state === "established");
+    keepsConnections ||= !restart && sockets.some((socket) => socket.state === "established");
     // A Service's own address comes first, and a pod's last. Of a range, only an address in use is known to answer.
     const dialled = destination.peers.flatMap(({ host, port = 443 }) =>
       /\/(?!32$|128$)/.test(host) ? [] : { host: host.split("/")[0]!, port },
@@ -83,7 +100,7 @@ export async function planPolicy(
     );
     const client = await world.kubernetes();
     const answers = await Promise.all(tried.map((one) => connects(client, { ...from, to: one })));
-    before.checks[pod.uid] = { from, to: tried.filter((_one, index) => answers[index] === true) };
+    state.checks[pod.uid] = { from, to: tried.filter((_one, index) => answers[index] === true) };
     const unable = answers.find((answer) => typeof answer === "string");
     if (!answers.includes(true))
       refusals.push(
@@ -98,9 +115,9 @@ export async function planPolicy(
       }),
     ),
   );
-  for (const { peers } of Object.values(before.blocked)) peers.sort((a, b) => a.host.localeCompare(b.host));
+  for (const { peers } of Object.values(state.blocked)) peers.sort((a, b) => a.host.localeCompare(b.host));
   return {
-    before,
+    state,
     keepsConnections,
     refusals: refusals.sort().map((why) => `a NetworkPolicy can't take the dependency away: ${why}`),
     warnings: [
@@ -157,14 +174,13 @@ type Sighting =
 
 /** @param ignoresOpen its connections are about to end with the application */
 async function look(
-  plan: FaultPlan,
+  failure: Failure,
   uid: string,
-  { world, signal }: ObserveContext,
+  { world, signal, state: { blocked, checks } }: ObserveContext & FaultState<PolicyState>,
   ignoresOpen = false,
 ): Promise<Sighting> {
-  const { blocked, checks } = beforeSchema.parse(plan.before);
   const { from, to } = checks[uid]!;
-  const name = dependencyName(storedFailure.parse(plan.settings).to);
+  const name = dependencyName(failure.to);
   const client = await world.kubernetes();
   const answers = await Promise.all(to.map((one) => connects(client, { ...from, to: one }, signal)));
   if (answers.includes(true))
@@ -191,11 +207,15 @@ async function look(
 }
 
 /** @returns why the pod can still use the dependency, if it can at the end of the wait */
-async function awaitCut(plan: FaultPlan, { uid, restart }: PodRecord, context: InjectContext) {
+async function awaitCut(
+  failure: Failure,
+  { uid, restart }: PolicyRecord["pods"][number],
+  context: InjectContext & FaultState<PolicyState>,
+) {
   const { clock, signal, stopping } = context;
   const untilMs = clock.now() + cutWithinMs;
   for (;;) {
-    const seen = await look(plan, uid, context, restart !== undefined);
+    const seen = await look(failure, uid, context, restart !== undefined);
     if (seen.state === "cut") return undefined;
     if (clock.now() >= untilMs) return seen.says;
     stopping?.throwIfAborted();
@@ -203,57 +223,52 @@ async function awaitCut(plan: FaultPlan, { uid, restart }: PodRecord, context: I
   }
 }
 
-const egressOf = (plan: FaultPlan) => (namespace: string) => {
-  const blocked = beforeSchema.parse(plan.before).blocked[namespace];
-  return blocked ? egressWithout(blocked) : [];
-};
+function egressOf({ blocked }: PolicyState) {
+  return (namespace: string) => (blocked[namespace] ? egressWithout(blocked[namespace]) : []);
+}
 
 export const byPolicy = {
-  ...undoesPolicy,
-  preflight: (plan, context) => preflightPolicy(plan, context, egressOf(plan)),
+  record,
+  fromTags: policyMarks.recovery.fromTags,
+  byHand: deletePolicyByHand,
+  preflight: (_failure, context) => preflightPolicy(context, egressOf(context.state)),
+  finalCheck: lapsesInPods,
 
-  async inject(plan, context) {
-    const spared: string[] = [];
-    const spare: InjectContext["spare"] = (ids, why) => {
-      spared.push(...ids);
-      context.spare(ids, why);
-    };
-    await createPolicy(plan.undo, { ...context, spare }, egressOf(plan));
+  async inject(failure, context) {
+    const pods = await createPolicy(context, egressOf(context.state));
     context.allMarked?.();
-    const pods = podsIn(plan.undo).filter(({ uid }) => !spared.includes(uid));
     // A request that only hangs at the end of the fault would pass for one that got by without the dependency.
-    const uncut = await allFinished(pods.map((pod) => awaitCut(plan, pod, context)));
+    const uncut = await allFinished(pods.map((pod) => awaitCut(failure, pod, context)));
     if (uncut.some(Boolean))
-      return context.amend({
-        ...plan.undo,
+      return context.save({
+        ...context.state,
         pods: pods.map((pod, at) => ({ ...pod, ...(uncut[at] && { uncut: uncut[at] }) })),
       });
     await allFinished(pods.map(async (pod) => pod.restart && (await prepareRestart(pod, pod.restart, context))()));
   },
 
-  async observe(plan, context) {
-    const pods = podsIn(plan.undo);
-    const says = describeFailure(storedFailure.parse(plan.settings));
+  async isActive(failure, context) {
+    const says = describeFailure(failure);
     return Promise.all(
-      plan.targets.map(async (target): Promise<EffectCheck> => {
+      context.targets.map(async (target): Promise<ActiveCheck> => {
         const { id, name } = target;
-        const { restart } = pods.find(({ uid }) => uid === id)!;
+        const { restart } = context.state.pods.find(({ uid }) => uid === id)!;
         const live = await readPod(target, context);
-        if (!live) return { id, took: false, says: `${name} is gone` };
+        if (!live) return { id, active: false, says: `${name} is gone` };
         const isWaiting = restart !== undefined && restartOutcome(live, restart).start === "not-restarted";
-        const seen = await look(plan, id, context, isWaiting);
-        if (seen.state === "open") return { id, took: false, says: seen.says };
+        const seen = await look(failure, id, context, isWaiting);
+        if (seen.state === "open") return { id, active: false, says: seen.says };
         if (isWaiting)
-          return { id, took: false, isUnderway: true, says: `${restart.container} of ${name} has not restarted` };
+          return { id, active: false, isUnderway: true, says: `${restart.container} of ${name} has not restarted` };
         // Before a restart, the injection has seen the cut, which outlasts a container that keeps crashing.
         if (seen.state === "unknown" && !restart) throw new Error(seen.says);
-        return { id, took: seen.state === "cut" && seen.isTried, inForce: true, says: `${name}: ${says}` };
+        return { id, active: seen.state === "cut" && seen.isTried, inForce: true, says: `${name}: ${says}` };
       }),
     );
   },
 
-  async undo(record, context) {
-    for (const { restart, uncut, ...pod } of podsIn(record)) {
+  async undo(_failure, context) {
+    for (const { restart, uncut, ...pod } of context.state.pods) {
       if (uncut !== undefined) context.hadEnded?.(`when it began, ${uncut}`);
       // How far it got has to be read while the dependency is away, but mustn't keep that from coming back.
       const live =
@@ -267,6 +282,6 @@ export const byPolicy = {
         ...(restart && live && restartOutcome(live, restart)),
       });
     }
-    return undoesPolicy.undo(record, context);
+    return deletePolicy(context);
   },
-} satisfies Partial<Fault<Failure>>;
+} satisfies Partial<FaultDefinition<typeof failureSchema, PolicyState, PolicyRecord>>;

@@ -1,26 +1,28 @@
+import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
-import { ExpectedError, type FaultPlan, type UndoRecord } from "../../../core/index.ts";
+import { ExpectedError } from "../../../core/index.ts";
 import {
-  definePlatformFault,
+  defineFault,
   inNamespaces,
   inventoryRules,
   machineSelects,
   podSelects,
   selectsPods,
-  type Fault,
+  type ActiveCheck,
+  type FaultDefinition,
   type PlanContext,
 } from "../../../kinds/index.ts";
 import { directDestination } from "./destination.ts";
 import { byPolicy, isPolicyLeft } from "./by-policy.ts";
-import { lapsesInPods, planInPods } from "./pods.ts";
+import { preparePods } from "./pods.ts";
 import { inPods } from "./in-pods.ts";
 import { attemptsIn, dependencyScripts } from "./scripts.ts";
 import { conflictIn, describeFailure, failureSchema, storedFailure, type Failure } from "./settings.ts";
 import { subresource } from "../../kubernetes/containers/ephemeral-containers.ts";
-import { changesMachines } from "../../machines/changes/change.ts";
-import { claimsPods } from "../../undo-records.ts";
+import { changesMachines, machineRecord } from "../../machines/changes/change.ts";
 
 const about = {
+  name: "dependency-failure",
   summary: "makes one dependency of pods or machines fail",
   description:
     "A Service, a host name or an address range is refused, hangs, doesn't resolve or is slow, for the targets alone. Packet rules hit open connections too, and callers still get their answers.",
@@ -39,15 +41,16 @@ const about = {
   },
   schema: failureSchema,
   sparesZone: true,
-  traits: { hasSetup: true, wording: { clause: "a dependency of {targets} was disrupted" } },
-} satisfies Partial<Fault<Failure>>;
+  wording: { clause: "a dependency of {targets} was disrupted" },
+  traits: { hasSetup: true },
+} satisfies Partial<FaultDefinition<typeof failureSchema>>;
 
-const onMachines = changesMachines<Failure>({
+const onMachines = changesMachines({
   ...about,
   settings: storedFailure,
   scripts: (failure, { key }) => dependencyScripts(key, failure, directDestination(failure.to)),
   ports: ({ to }) => (to.port === undefined ? undefined : [to.port]),
-  says: (failure, names) =>
+  describe: (failure, names) =>
     `add packet rules to ${names} so that ${describeFailure(failure)} (undone by removing the rules, which the machine does itself if necessary)`,
   onRestored(output, target, { services }) {
     const attempts = attemptsIn(output);
@@ -69,11 +72,15 @@ const podPermissions = {
 };
 
 const meansPods = (select: Select): boolean => selectsPods(select) || select.node !== undefined;
-const hasPods = (record: FaultPlan["undo"] | undefined): boolean => record?.["pods"] !== undefined;
-const hasPolicy = (record: FaultPlan["undo"] | undefined): boolean => record?.["types"] !== undefined;
-const wayOf = (record: UndoRecord | null) => (hasPolicy(record) ? byPolicy : hasPods(record) ? inPods : onMachines);
 
-export default definePlatformFault<Failure>({
+const record = z.union([machineRecord(storedFailure), inPods.record, byPolicy.record]);
+type Stored = z.output<typeof record>;
+type Way = Partial<FaultDefinition<typeof failureSchema, Stored, Stored>>;
+
+/** Each way has its own layout of the undo record, and only gets the states that it has prepared. */
+const wayOf = (state: Stored) => ("types" in state ? byPolicy : "pods" in state ? inPods : onMachines) as Way;
+
+export default defineFault({
   ...about,
   involves: ({ select = {} }) => [select, { isUnbounded: true }],
   selects: [...new Set([...podSelects, ...machineSelects])],
@@ -84,47 +91,50 @@ export default definePlatformFault<Failure>({
       iam: [],
       rbac: [inNamespaces("networking.k8s.io", ["networkpolicies"], ["get", "list", "create", "delete"])],
       whenSet: ({ mode, select = {}, via }) => mode === "hang" && via !== "ephemeral-container" && meansPods(select),
-      whenPlanned: ({ undo }) => hasPolicy(undo),
+      whenPlanned: ({ undo }) => undo?.["types"] !== undefined,
     },
   ],
   requirements: (select) => (meansPods(select) ? { needs: ["kubernetes"], permissions: podPermissions } : onMachines),
+  together: true,
+  isSelfVerifying: true,
+  record,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { id, select = {} } = spec;
     const hitsPods = meansPods(select);
     const conflict = conflictIn(spec, hitsPods);
     if (conflict !== undefined) throw new ExpectedError(`fault ${id}: ${conflict}`);
     if (hitsPods && (select.tags ?? select.leader ?? select.follower) !== undefined)
       throw new ExpectedError(`fault ${id}: tags, leader and follower select machines, so they don't go with pods`);
-    const plan = await (hitsPods ? planInPods(spec, context) : onMachines.plan(spec, context));
-    return {
-      ...plan,
-      how: describeFailure(spec),
-      settings: storedFailure.parse(spec),
-      objections: [...plan.objections, ...(hitsPods ? [] : ownWayIn(spec, context))],
-    };
+    context.plan({ how: describeFailure(spec) });
+    if (hitsPods) return preparePods(spec, context);
+    const state = (await onMachines.prepare!(spec, context)) as Stored;
+    context.plan({ objections: ownWayIn(spec, context) });
+    return state;
   },
 
-  claims: claimsPods,
-  preflight: (plan, context) => wayOf(plan.undo).preflight!(plan, context),
-  inject: (plan, context) => wayOf(plan.undo).inject(plan, context),
+  claims: (state) => ("pods" in state ? state.pods.map(({ uid }) => uid) : []),
+  preflight: (failure, context) => wayOf(context.state).preflight!(failure, context),
+  inject: (failure, context) => wayOf(context.state).inject!(failure, context),
 
-  async observe(plan, context) {
-    const checks = await wayOf(plan.undo).observe!(plan, context);
+  async isActive(failure, context) {
+    const checks = (await wayOf(context.state).isActive!(failure, context)) as readonly ActiveCheck[];
     // Requests need not reach every replica.
-    const counts = storedFailure.parse(plan.settings).requireUse === false || checks.some(({ took }) => took);
+    const counts = failure.requireUse === false || checks.some(({ active }) => active);
     return checks.map((check) => {
       if (!check.inForce) return check;
-      return counts ? { ...check, took: true } : { ...check, says: `${check.says}, but nothing has tried to use it` };
+      return counts ? { ...check, active: true } : { ...check, says: `${check.says}, but nothing has tried to use it` };
     });
   },
 
-  finalCheck: async (plan, context) => (hasPods(plan.undo) ? lapsesInPods(plan, context) : []),
-  undo: (record, context) => wayOf(record).undo!(record, context),
-  fromTags: (fault, things) =>
-    (things.some(isPolicyLeft) ? byPolicy : things[0]?.type === "pods" ? inPods : onMachines).fromTags!(fault, things),
-  reaches: (record, environment) => (hasPods(record) ? [] : onMachines.reaches!(record, environment)),
-  byHand: (record, ...rest) => wayOf(record).byHand!(record, ...rest),
+  finalCheck: async (failure, context) => wayOf(context.state).finalCheck?.(failure, context) ?? [],
+  undo: (failure, context) => wayOf(context.state).undo!(failure, context),
+  fromTags(resources, fault) {
+    const way = resources.some(isPolicyLeft) ? byPolicy : resources[0]?.type === "pods" ? inPods : onMachines;
+    return way.fromTags!(resources, fault) as Stored;
+  },
+  reaches: (state, environment) => wayOf(state).reaches?.(state, environment) ?? [],
+  byHand: (state, context) => wayOf(state).byHand!(state, context),
 });
 
 /** ssh calls the machine, and callers are spared. An agent or a kubelet calls out, like any application. */

@@ -5,7 +5,7 @@ import { resources, type V1EndpointSlice, type V1Service, type World } from "../
 import { cidrSchema, hostSchema, type Dependency } from "./settings.ts";
 
 /** Where a dependency is. */
-export const destinationSchema = z.object({
+const destinationSchema = z.object({
   /** Addresses, ranges, or names that the target resolves. Without a port, all are meant. */
   peers: z.array(z.object({ host: z.union([hostSchema, cidrSchema]), port: z.int().optional() })),
   /** What applications may look up, with any search domain. The first is the one to check. */
@@ -14,14 +14,6 @@ export const destinationSchema = z.object({
   backends: z.object({ namespace: z.string(), labels: z.record(z.string(), z.string()) }).optional(),
 });
 export type Destination = z.output<typeof destinationSchema>;
-
-/** What the plan for pods has found. */
-export const beforeSchema = z.object({
-  /** By the namespace of the pods. */
-  destinations: z.record(z.string(), destinationSchema),
-  /** The uids of all pods of the workloads that are hit as a whole. */
-  whole: z.array(z.string()),
-});
 
 export const isName = (host: string): boolean => isIP(host) === 0 && !host.includes("/");
 

@@ -55,7 +55,7 @@ export const failureSchema = z.strictObject({
     .describe("`false` lets the drill hold even if no target tried to reach the dependency"),
 });
 
-/** As plans and records have it, with the delay in milliseconds. */
+/** As the undo record for machines has it, with the delay in milliseconds. */
 export const storedFailure = z.object({ ...failureSchema.shape, delay: z.number().optional() });
 export type Failure = z.output<typeof storedFailure>;
 
