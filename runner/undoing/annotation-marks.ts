@@ -232,10 +232,9 @@ function rebuildRecord<Stored, List extends string>(
 ): Stored {
   const { record, mark, changes, creates, defaults, byType, conflicts = {}, leastTrusted, alsoOnMachines } = definition;
   const machines = resources.filter(({ type }) => alsoOnMachines && type === "machine");
-  const objects = resources
-    .filter((resource) => !machines.includes(resource))
-    .toSorted((a, b) => Number(a.type === leastTrusted) - Number(b.type === leastTrusted))
-    .map((resource) => ({ ...resource, left: mark.parse(resource.left) }));
+  const marked = resources.filter((resource) => !machines.includes(resource));
+  const trusted = marked.filter(({ type }) => type !== leastTrusted);
+  const objects = (trusted.length > 0 ? trusted : marked).map((one) => ({ ...one, left: mark.parse(one.left) }));
   const [first] = objects;
   const values = {
     ...defaults,

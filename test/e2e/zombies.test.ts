@@ -10,7 +10,7 @@ import { clientOf } from "../../runner/platform/machines/client.ts";
 import { runThrough } from "../../runner/platform/machines/shell.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { eventually } from "../eventually.ts";
-import type { Fault } from "../runner/faults/fault-under-test.ts";
+import type { Fault } from "../../runner/kinds/index.ts";
 import { faultHere } from "./fault-here.ts";
 import { withTools } from "../toolsets.ts";
 

@@ -9,7 +9,8 @@ import { leaderOf } from "../../../../runner/kinds/index.ts";
 import { quorumSum } from "../../../../runner/planning/index.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { FakeChores } from "./fake-chores.ts";
-import { injected, planned, platformFor, underTest, type Fault } from "../fault-under-test.ts";
+import type { Fault } from "../../../../runner/kinds/index.ts";
+import { injected, planned, platformFor, underTest } from "../fault-under-test.ts";
 import { verdictText } from "../../../verdict-text.ts";
 
 type Flaw = (chores: FakeChores) => unknown;

@@ -12,7 +12,8 @@ import { FakeAws } from "../aws/fake-aws.ts";
 import type { FakeKubernetes } from "../kubernetes/fake-kubernetes.ts";
 import { FakeMesh } from "./fake-mesh.ts";
 import { addRoutedService } from "./fake-routes.ts";
-import { platformFor, underTest, type Fault } from "../fault-under-test.ts";
+import type { Fault } from "../../../../runner/kinds/index.ts";
+import { platformFor, underTest } from "../fault-under-test.ts";
 import { verdictText } from "../../../verdict-text.ts";
 
 const spec = { select: { namespace: "shop", owner: "deployment/web" } };
