@@ -9,7 +9,7 @@ import {
   type Target,
 } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
-import { needsOf } from "../kinds/index.ts";
+import { needsOf, reducedToPlan } from "../kinds/index.ts";
 import {
   claimsOf,
   discover,
@@ -323,7 +323,7 @@ export class Injector {
       const lookedMs = clock.now();
       const { identity, inventory } = await discover(world, clock, needs, signal);
       const written = await this.#plan(spec, inventory, signal);
-      const reduced = planned && attempt > 1 && kinds.faults[spec.kind]?.withinPlan?.(spec, planned, written);
+      const reduced = planned && attempt > 1 && reducedToPlan(kinds.faults[spec.kind], spec, planned, written);
       const fault = reduced ? await this.#plan(reduced, inventory, signal) : written;
       const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;
       const takesMs = longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery);

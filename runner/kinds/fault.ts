@@ -123,11 +123,6 @@ export interface Declarations<Settings> extends Involving<FaultSpec & Settings> 
   readonly sparesZone?: true;
   /** It hits the zones of its targets as a whole, so firedrill must not run in them, and plans it on the whole region. */
   readonly hitsZone?: true;
-  /**
-   * The guard may refuse a fault at its injection because its targets have grown since the plan, as under the drill's
-   * own load. This returns the settings with which it takes no more of the same targets than was planned.
-   */
-  withinPlan?(spec: FaultSpec, planned: FaultPlan, now: FaultPlan): FaultSpec | undefined;
   readonly kubernetes?: KubernetesCapability;
   readonly etcd?: EtcdCapability<EtcdFaultRight>;
   readonly events?: EventsCapability<FaultSpec & Settings>;
@@ -219,6 +214,11 @@ export interface FaultDefinition<Schema extends z.ZodObject = z.ZodObject, State
     Declarations<z.output<Schema>>,
     Verification<NoInfer<Stored>>,
     Recovery<Stored> {
+  /**
+   * The guard may refuse a fault at its injection because its targets have grown since the plan, as under the drill's
+   * own load. This returns the settings with which it takes no more of the same targets than was planned.
+   */
+  withinPlan?(spec: FaultSpec, planned: NoInfer<Stored>, now: NoInfer<Stored>): FaultSpec | undefined;
   readonly timeouts?: Timeouts<NoInfer<Stored>>;
   readonly aws?: AwsCapability<z.output<Schema>, NoInfer<Stored>>;
 }

@@ -10,7 +10,13 @@ import type { KubernetesClient } from "../../runner/platform/kubernetes/client.t
 import type { V1Pod } from "../../runner/platform/kubernetes/index.ts";
 import { realClock, seeded } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/environment.ts";
-import type { InjectContext, PlanContext } from "../../runner/kinds/fault-context.ts";
+import {
+  injectFault,
+  prepareFault,
+  undoOf,
+  type JournalingContext,
+  type PlanContext,
+} from "../../runner/kinds/index.ts";
 import cpuThrottle from "../../runner/faults/kubernetes/cpu-throttle/cpu-throttle.ts";
 import { connectTo } from "./kubernetes-clients.ts";
 import { send, type ApiAnswer } from "./kubernetes-request.ts";
@@ -143,15 +149,11 @@ describe("the resize of running pods on a real API server", () => {
       name: "here",
       kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
     } as unknown as Environment;
-    const [command] = cpuThrottle.byHand!(
-      { fault: "slow", lastsMs: 0, pods: [one] },
+    const [command] = undoOf(cpuThrottle, { fault: "slow", lastsMs: 0, pods: [one] })!.byHand({
       environment,
-      {
-        id: "run-1",
-        drill: "d",
-      },
-      () => true,
-    );
+      run: { id: "run-1", drill: "d" },
+      isPending: () => true,
+    });
     await promisify(execFile)("sh", ["-c", command!]);
     assert.deepEqual((await ask("GET", `${pods}/typed`)).body.spec.containers[0].resources, {
       limits: { cpu: "250m", memory: "64Mi" },
@@ -163,18 +165,19 @@ describe("the resize of running pods on a real API server", () => {
     await make("throttled");
     const world = { kubernetes: async () => client, environment: { name: "here" } } as unknown as PlanContext["world"];
     const inventory = { kubernetes: await client.cluster() } as unknown as PlanContext["inventory"];
-    const context: InjectContext = {
+    const context: JournalingContext = {
       kind: "cpu-throttle",
       world,
       clock: realClock,
       run: { id: "run-1", drill: "d" },
       signal: AbortSignal.timeout(30_000),
       note: () => {},
-      spare: () => {},
+      spareTargets: () => {},
       strike: (_ids, call) => call(),
       amend: async () => {},
     };
-    const plan = await cpuThrottle.plan(
+    const plan = await prepareFault(
+      cpuThrottle,
       { id: "slow", kind: "cpu-throttle", to: "20%", select: { names: ["throttled"] } },
       { world, inventory, lastsMs: 60_000, rng: seeded(1) },
     );
@@ -183,14 +186,17 @@ describe("the resize of running pods on a real API server", () => {
     const kubelet = new AbortController();
     const obeying = obey("throttled", kubelet.signal);
     try {
-      await cpuThrottle.inject(plan, context);
+      await injectFault(cpuThrottle, plan, context);
       // A request of 100m would make the pod Guaranteed.
       assert.deepEqual((await live()).status.containerStatuses[0].resources, {
         limits: { cpu: "100m", memory: "64Mi" },
         requests: { cpu: "99m", memory: "64Mi" },
       });
       assert.equal((await live()).metadata.annotations["firedrill.dev/run"], "run-1");
-      assert.equal(await cpuThrottle.undo!(plan.undo!, context), "restored the CPU limit of throttled to 500m");
+      assert.equal(
+        await undoOf(cpuThrottle, plan.undo!)!.attempt(context),
+        "restored the CPU limit of throttled to 500m",
+      );
     } finally {
       kubelet.abort();
       await obeying;

@@ -133,8 +133,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a drained node stays cordoned",
     file: "runner/faults/kubernetes/node-drain/node-drain.ts",
-    code: "...(cordoned ? { spec: { unschedulable: null } } : {})",
-    instead: "...{}",
+    code: "cordoned ? { spec: { unschedulable: null } } : {}",
+    instead: "{}",
   },
   {
     name: "a probe leaves its keys in etcd when the run is killed",

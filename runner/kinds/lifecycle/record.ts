@@ -1,5 +1,6 @@
 /** What the engine asks a fault about one of its undo records. None of it acts on the platform. */
-import type { Group, UndoRecord } from "../../core/index.ts";
+import type { FaultSpec } from "../../../scenarios/schema.ts";
+import type { FaultPlan, Group, UndoRecord } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { MachineRef } from "../../platform/index.ts";
 import type { TaggedResource } from "../fault-context.ts";
@@ -26,6 +27,16 @@ export function reachedBy(
   environment: Environment,
 ): readonly MachineRef[] {
   return kind?.reaches?.(storedState(kind, record), environment) ?? [];
+}
+
+/** The settings with which a fault whose targets have grown takes no more of them than was planned, if it has any. */
+export function reducedToPlan(
+  kind: Fault | undefined,
+  spec: FaultSpec,
+  planned: FaultPlan,
+  now: FaultPlan,
+): FaultSpec | undefined {
+  return kind?.withinPlan?.(spec, storedState(kind, planned.undo!), storedState(kind, now.undo!));
 }
 
 /** The undo record for the resources that one fault of one run has marked. @throws as `fromTags` does */

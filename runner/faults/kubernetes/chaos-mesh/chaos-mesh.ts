@@ -3,7 +3,7 @@ import { selectSchema } from "../../../../scenarios/select.ts";
 import { time, type Pod, type Target } from "../../../core/index.ts";
 import {
   clusterOf,
-  definePlatformFault,
+  defineFault,
   inNamespaces,
   inventoryRules,
   matchPods,
@@ -13,12 +13,12 @@ import {
   requireOnCluster,
   Secrets,
   type FaultContext,
+  type FaultState,
 } from "../../../kinds/index.ts";
 import {
   chaosKinds,
   chaosResource,
   chaosVersion,
-  isConflict,
   isGone,
   kubectl,
   membersByPod,
@@ -29,31 +29,37 @@ import {
   type KubernetesClient,
   type KubernetesObject,
   type ObjectRef,
+  type PodRef,
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
 import { isAllInjected, isForced, phaseOf, readChaos, stillOpen, type ChaosObject } from "./chaos-mesh-status.ts";
 import {
-  annotationsFor,
+  annotationMarks,
   isOwn,
   lookUntilFound,
   retry,
-  readLeft,
   withoutMarks,
   type TagContext,
 } from "../../../undoing/index.ts";
 import { objectName, requireAdmitted } from "../../undo-records.ts";
-import { podNames, readPod, seenToEnd } from "../objects/pods.ts";
+import { createOwned } from "../objects/create.ts";
+import { podNames, podRefSchema, readPod, refOfPod, seenToEnd } from "../objects/pods.ts";
 
-const podRefs = z.array(z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string() }));
-const left = z.strictObject({ chaos: z.enum(chaosKinds) });
-const record = left.extend({
-  fault: z.string(),
-  lastsMs: z.number(),
+const record = z.strictObject({
+  chaos: z.enum(chaosKinds),
   namespace: z.string(),
-  pods: podRefs,
-  peers: podRefs,
+  pods: z.array(podRefSchema),
+  peers: z.array(podRefSchema),
   spec: z.record(z.string(), z.unknown()),
+});
+type Experiment = z.output<typeof record>;
+
+const marks = annotationMarks({
+  record,
+  mark: record.pick({ chaos: true }),
+  creates: ({ chaos }) => chaosResource(chaos),
+  defaults: { pods: [], peers: [], spec: {} },
 });
 
 /** Keys that firedrill sets itself, so that the fault hits exactly what the guard counted. */
@@ -72,11 +78,8 @@ const injectsWithinMs = 60_000;
 const graceMs = 2 * 60_000;
 const lookAgainMs = 500;
 
-export default definePlatformFault<{
-  chaos: ChaosKind;
-  spec: Record<string, unknown>;
-  peers?: z.output<typeof peerSchema>;
-}>({
+export default defineFault({
+  name: "chaos-mesh",
   summary: "breaks pods with a Chaos Mesh experiment",
   description:
     "Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after its time limit.",
@@ -118,9 +121,12 @@ export default definePlatformFault<{
       ),
     ],
   },
-  traits: { wording: { clause: "Chaos Mesh disrupted {targets}" } },
+  wording: { clause: "Chaos Mesh disrupted {targets}" },
+  together: true,
+  isSelfVerifying: true,
+  ...marks.recovery,
 
-  async plan(spec, { inventory, rng, world, lastsMs }) {
+  async prepare(spec, { inventory, rng, world, plan }) {
     const cluster = clusterOf(inventory, spec.id);
     const select = spec.select ?? {};
     const picked = pickFrom(matchPods(cluster, select), select.pick ?? "all", rng);
@@ -136,19 +142,17 @@ export default definePlatformFault<{
       ...(kills(spec) ? {} : { survives: true as const, ...silences(spec) }),
     });
     const action = typeof spec.spec["action"] === "string" ? ` (${spec.spec["action"]})` : "";
-    return {
+    const state = {
+      chaos: spec.chaos,
+      namespace,
+      pods: picked.map(refOfPod),
+      peers: peers.map(refOfPod),
+      spec: secretsOf(world, spec.id).sealSettings(spec.spec),
+    };
+    plan({
       targets: [...picked, ...peers].map(targetOf),
       how: [spec.chaos, spec.spec["action"]].filter((one) => typeof one === "string").join(", "),
       says: `have Chaos Mesh inject ${spec.chaos}${action} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ""} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
-      undo: {
-        fault: spec.id,
-        lastsMs,
-        chaos: spec.chaos,
-        namespace,
-        pods: picked.map(refOf),
-        peers: peers.map(refOf),
-        spec: secretsOf(world, spec.id).sealSettings(spec.spec),
-      },
       ...(kills(spec) && { undoOnlyCleansUp: true as const }),
       waitsMs: injectsWithinMs,
       objections: [
@@ -157,47 +161,44 @@ export default definePlatformFault<{
           : []),
         ...(await inTheWay(await world.kubernetes(), spec.chaos, [...picked, ...peers])),
       ],
-    };
+    });
+    return state;
   },
 
-  async preflight({ undo }, context) {
-    const known = record.parse(undo);
-    const { resource, namespace } = refFor(known, context);
+  async preflight(_settings, context) {
+    const { resource, namespace } = refFor(context.state, context);
     const client = await context.world.kubernetes();
     const options = { signal: context.signal, dryRun: true };
-    await requireAdmitted("it", () => client.create(resource, namespace, objectFor(known, context), options), context);
+    await requireAdmitted(
+      "it",
+      () => client.create(resource, namespace, objectFor(context.state, context), options),
+      context,
+    );
   },
 
-  async inject({ undo }, context) {
-    const known = record.parse(undo);
-    const { fault } = known;
+  async inject(_settings, context) {
+    const { state } = context;
     const client = await context.world.kubernetes();
     // Chaos Mesh selects pods by name, and a new pod may have taken a name since planning.
     const [pods, peers] = [
-      await stillThere(known.pods, client, context),
-      await stillThere(known.peers, client, context),
+      await stillThere(state.pods, client, context),
+      await stillThere(state.peers, client, context),
     ];
-    context.spare(
-      [...known.pods, ...known.peers]
+    context.spareTargets(
+      [...state.pods, ...state.peers]
         .filter((pod) => !pods.includes(pod) && !peers.includes(pod))
         .map(({ uid }) => uid),
       "it is gone",
     );
     if (pods.length === 0) return;
     // Without a target, the chaos would apply to all of their traffic.
-    if (known.peers.length > 0 && peers.length === 0) throw new Error("none of the peers exists any more");
-    const ref = refFor(known, context);
-    const object = objectFor({ ...known, pods, peers }, context);
+    if (state.peers.length > 0 && peers.length === 0) throw new Error("none of the peers exists any more");
+    const ref = refFor(state, context);
+    const object = objectFor({ ...state, pods, peers }, context);
     await context.strike(
       [...pods, ...peers].map(({ uid }) => uid),
       async () => {
-        try {
-          await retry(context, () => client.create(ref.resource, ref.namespace, object, { signal: context.signal }));
-        } catch (error) {
-          // An earlier attempt may have succeeded.
-          const there = isConflict(error) ? await client.find(ref, { signal: context.signal }) : undefined;
-          if (!there || !isOwn(there, fault, context)) throw error;
-        }
+        await createOwned(ref, object, context);
         context.allMarked?.();
         await untilInjected(client, ref, context);
       },
@@ -205,44 +206,43 @@ export default definePlatformFault<{
   },
 
   /** What the controller reports for each pod, and whether it is still the same pod. */
-  async observe({ targets, undo }, context) {
-    const known = record.parse(undo);
-    if (kills(known)) return seenToEnd(targets, context);
+  async isActive(_settings, context) {
+    const { targets, state } = context;
+    if (kills(state)) return seenToEnd(targets, context);
     const client = await context.world.kubernetes();
-    const chaos = await findChaos(client, refFor(known, context), context);
+    const chaos = await findChaos(client, refFor(state, context), context);
     return Promise.all(
       targets.map(async (target) => {
         const { id, name } = target;
         const pod = await readPod(target, context);
-        if (!pod) return { id, took: false, inForce: true, says: `${name} is gone` };
+        if (!pod) return { id, active: false, inForce: true, says: `${name} is gone` };
         const phase = chaos && phaseOf(chaos, target);
         // It intercepts plain HTTP on the pod's interface, where a mesh's traffic is encrypted or on another port.
-        const mesh = known.chaos === "HTTPChaos" && podMeshOf(pod);
+        const mesh = state.chaos === "HTTPChaos" && podMeshOf(pod);
         return {
           id,
           ...(mesh && { mayMiss: true as const }),
-          took: phase?.isInjected ?? false,
+          active: phase?.isInjected ?? false,
           says: `Chaos Mesh reports for ${name}: ${phase?.says ?? "nothing"}${mesh ? `, but requests through ${meshFacts[mesh.kind].title} may bypass it (route-error and route-delay work there)` : ""}`,
         };
       }),
     );
   },
 
-  async undo(undoRecord, context) {
-    const known = record.parse(undoRecord);
-    const { clock, signal } = context;
+  async undo(_settings, context) {
+    const { fault, state, clock, signal } = context;
     const client = await context.world.kubernetes();
-    const ref = refFor(known, context);
-    const what = `${known.chaos} ${ref.name} in ${ref.namespace}`;
+    const ref = refFor(state, context);
+    const what = `${state.chaos} ${ref.name} in ${ref.namespace}`;
     const [own] = await lookUntilFound(clock, signal, async () => {
       const object = await client.find<KubernetesObject>(ref, { signal });
-      return object && isOwn(object, known.fault, context) ? [object] : [];
+      return object && isOwn(object, fault, context) ? [object] : [];
     });
     if (!own && (await client.find(ref, { signal }))) throw new Error(withoutMarks(what));
-    if (!kills(known)) await tellGone(known.pods, client, context);
+    if (!kills(state)) await tellGone(state.pods, client, context);
     if (!own) {
-      if (!kills(known)) context.hadEnded?.(`${what} was deleted by someone else`);
-      return `nothing to delete: this run has no ${known.chaos}`;
+      if (!kills(state)) context.hadEnded?.(`${what} was deleted by someone else`);
+      return `nothing to delete: this run has no ${state.chaos}`;
     }
     const uid = own.metadata?.uid ?? "";
     await client.remove(ref, uid, { signal });
@@ -261,34 +261,14 @@ export default definePlatformFault<{
     }
   },
 
-  fromTags(fault, things) {
-    const thing = things[0]!;
-    const { chaos } = left.parse(thing.left);
-    readLeft(things, chaosResource(chaos).name, left);
-    return { fault, lastsMs: 0, chaos, namespace: thing.namespace ?? "", pods: [], peers: [], spec: {} };
-  },
-
-  byHand(undoRecord, environment, run) {
-    const known = record.parse(undoRecord);
-    const { resource, namespace, name } = refFor(known, { run });
-    return [kubectl(environment, "-n", namespace, "delete", resource.name, name)];
+  byHand(state, context) {
+    const { resource, namespace, name } = refFor(state, context);
+    return [kubectl(context.environment, "-n", namespace, "delete", resource.name, name)];
   },
 });
 
-type PodRef = z.output<typeof podRefs>[number];
-
-function refOf({ namespace, name, uid }: Pod): PodRef {
-  return { namespace, name, uid };
-}
-
 /** `PodChaos` that kills the pods, leaving nothing to recover. */
-function kills({
-  chaos,
-  spec,
-}: {
-  readonly chaos: ChaosKind;
-  readonly spec: Readonly<Record<string, unknown>>;
-}): boolean {
+function kills({ chaos, spec }: Pick<Experiment, "chaos" | "spec">): boolean {
   return chaos === "PodChaos" && spec["action"] === "pod-kill";
 }
 
@@ -300,11 +280,10 @@ function silences({
   chaos,
   spec,
   peers,
-}: {
-  readonly chaos: ChaosKind;
-  readonly spec: Readonly<Record<string, unknown>>;
-  readonly peers?: object | undefined;
-}): Pick<Target, "silenced" | "isCutOff"> {
+}: Pick<Experiment, "chaos" | "spec"> & { readonly peers?: object | undefined }): Pick<
+  Target,
+  "silenced" | "isCutOff"
+> {
   if (chaos === "PodChaos" && spec["action"] === "pod-failure") return { silenced: true };
   const isFromAll = peers === undefined && spec["target"] === undefined && spec["externalTargets"] === undefined;
   return chaos === "NetworkChaos" && spec["action"] === "partition" && isFromAll
@@ -313,10 +292,10 @@ function silences({
 }
 
 function refFor(
-  { fault, chaos, namespace }: Pick<z.output<typeof record>, "fault" | "chaos" | "namespace">,
-  context: Pick<FaultContext, "run">,
+  { chaos, namespace }: Experiment,
+  context: Pick<FaultContext, "run"> & { readonly fault: string },
 ): ObjectRef & { readonly namespace: string } {
-  return { resource: chaosResource(chaos), namespace, name: objectName(fault, context) };
+  return { resource: chaosResource(chaos), namespace, name: objectName(context.fault, context) };
 }
 
 const allSecrets = new WeakMap<World["mask"], Map<string, Secrets>>();
@@ -328,21 +307,22 @@ function secretsOf(world: World, fault: string): Secrets {
   return byFault.get(fault)!;
 }
 
-function objectFor(known: z.output<typeof record>, context: TagContext & { readonly world: World }): object {
-  const { fault, lastsMs, chaos, spec, pods, peers } = known;
+function objectFor(state: Experiment, context: TagContext & FaultState<Experiment>): object {
+  const { fault, lastsMs } = context;
+  const { chaos, spec, pods, peers } = state;
   return {
     apiVersion: chaosVersion,
     kind: chaos,
     metadata: {
       name: objectName(fault, context),
-      annotations: annotationsFor(fault, lastsMs, { chaos }, context),
+      annotations: marks.annotations(context),
       labels: { "app.kubernetes.io/managed-by": "firedrill" },
     },
     spec: {
       ...secretsOf(context.world, fault).open(spec),
       ...selecting(pods),
       ...(peers.length > 0 ? { target: selecting(peers) } : {}),
-      ...(kills(known) ? {} : { duration: `${Math.ceil((lastsMs + graceMs) / 1_000)}s` }),
+      ...(kills(state) ? {} : { duration: `${Math.ceil((lastsMs + graceMs) / 1_000)}s` }),
     },
   };
 }

@@ -1,17 +1,9 @@
 import { z } from "zod";
 import { share } from "../../../../scenarios/select.ts";
 import { messageOf, type Pod } from "../../../core/index.ts";
-import {
-  definePlatformFault,
-  inNamespaces,
-  inventoryRules,
-  pickPods,
-  podSelects,
-  podTarget,
-} from "../../../kinds/index.ts";
+import { defineFault, inNamespaces, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
 import {
   applicationOf,
-  isConflict,
   isForbidden,
   isGone,
   isNotStarted,
@@ -21,15 +13,7 @@ import {
   type V1Pod,
   type World,
 } from "../../../platform/index.ts";
-import {
-  alreadyAnnotated,
-  annotationsFor,
-  forgetPods,
-  noAnnotations,
-  ownAmong,
-  retry,
-  readLeft,
-} from "../../../undoing/index.ts";
+import { annotationMarks } from "../../../undoing/index.ts";
 import {
   isNativeSidecar,
   isSameCpu,
@@ -40,16 +24,18 @@ import {
   untilInForce,
   type Resize,
 } from "./cpu-limits.ts";
-import { containerNames, containerOf, containerSchema, readPod } from "../objects/pods.ts";
+import { containerNames, containerOf, containerSchema, podRefSchema, readPod } from "../objects/pods.ts";
 import { preflightMarks } from "../objects/dry-runs.ts";
-import { claimsPods } from "../../undo-records.ts";
 
 const cpu = z.strictObject({ limit: z.string(), request: z.string().optional() });
-/** Stored on each pod before it is resized. */
-const left = z.strictObject({ container: z.string(), isSidecar: z.boolean().optional(), to: cpu, original: cpu });
-const throttled = left.extend({ namespace: z.string(), name: z.string(), uid: z.string() });
+const mark = z.strictObject({ container: z.string(), isSidecar: z.boolean().optional(), to: cpu, original: cpu });
+const throttled = mark.extend(podRefSchema.shape);
 type Throttled = z.output<typeof throttled>;
-const record = z.strictObject({ fault: z.string(), lastsMs: z.number(), pods: z.array(throttled) });
+const marks = annotationMarks({
+  record: z.strictObject({ pods: z.array(throttled) }),
+  mark,
+  changes: { list: "pods", resource: resources.pods },
+});
 
 const millicores = z.string().regex(/^[1-9]\d*m$/, {
   error: "give millicores such as 100m, or a percentage of the current limit such as 10%",
@@ -62,7 +48,8 @@ const kubeletMs = 30_000;
  * The pod is resized in place: changing the workload's template would replace it, and the drill would measure a
  * rollout. A running pod's limit can't be removed, so a container without one is refused: there would be no undo.
  */
-export default definePlatformFault<{ to: string; container?: string }>({
+export default defineFault({
+  name: "cpu-throttle",
   summary: "lowers a container's CPU limit without a restart",
   undoneBy: "restoring the original limit",
   triesUndo: true,
@@ -91,58 +78,43 @@ export default definePlatformFault<{ to: string; container?: string }>({
     ],
     optionalRbac: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
-  traits: { wording: { clause: "{targets} had {its|their} CPU throttled" } },
+  wording: { clause: "{targets} had {its|their} CPU throttled" },
+  together: true,
+  isSelfVerifying: true,
+  ...marks.recovery,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { world } = context;
     const picked = pickPods(spec, context).map((pod) => ({ ...pod, container: spec.container ?? applicationOf(pod) }));
     const looks = await Promise.all(picked.map((pod) => look(pod, pod.container, spec.to, world)));
     const to = spec.to.endsWith("%") ? `${spec.to} of the current limit` : spec.to;
-    return {
+    context.plan({
       targets: picked.map((pod) => ({ ...podTarget(pod), container: pod.container, survives: true as const })),
       how: `to a limit of ${to}`,
       says: `lower the CPU limit of ${containerNames(picked)} to ${to}, without a restart (undone by restoring the original limit)`,
-      undo: { fault: spec.id, lastsMs: context.lastsMs, pods: looks.flatMap((one) => ("refused" in one ? [] : [one])) },
       waitsMs: kubeletMs,
       objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
-    };
+    });
+    return { pods: looks.flatMap((one) => ("refused" in one ? [] : [one])) };
   },
 
-  claims: claimsPods,
   preflight: preflightMarks,
 
-  async inject({ undo }, context) {
-    const known = record.parse(undo);
-    const { fault, lastsMs, pods } = known;
-    const { signal } = context;
+  async inject(_settings, context) {
     const client = await context.world.kubernetes();
-    const gone: string[] = [];
     const asked: Resize[] = [];
-    for (const { namespace, name, uid, ...mark } of pods) {
-      const { container, to, original } = mark;
-      const marks = {
-        metadata: { uid, annotations: annotationsFor(fault, lastsMs, mark, context) },
-      };
-      try {
-        await retry(context, () => client.merge({ resource: resources.pods, namespace, name }, marks, { signal }));
-      } catch (error) {
-        if (!isGone(error) && !isConflict(error)) throw error;
-        gone.push(uid);
-        context.spare([uid], `${name} is gone`);
-        context.note(`pod ${name} in ${namespace} disappeared before it could be throttled`);
-        continue;
-      }
+    const resize = async ({ namespace, name, uid, container, to, original }: Throttled): Promise<void> => {
       const done = await context.strike([uid], () =>
         resizeFrom(client, { namespace, name, uid, container }, original, to, context),
       );
-      if ("gone" in done) context.spare([uid], `${name} is gone`);
+      if ("gone" in done) context.spareTargets([uid], `${name} is gone`);
       if ("other" in done)
         throw new Error(
           `${name}: the CPU limit of ${container} was set to ${done.other} by someone else; the plan was to lower it from ${original.limit}`,
         );
       if ("resized" in done) asked.push(done.resized);
-    }
-    await forgetPods(known, gone, context);
+    };
+    await marks.annotatePods(context, { goneBefore: "it could be throttled", afterEach: resize });
     context.allMarked?.();
     for (const one of asked) await untilInForce(client, one, kubeletMs, context);
   },
@@ -151,27 +123,26 @@ export default definePlatformFault<{ to: string; container?: string }>({
    * The kubelet must report the lower limit and, if we can read it, the container must be throttled: an idle one never
    * hits its limit.
    */
-  async observe({ targets, undo }, context) {
-    const { pods } = record.parse(undo);
+  async isActive(_settings, context) {
     return Promise.all(
-      targets.map(async (target) => {
+      context.targets.map(async (target) => {
         const { id, name } = target;
-        const { container, to, namespace } = pods.find(({ uid }) => uid === id)!;
+        const { container, to, namespace } = context.state.pods.find(({ uid }) => uid === id)!;
         const pod = await readPod(target, context);
-        if (!pod) return { id, took: false, inForce: true, says: `${name} is gone` };
+        if (!pod) return { id, active: false, inForce: true, says: `${name} is gone` };
         const limit = limitInForce(pod, container);
         if (!isSameCpu(limit, to.limit))
-          return { id, took: false, says: `${container} of ${name} has a CPU limit of ${limit ?? "nothing"}` };
+          return { id, active: false, says: `${container} of ${name} has a CPU limit of ${limit ?? "nothing"}` };
         const lowered = `${container} of ${name} has a CPU limit of ${to.limit}`;
         const waits = await isThrottled({ namespace, pod: name, container }, context).catch((error: unknown) => {
           if (isNotStarted(error) || isForbidden(error)) return undefined;
           throw error;
         });
         if (waits === undefined)
-          return { id, took: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
+          return { id, active: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
         return {
           id,
-          took: waits,
+          active: waits,
           inForce: true,
           says: `${lowered}, and ${waits ? "is throttled by it" : "stays below it"}`,
         };
@@ -179,33 +150,21 @@ export default definePlatformFault<{ to: string; container?: string }>({
     );
   },
 
-  async undo(undoRecord, context) {
-    const { fault, pods } = record.parse(undoRecord);
-    const { signal } = context;
+  async undo(_settings, context) {
     const client = await context.world.kubernetes();
-    const own = await ownAmong<V1Pod>(
-      client,
-      pods.map(({ namespace, name, uid }) => ({ resource: resources.pods, namespace, name, uid })),
-      fault,
-      context,
-      (pod, uid) =>
-        isLowered(
-          pod,
-          pods.find((one) => one.uid === uid),
-        ),
-    );
+    const own = await marks.findMarked<V1Pod>(context, (pod, { container, to }) => hasLimit(pod, container, to.limit));
     if (own.length === 0) return "nothing to undo: no pod has the annotations of this run";
     const said: string[] = [];
-    for (const { ref, object } of own) {
-      const { namespace, name, uid, container, to, original } = pods.find((pod) => pod.uid === ref.uid)!;
-      if (isSameCpu(containerOf(object, container)?.resources?.limits?.["cpu"], original.limit))
+    for (const { ref, object, entry } of own) {
+      const { namespace, name, uid, container, to, original } = entry;
+      if (hasLimit(object, container, original.limit))
         context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
       const done = await resizeFrom(client, { namespace, name, uid, container }, to, original, context);
       context.progress?.done(uid);
       if ("resized" in done) await untilInForce(client, done.resized, kubeletMs, context);
       if ("gone" in done) said.push(`${name} is gone`);
       else {
-        await client.merge(ref, { metadata: { uid, annotations: noAnnotations } }, { signal });
+        await marks.remove({ ref }, context);
         if ("other" in done) context.notAsBefore?.(`${name} was given a CPU limit of ${done.other} by someone else`);
         said.push(
           "other" in done
@@ -217,21 +176,9 @@ export default definePlatformFault<{ to: string; container?: string }>({
     return said.join("; ");
   },
 
-  fromTags: (fault, things) => ({
-    fault,
-    lastsMs: 0,
-    pods: readLeft(things, "pods", left).map(({ namespace = "", name, id: uid, left: found }) => ({
-      namespace,
-      name,
-      uid,
-      ...found,
-    })),
-  }),
-
-  byHand: (undoRecord, environment, _run, isPending) =>
-    record
-      .parse(undoRecord)
-      .pods.filter(({ uid }) => isPending(uid))
+  byHand: ({ pods }, { environment, isPending }) =>
+    pods
+      .filter(({ uid }) => isPending(uid))
       .map(({ namespace, name, container, isSidecar, original: { limit, request } }) => {
         const amounts = { limits: { cpu: limit }, ...(request === undefined ? {} : { requests: { cpu: request } }) };
         const patch = JSON.stringify({
@@ -241,11 +188,8 @@ export default definePlatformFault<{ to: string; container?: string }>({
       }),
 });
 
-function isLowered(pod: V1Pod, throttled: Throttled | undefined): boolean {
-  return (
-    throttled !== undefined &&
-    isSameCpu(containerOf(pod, throttled.container)?.resources?.limits?.["cpu"], throttled.to.limit)
-  );
+function hasLimit(pod: V1Pod, container: string, limit: string): boolean {
+  return isSameCpu(containerOf(pod, container)?.resources?.limits?.["cpu"], limit);
 }
 
 /** The planned change to the pod, or why a dry run refused it. */
@@ -262,7 +206,7 @@ async function look(
   const client = await world.kubernetes();
   const live = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
   if (!live) return { refused: `${name} is gone` };
-  const marked = alreadyAnnotated(`pod ${name}`, live.metadata?.annotations);
+  const marked = marks.objection(`pod ${name}`, live.metadata);
   if (marked !== undefined) return { refused: marked };
   const lowering = lowerCpu(live, container, to);
   if ("refused" in lowering) return { refused: `${name} ${lowering.refused}` };

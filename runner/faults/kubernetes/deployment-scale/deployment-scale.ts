@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { count, ExpectedError, type FaultPlan, type Workload } from "../../../core/index.ts";
+import { count, ExpectedError, type Workload } from "../../../core/index.ts";
 import {
-  definePlatformFault,
+  defineFault,
   inCluster,
   inNamespaces,
   inventoryRules,
@@ -21,19 +21,10 @@ import {
   type KubernetesClient,
   type V1Deployment,
 } from "../../../platform/index.ts";
-import {
-  alreadyHit,
-  annotationsFor,
-  hitLabelOf,
-  noAnnotations,
-  noHitLabel,
-  ownAmong,
-  retry,
-  readLeft,
-} from "../../../undoing/index.ts";
+import { annotationMarks, ifUnchanged } from "../../../undoing/index.ts";
 import { webhooksServedBy, whyStuckAtZero } from "../workloads/own-webhooks.ts";
 import { withAdvice } from "../../mesh/control-plane/advice.ts";
-import { withWholeMesh } from "../../mesh/control-plane/blast-radius.ts";
+import { withWholeMesh, type DraftPlan } from "../../mesh/control-plane/blast-radius.ts";
 import {
   endOutage,
   outageRecord,
@@ -42,20 +33,12 @@ import {
   waitUntilDown,
   whyTooShort,
   whyUntested,
+  type PodStarts,
 } from "../../mesh/control-plane/control-plane-outage.ts";
 import { requireAdmitted } from "../../undo-records.ts";
 import { pickRollouts, refuseCustomOwner, rolloutRules, whyNotScalable } from "../workloads/rollouts.ts";
 
-/** Stored on each Deployment by the patch that scales it. */
-const left = z.strictObject({
-  to: z.number(),
-  original: z.number(),
-  label: z.string().optional(),
-  mesh: outageRecord.optional(),
-});
 const record = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
   to: z.number(),
   deployments: z.array(
     z.strictObject({ namespace: z.string(), name: z.string(), uid: z.string(), original: z.number() }),
@@ -63,6 +46,22 @@ const record = z.strictObject({
   /** Absent for Deployments. */
   kind: z.literal("rollout").optional(),
   mesh: outageRecord.optional(),
+});
+
+type Scaling = z.output<typeof record>;
+
+const resourceOf = ({ kind }: Scaling) => (kind ? resources.rollouts : resources.deployments);
+const marks = annotationMarks({
+  record,
+  mark: z.strictObject({
+    to: z.number(),
+    original: z.number(),
+    label: z.string().optional(),
+    mesh: outageRecord.optional(),
+  }),
+  changes: { list: "deployments", resource: resourceOf },
+  byType: { rollouts: { kind: "rollout" } },
+  conflicts: { to: "scaled to conflicting counts" },
 });
 
 const webhookRules = [
@@ -84,18 +83,10 @@ async function checkWebhooks({ kind, namespace, name }: Workload, { world, inven
   return { webhooks, objections: live && webhooks.length > 0 ? whyStuckAtZero(live, webhooks, labels) : [] };
 }
 
-/** The undo patch. Removes our marks, and leaves the replica count alone if none is given. */
-function scaledBack(same: object, replicas: number | undefined): object {
-  return {
-    metadata: { ...same, annotations: noAnnotations, labels: noHitLabel },
-    ...(replicas === undefined ? {} : { spec: { replicas } }),
-  };
-}
-
 /** How many of the replicas that the fault took an autoscaler has asked for again; undefined if none. */
 async function restoredByAutoscaler(
   live: V1Deployment | undefined,
-  { to, deployments, mesh, kind }: z.output<typeof record>,
+  { to, deployments, mesh, kind }: Scaling,
   client: KubernetesClient,
   signal: AbortSignal,
 ) {
@@ -110,14 +101,15 @@ async function restoredByAutoscaler(
 const wasScaled = (ref: string, replicas: number, byAutoscaler: boolean): string =>
   `${ref} was scaled to ${replicas} by ${byAutoscaler ? "its autoscaler" : "someone else"}`;
 
-export default definePlatformFault<{ to: number }>({
+export default defineFault({
+  name: "deployment-scale",
   summary: "scales Deployments or Argo Rollouts up or down",
   undoneBy: "restoring the original number of replicas",
   triesUndo: true,
-  undoWithinMs: (undo) => (undo?.["mesh"] ? outageUndoMs : 60_000),
+  timeouts: { undoMs: (state) => (state?.mesh ? outageUndoMs : 60_000) },
   notes: [
     "If the workload has grown since the plan, so that the limits or an approval no longer allow `to`, it removes as many replicas as were planned, and the verdict says so. That doesn't apply to `to: 0`.",
-    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
+    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault active, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
     "With `select.mesh` and `to: 0`, it takes down that part of the control plane of the selected pods' mesh, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
@@ -136,9 +128,12 @@ export default definePlatformFault<{ to: number }>({
     ],
     rbacFor: rolloutRules,
   },
-  traits: { wording: { participle: "rescaled" } },
+  wording: { participle: "rescaled" },
+  together: true,
+  isSelfVerifying: true,
+  ...marks.recovery,
 
-  async plan(spec, context) {
+  async prepare(spec, context): Promise<Scaling & { readonly podStarts?: PodStarts }> {
     // Linkerd's parts need each other to start.
     if (spec.select?.mesh === "control-plane")
       throw new ExpectedError(
@@ -164,7 +159,7 @@ export default definePlatformFault<{ to: number }>({
         throw error;
       },
     );
-    const plan: FaultPlan = {
+    const plan: DraftPlan = {
       targets: picked.map((one) => ({
         ...workloadTarget(one, Math.max(0, one.desired - spec.to)),
         survives: true as const,
@@ -172,20 +167,13 @@ export default definePlatformFault<{ to: number }>({
       ...(spec.to === 0 && { hitsWholeService: true as const }),
       says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(", ")} to ${spec.to} (undone by restoring the original count)`,
       participle: `scaled to ${spec.to}`,
-      undo: {
-        fault: spec.id,
-        lastsMs: context.lastsMs,
-        to: spec.to,
-        ...(rollouts && { kind: "rollout" }),
-        deployments: changed.map(({ namespace, name, uid, desired: original }) => ({ namespace, name, uid, original })),
-      },
       objections: [
         ...(changed.length > 0
           ? []
           : [
               `${picked.map(({ ref }) => ref).join(", ")} ${picked.length === 1 ? "has" : "have"} ${count(spec.to, "replica")} already: nothing would change`,
             ]),
-        ...changed.flatMap((one) => alreadyHit(one) ?? []),
+        ...changed.flatMap((one) => marks.objection(one.ref, one) ?? []),
         ...(rollouts ?? []).flatMap((one) => whyNotScalable(one, context) ?? []),
         ...checks.flatMap(({ objections }) => objections),
         ...(controlPlane && spec.select?.mesh === "discovery" && spec.for !== undefined
@@ -193,15 +181,22 @@ export default definePlatformFault<{ to: number }>({
           : []),
       ],
     };
-    if (!controlPlane) return plan;
-    const inMesh = withWholeMesh(plan, controlPlane, context);
-    if (!checks[0]) return inMesh;
-    const outage = await planOutage(inMesh, controlPlane, checks[0].webhooks, context);
-    return withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context);
+    const state: Scaling = {
+      to: spec.to,
+      ...(rollouts && { kind: "rollout" }),
+      deployments: changed.map(({ namespace, name, uid, desired: original }) => ({ namespace, name, uid, original })),
+    };
+    const draft = controlPlane ? withWholeMesh(plan, controlPlane, context) : plan;
+    if (!controlPlane || !checks[0]) {
+      context.plan(draft);
+      return state;
+    }
+    const { plan: outage, mesh, podStarts } = await planOutage(draft, controlPlane, checks[0].webhooks, context);
+    context.plan(await withAdvice(outage, spec.select!.mesh!, controlPlane.selected, context));
+    return { ...state, mesh, podStarts };
   },
 
-  withinPlan(spec, planned, now) {
-    const [was, is] = [record.parse(planned.undo), record.parse(now.undo)];
+  withinPlan(spec, was, is) {
     const [[before], [after, ...others]] = [was.deployments, is.deployments];
     // With 0, the point is that none is left.
     if (was.to === 0 || !before || before.uid !== after?.uid || others.length > 0) return undefined;
@@ -209,65 +204,52 @@ export default definePlatformFault<{ to: number }>({
     return grown > 0 && before.original > was.to ? { ...spec, to: was.to + grown } : undefined;
   },
 
-  claims: (undoRecord) => record.parse(undoRecord).deployments.map(({ uid }) => uid),
-
-  async preflight({ undo }, context) {
-    const { to, deployments, kind = "deployment" } = record.parse(undo);
+  async preflight(_settings, context) {
+    const { state, signal } = context;
     const client = await context.world.kubernetes();
-    for (const { namespace, name, uid, original } of deployments) {
+    for (const { namespace, name, uid, original } of state.deployments) {
+      const ref = { resource: resourceOf(state), namespace, name };
       const dryRun = (replicas: number) => () =>
-        client.merge({ resource: resources[`${kind}s`], namespace, name }, scaledBack({ uid }, replicas), {
-          signal: context.signal,
-          dryRun: true,
-        });
+        client.merge(ref, marks.removal({ uid }, { spec: { replicas } }), { signal, dryRun: true });
       await requireAdmitted("its undo", dryRun(original), context);
-      await requireAdmitted("it", dryRun(to), context);
+      await requireAdmitted("it", dryRun(state.to), context);
     }
   },
 
-  async inject({ undo, waitsMs = 0 }, context) {
-    const { fault, lastsMs, to, deployments, mesh, kind = "deployment" } = record.parse(undo);
-    const client = await context.world.kubernetes();
-    const { value: label, labels } = hitLabelOf(fault, context);
-    for (const { namespace, name, uid, original } of deployments) {
-      const patch = {
-        metadata: { uid, labels, annotations: annotationsFor(fault, lastsMs, { to, original, label, mesh }, context) },
-        spec: { replicas: to },
-      };
-      await context.strike([uid], () =>
-        retry(context, () =>
-          client.merge({ resource: resources[`${kind}s`], namespace, name }, patch, { signal: context.signal }),
-        ),
-      );
-      if (mesh) await waitUntilDown({ namespace, name }, waitsMs, context);
+  async inject(_settings, context) {
+    const { to, deployments, mesh } = context.state;
+    for (const deployment of deployments) {
+      const { namespace, name, uid } = deployment;
+      await context.strike([uid], () => marks.annotate(deployment, context, { spec: { replicas: to } }));
+      if (mesh) await waitUntilDown({ namespace, name }, context.planned.waitsMs ?? 0, context);
     }
   },
 
   /**
    * The controller must have created or deleted the pods; something else may have scaled the Deployment again first.
    */
-  async observe(plan, context) {
-    const [{ targets, undo }, { world, signal }] = [plan, context];
-    const { to, mesh, kind = "deployment" } = record.parse(undo);
-    const untested = mesh && (await whyUntested(plan, context));
+  async isActive(_settings, context) {
+    const { targets, state, world, signal } = context;
+    const { to, podStarts, kind = "deployment" } = state;
+    const untested = podStarts && (await whyUntested(podStarts, context));
     const client = await world.kubernetes();
     return Promise.all(
       targets.map(async ({ id, name, namespace }) => {
-        const live = await client.find<V1Deployment>({ resource: resources[`${kind}s`], namespace, name }, { signal });
+        const live = await client.find<V1Deployment>({ resource: resourceOf(state), namespace, name }, { signal });
         const { all: pods, ready, observed: isSeen } = replicaCountsOf(kind, live);
-        const restored = await restoredByAutoscaler(live, record.parse(undo), client, signal);
+        const restored = await restoredByAutoscaler(live, state, client, signal);
         if (restored)
           return {
             id,
             // It may act before the first check, or even before any pod has gone.
-            took: ready <= to,
+            active: ready <= to,
             inForce: true,
             isHealed: restored === "all",
             says: wasScaled(`${kind}/${name}`, live!.spec!.replicas!, true),
           };
         return {
           id,
-          took: live?.metadata?.uid === id && isSeen && pods === to && !untested,
+          active: live?.metadata?.uid === id && isSeen && pods === to && !untested,
           inForce: live?.spec?.replicas === to,
           says: `${kind}/${name} has ${pods} ${pods === 1 ? "pod" : "pods"}${untested && pods === to ? `, but ${untested}` : ""}`,
         };
@@ -275,32 +257,23 @@ export default definePlatformFault<{ to: number }>({
     );
   },
 
-  async undo(undoRecord, context) {
-    const { fault, to, deployments, mesh, kind = "deployment" } = record.parse(undoRecord);
+  async undo(_settings, context) {
+    const { state, signal } = context;
+    const { to, deployments, mesh, kind = "deployment" } = state;
     if (deployments.length === 0) return "nothing to scale back: all already had this many replicas";
     const client = await context.world.kubernetes();
-    const refs = deployments.map(({ namespace, name, uid }) => ({
-      resource: resources[`${kind}s`],
-      namespace,
-      name,
-      uid,
-    }));
-    const own = await ownAmong<V1Deployment>(client, refs, fault, context, ({ spec }) => spec?.replicas === to);
+    const own = await marks.findMarked<V1Deployment>(context, ({ spec }) => spec?.replicas === to);
     if (own.length === 0) return "nothing to scale back: no Deployment has the annotations of this run";
     const said: string[] = [];
-    for (const { ref, object } of own) {
-      const { original } = deployments.find(({ uid }) => uid === ref.uid)!;
+    for (const { ref, object, entry } of own) {
+      const { original } = entry;
       const now = object.spec?.replicas ?? 1;
       const ours = now === to;
-      const restored = await restoredByAutoscaler(object, record.parse(undoRecord), client, context.signal);
-      const { uid, resourceVersion } = object.metadata!;
-      const back = scaledBack({ uid, resourceVersion }, ours ? original : undefined);
-      const { spec } = await client.merge<V1Deployment>(
-        ref,
-        // Our marks stay until the mesh works again, so that a sweep can finish the job.
-        mesh ? { ...back, metadata: { uid, resourceVersion } } : back,
-        { signal: context.signal },
-      );
+      const restored = await restoredByAutoscaler(object, state, client, signal);
+      const change = ours ? { spec: { replicas: original } } : {};
+      // The marks stay until the mesh works again, so that a sweep can finish the job.
+      const patch = mesh ? { metadata: ifUnchanged(object), ...change } : marks.removal(ifUnchanged(object), change);
+      const { spec } = await client.merge<V1Deployment>(ref, patch, { signal });
       if (ours && spec?.replicas !== original)
         throw new Error(`${kind}/${ref.name} has ${spec?.replicas} replicas, not ${original}`);
       context.progress?.done(ref.uid);
@@ -310,39 +283,15 @@ export default definePlatformFault<{ to: number }>({
       said.push(isBack ? `${kind}/${ref.name} has ${count(original, "replica")} again` : `${others}: left unchanged`);
       if (!mesh) continue;
       said.push(...(await endOutage(object, mesh, context)));
-      await client.merge(ref, scaledBack({ uid }, undefined), { signal: context.signal });
+      await marks.remove({ ref }, context);
     }
     return said.join("; ");
   },
 
-  fromTags(fault, things) {
-    const areRollouts = things[0]?.type === "rollouts";
-    const found = readLeft(things, areRollouts ? "rollouts" : "deployments", left);
-    const counts = new Set(found.map(({ left: { to } }) => to));
-    if (counts.size > 1) throw new Error(`one fault scaled to conflicting counts: ${[...counts].join(" and ")}`);
-    const deployments = found.map(({ namespace = "", name, id: uid, left: { original } }) => ({
-      namespace,
-      name,
-      uid,
-      original,
-    }));
-    const mesh = found[0]?.left.mesh;
-    return {
-      fault,
-      lastsMs: 0,
-      to: [...counts][0] ?? 0,
-      deployments,
-      ...(mesh && { mesh }),
-      ...(areRollouts && { kind: "rollout" }),
-    };
-  },
-
-  byHand(undoRecord, environment, _run, isPending) {
-    const { deployments, kind = "deployment" } = record.parse(undoRecord);
-    return deployments
+  byHand: ({ deployments, kind = "deployment" }, { environment, isPending }) =>
+    deployments
       .filter(({ uid }) => isPending(uid))
       .map(({ namespace, name, original }) =>
         kubectl(environment, "-n", namespace, "scale", `${kind}/${name}`, `--replicas=${original}`),
-      );
-  },
+      ),
 });

@@ -39,7 +39,7 @@ export async function drain(
   // A cordon alone proves nothing, as when others have removed the node's pods first.
   for (const { kind, id, name } of targets)
     if (kind === "node" && !tested.has(name) && pods.some(({ node }) => node === name))
-      context.spare([id], `no pod was evicted from ${name}`);
+      context.spareTargets([id], `no pod was evicted from ${name}`);
 }
 
 /** Empty if the credentials may not list them. */

@@ -1,11 +1,10 @@
 import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
-import { selectSchema } from "../../../../scenarios/select.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
 import { count, isDaemon, listed, type Cluster, type Node, type Pod } from "../../../core/index.ts";
 import {
   clusterOf,
-  definePlatformFault,
+  defineFault,
   inCluster,
   matchNodes,
   matchPods,
@@ -18,36 +17,22 @@ import {
 } from "../../../kinds/index.ts";
 import { mostDown, workloadSums } from "../../../planning/index.ts";
 import { kubectl, resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
-import { alreadyAnnotated, annotationsFor, noAnnotations, ownAmong, retry, readLeft } from "../../../undoing/index.ts";
+import { annotationMarks, ifUnchanged } from "../../../undoing/index.ts";
 import { askBudgets, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, podKilling, podNames, seenToEnd } from "../objects/pods.ts";
 import { preflightDeletions, preflightEvictions } from "../objects/dry-runs.ts";
 import { requireAdmitted } from "../../undo-records.ts";
 import { budgetRule, drain } from "./drain.ts";
 
-/** Stored on each node that was not already cordoned, by the patch that cordons it. */
-const left = z.strictObject({});
-const record = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
-  /** The nodes that were not already cordoned. */
-  nodes: z.array(z.strictObject({ name: z.string(), uid: z.string() })),
-});
-const settings = z.object({
-  withinMs: z.number(),
-  kill: z.boolean().optional(),
-  keptOut: z.object({ workloads: z.array(z.string()), select: selectSchema }).optional(),
+const marks = annotationMarks({
+  /** The record lists the nodes that were not already cordoned. */
+  record: z.strictObject({ nodes: z.array(z.strictObject({ name: z.string(), uid: z.string() })) }),
+  mark: z.strictObject({}),
+  changes: { list: "nodes", resource: resources.nodes },
 });
 
-interface Spec {
-  within: number;
-  force: boolean;
-  deleteEmptyDirData: boolean;
-  workloads?: string[];
-  kill?: boolean;
-}
-
-export default definePlatformFault<Spec>({
+export default defineFault({
+  name: "node-drain",
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [
@@ -94,10 +79,13 @@ export default definePlatformFault<Spec>({
   conditionalPermissions: [
     { neededFor: "kill: true", ...podKilling.permissions, whenSet: ({ kill }) => kill === true },
   ],
-  traits: { wording: { participle: "drained" } },
+  wording: { participle: "drained" },
+  together: true,
+  isSelfVerifying: true,
+  ...marks.recovery,
 
-  async plan(spec, context) {
-    const { inventory, rng, world, lastsMs } = context;
+  async prepare(spec, context) {
+    const { inventory, rng, world } = context;
     const select = spec.select ?? {};
     const cluster = clusterOf(inventory, spec.id);
     const { workloads, kill } = spec;
@@ -110,7 +98,7 @@ export default definePlatformFault<Spec>({
     const drawn = workloads && pick === "all" && occupied.length > 0 ? matched : pickFrom(occupied, pick, rng);
     const byNode = Map.groupBy(evictable, ({ node }) => node);
     const podsOn = ({ name }: Node): Pod[] => byNode.get(name) ?? [];
-    const isAllowed = (node: Node): boolean => mayEvict(podsOn(node), spec, context);
+    const isAllowed = (node: Node): boolean => mayEvict(podsOn(node), spec.force, context);
     const isGentle = (node: Node): boolean => isAllowed(node) && keepsShares(podsOn(node), cluster, world);
     const isBetter = [isGentle, isAllowed].find((is) => occupied.filter(is).length >= Math.max(1, drawn.length));
     const isRedrawn = typeof pick === "number" && isBetter && !drawn.every(isBetter);
@@ -126,22 +114,16 @@ export default definePlatformFault<Spec>({
       : `evict ${count(pods.length, "pod")} (not undone); ${workloads ? "other" : "DaemonSet and static"} pods stay; ` +
         `the drain fails if a disruption budget still refuses after ${formatDuration(spec.within)}${budgets.says}`;
     const names = picked.map(({ name }) => name);
-    return {
+    context.plan({
       targets: [...picked.map((node) => ({ ...nodeTarget(node), survives: true as const })), ...pods.map(podTarget)],
       says:
         `drain ${names.join(", ")}: cordon (undone by uncordon) and ${removal}` +
         (spec.force && alone.length > 0 ? `; nothing replaces ${podNames(alone)}` : "") +
         (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
-      undo: { fault: spec.id, lastsMs, nodes: cordons.map(({ name, uid }) => ({ name, uid })) },
       movesTargets: true,
       ...(!kill && !workloads && { isMaintenance: true }),
       ...(!kill && { waitsMs: spec.within + goneWithinMs(pods) }),
       effectWithinMs: goneWithinMs(pods, kill ? 0 : undefined),
-      settings: {
-        withinMs: spec.within,
-        ...(kill && { kill }),
-        ...(workloads && { keptOut: { workloads, select: pick === "all" ? select : { names } } }),
-      },
       objections: [
         ...budgets.objections,
         ...(spec.force || alone.length === 0
@@ -150,55 +132,46 @@ export default definePlatformFault<Spec>({
         ...(spec.deleteEmptyDirData || losing.length === 0
           ? []
           : [`the emptyDir volumes of ${podNames(losing)} would be lost, which deleteEmptyDirData: false forbids`]),
-        ...cordons.flatMap(({ name, annotations }) => alreadyAnnotated(`node ${name}`, annotations) ?? []),
+        ...cordons.flatMap((node) => marks.objection(`node ${node.name}`, node) ?? []),
       ],
-    };
+    });
+    return { nodes: cordons.map(({ name, uid }) => ({ name, uid })), drained: pick === "all" ? select : { names } };
   },
 
-  claims: (undoRecord) => record.parse(undoRecord).nodes.map(({ uid }) => uid),
-
-  async preflight(plan, context) {
-    const { fault, lastsMs, nodes } = record.parse(plan.undo);
+  async preflight(settings, context) {
     const client = await context.world.kubernetes();
-    for (const { name, uid } of nodes) {
-      const dryRun = (annotations: object, unschedulable: true | null) => () =>
-        client.merge(
-          { resource: resources.nodes, name },
-          { metadata: { uid, annotations }, spec: { unschedulable } },
-          { signal: context.signal, dryRun: true },
-        );
-      await requireAdmitted("its undo", dryRun(noAnnotations, null), context);
-      await requireAdmitted("it", dryRun(annotationsFor(fault, lastsMs, {}, context), true), context);
-    }
-    await (settings.parse(plan.settings).kill ? preflightDeletions : preflightEvictions)(plan, context);
-  },
-
-  async inject({ targets, undo, effectWithinMs = 0, settings: given }, context) {
-    const { fault, lastsMs, nodes } = record.parse(undo);
-    const client = await context.world.kubernetes();
-    for (const { name, uid } of nodes) {
-      const patch = {
-        metadata: { uid, annotations: annotationsFor(fault, lastsMs, {}, context) },
+    for (const node of context.state.nodes) {
+      const { name, uid } = node;
+      const dryRun = (patch: object) => () =>
+        client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal, dryRun: true });
+      await requireAdmitted("its undo", dryRun(marks.removal({ uid }, { spec: { unschedulable: null } })), context);
+      const cordon = {
+        metadata: { uid, annotations: marks.annotations(context, node) },
         spec: { unschedulable: true },
       };
-      await context.strike([uid], () =>
-        retry(context, () => client.merge({ resource: resources.nodes, name }, patch, { signal: context.signal })),
-      );
+      await requireAdmitted("it", dryRun(cordon), context);
     }
-    const pods = targets.filter(({ kind }) => kind === "pod");
-    const { kill, withinMs } = settings.parse(given);
-    if (kill) return podKilling.inject(pods, 0, context);
-    await drain(targets, { withinMs, goneWithinMs: effectWithinMs }, context);
+    await (settings.kill ? preflightDeletions : preflightEvictions)(settings, context);
   },
 
-  async observe({ targets }, context) {
+  async inject({ kill, within }, context) {
+    const { targets, state, planned } = context;
+    for (const node of state.nodes)
+      await context.strike([node.uid], () => marks.annotate(node, context, { spec: { unschedulable: true } }));
+    const pods = targets.filter(({ kind }) => kind === "pod");
+    if (kill) return podKilling.inject(pods, 0, context);
+    await drain(targets, { withinMs: within, goneWithinMs: planned.effectWithinMs ?? 0 }, context);
+  },
+
+  async isActive(_settings, context) {
+    const { targets } = context;
     const client = await context.world.kubernetes();
     const nodes = targets
       .filter(({ kind }) => kind === "node")
       .map(async ({ id, name }) => {
         const node = await client.find<V1Node>({ resource: resources.nodes, name }, { signal: context.signal });
-        const took = node?.metadata?.uid !== id || node.spec?.unschedulable === true;
-        return { id, took, says: took ? `${name} is cordoned` : `${name} is not cordoned` };
+        const active = node?.metadata?.uid !== id || node.spec?.unschedulable === true;
+        return { id, active, says: active ? `${name} is cordoned` : `${name} is not cordoned` };
       });
     return [
       ...(await Promise.all(nodes)),
@@ -210,12 +183,11 @@ export default definePlatformFault<Spec>({
   },
 
   /** A cordon keeps out no pod that tolerates it, and doesn't cover a node that joins later. */
-  async finalCheck({ targets, settings: given }, { world, signal }) {
-    const { workloads, select = {} } = settings.parse(given).keptOut ?? {};
+  async finalCheck({ workloads }, { targets, state, world, signal }) {
     if (!workloads) return [];
     const namespaces = [...new Set(workloads.map((one) => one.split("/")[0]!))];
     const cluster = await (await world.kubernetes()).cluster({ signal, namespaces });
-    const nodes = new Set<string | undefined>(matchNodes(cluster, select).map(({ name }) => name));
+    const nodes = new Set<string | undefined>(matchNodes(cluster, state.drained).map(({ name }) => name));
     const back = matchPods(cluster, {}).filter(
       (pod) => nodes.has(pod.node) && isAmong(pod, workloads) && !targets.some(({ id }) => id === pod.uid),
     );
@@ -224,27 +196,21 @@ export default definePlatformFault<Spec>({
       : [`${podNames(back)} started on ${listed([...new Set(back.map(({ node }) => node!))])}`];
   },
 
-  async undo(undoRecord, context) {
-    const { fault, nodes } = record.parse(undoRecord);
-    if (nodes.length === 0) return "nothing to uncordon: all were already cordoned";
+  async undo(_settings, context) {
+    if (context.state.nodes.length === 0) return "nothing to uncordon: all were already cordoned";
     const client = await context.world.kubernetes();
-    const refs = nodes.map(({ name, uid }) => ({ resource: resources.nodes, name, uid }));
     // Autoscalers remove empty nodes. Whether one that is gone is missed is for its target record to say.
     const { notAsBefore: _, ...allowingRemoval } = context;
     const isCordoned = ({ spec }: V1Node): boolean => spec?.unschedulable === true;
-    const own = await ownAmong(client, refs, fault, allowingRemoval, isCordoned);
+    const own = await marks.findMarked(allowingRemoval, isCordoned);
     if (own.length === 0) return "nothing to uncordon: no node has the annotations of this run";
     const said: string[] = [];
     for (const { ref, object } of own) {
       const cordoned = isCordoned(object);
       const others = `${ref.name} was uncordoned by someone else`;
       if (!cordoned) context.hadEnded?.(others);
-      const { uid, resourceVersion } = object.metadata!;
       // null removes the key, as uncordon does.
-      const patch = {
-        metadata: { uid, resourceVersion, annotations: noAnnotations },
-        ...(cordoned ? { spec: { unschedulable: null } } : {}),
-      };
+      const patch = marks.removal(ifUnchanged(object), cordoned ? { spec: { unschedulable: null } } : {});
       const { spec } = await client.merge<V1Node>(ref, patch, { signal: context.signal });
       if (spec?.unschedulable === true) throw new Error(`node ${ref.name} is still cordoned`);
       context.progress?.done(ref.uid);
@@ -253,21 +219,12 @@ export default definePlatformFault<Spec>({
     return said.join("; ");
   },
 
-  fromTags: (fault, things) => ({
-    fault,
-    lastsMs: 0,
-    nodes: readLeft(things, "nodes", left).map(({ name, id: uid }) => ({ name, uid })),
-  }),
-
-  byHand: (undoRecord, environment, _run, isPending) =>
-    record
-      .parse(undoRecord)
-      .nodes.filter(({ uid }) => isPending(uid))
-      .map(({ name }) => kubectl(environment, "uncordon", name)),
+  byHand: ({ nodes }, { environment, isPending }) =>
+    nodes.filter(({ uid }) => isPending(uid)).map(({ name }) => kubectl(environment, "uncordon", name)),
 });
 
 /** Whether the drill and the environment let each of these pods go. The guard has the last word. */
-function mayEvict(pods: readonly Pod[], { force }: Spec, { world, isAllowed }: PlanContext): boolean {
+function mayEvict(pods: readonly Pod[], force: boolean, { world, isAllowed }: PlanContext): boolean {
   return pods.every(
     (pod) =>
       (force || pod.workload !== undefined) &&

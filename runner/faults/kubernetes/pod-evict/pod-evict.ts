@@ -1,14 +1,13 @@
 import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
-import { definePlatformFault, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
+import { defineFault, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
 import { askBudgets, evict, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, mirrorObjections, podKilling, podNames, replacedBy, seenToEnd } from "../objects/pods.ts";
 import { preflightEvictions } from "../objects/dry-runs.ts";
 
-const settings = z.object({ graceSeconds: z.number().optional(), withinMs: z.number() });
-
-export default definePlatformFault<{ graceSeconds?: number; within: number }>({
+export default defineFault({
+  name: "pod-evict",
   summary: "evicts Kubernetes pods, respecting disruption budgets",
   example: { within: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 2 } },
   schema: z.strictObject({
@@ -19,9 +18,11 @@ export default definePlatformFault<{ graceSeconds?: number; within: number }>({
   needs: ["kubernetes"],
   permissions: { rbac: [...inventoryRules, ...evictionRules] },
   standardFailure: () => "evicted",
-  traits: { wording: { participle: "evicted" } },
+  wording: { participle: "evicted" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async pick(spec, context) {
     const { world } = context;
     const picked = pickPods(spec, context);
     const budgets = await askBudgets(
@@ -31,21 +32,13 @@ export default definePlatformFault<{ graceSeconds?: number; within: number }>({
     return {
       targets: picked.map(podTarget),
       says: `evict ${podNames(picked)} (not undone: ${replacedBy(picked)}); evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`,
-      undo: null,
       waitsMs: spec.within,
       effectWithinMs: goneWithinMs(picked, spec.graceSeconds),
-      settings: {
-        withinMs: spec.within,
-        ...(spec.graceSeconds === undefined ? {} : { graceSeconds: spec.graceSeconds }),
-      },
       objections: [...mirrorObjections(picked), ...budgets.objections],
     };
   },
 
-  observe: ({ targets }, context) => seenToEnd(targets, context),
   preflight: preflightEvictions,
-
-  async inject({ targets, settings: given }, context) {
-    await evict(targets, settings.parse(given), context);
-  },
+  inject: ({ graceSeconds, within }, context) => evict(context.targets, { graceSeconds, withinMs: within }, context),
+  isActive: (_settings, context) => seenToEnd(context.targets, context),
 });

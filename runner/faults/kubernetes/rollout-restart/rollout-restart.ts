@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { count, type Target, type Workload } from "../../../core/index.ts";
 import {
-  definePlatformFault,
+  defineFault,
   inNamespaces,
   inventoryRules,
   pickControlPlane,
@@ -31,7 +31,8 @@ type Restartable = keyof typeof resourceOf;
 
 const restartedAt = "kubectl.kubernetes.io/restartedAt";
 
-export default definePlatformFault({
+export default defineFault({
+  name: "rollout-restart",
   summary: "restarts the pods of workloads, as a rollout does",
   description:
     "Works like `kubectl rollout restart`, or sets `restartAt` if `select.owner` is an Argo Rollout. Other faults do not wait for the rollout to finish. The recovery does. With `select.mesh`, they wait until the old pods of the control plane are gone.",
@@ -44,9 +45,11 @@ export default definePlatformFault({
   },
   kubernetes: { rbacFor: rolloutRules },
   standardFailure: () => "rollout",
-  traits: { wording: { participle: "restarted" } },
+  wording: { participle: "restarted" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { world } = context;
     refuseCustomOwner(spec, context, "and there is no standard way to restart one");
     const controlPlane = spec.select?.mesh && pickControlPlane(spec, context);
@@ -72,35 +75,38 @@ export default definePlatformFault({
       says:
         `restart ${picked.map(({ ref, namespace }) => `${ref} in ${namespace}`).join(", ")}: every pod is replaced, at the pace that its update ` +
         `strategy allows (not undone); the drill continues once ${controlPlane ? "the old pods are gone" : "the rollout has started"}`,
-      undo: null,
       objections: picked.flatMap((one, index) => whyNothingRestarts(one, live[index]) ?? []),
     };
-    if (!controlPlane) return plan;
+    if (!controlPlane) return context.plan(plan);
     const inMesh = withWholeMesh({ ...plan, waitsMs: context.lastsMs }, controlPlane, context);
-    return withAdvice(inMesh, "control-plane", controlPlane.selected, context);
+    context.plan(await withAdvice(inMesh, "control-plane", controlPlane.selected, context));
   },
 
-  async preflight({ targets }, context) {
+  async preflight(_settings, context) {
     const annotations = restartAnnotations(context);
-    for (const target of targets)
+    for (const target of context.targets)
       await requireAdmitted("it", () => restart(target, annotations, context, { dryRun: true }), context);
   },
 
-  async inject({ targets, waitsMs }, context) {
+  async inject(_settings, context) {
+    const {
+      targets,
+      planned: { waitsMs },
+    } = context;
     const annotations = restartAnnotations(context);
     for (const target of targets)
       await context.strike([target.id], () => retry(context, () => restart(target, annotations, context)));
     if (waitsMs !== undefined) await waitUntilRestarted(targets, annotations, waitsMs, context);
   },
 
-  async observe({ targets }, { world, signal, run }) {
+  async isActive(_settings, { targets, world, signal, run }) {
     const client = await world.kubernetes();
     return Promise.all(
       targets.map(async (target) => {
         const { id, name, namespace, workload = name } = target;
         if (isRollout(workload)) {
           const { fresh } = await restartProgress(target, client, signal);
-          return { id, took: fresh > 0, says: `${workload} has ${count(fresh, "new pod")}` };
+          return { id, active: fresh > 0, says: `${workload} has ${count(fresh, "new pod")}` };
         }
         const live = await client.find<Live>({ resource: resourceOf[kindOf(target)], namespace, name }, { signal });
         const isOurs =
@@ -109,7 +115,7 @@ export default definePlatformFault({
         const pods = isOurs && observed ? updated : 0;
         return {
           id,
-          took: pods > 0,
+          active: pods > 0,
           says: isOurs
             ? `${workload} has ${pods} ${pods === 1 ? "pod" : "pods"} with the new template`
             : `${workload} now has a different template`,
@@ -119,7 +125,7 @@ export default definePlatformFault({
   },
 
   /** Old pods go on serving beside new ones that never get ready, so counting pods is not enough. */
-  async missing({ targets }, { world, signal }) {
+  async checkRecovery(_settings, { targets, world, signal }) {
     const client = await world.kubernetes();
     const unfinished = targets.map(async (target) => {
       const { id, name, namespace, workload = name } = target;

@@ -5,9 +5,9 @@ import {
   listed,
   matchesPatterns,
   time,
-  type FaultPlan,
   type Labels,
   type MeshKind,
+  type Pod,
   type Remedy,
 } from "../../../core/index.ts";
 import {
@@ -32,21 +32,23 @@ import {
 import { retry, waitUntil } from "../../../undoing/index.ts";
 import { webhooksServedBy } from "../../kubernetes/workloads/own-webhooks.ts";
 import { goneWithinMs } from "../../kubernetes/objects/pods.ts";
+import type { DraftPlan } from "./blast-radius.ts";
 import { failingOpen, findUnproxied, replaceUnproxied } from "./unproxied-pods.ts";
 
-/** Part of the undo record, and of the ownership tags. */
+/** An outage as the undo record and the ownership annotations have it. */
 export const outageRecord = z.strictObject({
   kind: z.enum(["linkerd", "istio", "istio-ambient"]),
   /** If pods can start without a proxy: when the newest pod that already had none was created, or 0. */
   unproxiedAfterMs: z.number().optional(),
 });
 
-const beforeSchema = z.object({
-  /** For messages. */
-  owners: z.string(),
-  workloads: z.array(z.object({ namespace: z.string(), workload: z.string().optional() })),
-  attempts: z.array(z.string()),
-});
+/** The selected workloads, and the attempts to start their pods that were made before the outage. */
+export interface PodStarts {
+  /** Their names, for messages. */
+  readonly owners: string;
+  readonly workloads: readonly Pick<Pod, "namespace" | "workload">[];
+  readonly attempts: readonly string[];
+}
 
 interface Named {
   readonly namespace?: string | undefined;
@@ -59,18 +61,18 @@ interface CreationEvent extends KubernetesObject {
   readonly count?: number;
 }
 
-/** For the control plane to start, and pods to be replaced. */
+/** The time for the control plane to start, and for pods to be replaced. */
 export const outageUndoMs = 5 * 60_000;
 /** How long the API server may still miss a webhook whose pod is ready. */
 const routedWithinMs = 3_000;
 
-/** @param webhooks those that the part serves */
+/** Adds the outage of a part to a plan. @param webhooks the webhooks that the part serves */
 export async function planOutage(
-  plan: FaultPlan,
+  plan: DraftPlan,
   { mesh, parts: [part], selected }: ControlPlane,
   webhooks: readonly AdmissionWebhook[],
   context: PlanContext,
-): Promise<FaultPlan> {
+): Promise<{ plan: DraftPlan; mesh: z.output<typeof outageRecord>; podStarts: PodStarts }> {
   const injector = { kind: mesh.kind, webhooks: failingOpen(webhooks) };
   const unproxied = injector.webhooks.length > 0 ? await findUnproxied(injector, context) : undefined;
   const unproxiedAfterMs = unproxied?.reduce((max, { createdMs }) => Math.max(max, createdMs), 0);
@@ -87,23 +89,26 @@ export async function planOutage(
     : part === mesh.injector
       ? "; no pod that needs the injector can be created meanwhile, and controllers may take minutes to try again"
       : "";
-  return {
+  const extended = {
     ...plan,
     says: `${plan.says}${meanwhile}`,
     participle: "stopped",
-    undo: { ...plan.undo, mesh: { kind: mesh.kind, ...(unproxied && { unproxiedAfterMs }) } },
     ...(unproxied && { remedies: [failClosed(mesh.kind)] }),
     waitsMs: goneWithinMs(own),
     effectWithinMs: context.lastsMs,
-    before: { owners: ownersOf(selected), workloads, attempts: await attemptsOf(workloads, context) },
     objections: [
-      ...plan.objections,
+      ...(plan.objections ?? []),
       ...(part === mesh.injector && webhooks.length === 0
         ? [
             `no webhook names a Service of ${part!.ref}, so firedrill can't tell what happens to new pods without it, including its own`,
           ]
         : []),
     ],
+  };
+  return {
+    plan: extended,
+    mesh: { kind: mesh.kind, ...(unproxied && { unproxiedAfterMs }) },
+    podStarts: { owners: ownersOf(selected), workloads, attempts: await attemptsOf(workloads, context) },
   };
 }
 
@@ -169,8 +174,10 @@ export async function waitUntilRestarted(
 }
 
 /** Proxies keep what they know, so the outage has no effect until a pod is replaced. Undefined once that was tried. */
-export async function whyUntested({ before }: FaultPlan, context: ObserveContext): Promise<string | undefined> {
-  const { owners, workloads, attempts } = beforeSchema.parse(before);
+export async function whyUntested(
+  { owners, workloads, attempts }: PodStarts,
+  context: ObserveContext,
+): Promise<string | undefined> {
   const known = new Set(attempts);
   return (await attemptsOf(workloads, context)).every((one) => known.has(one))
     ? `nothing tried to start a new pod of ${owners} meanwhile`
@@ -217,7 +224,7 @@ async function podsOf({ namespace, name }: Named, { world, signal }: ObserveCont
 
 /** An id for each pod of these workloads, and for each sign that a webhook kept one from being created. */
 async function attemptsOf(
-  workloads: z.output<typeof beforeSchema>["workloads"],
+  workloads: PodStarts["workloads"],
   { world, signal }: Pick<PlanContext, "world" | "signal">,
 ): Promise<string[]> {
   const client = await world.kubernetes();

@@ -47,8 +47,8 @@ describe("network-deny", () => {
     one.kubernetes.get("pods", "web-1").spec.hostNetwork = true;
     const { objections, before, unobservable } = await one.plan(selecting("web-1", "web-2"));
     assert.deepEqual(
-      [objections, before, unobservable],
-      [["web-1 uses the host network, which policies don't apply to"], undefined, undefined],
+      [objections, before?.["states"], unobservable],
+      [["web-1 uses the host network, which policies don't apply to"], { all: { checks: {} } }, undefined],
     );
   });
 
