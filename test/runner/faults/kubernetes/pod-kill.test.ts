@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import nodeDrain from "../../../../runner/faults/kubernetes/node-drain/node-drain.ts";
 import nodeLoss from "../../../../runner/faults/kubernetes/node-loss/node-loss.ts";
 import podKill from "../../../../runner/faults/kubernetes/pod-kill/pod-kill.ts";
+import { prepareFault } from "../../../../runner/kinds/index.ts";
 import { wayLabels } from "../../../../runner/platform/machines/way.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
 import { failure } from "./fake-kubernetes.ts";
@@ -115,7 +116,8 @@ describe("pod-kill", () => {
 
   it("needs an environment with Kubernetes", async () => {
     const inventory = { ...new FakeAws().inventory(), kubernetes: undefined };
-    const plan = podKill.plan(
+    const plan = prepareFault(
+      podKill,
       { id: "f", kind: "pod-kill", select: {} },
       { inventory, lastsMs: 60_000, rng: undefined!, world: undefined! },
     );

@@ -5,13 +5,14 @@ import type { FaultPlan, MeshKind } from "../../../../runner/core/index.ts";
 import containerSignal from "../../../../runner/faults/kubernetes/container-signal/container-signal.ts";
 import deploymentScale from "../../../../runner/faults/kubernetes/deployment-scale/deployment-scale.ts";
 import rolloutRestart from "../../../../runner/faults/kubernetes/rollout-restart/rollout-restart.ts";
+import { undoOf, type Fault } from "../../../../runner/kinds/index.ts";
 import { refusalsFor } from "../../../../runner/planning/index.ts";
 import { reachOf } from "../../../../runner/planning/plan.ts";
 import { undoFault } from "../../../../runner/undoing/index.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
 import { FakeMesh } from "./fake-mesh.ts";
-import { names, underTest, type Fault } from "../fault-under-test.ts";
+import { names, underTest } from "../fault-under-test.ts";
 
 const ofWeb = (mesh: string, more = {}) => ({ select: { namespace: "shop", owner: "deployment/web", mesh, ...more } });
 
@@ -30,8 +31,7 @@ function inMesh(kind: MeshKind, fault: Fault, settings: object = {}) {
       clock.until(
         undoFault({
           id: "f",
-          fault,
-          record: undo!,
+          undo: undoOf(fault, undo!),
           world,
           clock,
           run: { id: "run-1", drill: "d" },
