@@ -1,15 +1,6 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
-import {
-  advice,
-  ExpectedError,
-  listed,
-  messageOf,
-  Refused,
-  shortName,
-  type UndoRecord,
-  type Volume,
-} from "../core/index.ts";
+import { advice, ExpectedError, listed, messageOf, Refused, shortName, type Volume } from "../core/index.ts";
 import type { FaultContext } from "../kinds/index.ts";
 import { codeOf, isConflict, isDenied, isGone, missingRight, type MachineRef } from "../platform/index.ts";
 import { retry } from "../undoing/index.ts";
@@ -31,12 +22,6 @@ export function hasNotBegun({ marks }: { readonly marks?: object | undefined }):
  */
 export function objectName(fault: string, { run }: Pick<FaultContext, "run">): string {
   return `firedrill-${hash("sha256", `${run.id}\n${fault}`).slice(0, 16)}`;
-}
-
-/** For `Fault.claims`, of a record that lists the pods which it annotates. */
-export function claimsPods(record: UndoRecord): string[] {
-  const { pods = [] } = z.object({ pods: z.array(z.object({ uid: z.string() })).optional() }).parse(record);
-  return pods.map(({ uid }) => uid);
 }
 
 /**

@@ -89,7 +89,7 @@ export function readRecord(kind: Fault, record: UndoRecord): Work {
 
 /** The state in an undo record, validated by the fault's `record`. Without one, it is the rest of the record as it is. */
 export function storedState(kind: Fault, { fault: _fault, lastsMs: _lastsMs, ...state }: UndoRecord): object {
-  return (kind.record?.parse(state) ?? state) as object;
+  return kind.record?.parse(state) ?? state;
 }
 
 /** Splits a state into the keys of the fault's `record` and the others. */
