@@ -187,6 +187,8 @@ export interface Recovery<Stored> {
    * @throws when the marks lack the data, because they were edited or come from a newer version
    */
   fromTags?(resources: readonly TaggedResource[], fault: string): NoInfer<Stored>;
+  /** The record's `marks` cover only a part of what it changes, so `undo` is called even while they are empty. */
+  readonly hasPartialMarks?: true;
   /** What it changes has no marks, so a sweep from another machine finds nothing. That is implied without `fromTags`. */
   readonly isUntagged?: true;
   /** Removes the marks, once the engine has seen the fault end. */

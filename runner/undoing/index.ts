@@ -17,11 +17,8 @@ export {
 export {
   alreadyTagged,
   expiryGraceMs,
-  inTags,
   isTaggedBy,
-  liveGroups,
   lookUntilFound,
-  noRoomFor,
   onceVisible,
   ownershipFilter,
   ownershipTagKeys,
@@ -31,6 +28,19 @@ export {
   waitUntil,
   type TagContext,
 } from "./ownership-tags.ts";
+export {
+  changedResources,
+  createdResources,
+  markedIn,
+  ownRecord,
+  storedOn,
+  taggable,
+  taggedByAnother,
+  taggedRecord,
+  tagsRecord,
+  type MarkingContext,
+  type UndoContext,
+} from "./marking.ts";
 export { listReadable, type Found } from "./list-readable.ts";
 export { dropLeftTables, tableCleanup, type LeftTable } from "./postgres-tables.ts";
 export {
@@ -47,13 +57,9 @@ export {
   arrivesWithinMs,
   lateMs,
   machinesAmong,
-  markedIn,
   ownIds,
   removeOnceFree,
-  removeOwnershipTags,
   restoreAll,
-  taggedByAnother,
-  tagsRecord,
   cleanupOf,
   undoAttempts,
   undoFault,

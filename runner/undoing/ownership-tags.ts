@@ -1,11 +1,11 @@
-import { pauseMs, advice, byName, jsonOf, shortName, type Clock, type Group } from "../core/index.ts";
+import { advice, jsonOf, pauseMs, type Clock } from "../core/index.ts";
 import { z } from "zod";
 import type { FaultContext, InjectContext, TaggedResource, PlanContext } from "../kinds/index.ts";
-import { codeOf, type World } from "../platform/index.ts";
+import { codeOf } from "../platform/index.ts";
 
 type Tags = Readonly<Record<string, string>>;
 
-/** The tags of everything that a run creates or changes: an undo finds its things by them, and touches nothing else. */
+/** The tags of everything that a run creates or changes: an undo finds its resources by them, and touches nothing else. */
 export const ownershipTagKeys = {
   run: "firedrill:run",
   drill: "firedrill:drill",
@@ -71,7 +71,7 @@ export function ownershipTagsFor(
   };
 }
 
-/** The same, where values have a maximum length: the overflow continues in the next tag. */
+/** Fits ownership tags to AWS's maximum length of a value: the overflow continues in the next tag. */
 export function inTags(marks: Tags): Tags {
   const text = marks[ownershipTagKeys.undo] ?? "";
   const parts = text.match(new RegExp(`.{1,${longestValue}}`, "g")) ?? [];
@@ -136,18 +136,19 @@ function noteIn(marks: Tags): Note | undefined {
 }
 
 /**
- * What a kind recorded on resources of one type, for {@link Fault.fromMarks}.
+ * What a kind recorded on resources of one type, for a fault's `fromTags`.
  *
  * @throws if one has a different type, or doesn't match the schema
  */
 export function readLeft<T>(
-  things: readonly TaggedResource[],
+  resources: readonly TaggedResource[],
   type: string,
   schema: z.ZodType<T>,
 ): (Omit<TaggedResource, "left"> & { readonly left: T })[] {
-  return things.map((thing) => {
-    if (thing.type !== type) throw new Error(`${thing.type} ${thing.name} is not what this kind marks (${type})`);
-    return { ...thing, left: schema.parse(thing.left) };
+  return resources.map((resource) => {
+    if (resource.type !== type)
+      throw new Error(`${resource.type} ${resource.name} is not what this kind marks (${type})`);
+    return { ...resource, left: schema.parse(resource.left) };
   });
 }
 
@@ -156,8 +157,11 @@ export function isTaggedBy(tags: Tags | undefined, fault: string, { run }: Pick<
   return tags?.[ownershipTagKeys.run] === run.id && tags[ownershipTagKeys.fault] === fault;
 }
 
-/** The filters that find what carries them. */
-export function ownershipFilter(fault: string, { run }: Pick<FaultContext, "run">): Record<string, readonly string[]> {
+/** The EC2 filters that find the resources with the ownership tags of this fault of this run. */
+export function ownershipFilter({
+  run,
+  fault,
+}: Pick<FaultContext, "run"> & { readonly fault: string }): Record<string, readonly string[]> {
   return { [`tag:${ownershipTagKeys.run}`]: [run.id], [`tag:${ownershipTagKeys.fault}`]: [fault] };
 }
 
@@ -194,7 +198,7 @@ export async function waitOutStaleTags<T extends { readonly marked: readonly str
 
 /** AWS is only eventually consistent: something just created or changed may not be reported yet. */
 const settlesMs = 3_000;
-/** The same for calls on a resource that was just created, which fail until it is visible. */
+/** Calls on a resource that was just created fail until it is visible. */
 const visibleWithinMs = 15_000;
 const lookAgainMs = 300;
 
@@ -264,13 +268,4 @@ export async function waitUntil(
     await clock.sleep(pauseMs(sinceMs, clock), signal);
   }
   awaits?.(undefined);
-}
-
-/** Groups as they are now, with an objection for each that a run has marked. */
-export async function liveGroups(
-  names: readonly string[],
-  world: World,
-): Promise<{ live: Omit<Group, "roles">[]; marked: string[] }> {
-  const live = (await (await world.autoScaling()).groups({ names })).toSorted(byName);
-  return { live, marked: live.flatMap(({ name, tags }) => alreadyTagged(`group ${shortName(name)}`, tags) ?? []) };
 }

@@ -1,4 +1,3 @@
-import { z } from "zod";
 import {
   DeadlineExceeded,
   messageOf,
@@ -23,7 +22,7 @@ import {
 } from "../kinds/index.ts";
 import { actFor, byHandText, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
 import { trackProgress } from "./progress.ts";
-import { isTaggedBy, lookUntilFound, ownershipOf, ownershipTagsAmong, waitUntil } from "./ownership-tags.ts";
+import { lookUntilFound, waitUntil } from "./ownership-tags.ts";
 
 const retryAfterMs = 500;
 /** How many conflicts in a row are tolerated: kubelets and controllers write to the objects that an undo changes. */
@@ -110,7 +109,7 @@ export class NeedsHuman extends Error {
  * Makes the attempts of one undo. What an attempt finds already ended was ended by others, unless an earlier attempt may
  * have changed something.
  */
-export function undoAttempts(work: (context: FaultContext) => Promise<string>): typeof work {
+export function undoAttempts<Context extends FaultContext>(work: (context: Context) => Promise<string>): typeof work {
   const own = { changes: 0 };
   return (context) => countChanges(own, () => work(own.changes === 0 ? context : { ...context, hadEnded: () => {} }));
 }
@@ -228,8 +227,6 @@ export const lateMs = 5 * 60_000;
 /** How long the undo of an AWS fault is retried: longer than AWS may return stale data. */
 export const undoWithinMs = lateMs + 60_000;
 
-type Tags = Readonly<Record<string, string>>;
-
 export type Standing =
   /** As the injection left it. */
   | "ours"
@@ -242,10 +239,10 @@ export type Standing =
   | "failed";
 
 export interface Restoring<T> {
-  readonly things: readonly T[];
+  readonly resources: readonly T[];
   /** The names by which `byHand` asks whether it is still to be restored. */
-  stepsOf(thing: T): readonly string[];
-  /** The current state of each, in the order of `things`. */
+  stepsOf(resource: T): readonly string[];
+  /** The current state of each, in the order of `resources`. */
   look(): Promise<readonly Standing[]>;
   /**
    * Restores one, with an idempotent call.
@@ -253,7 +250,7 @@ export interface Restoring<T> {
    * @param looks `as before` if it is reported as unchanged although it was changed
    * @returns what was done; undefined when it could not be done just now
    */
-  restore(thing: T, looks: "ours" | "as before"): Promise<string | undefined>;
+  restore(resource: T, looks: "ours" | "as before"): Promise<string | undefined>;
   /** The message if it was not restored. */
   readonly otherwise: string | (() => string);
   /** How long each must be reported as restored, if the call only starts the restoration. */
@@ -272,7 +269,7 @@ const showsWithinMs = 5_000;
  */
 export async function restoreAll<T>(
   context: FaultContext,
-  { things, stepsOf, look, restore, otherwise, steadyMs = 0 }: Restoring<T>,
+  { resources, stepsOf, look, restore, otherwise, steadyMs = 0 }: Restoring<T>,
 ): Promise<string[]> {
   const { clock, progress } = context;
   const said = new Map<T, string>();
@@ -283,87 +280,36 @@ export async function restoreAll<T>(
   let settledMs: number | undefined;
   await waitUntil(context, lateMs, otherwise, async () => {
     const standings = await look();
-    for (const [index, thing] of things.entries())
-      for (const step of stepsOf(thing))
+    for (const [index, resource] of resources.entries())
+      for (const step of stepsOf(resource))
         if (typeof standings[index] === "object") progress?.done(step);
         else progress?.seen(step, standings[index] === "as before");
     let settled = true;
-    for (const [index, thing] of things.entries()) {
+    for (const [index, resource] of resources.entries()) {
       const standing = standings[index] ?? "between";
-      changed.delete(thing);
+      changed.delete(resource);
       if (typeof standing === "object") {
-        said.set(thing, standing.left);
-        if (!standing.expected) changed.set(thing, standing.left);
+        said.set(resource, standing.left);
+        if (!standing.expected) changed.set(resource, standing.left);
         continue;
       }
       if (standing === "failed") continue;
-      if (standing === "as before" && restored.has(thing)) continue;
+      if (standing === "as before" && restored.has(resource)) continue;
       settled = false;
       // The response may predate the change, or the restoration.
-      const toldSinceMs = standing === "ours" ? (restored.get(thing) ?? -Infinity) : startMs;
+      const toldSinceMs = standing === "ours" ? (restored.get(resource) ?? -Infinity) : startMs;
       if (standing === "between" || clock.now() - toldSinceMs < showsWithinMs) continue;
-      const done = await restore(thing, standing);
+      const done = await restore(resource, standing);
       if (done === undefined) continue;
-      restored.set(thing, clock.now());
-      for (const step of stepsOf(thing)) progress?.requested(step);
-      said.set(thing, done);
+      restored.set(resource, clock.now());
+      for (const step of stepsOf(resource)) progress?.requested(step);
+      said.set(resource, done);
     }
     settledMs = settled ? (settledMs ?? clock.now()) : undefined;
     return settledMs !== undefined && (restored.size === 0 || clock.now() - settledMs >= steadyMs);
   });
   for (const what of changed.values()) context.notAsBefore?.(what);
   return [...said.values()];
-}
-
-/**
- * The tags that an injection puts on each resource it changes, by resource id. Empty before it starts; missing from
- * journals that don't record them.
- */
-export const tagsRecord = z.record(z.string(), z.record(z.string(), z.string())).optional();
-type Marks = z.output<typeof tagsRecord>;
-
-/** The ids of the resources that an injection tags, from its undo record; none if it doesn't list them. */
-export function markedIn(record: UndoRecord): string[] {
-  return Object.keys(z.object({ marks: tagsRecord }).safeParse(record).data?.marks ?? {});
-}
-
-/**
- * Removes the ownership tags: those recorded in the journal, visible yet or not; otherwise the visible ones.
- *
- * @param things that still exist
- */
-export async function removeOwnershipTags(
-  marks: Marks,
-  things: readonly { readonly id: string; readonly tags?: Tags | undefined }[],
-  untag: (ids: readonly string[], tags: Tags) => Promise<void>,
-): Promise<void> {
-  const marked = things
-    .map(({ id, tags }) => ({ id, tags: marks?.[id] ?? ownershipTagsAmong(tags) }))
-    .filter(({ tags }) => Object.keys(tags).length > 0);
-  for (const [, alike] of Map.groupBy(marked, ({ tags }) => JSON.stringify(tags)))
-    await untag(
-      alike.map(({ id }) => id),
-      alike[0]!.tags,
-    );
-}
-
-/**
- * The reason to leave a resource alone if another run has tagged it since; otherwise undefined.
- *
- * @param own the ownership tags that the injection set, if the journal has them: any older tags are stale reads
- */
-export function taggedByAnother(
-  name: string,
-  tags: Tags | undefined,
-  own: Tags | undefined,
-  fault: string,
-  context: FaultContext,
-): string | undefined {
-  const mark = ownershipOf(tags ?? {});
-  if (mark === undefined || isTaggedBy(tags, fault, context)) return undefined;
-  const ownSince = ownershipOf(own ?? {})?.note?.since;
-  if (ownSince !== undefined && mark.note && mark.note.since < ownSince) return undefined;
-  return `${name} carries the tags of run ${mark.run}: left as it is`;
 }
 
 /**

@@ -20,8 +20,8 @@ export const mutants: readonly Mutant[] = [
     name: "an undo skips one of its machines",
     seed: 73,
     file: "runner/faults/aws/instances/stopped-instances.ts",
-    code: "things: which,",
-    instead: "things: which.slice(1),",
+    code: "resources: which,",
+    instead: "resources: which.slice(1),",
   },
   {
     name: "what an injection learns is not written down",
@@ -59,7 +59,7 @@ export const mutants: readonly Mutant[] = [
     name: "an undo believes what AWS says at first",
     seed: 1977,
     file: "runner/undoing/undo.ts",
-    code: 'if (standing === "as before" && restored.has(thing)) continue;',
+    code: 'if (standing === "as before" && restored.has(resource)) continue;',
     instead: 'if (standing === "as before") continue;',
   },
   {

@@ -79,7 +79,7 @@ export function readRecord(kind: Fault, record: UndoRecord): Work {
   if (kind.record) {
     const targets = targetsSchema.safeParse(record["targets"]).data ?? [];
     const step = { ids: targets.map(({ id }) => id), targets, state: storedState(kind, record) } as unknown as Step;
-    return { ...header, settings: {}, steps: hasNotBegun ? [] : [step] };
+    return { ...header, settings: {}, steps: hasNotBegun && !kind.hasPartialMarks ? [] : [step] };
   }
   const { settings, begun } = stepsSchema.parse(record);
   if (!begun && !hasNotBegun)
@@ -106,7 +106,10 @@ export function recordWith(
   { fault, lastsMs }: Pick<Work, "fault" | "lastsMs">,
   state: unknown,
 ): UndoRecord {
-  return { fault, ...(!releasedLayoutOf(kind)?.omitsDuration && { lastsMs }), ...splitState(kind, state).stored };
+  const { omitsDuration, repeatsHeaderIn: part } = releasedLayoutOf(kind) ?? {};
+  const header = { fault, ...(!omitsDuration && { lastsMs }) };
+  const record: UndoRecord = { ...header, ...splitState(kind, state).stored };
+  return part && record[part] ? { ...record, [part]: { ...header, ...record[part] } } : record;
 }
 
 /** The undo record before the injection. It is part of the approval. */

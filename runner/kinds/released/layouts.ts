@@ -13,18 +13,56 @@ interface ReleasedLayout {
   settings?(settings: Values, states: readonly Values[]): Values | undefined;
   /** Its undo record has no `lastsMs`. */
   readonly omitsDuration?: true;
+  /** The key of its record whose value has `fault` and `lastsMs` again. */
+  readonly repeatsHeaderIn?: string;
   /** For a sweep: adds what an earlier version left out of a record, from the environment that the run began with. */
   upgradeRecord?(record: UndoRecord, original: Environment): UndoRecord;
 }
 
 const aws: Readonly<Record<string, ReleasedLayout>> = {
+  "asg-launch-failure": { repeatsHeaderIn: "exclusion" },
+  "asg-suspend": { settings: ({ processes }) => ({ processes }) },
+  "ecs-task-stop": {},
   "edge-rule": { settings: ({ url }) => ({ url }) },
+  "elasticache-failover": {},
+  "etcd-member-kill": {},
+  "fis-experiment": { settings: (_settings, [state]) => experimentSettings(state as unknown as Experiment) },
+  "instance-isolate": {},
+  "instance-reboot": {},
+  "instance-stop": { settings: ({ how }) => (how === "crash" ? { how } : undefined) },
+  "instance-terminate": { settings: ({ how }) => ({ how }) },
+  "node-loss": {},
   "rds-failover": {
     settings: (_settings, states) => ({
       promote: Object.fromEntries(states.flatMap(({ id, reader }) => (reader ? [[id, reader]] : []))),
     }),
   },
+  "volume-detach": {},
+  "zonal-shift": {
+    settings: (_settings, [{ dnsNames } = {}]) => (dnsNames ? { names: dnsNames } : undefined),
+    omitsDuration: true,
+  },
+  "zone-partition": { settings: (_settings, [{ elsewhere } = {}]) => ({ elsewhere }) },
+  "zone-power-loss": { repeatsHeaderIn: "nodePools" },
 };
+
+/** What an approval covers of the state of `fis-experiment`. */
+interface Experiment {
+  readonly actions: object;
+  readonly stops: readonly string[];
+  readonly isExact: boolean;
+  readonly steps: readonly { action: string; count: number; zones: string[]; resources: { id: string }[] }[];
+}
+
+function experimentSettings({ actions, stops, isExact, steps }: Experiment): Values | undefined {
+  // A template that is refused is not resolved.
+  if (Object.keys(actions).length === 0) return undefined;
+  const resolved = steps.map(({ action, count, zones, resources }) => [
+    action,
+    { count, zones, ids: resources.map(({ id }) => id) },
+  ]);
+  return { actions, stops, ...(isExact && { resolved: Object.fromEntries(resolved) }) };
+}
 
 const signalLayout: ReleasedLayout = {
   settings: (_settings, [state]) => ({ signal: state!["signal"], pods: state!["pods"] }),

@@ -1,35 +1,33 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { definePlatformFault, pickGroupNames, type FaultContext, type ObserveContext } from "../../../kinds/index.ts";
+import { defineFault, pickGroupNames, type ObserveContext, type TaggedResource } from "../../../kinds/index.ts";
 import { awsCommand, unitsOf, type Activity, type AutoScalingClient } from "../../../platform/index.ts";
 import {
-  inTags,
-  liveGroups,
-  noRoomFor,
+  createdResources,
   onceVisible,
   ownershipFilter,
-  ownershipTagsFor,
   ownIds,
-  readLeft,
+  ownRecord,
   removeOnceFree,
   restoreAll,
+  taggedRecord,
   tagsRecord,
   undoWithinMs,
-  waitOutStaleTags,
   type Standing,
+  type UndoContext,
 } from "../../../undoing/index.ts";
-import { nameFor, notTheirOwn, requireAsPlanned, rightToLaunch } from "./launch-templates.ts";
+import { nameFor, requireAsPlanned, rightToLaunch, unrestorableTemplates } from "./launch-templates.ts";
 import { suspensionPermissions } from "../groups/suspension.ts";
 import {
+  checkExcluded,
   excludeZone,
-  exclusionFromTags,
   exclusionPermissions,
   exclusionRecord,
+  exclusionTags,
   planExclusion,
   preflightExclusion,
   restoreZone,
   restoreZoneByHand,
-  seenExcluded,
   type ExclusionRecord,
 } from "../groups/zone-exclusion.ts";
 import { requireToUndo } from "../../undo-records.ts";
@@ -38,14 +36,24 @@ const template = z.strictObject({ id: z.string(), version: z.string() });
 /** Stored on our template, which is created before any group points to it. */
 const left = z.strictObject({ groups: z.array(z.strictObject({ name: z.string(), original: template })) });
 const record = left.extend({
-  fault: z.string(),
-  lastsMs: z.number(),
-  /** The ids of our launch templates: empty until it is created, absent from journals that don't record it. */
-  own: z.array(z.string()).optional(),
+  own: ownRecord,
   /** The groups that are kept out of a zone instead. */
-  exclusion: exclusionRecord.omit({ marks: true }).optional(),
+  exclusion: exclusionRecord.omit({ marks: true }).strip().optional(),
   marks: tagsRecord,
 });
+type Stored = z.output<typeof record>;
+
+const ownTemplate = createdResources({
+  type: "launch-template",
+  noun: "launch template",
+  left,
+  claims: ({ groups }) => groups.map(({ name }) => name),
+});
+const excludedGroups = {
+  type: exclusionTags.type,
+  claims: ({ exclusion }: Stored) => exclusion?.groups.map(({ name }) => name) ?? [],
+  toRecord: (resources: readonly TaggedResource[]) => ({ exclusion: exclusionTags.toRecord(resources) }),
+};
 
 /** The runner looks for `marks` at the top of a record. */
 function nested({ marks, ...exclusion }: ExclusionRecord) {
@@ -57,7 +65,8 @@ function nested({ marks, ...exclusion }: ExclusionRecord) {
  * instances, and an invalid image is refused when the template is set. It is a separate template, because a new version
  * of the group's own would become `$Latest` for others too.
  */
-export default definePlatformFault({
+export default defineFault({
+  name: "asg-launch-failure",
   summary: "makes launches fail in Auto Scaling Groups",
   description:
     "Gives the groups a launch template whose spot price is too low. With `select.zone`, a group that has several zones, mixed instances or a launch configuration is kept out of that zone instead. A balanced-only group then launches in no zone at all.",
@@ -89,26 +98,23 @@ export default definePlatformFault({
       whenPlanned: ({ undo }) => undo?.["exclusion"] !== undefined,
     },
   ],
-  traits: { wording: { clause: "instance launches were blocked" } },
+  wording: { clause: "instance launches were blocked" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { world } = context;
     const zone = typeof spec.select?.zone === "string" ? spec.select.zone : undefined;
     const picked = pickGroupNames(spec, context);
     const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
-    const { live, marked } = await waitOutStaleTags(context, async () => {
-      const now = await liveGroups(picked, world);
-      return { ...now, marked: [...now.marked, ...(await notTheirOwn(ec2, now.live))] };
-    });
+    const { live, marked } = await exclusionTags.inspect(picked, context, (now) => unrestorableTemplates(ec2, now));
     // A template fails launches in every zone, and swapping a mixed instances policy may replace running instances.
     const excluded = live.filter(
       ({ zones, launchTemplate }) => zone !== undefined && (zones.length > 1 || !launchTemplate),
     );
     const swapped = live.filter((group) => !excluded.includes(group));
     const exclusion =
-      zone !== undefined && excluded.length > 0
-        ? await planExclusion(excluded, { fault: spec.id, zone }, context)
-        : undefined;
+      zone !== undefined && excluded.length > 0 ? await planExclusion(excluded, { zone }, context) : undefined;
     const groups = swapped.flatMap(({ name, launchTemplate: original }) =>
       original ? [{ name, original: { ...original } }] : [],
     );
@@ -119,14 +125,11 @@ export default definePlatformFault({
     const swap =
       `make every launch of ${names.map(shortName).join(", ")} fail, using a temporary launch template ` +
       "that bids below any spot price (UpdateAutoScalingGroup, undone by restoring the original template)";
-    return {
+    context.plan({
       ...exclusion?.plan,
-      targets: [],
-      before: { failed, members },
       effectWithinMs: launchesWithinMs,
       groups: live.map(({ name }) => name),
       says: [...(swapped.length > 0 ? [swap] : []), ...(exclusion ? [exclusion.says] : [])].join("; "),
-      undo: { fault: spec.id, lastsMs: context.lastsMs, groups, own: [], ...(exclusion && nested(exclusion.record)) },
       objections: [
         ...without.map(
           ({ name }) =>
@@ -134,18 +137,14 @@ export default definePlatformFault({
         ),
         ...(exclusion?.objections ?? []),
         ...marked,
-        ...noRoomFor("our launch template", undefined, { groups }, world.environment.name),
+        ...ownTemplate.noRoom({ groups }, context),
       ],
-    };
+    });
+    return { groups, own: [], ...(exclusion && nested(exclusion.record)), before: { failed, members } };
   },
 
-  claims(undoRecord) {
-    const { groups, exclusion } = record.parse(undoRecord);
-    return [...groups, ...(exclusion?.groups ?? [])].map(({ name }) => name);
-  },
-
-  async preflight({ undo }, context) {
-    const { groups, exclusion } = record.parse(undo);
+  async preflight(_settings, context) {
+    const { groups, exclusion } = context.state;
     const { world, signal } = context;
     const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
     await requireAsPlanned(groups, autoScaling, ec2, signal);
@@ -157,29 +156,25 @@ export default definePlatformFault({
     if (exclusion) await preflightExclusion(exclusion, context);
   },
 
-  async inject({ undo }, context) {
-    let planned = record.parse(undo);
-    const { fault, lastsMs, groups } = planned;
-    const { world, run, clock, signal } = context;
+  async inject(_settings, context) {
+    let { state } = context;
+    const { groups, exclusion } = state;
+    const { fault, world, run, clock, signal } = context;
     const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
     const requireUnchanged = (some: typeof groups): Promise<void> => requireAsPlanned(some, autoScaling, ec2, signal);
     await requireUnchanged(groups);
-    if (planned.exclusion)
-      await excludeZone(planned.exclusion, {
-        ...context,
-        amend(amended) {
-          planned = { ...planned, ...nested(exclusionRecord.parse(amended)) };
-          return context.amend(planned);
-        },
-      });
+    if (exclusion) {
+      const save = (part: ExclusionRecord) => context.save((state = { ...state, ...nested(part) }));
+      await excludeZone<ExclusionRecord>(exclusion, { ...context, save });
+    }
     const first = groups[0]?.original;
     if (!first) return;
     const basics = await ec2.launchBasics(first.id, first.version, signal);
     const own = await ec2.createHopelessTemplate(
-      { name: nameFor(fault, run), basics, tags: inTags(ownershipTagsFor(fault, lastsMs, { groups }, context)) },
+      { name: nameFor(fault, run), basics, tags: ownTemplate.tagsFor(state, context) },
       signal,
     );
-    await context.amend({ ...planned, own: [own] });
+    await context.save({ ...state, own: [own] });
     for (const group of groups) {
       // The previous group may have taken a while.
       await requireUnchanged([group]);
@@ -189,56 +184,43 @@ export default definePlatformFault({
     }
   },
 
-  leavesTrace: true,
   /** A group that needs no new instance shows no effect. */
-  async observe({ undo, before }, context) {
+  async isActive(_settings, context) {
     const { world, signal, undoneMs = Infinity } = context;
-    const { groups, exclusion } = record.parse(undo);
-    const known = beforeSchema.parse(before);
+    const { groups, exclusion, before } = context.state;
     const autoScaling = await world.autoScaling();
     const names = groups.map(({ name }) => name);
     const failed = (await failedLaunches(autoScaling, names, signal)).find(
-      ({ id, startedAtMs }) => !known.failed.includes(id) && startedAtMs <= undoneMs,
+      ({ id, startedAtMs }) => !before.failed.includes(id) && startedAtMs <= undoneMs,
     );
     const says = failed
       ? `a launch of ${shortName(failed.group)} failed: ${failed.statusMessage ?? failed.description}`
-      : exclusion && (await blockedLaunch(exclusion, known.members, context));
+      : exclusion && (await blockedLaunch(exclusion, before.members, context));
     const isOne = groups.length + (exclusion?.groups.length ?? 0) === 1;
     const notYet = `no launch has failed yet: ${isOne ? "the group has" : "the groups have"} not tried to launch`;
     return [
-      { id: "launches", took: says !== undefined, says: says ?? notYet },
-      ...(exclusion ? await seenExcluded(exclusion, context) : []),
+      { id: "launches", active: says !== undefined, says: says ?? notYet },
+      ...(exclusion ? await checkExcluded(exclusion, context) : []),
     ];
   },
 
-  undoWithinMs,
-  async undo(undoRecord, context) {
-    const planned = record.parse(undoRecord);
-    const { exclusion, marks, groups } = planned;
+  async undo(_settings, context) {
+    const { exclusion, marks, groups } = context.state;
     // Neither part is skipped because the other fails.
     const parts = [
       ...(exclusion ? [restoreZone({ ...exclusion, marks }, context)] : []),
-      ...(groups.length > 0 || !exclusion ? [restoreTemplates(planned, context)] : []),
+      ...(groups.length > 0 || !exclusion ? [restoreTemplates(context.state, context)] : []),
     ];
     await Promise.allSettled(parts);
     return (await Promise.all(parts)).join("; ");
   },
 
-  fromTags(fault, things) {
-    const excluded = things.filter(({ type }) => type === "auto-scaling-group");
-    const templates = things.filter((thing) => !excluded.includes(thing));
-    const found = readLeft(templates, "launch-template", left);
-    return {
-      fault,
-      lastsMs: 0,
-      groups: found.flatMap(({ left: { groups } }) => groups),
-      own: found.map(({ id }) => id),
-      ...(excluded.length > 0 && { exclusion: exclusionFromTags(fault, excluded) }),
-    };
-  },
-
-  byHand(undoRecord, environment, _run, isPending) {
-    const { groups, exclusion } = record.parse(undoRecord);
+  leavesTrace: true,
+  timeouts: { undoMs: undoWithinMs },
+  ...taggedRecord(record, [ownTemplate, excludedGroups], { groups: [], own: [] }),
+  hasPartialMarks: true,
+  byHand({ groups, exclusion }, context) {
+    const { environment, isPending } = context;
     const pending = groups.filter(({ name }) => isPending(`template of ${name}`));
     const templates = pending.map(({ name, original }) =>
       awsCommand(
@@ -251,11 +233,10 @@ export default definePlatformFault({
         `LaunchTemplateId=${original.id},Version=${original.version}`,
       ),
     );
-    return [...templates, ...(exclusion ? restoreZoneByHand(exclusion, environment, isPending) : [])];
+    return [...templates, ...(exclusion ? restoreZoneByHand(exclusion, context) : [])];
   },
 });
 
-const beforeSchema = z.object({ failed: z.array(z.string()), members: z.array(z.string()) });
 /** A group may take minutes to notice that an instance is gone. */
 const launchesWithinMs = 5 * 60_000;
 
@@ -294,23 +275,20 @@ async function failedLaunches(
     );
 }
 
-async function restoreTemplates(
-  { fault, groups, own: known }: z.output<typeof record>,
-  context: FaultContext,
-): Promise<string> {
-  const { world, run, signal } = context;
+async function restoreTemplates({ groups, own: known }: Stored, context: UndoContext): Promise<string> {
+  const { fault, world, run, signal } = context;
   const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
   const own = await ownIds(
     known,
     async () => [
       ...(await ec2.launchTemplates({ "launch-template-name": [nameFor(fault, run)] }, signal)),
-      ...(await ec2.launchTemplates(ownershipFilter(fault, context), signal)),
+      ...(await ec2.launchTemplates(ownershipFilter(context), signal)),
     ],
     context,
   );
   if (own.length === 0) return "this run created no launch template: every group still has its own";
   const said = await restoreAll(context, {
-    things: groups,
+    resources: groups,
     stepsOf: ({ name }) => [`template of ${name}`],
     otherwise: `our launch template ${own.join(", ")} is still in use`,
     async look() {
@@ -323,7 +301,7 @@ async function restoreTemplates(
           if (id !== undefined && own.includes(id)) return "ours";
           if (id === original.id && version === original.version) return "as before";
           // Stale data: this is the template of an earlier run.
-          if ((await notTheirOwn(ec2, [group])).length > 0) return "between";
+          if ((await unrestorableTemplates(ec2, [group])).length > 0) return "between";
           return {
             left: `${shortName(name)} was switched to ${id ?? "no launch template"} by someone else: left unchanged`,
           };

@@ -17,7 +17,7 @@ export async function requireAsPlanned(
     const { id, version } = group.launchTemplate ?? {};
     if (!original || (id === original.id && version === original.version)) continue;
     // Stale data: this is the template of an earlier fault.
-    if ((await notTheirOwn(ec2, [group])).length > 0) continue;
+    if ((await unrestorableTemplates(ec2, [group])).length > 0) continue;
     throw new ExpectedError(
       `group ${shortName(group.name)} was switched to ${id ?? "no launch template"} after planning and is left unchanged: run the drill again`,
     );
@@ -36,7 +36,7 @@ export async function rightToLaunch(ec2: Ec2Client, { id, version }: Template, s
  * Launch templates that belong to a run or no longer exist: the undo would leave every launch failing, or could not
  * restore them.
  */
-export async function notTheirOwn(
+export async function unrestorableTemplates(
   ec2: Ec2Client,
   groups: readonly Pick<Group, "name" | "launchTemplate">[],
 ): Promise<string[]> {

@@ -1,32 +1,28 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { definePlatformFault, pickGroupNames } from "../../../kinds/index.ts";
+import { defineFault, pickGroupNames } from "../../../kinds/index.ts";
 import { replacingProcesses } from "../../../platform/index.ts";
-import { liveGroups, waitOutStaleTags } from "../../../undoing/index.ts";
+import { taggedRecord } from "../../../undoing/index.ts";
 import {
-  changedGroups,
-  noRoomToSuspend,
-  planSuspension,
+  checkSuspended,
+  isChanged,
   preflightSuspension,
   processNames,
   protectedGroups,
   protectionPermissions,
-  resumeWithinMs,
   resume,
   resumeByHand,
-  seenSuspended,
+  resumeWithinMs,
   suspend,
-  suspensionFromTags,
   suspensionPermissions,
   suspensionRecord,
+  suspensionTags,
 } from "../groups/suspension.ts";
 
 type Process = (typeof processNames)[number];
 
-const processesOf = (settings: unknown): readonly string[] =>
-  z.object({ processes: z.array(z.string()) }).parse(settings).processes;
-
-export default definePlatformFault<{ processes: readonly Process[] }>({
+export default defineFault({
+  name: "asg-suspend",
   summary: "suspends processes of Auto Scaling Groups, such as Launch",
   notes: [
     "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the group's machines are healthy, counting those that were hit or are running in service. By default, the undo waits up to 15m for that.",
@@ -46,38 +42,36 @@ export default definePlatformFault<{ processes: readonly Process[] }>({
         processes.some((one) => replacingProcesses.includes(one)),
     },
   ],
-  traits: { wording: { clause: "Auto Scaling was suspended" } },
+  wording: { clause: "Auto Scaling was suspended" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
-    const { world } = context;
-    const picked = pickGroupNames(spec, context);
-    const { live, marked } = await waitOutStaleTags(context, () => liveGroups(picked, world));
-    const names = live.map(({ name }) => shortName(name)).join(", ");
-    const undo = planSuspension(live, spec.processes, { fault: spec.id, lastsMs: context.lastsMs });
-    const changes = undo.groups.some(({ suspends }) => suspends.length > 0);
-    return {
-      targets: [],
+  async prepare(spec, context) {
+    const { processes } = spec;
+    const { live, marked } = await suspensionTags.inspect(pickGroupNames(spec, context), context);
+    const groups = live.map(({ name, suspended }) => ({
+      name,
+      suspends: processes.filter((process) => !suspended.includes(process)),
+    }));
+    const what = `${processes.join(", ")} of ${live.map(({ name }) => shortName(name)).join(", ")}`;
+    context.plan({
       groups: live.map(({ name }) => name),
-      says: `suspend ${spec.processes.join(", ")} of ${names} (SuspendProcesses, undone by ResumeProcesses)`,
-      settings: { processes: spec.processes },
-      undo,
+      says: `suspend ${what} (SuspendProcesses, undone by ResumeProcesses)`,
       objections: [
-        ...(changes ? [] : [`${spec.processes.join(", ")} of ${names} is already suspended: nothing would change`]),
+        ...(groups.some(isChanged) ? [] : [`${what} is already suspended: nothing would change`]),
         ...marked,
-        ...noRoomToSuspend(live, spec.processes, world.environment),
+        ...live.flatMap((group) => suspensionTags.noRoom(group, { suspends: processes }, context)),
       ],
-    };
+    });
+    return { marks: {}, groups };
   },
+  preflight: (_settings, context) => preflightSuspension(context.state, context),
+  inject: (_settings, context) => suspend(context.state, context),
+  isActive: ({ processes }, context) => checkSuspended(context.state, processes, context),
+  undo: (_settings, context) => resume(context.state, context),
 
-  claims: (undoRecord) => changedGroups(suspensionRecord.parse(undoRecord)),
-  preflight: ({ undo }, context) => preflightSuspension(suspensionRecord.parse(undo), context),
-  inject: ({ undo }, context) => suspend(suspensionRecord.parse(undo), context),
-  observe: ({ undo, settings }, context) => seenSuspended(suspensionRecord.parse(undo), processesOf(settings), context),
-
-  undoWithinMs: resumeWithinMs,
+  timeouts: { undoMs: resumeWithinMs },
   aws: { protects: protectedGroups },
-  undo: (undoRecord, context) => resume(suspensionRecord.parse(undoRecord), context),
-  fromTags: suspensionFromTags,
-  byHand: (undoRecord, environment, _run, isPending) =>
-    resumeByHand(suspensionRecord.parse(undoRecord), environment, isPending),
+  ...taggedRecord(suspensionRecord, [suspensionTags]),
+  byHand: resumeByHand,
 });

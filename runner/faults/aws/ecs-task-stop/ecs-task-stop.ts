@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { listed, managedTarget, type Target } from "../../../core/index.ts";
-import { definePlatformFault, type ObserveContext } from "../../../kinds/index.ts";
+import { defineFault, type ObserveContext } from "../../../kinds/index.ts";
 import { managedReadActions } from "../../../platform/index.ts";
 import {
   findCandidates,
@@ -18,7 +18,8 @@ const perCallMs = 100;
 /** The states after its containers have exited. */
 const stopped: ReadonlySet<string> = new Set(["DEPROVISIONING", "STOPPED", "DELETED"]);
 
-export default definePlatformFault({
+export default defineFault({
+  name: "ecs-task-stop",
   summary: "stops ECS tasks, which their service has to replace",
   description:
     "ECS drains each task, sends SIGTERM and, after its stop timeout, SIGKILL. `select.names` takes a service, a cluster, `cluster/service` or a task's ARN.",
@@ -30,30 +31,31 @@ export default definePlatformFault({
   example: { select: { names: ["web"], pick: 1 } },
   schema: z.strictObject({}),
   selects: managedSelects,
-  traits: { wording: { participle: "stopped" } },
+  wording: { participle: "stopped" },
+  together: true,
+  isSelfVerifying: true,
   permissions: { iam: [...managedReadActions.ecs, "ecs:StopTask"] },
 
   candidateZones: async (spec, context) => zonesOf(await findCandidates("ecs", spec, context), spec, context),
 
-  async plan(spec, context) {
+  async pick(spec, context) {
     const { picked, objections } = pickManaged(await findCandidates("ecs", spec, context), spec, context);
     const names = picked.map(({ name }) => name);
     return {
       targets: picked.map(managedTarget),
       says: `stop ${listed(names, 10)} (StopTask; not undone: ECS has to replace ${picked.length === 1 ? "it" : "them"})`,
-      undo: null,
       objections,
       waitsMs: picked.length * perCallMs,
       effectWithinMs: stopsWithinMs,
     };
   },
 
-  async inject({ targets }, context) {
-    const { world, run, signal } = context;
+  async inject(_settings, context) {
+    const { targets, world, run, signal } = context;
     // StopTask also succeeds for a task that has stopped by itself.
     const statuses = await statusesOf(targets, context);
     const isRunning = ({ id }: Target): boolean => statuses.get(id) === "RUNNING";
-    context.spare(
+    context.spareTargets(
       targets.flatMap((target) => (isRunning(target) ? [] : [target.id])),
       "it was no longer running",
     );
@@ -63,11 +65,12 @@ export default definePlatformFault({
     );
   },
 
-  async observe({ targets }, context) {
+  async isActive(_settings, context) {
+    const { targets } = context;
     const statuses = await statusesOf(targets, context);
     return targets.map(({ id, name }) => {
       const status = statuses.get(id) ?? "not listed";
-      return { id, took: stopped.has(status), says: `task ${name} is ${status.toLowerCase()}` };
+      return { id, active: stopped.has(status), says: `task ${name} is ${status.toLowerCase()}` };
     });
   },
 });

@@ -8,9 +8,9 @@ import {
   pickWorkloads,
   workloadSelects,
   workloadTarget,
+  type FaultPreflightContext,
   type FaultState,
   type ObserveContext,
-  type FaultPreflightContext,
 } from "../../../kinds/index.ts";
 import { trafficRefusals } from "../../../planning/index.ts";
 import { codeOf, hostsOfRequest, isDenied, type Sender } from "../../../platform/index.ts";
@@ -20,8 +20,10 @@ import {
   lateMs,
   lookUntilFound,
   ownershipTagsFor,
-  readLeft,
+  ownRecord,
   removeRuleByHand,
+  storedOn,
+  taggedRecord,
   undoWithinMs,
   waitUntil,
   webAclRule,
@@ -32,7 +34,7 @@ import { requireWorkloads } from "../../kubernetes/objects/pods.ts";
 /** Stored on the rule itself, so the rule never exists without its marks. */
 const left = z.strictObject({ acl: z.string(), id: z.string() });
 /** `own` has the name of the rule once it has been, or may have been, added; some journals don't record it. */
-const record = z.object({ ...left.shape, own: z.array(z.string()).optional() });
+const record = z.object({ ...left.shape, own: ownRecord });
 type State = z.output<typeof record>;
 
 /** Requests per address of the edge: connections rotate through the addresses, and other clients take turns too. */
@@ -151,9 +153,8 @@ export default defineFault({
   preflight: ({ url }, context) => requireNotRefused(url, context),
   isKnownInactive: true,
   earlyEnd: "reported-late",
-  record,
+  ...taggedRecord(record, [storedOn(webAclRule, left)]),
   claims: ({ acl }) => [`web ACL ${acl}`],
-  fromTags: (resources) => readLeft(resources, webAclRule, left)[0]!.left,
   byHand: ({ acl: name, id }, context) => [
     removeRuleByHand(context.environment, { name, id }, objectName(context.fault, context)),
   ],

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { listed, managedTarget, NothingSelected, primaryOf, type ManagedResource } from "../../../core/index.ts";
-import { definePlatformFault, type PlanContext } from "../../../kinds/index.ts";
+import { defineFault, type PlanContext } from "../../../kinds/index.ts";
 import { managedReadActions } from "../../../platform/index.ts";
 import {
   checkFailover,
@@ -9,7 +9,6 @@ import {
   managedSelects,
   optInNote,
   pickManaged,
-  stateBefore,
   stateOf,
   strikeEach,
   unlessServed,
@@ -20,7 +19,8 @@ import {
 const maxShardsPerDay = 15;
 const failoverWithinMs = 10 * 60_000;
 
-export default definePlatformFault({
+export default defineFault({
+  name: "elasticache-failover",
   summary: "fails ElastiCache shards over to a replica",
   description:
     "ElastiCache takes a shard's primary down, promotes a replica and replaces the node. With `select.zone`, it hits the shards whose primary is there. `select.names` takes a replication group, or one of several shards as `sessions/0002`.",
@@ -32,7 +32,9 @@ export default definePlatformFault({
   example: { select: { tags: { team: "shop" }, pick: 1 } },
   schema: z.strictObject({}),
   selects: managedSelects,
-  traits: { wording: { clause: "{targets} {was|were} made to fail over" } },
+  wording: { clause: "{targets} {was|were} made to fail over" },
+  together: true,
+  isSelfVerifying: true,
   permissions: { iam: [...managedReadActions.elasticache, "elasticache:TestFailover"] },
   conditionalPermissions: [
     {
@@ -44,7 +46,7 @@ export default definePlatformFault({
 
   candidateZones: async (spec, context) => zonesOf((await findShards(spec, context)).shards, spec, context),
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { shards, tested } = await findShards(spec, context);
     const { picked: all, objections } = pickManaged(shards, spec, context);
     const concurrent = spec.rolling
@@ -61,39 +63,37 @@ export default definePlatformFault({
         `ElastiCache fails over one shard of a replication group at a time, so ${namesOf(concurrent)} would have to wait; add rolling: true, or pick: 1`,
       );
     const skipped = all.filter((one) => !picked.includes(one));
-    return {
+    context.plan({
       targets: picked.map(managedTarget),
       says: `fail over ${namesOf(picked)} (TestFailover; not undone: ElastiCache replaces the old primary)${skipped.length === 0 ? "" : `; ElastiCache's limits leave out ${namesOf(skipped)}`}`,
-      undo: null,
       objections,
-      before: Object.fromEntries(picked.map((one) => [one.id, stateOf(one)])),
       effectWithinMs: failoverWithinMs,
-    };
+    });
+    return Object.fromEntries(picked.map((one) => [one.id, stateOf(one)]));
   },
 
-  async inject({ targets }, context) {
+  async inject(_settings, context) {
     const caches = await context.world.elasticache();
-    await strikeEach(targets, context, ({ id }) => caches.failOver(id, context.signal));
+    await strikeEach(context.targets, context, ({ id }) => caches.failOver(id, context.signal));
   },
 
-  async observe(plan, { world, signal }) {
+  async isActive(_settings, { targets, state: before, world, signal }) {
     const caches = await world.elasticache();
     return Promise.all(
-      plan.targets.map(async ({ id, name }) => {
+      targets.map(async ({ id, name }) => {
         const now = await caches.find(id, signal, { withNodes: false });
-        const { active, ...seen } = checkFailover(stateBefore(plan, id), name, now);
-        return { id, took: active, ...seen };
+        return { id, ...checkFailover(before[id]!, name, now) };
       }),
     );
   },
 
   // A shard can be reported available before any event of its failover is listed.
-  async missing(plan, { world, signal }) {
+  async checkRecovery(_settings, { targets, state: before, world, signal }) {
     const caches = await world.elasticache();
-    const found = plan.targets.map(async ({ id, name }) => {
+    const found = targets.map(async ({ id, name }) => {
       const now = await caches.find(id, signal);
-      const isReplaced = (now?.recoveredAtMs ?? 0) > (stateBefore(plan, id).recoveredAtMs ?? 0);
-      return isReplaced || !checkFailover(stateBefore(plan, id), name, now).active
+      const isReplaced = (now?.recoveredAtMs ?? 0) > before[id]!.recoveredAtMs;
+      return isReplaced || !checkFailover(before[id]!, name, now).active
         ? []
         : [{ id, says: `the old primary of ${name} has not been replaced` }];
     });

@@ -1,24 +1,24 @@
 /** Finds out, right before a fault, what will be able to show its effect. */
-import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
-import { byName, messageOf, withDeadline, type FaultPlan, type Instance, type Target } from "../../../core/index.ts";
+import { byName, messageOf, withDeadline, type Instance, type Target } from "../../../core/index.ts";
 import type { PlanContext } from "../../../kinds/index.ts";
 import { denialOfMachine } from "../../../undoing/index.ts";
 import { inRanges } from "./address-ranges.ts";
-import { connectionsBaseline, fromPeer, fromRunner } from "./connections.ts";
-import { nodesBaseline, surveyNodes } from "./nodes.ts";
-import type { Effect, Source, Survey } from "./source.ts";
-import { surveyTargetHealth, targetHealthBaseline } from "./target-health.ts";
+import { fromPeer, fromRunner, type ConnectionsBaseline } from "./connections.ts";
+import { surveyNodes, type NodesBaseline } from "./nodes.ts";
+import type { Effect, Source, Survey, Verification } from "./source.ts";
+import { surveyTargetHealth, type TargetHealthBaseline } from "./target-health.ts";
 
-/** What {@link chooseEvidence} leaves in a plan's `before`. */
-export const evidenceSchema = z.object({
-  effect: z.enum(["isolated", "cut-off", "split", "rebooted"]),
-  covered: z.array(z.string()),
-  baselines: z.array(z.discriminatedUnion("source", [connectionsBaseline, targetHealthBaseline, nodesBaseline])),
-});
-type AnySource = Source<z.output<typeof evidenceSchema>["baselines"][number]>;
+type Baseline = ConnectionsBaseline | TargetHealthBaseline | NodesBaseline;
+type AnySource = Source<Baseline>;
 
-export type Verification = Pick<FaultPlan, "before" | "verifiedBy" | "unobservable" | "effectWithinMs">;
+export interface SourceEvidence {
+  readonly by: "sources";
+  readonly effect: Effect;
+  /** The ids of the machines that at least one source can tell about. */
+  readonly covered: readonly string[];
+  readonly baselines: readonly Baseline[];
+}
 
 export interface Expected {
   readonly effect: Effect;
@@ -45,7 +45,7 @@ export async function chooseEvidence(
   targets: readonly Target[],
   expected: Expected,
   context: PlanContext,
-): Promise<Verification> {
+): Promise<Verification<SourceEvidence>> {
   const { inventory, world, clock, signal, lastsMs } = context;
   const { effect, port, required = [] } = expected;
   const { reach } = world.environment;
@@ -66,8 +66,9 @@ export async function chooseEvidence(
   };
   const isSure = (source: AnySource | undefined): boolean =>
     (source?.showsWithinMs ?? Infinity) < lastsMs && required.every((id) => source?.covers.includes(id));
-  const by = (...sources: AnySource[]): Verification => ({
-    before: {
+  const by = (...sources: AnySource[]): Verification<SourceEvidence> => ({
+    evidence: {
+      by: "sources",
       effect,
       covered: sources.flatMap(({ covers }) => covers),
       baselines: sources.map(({ baseline }) => baseline),

@@ -1,22 +1,24 @@
 /** A port that was open from the other side of the cut, and now times out while other machines answer. */
-import { z } from "zod";
 import { listed, matchesPatterns, shortName, type Instance } from "../../../core/index.ts";
 import { knockingScript, knockResults, type MachineRef, type TcpResult } from "../../../platform/index.ts";
-import { machineRef, refOfMachine } from "../../undo-records.ts";
+import { refOfMachine } from "../../undo-records.ts";
 import type { ReadContext, Reading, Source, Survey } from "./source.ts";
 
-const endpoint = z.object({ id: z.string(), name: z.string(), host: z.string(), port: z.number() });
-type Endpoint = z.output<typeof endpoint>;
+interface Endpoint {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
 
-export const connectionsBaseline = z.object({
-  source: z.literal("connections"),
-  /** Absent if firedrill itself connects. */
-  from: machineRef.optional(),
-  targets: z.array(endpoint),
+export interface ConnectionsBaseline {
+  readonly source: "connections";
+  /** The machine that connects; absent if firedrill itself does. */
+  readonly from?: MachineRef | undefined;
+  readonly targets: readonly Endpoint[];
   /** Machines that aren't hit. If they are silent too, it is the observer that has lost its network. */
-  controls: z.array(endpoint),
-});
-type Baseline = z.output<typeof connectionsBaseline>;
+  readonly controls: readonly Endpoint[];
+}
 
 const timeoutMs = 1_000;
 const maxControls = 3;
@@ -24,7 +26,7 @@ const maxControls = 3;
 const maxFromPeer = { machines: 7, ports: 3 };
 
 /** @throws Error with the reason, if this can't show the effect */
-export async function fromRunner(survey: Survey, port: number): Promise<Source<Baseline>> {
+export async function fromRunner(survey: Survey, port: number): Promise<Source<ConnectionsBaseline>> {
   const host = survey.machines[0]?.address;
   if (host !== undefined && !survey.isAcross(await (await survey.world.tcp()).sourceAddress(host, port)))
     throw new Error("firedrill doesn't run in another zone of the VPC, so its own connections aren't cut");
@@ -35,7 +37,7 @@ export async function fromRunner(survey: Survey, port: number): Promise<Source<B
 }
 
 /** @throws Error with the reason, if this can't show the effect */
-export async function fromPeer(survey: Survey, ports: readonly number[]): Promise<Source<Baseline>> {
+export async function fromPeer(survey: Survey, ports: readonly number[]): Promise<Source<ConnectionsBaseline>> {
   const { others, machines, world } = survey;
   const optIn = world.environment.optIn?.tags ?? {};
   const peers = others.filter(({ address, tags }) => survey.isAcross(address!) && matchesPatterns(tags, optIn));
@@ -51,7 +53,11 @@ export async function fromPeer(survey: Survey, ports: readonly number[]): Promis
   return { ...source, showsWithinMs: 5_000 };
 }
 
-async function surveyFrom(from: Baseline["from"], survey: Survey, ports: readonly number[]): Promise<Source<Baseline>> {
+async function surveyFrom(
+  from: ConnectionsBaseline["from"],
+  survey: Survey,
+  ports: readonly number[],
+): Promise<Source<ConnectionsBaseline>> {
   const endpointsOf = (machines: readonly Instance[]): Endpoint[] =>
     machines.flatMap(({ id, name, address: host }) => (host ? ports.map((port) => ({ id, name, host, port })) : []));
   const hit = endpointsOf(survey.machines);
@@ -70,7 +76,10 @@ async function surveyFrom(from: Baseline["from"], survey: Survey, ports: readonl
 }
 
 /** @throws when the observer can't be reached, or reaches nothing */
-export async function readConnections({ from, targets, controls }: Baseline, context: ReadContext): Promise<Reading[]> {
+export async function readConnections(
+  { from, targets, controls }: ConnectionsBaseline,
+  context: ReadContext,
+): Promise<Reading[]> {
   const round = async (some: readonly Endpoint[]) => {
     const results = await dial(from, [...some, ...controls], context);
     if (controls.length > 0 && ![...results.values()].some(isAnswer))

@@ -1,16 +1,14 @@
 /** What Kubernetes knows of a machine: whether its kubelet reports, and its boot id. */
-import { z } from "zod";
 import { readyConditionOf } from "../../../kubernetes-model/index.ts";
 import { resources, type V1Node } from "../../../platform/index.ts";
 import type { ReadContext, Reading, Source, Survey } from "./source.ts";
 
-export const nodesBaseline = z.object({
-  source: z.literal("nodes"),
-  nodes: z.array(z.object({ id: z.string(), name: z.string(), boot: z.string() })),
+export interface NodesBaseline {
+  readonly source: "nodes";
+  readonly nodes: readonly { readonly id: string; readonly name: string; readonly boot: string }[];
   /** The names of some nodes that aren't hit. If none of them reports either, the control plane is at fault. */
-  controls: z.array(z.string()),
-});
-type Baseline = z.output<typeof nodesBaseline>;
+  readonly controls: readonly string[];
+}
 
 function summarize({ metadata, spec, status }: V1Node) {
   return {
@@ -23,7 +21,12 @@ function summarize({ metadata, spec, status }: V1Node) {
 }
 
 /** Undefined if none of the machines is a ready node. */
-export async function surveyNodes({ machines, effect, world, signal }: Survey): Promise<Source<Baseline> | undefined> {
+export async function surveyNodes({
+  machines,
+  effect,
+  world,
+  signal,
+}: Survey): Promise<Source<NodesBaseline> | undefined> {
   if (!world.environment.kubernetes) return undefined;
   const all = await (await world.kubernetes()).all(resources.nodes, {}, summarize, { signal });
   const ready = all.filter((node) => node.ready === "True");
@@ -39,7 +42,7 @@ export async function surveyNodes({ machines, effect, world, signal }: Survey): 
 }
 
 export async function readNodes(
-  { nodes, controls }: Baseline,
+  { nodes, controls }: NodesBaseline,
   { effect, world, signal }: ReadContext,
 ): Promise<Reading[]> {
   const all = await (await world.kubernetes()).all(resources.nodes, {}, summarize, { signal });

@@ -1,5 +1,6 @@
 /** A source of evidence is something that machines answered before their fault. */
-import type { Instance } from "../../../core/index.ts";
+import type { FaultPlan, Instance, Target } from "../../../core/index.ts";
+import type { ObserveContext } from "../../../kinds/index.ts";
 import type { World } from "../../../platform/index.ts";
 
 /**
@@ -7,6 +8,13 @@ import type { World } from "../../../platform/index.ts";
  * those to and from the other zones of the VPC.
  */
 export type Effect = "isolated" | "cut-off" | "split" | "rebooted";
+
+/** What a plan says about the check of its effect, and the data that the check will compare with. */
+export interface Verification<Evidence> extends Pick<FaultPlan, "verifiedBy" | "unobservable" | "effectWithinMs"> {
+  readonly evidence?: Evidence;
+}
+
+export type CheckContext = ObserveContext & { readonly targets: readonly Target[] };
 
 export interface Survey {
   readonly effect: Effect;

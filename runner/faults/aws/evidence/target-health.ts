@@ -1,22 +1,18 @@
 /** A load balancer's own health checks: slow, but they need no way into the VPC. */
-import { z } from "zod";
 import { listed, type Group } from "../../../core/index.ts";
 import { usuallyNoticedMs } from "../../../platform/index.ts";
 import type { ReadContext, Reading, Source, Survey } from "./source.ts";
 
-export const targetHealthBaseline = z.object({
-  source: z.literal("target-health"),
-  targets: z.array(
-    z.object({
-      id: z.string(),
-      arn: z.string(),
-      group: z.string(),
-      registeredAs: z.string(),
-      checkPort: z.number().optional(),
-    }),
-  ),
-});
-type Baseline = z.output<typeof targetHealthBaseline>;
+export interface TargetHealthBaseline {
+  readonly source: "target-health";
+  readonly targets: readonly {
+    readonly id: string;
+    readonly arn: string;
+    readonly group: string;
+    readonly registeredAs: string;
+    readonly checkPort?: number | undefined;
+  }[];
+}
 
 /** No call finds the target groups of a machine, and asking each one delays the injection. */
 const maxGroups = 20;
@@ -25,14 +21,14 @@ const maxGroups = 20;
 export async function surveyTargetHealth(
   { machines, effect, world, signal }: Survey,
   groups: readonly Group[],
-): Promise<Source<Baseline> | undefined> {
+): Promise<Source<TargetHealthBaseline> | undefined> {
   const client = await world.loadBalancing();
   const owners = groups.filter(({ name }) => machines.some(({ group }) => group === name));
   const attached = new Set(owners.flatMap(({ targetGroups = [] }) => targetGroups));
   const candidates = (await client.targetGroups(signal))
     .filter(({ balancers, targetType }) => balancers.length > 0 && ["instance", "ip"].includes(targetType))
     .sort((a, b) => Number(attached.has(b.arn)) - Number(attached.has(a.arn)));
-  const targets = new Map<string, Baseline["targets"][number]>();
+  const targets = new Map<string, TargetHealthBaseline["targets"][number]>();
   let slowestMs = 0;
   for (const { arn, name: group, noticedMs = usuallyNoticedMs } of candidates.slice(0, maxGroups)) {
     if (targets.size === machines.length) break;
@@ -55,7 +51,7 @@ export async function surveyTargetHealth(
 }
 
 export async function readTargetHealth(
-  { targets }: Baseline,
+  { targets }: TargetHealthBaseline,
   { effect, world, signal }: ReadContext,
 ): Promise<Reading[]> {
   const client = await world.loadBalancing();

@@ -1,12 +1,19 @@
 /** How the actions of an experiment are seen to take effect, and to be over, without believing FIS where AWS shows them. */
-import { commandLines, primaryOf, type FaultPlan } from "../../../core/index.ts";
-import type { EffectCheck, FaultContext, ObserveContext } from "../../../kinds/index.ts";
+import { commandLines, primaryOf } from "../../../core/index.ts";
+import type { ActiveCheck, FaultContext, FaultState, ObserveContext, PlanDetails } from "../../../kinds/index.ts";
 import { awsCommand, type Activity, type FisExperiment, type World } from "../../../platform/index.ts";
 import { isOfExperiment, waitUntil } from "../../../undoing/index.ts";
-import { seenToRestart } from "../evidence/sightings.ts";
-import { observeStates } from "../instances/termination.ts";
+import { checkRestarted } from "../evidence/verification.ts";
+import { checkStates } from "../instances/termination.ts";
 import { breaks, lasts, type ResourceClass } from "./actions.ts";
-import { chosenIn, endsWithinMs, expectedBy, ownExperiments, stateText, type PlannedStep } from "./experiment.ts";
+import {
+  chosenIn,
+  endsWithinMs,
+  ownExperiments,
+  stateText,
+  type ExperimentState,
+  type PlannedStep,
+} from "./experiment.ts";
 import type { ResolvedStep } from "./resolve.ts";
 
 /** EBS reports a paused volume as impaired within this time, if something uses it. */
@@ -36,62 +43,60 @@ async function refusedLaunches(
     );
 }
 
-/** What FIS chose doesn't change, and finding the experiment means listing all of its template. */
-const started = new WeakMap<FaultPlan, { readonly id: string; readonly steps: readonly PlannedStep[] }>();
+type CheckContext = ObserveContext & FaultState<ExperimentState>;
 
-/** One check for each action on each thing that it hits. */
-export async function observeExperiment(
-  plan: FaultPlan,
-  record: { readonly fault: string; readonly template: string },
-  context: ObserveContext,
-): Promise<EffectCheck[]> {
+/** What FIS chose doesn't change, and finding the experiment means listing all of its template. */
+const started = new WeakMap<PlanDetails, { readonly id: string; readonly steps: readonly PlannedStep[] }>();
+
+/** One check for each action on each resource that it hits. */
+export async function checkExperiment(context: CheckContext): Promise<ActiveCheck[]> {
+  const { planned, state } = context;
   const fis = await context.world.fis();
-  if (!started.has(plan)) {
-    const [own] = await ownExperiments(record, context);
+  if (!started.has(planned)) {
+    const [own] = await ownExperiments(state.template, context);
     const chosen = own ? await fis.chosen(own.id, context.signal) : [];
     if (!own || chosen.length === 0) throw new Error("AWS FIS does not list the experiment with its targets");
-    started.set(plan, { id: own.id, steps: chosenIn(expectedBy(plan).steps, chosen) });
+    started.set(planned, { id: own.id, steps: chosenIn(state.steps, chosen) });
   }
-  const { id, steps } = started.get(plan)!;
+  const { id, steps } = started.get(planned)!;
   const experiment = await fis.experiment(id, context.signal);
   const { status } = experiment.state;
   // Such as by a stop condition. Single actions end as the template says.
   const hasEnded = steps.some((step) => lasts(step) && breaks(step)) && status !== "running" && status !== "completed";
-  const checks = await Promise.all(steps.map((step) => observeStep(step, experiment, plan, context)));
+  const checks = await Promise.all(steps.map((step) => checkAction(step, experiment, context)));
   const ids = new Set<string>();
   return steps.flatMap(({ action }, index) =>
     checks[index]!.map((check) => {
       // A target's own id goes to the first action that hits it.
       const own = ids.has(check.id) ? `${check.id} ${action}` : check.id;
       ids.add(own);
-      const ended = hasEnded && { took: false, says: `experiment ${id} is ${stateText(experiment.state)}` };
+      const ended = hasEnded && { active: false, says: `experiment ${id} is ${stateText(experiment.state)}` };
       return { ...check, id: own, inForce: !hasEnded, ...ended };
     }),
   );
 }
 
-async function observeStep(
+async function checkAction(
   step: PlannedStep,
   experiment: FisExperiment,
-  plan: FaultPlan,
-  context: ObserveContext,
-): Promise<readonly EffectCheck[]> {
+  context: CheckContext,
+): Promise<readonly ActiveCheck[]> {
   const { world, signal } = context;
   const { action, resources, baseline } = step;
-  const each = (check: (resource: (typeof resources)[number]) => Omit<EffectCheck, "id">): EffectCheck[] =>
+  const each = (check: (resource: (typeof resources)[number]) => Omit<ActiveCheck, "id">): ActiveCheck[] =>
     resources.flatMap((one) => (one.targets.length > 0 ? one.targets : [one.id]).map((id) => ({ id, ...check(one) })));
   const state = experiment.actions[action]?.state ?? { status: "pending" };
   if (state.status !== "running" && state.status !== "completed")
-    return each(() => ({ took: false, says: `action ${action} is ${stateText(state)}` }));
+    return each(() => ({ active: false, says: `action ${action} is ${stateText(state)}` }));
 
   const reported = ({ name }: { readonly name: string }) =>
-    ({ took: true, mayMiss: true, partly: true, says: `only AWS FIS reports action ${action} on ${name}` }) as const;
+    ({ active: true, mayMiss: true, partly: true, says: `only AWS FIS reports action ${action} on ${name}` }) as const;
   const ids = resources.map(({ id }) => id);
-  const targets = plan.targets.filter(({ id }) => resources.some((one) => one.targets.includes(id)));
+  const targets = context.targets.filter(({ id }) => resources.some((one) => one.targets.includes(id)));
   switch (step.hits) {
     case "instances":
     case "spot-instances":
-      return step.verb === "reboot" ? seenToRestart({ ...plan, targets }, context) : observeStates(targets, context);
+      return step.verb === "reboot" ? checkRestarted({ ...context, targets }) : checkStates(targets, context);
     case "roles":
       return each(reported);
     case "groups": {
@@ -99,23 +104,26 @@ async function observeStep(
       const failed = (await refusedLaunches(resources, world, signal)).find(({ id }) => !baseline.includes(id));
       return each(({ name }) =>
         failed
-          ? { took: true, says: `a launch of ${failed.group} failed: ${failed.statusMessage}` }
-          : { took: false, says: `no launch of ${name} has failed for lack of capacity` },
+          ? { active: true, says: `a launch of ${failed.group} failed: ${failed.statusMessage}` }
+          : { active: false, says: `no launch of ${name} has failed for lack of capacity` },
       );
     }
     case "volumes": {
-      if (step.verb !== "pause" || Math.min(step.durationMs, plan.effectWithinMs! - step.startMs) <= impairedWithinMs)
+      if (
+        step.verb !== "pause" ||
+        Math.min(step.durationMs, context.planned.effectWithinMs! - step.startMs) <= impairedWithinMs
+      )
         return each(reported);
       const statuses = await (await world.ec2()).volumeStatuses(ids, signal);
       return each(({ id, name }) => ({
-        took: statuses.get(id) === "impaired",
+        active: statuses.get(id) === "impaired",
         says: `the status of ${name} is ${statuses.get(id) ?? "unknown"}`,
       }));
     }
     case "subnets": {
       const cut = await cutSubnets(ids, context);
       return each(({ id }) => ({
-        took: cut.includes(id),
+        active: cut.includes(id),
         says: `${id} has ${cut.includes(id) ? "a network ACL of AWS FIS" : "its own network ACL"}`,
       }));
     }
@@ -125,12 +133,12 @@ async function observeStep(
       return Promise.all(
         targets.map(async ({ id, name }) => {
           const now = await client.find(id, signal);
-          if (!now) return { id, took: false, says: `${name} no longer exists` };
+          if (!now) return { id, active: false, says: `${name} no longer exists` };
           // The loss of a replica needn't show, and a cache in cluster mode doesn't name its primaries.
           if (!now.members.some((one) => baseline.includes(one.name))) return { id, ...reported({ name }) };
           const primary = primaryOf(now)?.name;
-          const took = primary !== undefined && !baseline.includes(primary);
-          return { id, took, says: took ? `${name} has failed over to ${primary}` : `${name} has not failed over` };
+          const active = primary !== undefined && !baseline.includes(primary);
+          return { id, active, says: active ? `${name} has failed over to ${primary}` : `${name} has not failed over` };
         }),
       );
     }
@@ -138,7 +146,7 @@ async function observeStep(
       const shifted = await shiftedBalancers(ids, context);
       // A shift breaks nothing, so it can't stand in for the proof of another action.
       return each(({ id, name }) => ({
-        took: shifted.includes(id),
+        active: shifted.includes(id),
         mayMiss: true,
         says: `traffic of ${name} is ${shifted.includes(id) ? "" : "not "}shifted`,
       }));

@@ -1,12 +1,38 @@
 /** An experiment from its start to its end. */
 import { isDeepStrictEqual } from "node:util";
-import { time, type FaultPlan } from "../../../core/index.ts";
+import { z } from "zod";
+import { time } from "../../../core/index.ts";
 import type { FaultContext, InjectContext, ObserveContext } from "../../../kinds/index.ts";
 import type { Chosen, FisExperiment, FisTemplate } from "../../../platform/index.ts";
-import { isExperimentOver, isTaggedBy, lookUntilFound, onceVisible, waitUntil } from "../../../undoing/index.ts";
+import {
+  changedResources,
+  createdResources,
+  experimentType,
+  isExperimentOver,
+  isTaggedBy,
+  lookUntilFound,
+  onceVisible,
+  ownRecord,
+  taggable,
+  waitUntil,
+} from "../../../undoing/index.ts";
+import type { Evidence } from "../evidence/verification.ts";
+import { stoppedRecord } from "../instances/stopped-instances.ts";
 import { breaks, stepsOf, whyRefused, type ResourceClass } from "./actions.ts";
 import type { ResolvedStep } from "./resolve.ts";
 import { idInArn } from "./resources.ts";
+
+/** Stored on the experiment, and on each instance that it may hit. */
+const left = z.strictObject({ template: z.string() });
+
+export const experimentRecord = stoppedRecord.extend({
+  ...left.shape,
+  own: ownRecord,
+  /** The subnets that it may cut off, with their network ACLs, in case FIS doesn't restore those. */
+  subnets: z.array(z.strictObject({ id: z.string(), original: z.string() })).optional(),
+});
+export const experimentTags = createdResources({ type: experimentType, noun: "experiment", left });
+export const candidateTags = changedResources({ resource: taggable.instance, list: "instances", shared: left });
 
 export interface PlannedStep extends Omit<ResolvedStep, "resources"> {
   /** `targets`: the ids of the plan's targets that go down with it. */
@@ -22,8 +48,11 @@ export interface Expected {
   readonly isExact: boolean;
 }
 
-export function expectedBy({ before }: FaultPlan): Expected {
-  return before!["expected"] as Expected;
+export interface ExperimentState extends z.output<typeof experimentRecord>, Expected {
+  /** The ids of the instances that it may stop. */
+  readonly stops: readonly string[];
+  /** What shows the restart of those that it may reboot. */
+  readonly evidence?: Evidence | undefined;
 }
 
 /** The steps with only the resources that FIS chose. */
@@ -37,11 +66,11 @@ export function chosenIn(steps: readonly PlannedStep[], chosen: readonly Chosen[
 }
 
 export async function ownExperiments(
-  { fault, template }: { readonly fault: string; readonly template: string },
-  context: ObserveContext,
+  template: string,
+  context: ObserveContext & { readonly fault: string },
 ): Promise<{ readonly id: string }[]> {
   const all = await (await context.world.fis()).experiments(template, context.signal);
-  return all.filter(({ tags }) => isTaggedBy(tags, fault, context));
+  return all.filter(({ tags }) => isTaggedBy(tags, context.fault, context));
 }
 
 /** How long FIS may take to choose targets and start, and to stop what it has started. */
@@ -164,7 +193,7 @@ export async function endExperiment(
 }
 
 /** Logs every state change of an experiment and its actions, with the times from FIS, until it ends. */
-export async function tellOf(
+export async function logProgress(
   id: string,
   { world, clock, signal, note }: Pick<FaultContext, "world" | "clock" | "signal" | "note">,
 ): Promise<void> {

@@ -1,37 +1,26 @@
 import { z } from "zod";
 import { commandLines, ExpectedError, outputOf } from "../../../core/index.ts";
-import { definePlatformFault, type FaultContext } from "../../../kinds/index.ts";
+import { defineFault, type FaultContext } from "../../../kinds/index.ts";
 import { awsCommand, codeOf, managedReadActions, type FisTemplate, type World } from "../../../platform/index.ts";
-import {
-  experimentType,
-  inTags,
-  notBegun,
-  ownershipTagKeys,
-  ownershipTagsFor,
-  ownIds,
-  readLeft,
-  undoWithinMs,
-} from "../../../undoing/index.ts";
-import { hasNotBegun, keyPermission, objectName } from "../../undo-records.ts";
+import { ownershipTagKeys, ownIds, taggedRecord, undoWithinMs } from "../../../undoing/index.ts";
+import { keyPermission, objectName } from "../../undo-records.ts";
 import { resourceClasses, type ResourceClass } from "./actions.ts";
-import { observeExperiment, requireRestored } from "./effects.ts";
-import { endExperiment, endsWithinMs, expectedBy, ownExperiments, tellOf, whenChosen } from "./experiment.ts";
-import { planExperiment, type FisSettings } from "./plan.ts";
+import { checkExperiment, requireRestored } from "./effects.ts";
+import {
+  candidateTags,
+  endExperiment,
+  endsWithinMs,
+  experimentRecord,
+  experimentTags,
+  logProgress,
+  ownExperiments,
+  whenChosen,
+} from "./experiment.ts";
+import { prepareExperiment } from "./plan.ts";
 import { restoreByHand } from "../subnets/network-acls.ts";
-import { seenToRestart } from "../evidence/sightings.ts";
-import { startAgain, startByHand, stoppedRecord } from "../instances/stopped-instances.ts";
-import { observeStates } from "../instances/termination.ts";
-
-/** Stored on the experiment, and on each instance that it may hit. */
-const left = z.strictObject({ template: z.string() });
-const record = stoppedRecord.extend({
-  ...left.shape,
-  /** The experiment's id; none before it is started, absent from journals that don't record it. */
-  own: z.array(z.string()).optional(),
-  /** With their network ACLs, in case FIS doesn't restore those. */
-  subnets: z.array(z.strictObject({ id: z.string(), original: z.string() })).optional(),
-});
-const settings = z.object({ stops: z.array(z.string()) });
+import { checkRestarted } from "../evidence/verification.ts";
+import { startAgain, startByHand } from "../instances/stopped-instances.ts";
+import { checkStates } from "../instances/termination.ts";
 
 /** FIS acts with the template's role, so these only resolve targets and verify effects. */
 const readActions: Readonly<Partial<Record<ResourceClass, readonly string[]>>> = {
@@ -47,7 +36,8 @@ const readActions: Readonly<Partial<Record<ResourceClass, readonly string[]>>> =
   ],
 };
 
-export default definePlatformFault<FisSettings>({
+export default defineFault({
+  name: "fis-experiment",
   summary: "starts an AWS FIS experiment from a template",
   description:
     "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, deny capacity to groups and roles, pause or slow down volumes, cut off subnets, fail over databases and caches, and shift load balancers. Any other action is refused.",
@@ -77,11 +67,13 @@ export default definePlatformFault<FisSettings>({
   selects: ["role", "zone", "notZone", "tags", "names"],
   aws: {
     namedResources: { types: ["experiment-template"], names: ({ template }) => template },
-    async follow(undoRecord, context) {
-      for (const id of record.parse(undoRecord).own ?? []) await tellOf(id, context);
+    async follow({ own = [] }, context) {
+      for (const id of own) await logProgress(id, context);
     },
   },
-  traits: { wording: { clause: "AWS FIS disrupted {targets}" } },
+  wording: { clause: "AWS FIS disrupted {targets}" },
+  together: true,
+  isSelfVerifying: true,
   observesFromNodes: true,
   permissions: {
     iam: [
@@ -106,58 +98,47 @@ export default definePlatformFault<FisSettings>({
     whenSet: ({ allow = [] }) => allow.some((one) => one === hits),
   })),
 
-  plan: async (spec, context) => planExperiment(spec, await templateOf(spec, context.world), context),
+  prepare: async (spec, context) => prepareExperiment(spec, await templateOf(spec, context.world), context),
 
-  claims: (undoRecord) => record.parse(undoRecord).instances.map(({ id }) => id),
-
-  async inject(plan, context) {
-    const planned = record.parse(plan.undo);
-    const { fault, lastsMs, template, instances } = planned;
-    const { world, signal } = context;
-    const [ec2, fis] = [await world.ec2(), await world.fis()];
-    const ids = instances.map(({ id }) => id);
-    const tags = inTags(ownershipTagsFor(fault, lastsMs, { template }, context));
+  async inject(_settings, context) {
+    const { fault, state, world, signal } = context;
+    const { template, instances } = state;
+    const fis = await world.fis();
+    const tags = experimentTags.tagsFor(state, context);
     // Without any marks, the undo would take it that nothing had begun.
-    const marked = {
-      ...planned,
-      marks: Object.fromEntries((ids.length > 0 ? ids : [template]).map((id) => [id, tags])),
-    };
-    await context.amend(marked);
-    if (ids.length > 0) await ec2.tag(ids, tags, signal);
-    const candidates = plan.targets.map((target) => target.id);
+    const marks = instances.length > 0 ? {} : { [template]: tags };
+    const marked = await candidateTags.mark({ ...state, marks }, context);
+    const candidates = context.targets.map((target) => target.id);
     const id = await context.strike(candidates, () =>
       fis.start({ template, token: objectName(fault, context), tags }, signal),
     );
-    await context.amend({ ...marked, own: [id] });
+    await context.save({ ...marked, own: [id] });
     context.allMarked?.();
-    const steps = await whenChosen(id, expectedBy(plan), context);
+    const steps = await whenChosen(id, state, context);
     const chosen = new Set(steps.flatMap(({ resources }) => resources.flatMap(({ targets }) => targets)));
-    context.spare(
+    context.spareTargets(
       candidates.filter((one) => !chosen.has(one)),
       "AWS FIS chose other targets",
     );
   },
 
-  async observe(plan, context) {
-    if (expectedBy(plan).isExact) return observeExperiment(plan, record.parse(plan.undo), context);
-    const { stops } = settings.parse(plan.settings);
-    const rebooted = plan.targets.filter(({ id }) => !stops.includes(id));
-    const stopped = await observeStates(
-      plan.targets.filter(({ id }) => stops.includes(id)),
+  async isActive(_settings, context) {
+    const { isExact, stops } = context.state;
+    if (isExact) return checkExperiment(context);
+    const rebooted = context.targets.filter(({ id }) => !stops.includes(id));
+    const stopped = await checkStates(
+      context.targets.filter(({ id }) => stops.includes(id)),
       context,
     );
     const all =
-      rebooted.length === 0 ? stopped : [...stopped, ...(await seenToRestart({ ...plan, targets: rebooted }, context))];
+      rebooted.length === 0 ? stopped : [...stopped, ...(await checkRestarted({ ...context, targets: rebooted }))];
     // The template itself may start them again.
     return all.map((one) => ({ ...one, inForce: true }));
   },
 
-  undoWithinMs: undoWithinMs + endsWithinMs,
-  async undo(undoRecord, context) {
-    const known = record.parse(undoRecord);
-    const { instances, marks, own } = known;
-    if (hasNotBegun({ marks })) return notBegun;
-    const experiments = await ownIds(own, () => ownExperiments(known, context), context);
+  async undo(_settings, context) {
+    const { template, instances, own } = context.state;
+    const experiments = await ownIds(own, () => ownExperiments(template, context), context);
     const ended = await Promise.all(
       experiments.map((id) =>
         endExperiment(
@@ -171,7 +152,7 @@ export default definePlatformFault<FisSettings>({
     const stopped = new Set([...hit("instances"), ...(await stoppedByInterruption(hit("spot-instances"), context))]);
     context.progress?.done("experiment", ...instances.flatMap(({ id }) => (stopped.has(id) ? [] : id)));
     const started = await startAgain(
-      known,
+      context.state,
       context,
       [...stopped].map((id) => instances.find((one) => one.id === id) ?? { id, name: id }),
     );
@@ -182,28 +163,10 @@ export default definePlatformFault<FisSettings>({
     ].join("; ");
   },
 
-  fromTags(fault, things) {
-    const experiments = readLeft(
-      things.filter(({ type }) => type === experimentType),
-      experimentType,
-      left,
-    );
-    const instances = readLeft(
-      things.filter(({ type }) => type !== experimentType),
-      "instance",
-      left,
-    );
-    return {
-      fault,
-      lastsMs: 0,
-      template: [...experiments, ...instances][0]!.left.template,
-      instances: instances.map(({ id }) => ({ id, name: id })),
-      own: experiments.map(({ id }) => id),
-    };
-  },
-
-  byHand(undoRecord, environment, run, isPending) {
-    const { template, instances, own = [], subnets = [] } = record.parse(undoRecord);
+  timeouts: { undoMs: undoWithinMs + endsWithinMs },
+  ...taggedRecord(experimentRecord, [candidateTags, experimentTags], { instances: [], own: [] }),
+  byHand({ template, instances, own = [], subnets = [] }, context) {
+    const { environment, run, isPending } = context;
     const query = `experiments[?tags."${ownershipTagKeys.run}"==\`"${run.id}"\`].id`;
     const found = outputOf(
       awsCommand(
@@ -220,8 +183,8 @@ export default definePlatformFault<FisSettings>({
     );
     return [
       ...(isPending("experiment") ? [awsCommand(environment, "fis", "stop-experiment", "--id", own[0] ?? found)] : []),
-      ...restoreByHand({ subnets }, environment, isPending),
-      ...startByHand(instances, environment, isPending),
+      ...restoreByHand({ subnets }, context),
+      ...startByHand(instances, context),
     ];
   },
 });

@@ -13,19 +13,25 @@ import {
   type Inventory,
   type Target,
 } from "../../../core/index.ts";
-import { matchInstances, requireInstances, targetOf, type PlanContext } from "../../../kinds/index.ts";
+import {
+  matchInstances,
+  requireInstances,
+  targetOf,
+  type PlanContext,
+  type PrepareContext,
+} from "../../../kinds/index.ts";
 import { isHealthy } from "../../../planning/index.ts";
 import type { FisTemplate } from "../../../platform/index.ts";
-import { alreadyTagged, noRoomFor, waitOutStaleTags } from "../../../undoing/index.ts";
+import { alreadyTagged, waitOutStaleTags } from "../../../undoing/index.ts";
 import { saysOfKeys } from "../../undo-records.ts";
-import { planRestarts } from "../evidence/sightings.ts";
+import { planRestarts } from "../evidence/verification.ts";
 import { isReplaced, lostByStopping } from "../instances/stopped-instances.ts";
 import { isInScope } from "../managed-services/managed.ts";
 import { podsIn, subnetBystanders } from "../subnets/subnet-bystanders.ts";
 import { protectedOnes, termination, volumesLostToo } from "../instances/termination.ts";
 import { breaks, lasts, onlyStopsAndReboots, scopes, stepsOf, whyRefused, type ResourceClass } from "./actions.ts";
 import { baselineOf } from "./effects.ts";
-import { beginsWithinMs, type Expected, type PlannedStep } from "./experiment.ts";
+import { beginsWithinMs, candidateTags, type ExperimentState, type PlannedStep } from "./experiment.ts";
 import { resolveTargets, type Resolution, type ResolvedStep } from "./resolve.ts";
 import type { Resource } from "./resources.ts";
 
@@ -49,13 +55,20 @@ const machinesOf = (steps: readonly ResolvedStep[]) =>
   unique(resourcesOf(steps).flatMap(({ machines = [] }) => machines));
 
 /** @throws NothingSelected */
-export async function planExperiment(spec: Spec, template: FisTemplate, context: PlanContext): Promise<FaultPlan> {
+export async function prepareExperiment(
+  spec: Spec,
+  template: FisTemplate,
+  context: PrepareContext,
+): Promise<ExperimentState> {
   const { world, lastsMs } = context;
   const start = `start an AWS FIS experiment from ${spec.template}`;
-  const undo = { fault: spec.id, lastsMs, template: spec.template, instances: [], marks: {}, own: [] };
+  const record = { template: spec.template, instances: [], marks: {}, own: [] };
   const refusals = [...whyRefused(template), ...notAllowed(spec, template)];
   // Without `allow`, the permissions to resolve its targets may be missing.
-  if (refusals.length > 0) return { targets: [], says: start, undo, objections: refusals };
+  if (refusals.length > 0) {
+    context.plan({ says: start, objections: refusals });
+    return { ...record, actions: {}, steps: [], stops: [], isExact: false };
+  }
 
   const { marked, ...resolution } = await waitOutStaleTags(context, async () => {
     const now = await resolveTargets(template, world);
@@ -89,14 +102,14 @@ export async function planExperiment(spec: Spec, template: FisTemplate, context:
       })),
     })),
   );
-  const expected: Expected = { steps: planned, actions: template.actions, isExact: !isBasic };
   const subnets = resourcesOf(steps, "subnets").map(({ id, attributes }) => ({
     id,
     original: attributes["NetworkAclId"] ?? "",
   }));
   const skips = skipped.map(({ action }) => action).join(", ");
-  return {
-    ...machines.restarts,
+  const { evidence, ...verification } = machines.restarts;
+  context.plan({
+    ...verification,
     ...network.plan,
     targets: [...machines.targets, ...unique([...network.pods.values()].flat()), ...managed],
     draws: [...new Map(planned.map((step) => [step.by, drawOf(step)])).values()],
@@ -106,20 +119,6 @@ export async function planExperiment(spec: Spec, template: FisTemplate, context:
       ...(network.plan.alsoHit ? [`also in these subnets and cut off: ${network.plan.alsoHit.join(", ")}`] : []),
       ...(skips === "" ? [] : [`nothing matches the targets of ${skips}`]),
     ].join("; "),
-    undo: { ...undo, instances: machines.toUndo, ...(subnets.length > 0 && { subnets }) },
-    settings: {
-      actions: template.actions,
-      stops: machines.stops,
-      ...(!isBasic && {
-        resolved: Object.fromEntries(
-          steps.map(({ action, count, zones, resources }) => [
-            action,
-            { count, zones, ids: resources.map(({ id }) => id) },
-          ]),
-        ),
-      }),
-    },
-    before: { ...machines.restarts.before, expected },
     ...(!steps.some(lasts) && { undoOnlyCleansUp: true as const }),
     waitsMs: beginsWithinMs,
     // An action may begin long after the first.
@@ -134,10 +133,18 @@ export async function planExperiment(spec: Spec, template: FisTemplate, context:
       ...network.objections,
       ...(marked.length > 0
         ? marked
-        : machinesOf(steps).flatMap(({ name, tags }) =>
-            noRoomFor(shortName(name), tags, { template: spec.template }, world.environment.name),
-          )),
+        : machinesOf(steps).flatMap((machine) => candidateTags.noRoom(machine, record, context))),
     ],
+  });
+  return {
+    ...record,
+    instances: machines.toUndo,
+    ...(subnets.length > 0 && { subnets }),
+    actions: template.actions,
+    steps: planned,
+    stops: machines.stops,
+    isExact: !isBasic,
+    evidence,
   };
 }
 
@@ -195,7 +202,11 @@ async function planMachines(spec: Spec, steps: readonly ResolvedStep[], { invent
     targets,
     stops,
     restarts: restarting.length > 0 ? await planRestarts(restarting, inventory, world) : {},
-    toUndo: known.map((one) => ({ id: one.id, name: shortName(one.name), ...(lost.has(one) && { replaced: true }) })),
+    toUndo: known.map((one) => ({
+      id: one.id,
+      name: shortName(one.name),
+      ...(lost.has(one) && { replaced: true as const }),
+    })),
     saysOfUndo:
       (stopped.length + rebooted.length === 0 ? "" : ", and starting the instances again") +
       (replaced.length === 0

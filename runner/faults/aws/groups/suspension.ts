@@ -1,30 +1,24 @@
 import { z } from "zod";
-import { listed, messageOf, Refused, shortName, type Group, type UndoRecord } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
-import {
-  type ConditionalPermissions,
-  type EffectCheck,
-  type FaultContext,
-  type FaultPreflightContext,
-  type InjectContext,
-  type IsPending,
-  type ObserveContext,
-  type TaggedResource,
+import { listed, messageOf, Refused, shortName, type Group } from "../../../core/index.ts";
+import type {
+  ActiveCheck,
+  ByHandContext,
+  ConditionalPermissions,
+  FaultPreflightContext,
+  ObserveContext,
 } from "../../../kinds/index.ts";
 import { awsCommand, isDenied, replacingProcesses } from "../../../platform/index.ts";
 import {
-  inTags,
-  noRoomFor,
-  notBegun,
-  ownershipTagsFor,
-  readLeft,
-  removeOwnershipTags,
+  changedResources,
   restoreAll,
+  taggable,
   taggedByAnother,
   tagsRecord,
   undoWithinMs,
+  type MarkingContext,
+  type UndoContext,
 } from "../../../undoing/index.ts";
-import { hasNotBegun, requireToUndo } from "../../undo-records.ts";
+import { requireToUndo } from "../../undo-records.ts";
 import { awaitHealthByHand, failedChecks, membersAtRisk } from "./group-health.ts";
 
 export const processNames = [
@@ -44,14 +38,20 @@ const left = z.strictObject({ suspends: z.array(z.string()) });
 
 /** What was suspended in which group, excluding what was already suspended. */
 export const suspensionRecord = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
   groups: z.array(left.extend({ name: z.string() })),
   marks: tagsRecord,
   /** From the injection on: the target groups that each protected group goes by, for the commands that a human is given. */
   healthCheckedBy: z.record(z.string(), z.array(z.string())).optional(),
 });
 type SuspensionRecord = z.output<typeof suspensionRecord>;
+type GroupRecord = SuspensionRecord["groups"][number];
+
+/** A record that extends a suspension may have more to undo in a group, in further keys. */
+export function isChanged({ name: _name, suspends, ...others }: GroupRecord): boolean {
+  return suspends.length > 0 || Object.keys(others).length > 0;
+}
+
+export const suspensionTags = changedResources({ resource: taggable.group, list: "groups", left, isChanged });
 
 export const suspensionPermissions = [
   "autoscaling:DescribeAutoScalingGroups",
@@ -61,61 +61,11 @@ export const suspensionPermissions = [
   "autoscaling:DeleteTags",
 ] as const;
 
-export function planSuspension(
-  groups: readonly Pick<Group, "name" | "suspended">[],
-  processes: readonly string[],
-  { fault, lastsMs }: { fault: string; lastsMs: number },
-): SuspensionRecord {
-  return {
-    fault,
-    lastsMs,
-    marks: {},
-    groups: groups.map(({ name, suspended }) => ({
-      name,
-      suspends: processes.filter((process) => !suspended.includes(process)),
-    })),
-  };
-}
-
-export function noRoomToSuspend(
-  groups: readonly Pick<Group, "name" | "tags">[],
-  processes: readonly string[],
-  environment: Environment,
-): string[] {
-  return groups.flatMap(({ name, tags }) =>
-    noRoomFor(`group ${shortName(name)}`, tags, { suspends: processes }, environment.name),
-  );
-}
-
-export function suspensionFromTags(fault: string, things: readonly TaggedResource[]): SuspensionRecord {
-  return {
-    fault,
-    lastsMs: 0,
-    groups: readLeft(things, "auto-scaling-group", left).map(({ id, left: { suspends } }) => ({ name: id, suspends })),
-  };
-}
-
-type GroupRecord = SuspensionRecord["groups"][number];
-
-/** A record that extends this one may have more to undo in a group. That goes into the same tags. */
-function changesOf({ name: _name, ...changes }: GroupRecord): object {
-  return changes;
-}
-
-function isChanged({ name: _name, suspends, ...others }: GroupRecord): boolean {
-  return suspends.length > 0 || Object.keys(others).length > 0;
-}
-
-export function changedGroups({ groups }: Pick<SuspensionRecord, "groups">): string[] {
-  return groups.filter(isChanged).map(({ name }) => name);
-}
-
 const isReplacing = (process: string): boolean => replacingProcesses.includes(process);
 const isProtecting = ({ suspends }: GroupRecord): boolean => suspends.some(isReplacing);
 
 /** For `aws.protects`, of any record that extends a suspension. */
-export function protectedGroups(record: UndoRecord): Pick<Group, "name" | "suspended">[] {
-  const groups = z.array(suspensionRecord.shape.groups.element.loose()).safeParse(record["groups"]).data ?? [];
+export function protectedGroups({ groups }: SuspensionRecord): Pick<Group, "name" | "suspended">[] {
   return groups.filter(isProtecting).map(({ name, suspends }) => ({ name, suspended: suspends }));
 }
 
@@ -123,15 +73,15 @@ export function protectedGroups(record: UndoRecord): Pick<Group, "name" | "suspe
 const healthyWithinMs = 15 * 60_000;
 const healthPollMs = 2_000;
 
-/** For `Fault.undoWithinMs`. */
-export function resumeWithinMs(record?: UndoRecord): number {
+/** For `timeouts.undoMs`. */
+export function resumeWithinMs(record?: SuspensionRecord): number {
   return record && protectedGroups(record).length > 0 ? healthyWithinMs : undoWithinMs;
 }
 
 export const protectionPermissions: ConditionalPermissions = {
   neededFor: "groups with ELB health checks, while it keeps them from replacing machines",
   iam: ["elasticloadbalancing:DescribeTargetHealth"],
-  whenPlanned: ({ undo }) => undo !== null && protectedGroups(undo).length > 0,
+  whenPlanned: ({ undo }) => undo !== null && protectedGroups(undo as SuspensionRecord).length > 0,
 };
 
 /** Refuses unless the processes can be resumed, and it can be told when that is safe. */
@@ -168,43 +118,33 @@ export async function preflightSuspension({ groups }: SuspensionRecord, context:
   );
 }
 
-export async function suspend(record: SuspensionRecord, context: InjectContext): Promise<void> {
-  const { fault, lastsMs, groups } = record;
-  const autoScaling = await context.world.autoScaling();
-  const protecting = await autoScaling.groups({
-    names: groups.filter(isProtecting).map(({ name }) => name),
-    signal: context.signal,
-  });
-  const changed = groups.filter(({ suspends }) => suspends.length > 0);
-  // Groups with the same changes are tagged in one call.
-  const alike = [...Map.groupBy(groups.filter(isChanged), (group) => JSON.stringify(changesOf(group))).values()].map(
-    (some) => ({
-      names: some.map(({ name }) => name),
-      tags: inTags(ownershipTagsFor(fault, lastsMs, changesOf(some[0]!), context)),
-    }),
-  );
-  await context.amend({
-    ...record,
-    marks: Object.fromEntries(alike.flatMap(({ names, tags }) => names.map((name) => [name, tags]))),
-    ...(protecting.length > 0 && {
-      healthCheckedBy: Object.fromEntries(protecting.map(({ name, healthCheckedBy = [] }) => [name, healthCheckedBy])),
-    }),
-  });
-  for (const { names, tags } of alike) await autoScaling.tag(names, tags, context.signal);
-  for (const { name, suspends } of changed) await autoScaling.suspend(name, suspends, context.signal);
+/** Tags the groups, then suspends their processes. @returns the saved state */
+export async function suspend<State extends SuspensionRecord>(
+  state: State,
+  context: MarkingContext<State>,
+  tags: Pick<typeof suspensionTags, "mark"> = suspensionTags,
+): Promise<State> {
+  const { world, signal } = context;
+  const autoScaling = await world.autoScaling();
+  const protecting = await autoScaling.groups({ names: protectedGroups(state).map(({ name }) => name), signal });
+  const healthCheckedBy = Object.fromEntries(protecting.map((group) => [group.name, group.healthCheckedBy ?? []]));
+  const saved = await tags.mark({ ...state, ...(protecting.length > 0 && { healthCheckedBy }) }, context);
+  for (const { name, suspends } of state.groups)
+    if (suspends.length > 0) await autoScaling.suspend(name, suspends, signal);
+  return saved;
 }
 
-export async function seenSuspended(
+export async function checkSuspended(
   { groups }: SuspensionRecord,
   processes: readonly string[],
   { world, signal }: ObserveContext,
-): Promise<EffectCheck[]> {
+): Promise<ActiveCheck[]> {
   const now = await (await world.autoScaling()).groups({ names: groups.map(({ name }) => name), signal });
   return groups.map(({ name }) => {
     const runs = processes.filter((process) => !now.find((group) => group.name === name)?.suspended.includes(process));
     return {
       id: name,
-      took: runs.length === 0,
+      active: runs.length === 0,
       says:
         runs.length === 0
           ? `${processes.join(", ")} of ${shortName(name)} is suspended`
@@ -216,8 +156,7 @@ export async function seenSuspended(
 /** Pasted as they stand, the commands hand no machine back to its group before it is healthy. */
 export function resumeByHand(
   { groups, healthCheckedBy }: SuspensionRecord,
-  environment: Environment,
-  isPending: IsPending,
+  { environment, isPending }: ByHandContext,
 ): string[] {
   return groups.flatMap(({ name, suspends }) => {
     const command = (processes: readonly string[]): string =>
@@ -255,10 +194,9 @@ function resumeStep(group: string, process: string): string {
  */
 export async function resume(
   record: SuspensionRecord,
-  context: FaultContext,
+  context: UndoContext,
   notStarted: ReadonlySet<string> = new Set(),
 ): Promise<string> {
-  if (hasNotBegun(record)) return notBegun;
   const { clock, signal, deadlineMs = clock.now() + healthyWithinMs } = context;
   let waiting = record.groups.filter(isChanged);
   const before = record.groups.length - waiting.length;
@@ -272,7 +210,7 @@ export async function resume(
       suspends: suspends.filter((one) => !isReplacing(one)),
     }));
     said.push(...(await resumeNow({ ...record, groups: [...free, ...harmless] }, context)));
-    await untag({ ...record, groups: free }, context);
+    await suspensionTags.unmark(free, record, context);
     waiting = kept.map(({ name, suspends }) => ({ name, suspends: suspends.filter(isReplacing) }));
     if (waiting.length === 0) break;
     const says = waiting
@@ -293,29 +231,29 @@ export async function resume(
 
 /** By the name of each group that would terminate machines: which, and why. */
 async function risksIn(
-  { fault, groups, marks }: SuspensionRecord,
-  context: FaultContext,
+  { groups, marks }: SuspensionRecord,
+  context: UndoContext,
   notStarted: ReadonlySet<string>,
 ): Promise<Map<string, string[]>> {
   const risks = new Map<string, string[]>();
   if (groups.length === 0) return risks;
   const autoScaling = await context.world.autoScaling();
   for (const group of await autoScaling.groups({ names: groups.map(({ name }) => name), signal: context.signal })) {
-    if (taggedByAnother(group.name, group.tags, marks?.[group.name], fault, context) !== undefined) continue;
+    if (taggedByAnother(group.name, group.tags, marks?.[group.name], context) !== undefined) continue;
     const atRisk = await membersAtRisk(group, context, notStarted);
     if (atRisk.length > 0) risks.set(group.name, atRisk);
   }
   return risks;
 }
 
-async function resumeNow({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<string[]> {
+async function resumeNow({ groups, marks }: SuspensionRecord, context: UndoContext): Promise<string[]> {
   const { world, signal } = context;
   const changed = groups.filter(({ suspends }) => suspends.length > 0);
   if (changed.length === 0) return [];
   const autoScaling = await world.autoScaling();
   const names = changed.map(({ name }) => name);
   return restoreAll(context, {
-    things: changed,
+    resources: changed,
     stepsOf: ({ name, suspends }) => suspends.map((process) => resumeStep(name, process)),
     otherwise: `still suspended: ${names.join(", ")}`,
     async look() {
@@ -323,7 +261,7 @@ async function resumeNow({ fault, groups, marks }: SuspensionRecord, context: Fa
       return changed.map(({ name, suspends }) => {
         const group = now.find((one) => one.name === name);
         if (!group) return { left: `group ${shortName(name)} is gone` };
-        const left = taggedByAnother(`group ${shortName(name)}`, group.tags, marks?.[name], fault, context);
+        const left = taggedByAnother(`group ${shortName(name)}`, group.tags, marks?.[name], context);
         if (left !== undefined) return { left };
         return suspends.some((process) => group.suspended.includes(process)) ? "ours" : "as before";
       });
@@ -335,18 +273,4 @@ async function resumeNow({ fault, groups, marks }: SuspensionRecord, context: Fa
       return looks === "ours" ? `resumed ${what}` : `${what} was already resumed`;
     },
   });
-}
-
-async function untag({ fault, groups, marks }: SuspensionRecord, context: FaultContext): Promise<void> {
-  if (groups.length === 0) return;
-  const { world, signal } = context;
-  const autoScaling = await world.autoScaling();
-  const still = (await autoScaling.groups({ names: groups.map(({ name }) => name), signal })).filter(
-    ({ name, tags }) => taggedByAnother(name, tags, marks?.[name], fault, context) === undefined,
-  );
-  await removeOwnershipTags(
-    marks,
-    still.map(({ name: id, tags }) => ({ id, tags })),
-    (ids, tags) => autoScaling.untag(ids, tags, signal),
-  );
 }

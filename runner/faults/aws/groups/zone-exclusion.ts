@@ -1,29 +1,27 @@
 import { z } from "zod";
 import { ExpectedError, listed, shortName, type FaultPlan, type Group } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
-import {
-  type EffectCheck,
-  type FaultContext,
-  type FaultPreflightContext,
-  type InjectContext,
-  type IsPending,
-  type ObserveContext,
-  type PlanContext,
-  type TaggedResource,
+import type {
+  ActiveCheck,
+  ByHandContext,
+  FaultPreflightContext,
+  ObserveContext,
+  PlanContext,
 } from "../../../kinds/index.ts";
 import {
   alreadyTagged,
+  changedResources,
   isTaggedBy,
-  noRoomFor,
   notBegun,
-  readLeft,
   restoreAll,
+  taggable,
   taggedByAnother,
+  type MarkingContext,
   type Standing,
+  type UndoContext,
 } from "../../../undoing/index.ts";
 import { hasNotBegun, requireToUndo } from "../../undo-records.ts";
 import { awsCommand } from "../../../platform/index.ts";
-import { preflightSuspension, resume, resumeByHand, suspend, suspensionRecord } from "./suspension.ts";
+import { isChanged, preflightSuspension, resume, resumeByHand, suspend, suspensionRecord } from "./suspension.ts";
 
 type LiveGroup = Omit<Group, "roles">;
 
@@ -45,6 +43,8 @@ export const exclusionRecord = suspensionRecord.extend({
   zone: z.strictObject({ name: z.string(), members: z.array(z.string()).optional() }).optional(),
 });
 export type ExclusionRecord = z.output<typeof exclusionRecord>;
+
+export const exclusionTags = changedResources({ resource: taggable.group, list: "groups", left, isChanged });
 
 /** Needed besides `suspensionPermissions`, and only for groups that span several zones. */
 export const exclusionPermissions = ["autoscaling:UpdateAutoScalingGroup", "ec2:DescribeSubnets"] as const;
@@ -80,8 +80,8 @@ export function refillsElsewhere({ zones, isBalancedOnly }: LiveGroup, zone: str
  */
 export async function planExclusion(
   groups: readonly LiveGroup[],
-  { fault, zone, alsoSuspend }: { fault: string; zone: string; alsoSuspend?: (group: string) => readonly string[] },
-  { world, lastsMs, signal }: Pick<PlanContext, "world" | "lastsMs" | "signal">,
+  { zone, alsoSuspend }: { zone: string; alsoSuspend?: (group: string) => readonly string[] },
+  { world, signal }: PlanContext,
 ): Promise<ExclusionPlan> {
   const inZone = groups.filter(({ zones }) => zones.includes(zone));
   const narrowed = inZone.filter((group) => refillsElsewhere(group, zone));
@@ -115,7 +115,7 @@ export async function planExclusion(
       objections.push(
         `${what} can only be changed by ${group.managedBy}, which manages it: leave it out of the selection, or use zone-partition`,
       );
-    objections.push(...noRoomFor(what, group.tags, change, world.environment.name));
+    objections.push(...exclusionTags.noRoom(group, change, { world }));
     return { name: group.name, ...change };
   });
   // A fault that suspends replacements can't expect any.
@@ -123,7 +123,7 @@ export async function planExclusion(
     .filter(({ name, zones }) => zones.length > 1 && !alsoSuspend?.(name).length)
     .map(({ name }) => name);
   return {
-    record: { fault, lastsMs, marks: {}, groups: planned, ...(narrowed.length > 0 && { zone: { name: zone } }) },
+    record: { marks: {}, groups: planned, ...(narrowed.length > 0 && { zone: { name: zone } }) },
     says: describe(narrowed, blocked, zone),
     objections,
     plan: {
@@ -179,19 +179,17 @@ function describe(narrowed: readonly LiveGroup[], blocked: readonly LiveGroup[],
   return clauses.join("; ") || suspendLaunch("no group");
 }
 
-export function exclusionFromTags(fault: string, things: readonly TaggedResource[]): ExclusionRecord {
-  const groups = readLeft(things, "auto-scaling-group", left).map((thing) => ({ name: thing.id, ...thing.left }));
-  return { fault, lastsMs: 0, groups };
-}
-
 /** Refuses unless the groups can be given their zone and their processes back. */
-export async function preflightExclusion(record: ExclusionRecord, context: FaultPreflightContext): Promise<void> {
+export async function preflightExclusion(
+  record: ExclusionRecord,
+  context: FaultPreflightContext & { readonly fault: string },
+): Promise<void> {
   await preflightSuspension(record, context);
   const autoScaling = await context.world.autoScaling();
   await requireToUndo(
     narrowedIn(record),
     async (group) => {
-      await requireAsPlanned(group, record.fault, context);
+      await requireAsPlanned(group, context);
       await autoScaling.setPlacement(group.name, group.by, group.original, context.signal);
     },
     () =>
@@ -199,31 +197,33 @@ export async function preflightExclusion(record: ExclusionRecord, context: Fault
   );
 }
 
-/** Tags the groups, suspends their processes, and only then takes the zone away. */
-export async function excludeZone(record: ExclusionRecord, context: InjectContext): Promise<void> {
+/** Tags the groups, suspends their processes, and only then takes the zone away. @returns the saved state */
+export async function excludeZone<State extends ExclusionRecord>(
+  record: State,
+  context: MarkingContext<State>,
+): Promise<State> {
   const { zone } = record;
-  if (!zone) return suspend(record, context);
+  if (!zone) return suspend(record, context, exclusionTags);
   const { world, signal } = context;
   const autoScaling = await world.autoScaling();
   const narrowed = narrowedIn(record);
   const members: string[] = [];
   for (const group of narrowed) {
-    const live = await requireAsPlanned(group, record.fault, context);
+    const live = await requireAsPlanned(group, context);
     members.push(...live.members.filter((one) => one.zone === zone.name).map(({ instanceId }) => instanceId));
   }
-  const begun: ExclusionRecord = { ...record, zone: { ...zone, members } };
-  await suspend(begun, context);
+  const saved = await suspend({ ...record, zone: { ...zone, members } }, context, exclusionTags);
   for (const group of narrowed) {
-    await requireAsPlanned(group, record.fault, context);
+    await requireAsPlanned(group, context);
     await autoScaling.setPlacement(group.name, group.by, remaining(group), signal);
   }
+  return saved;
 }
 
 /** The update replaces the whole list and takes no precondition, so each one is preceded by a read. */
 async function requireAsPlanned(
   { name, by, original }: NarrowedGroup,
-  fault: string,
-  context: ObserveContext,
+  context: ObserveContext & { readonly fault: string },
 ): Promise<LiveGroup> {
   const [group] = await (await context.world.autoScaling()).groups({ names: [name], signal: context.signal });
   if (!group || !isSameSet(group[by], original))
@@ -231,24 +231,27 @@ async function requireAsPlanned(
       `the ${by} of group ${shortName(name)} changed after planning and are left as they are: run the drill again`,
     );
   const taken = alreadyTagged(`group ${shortName(name)}`, group.tags);
-  if (taken !== undefined && !isTaggedBy(group.tags, fault, context)) throw new ExpectedError(taken);
+  if (taken !== undefined && !isTaggedBy(group.tags, context.fault, context)) throw new ExpectedError(taken);
   return group;
 }
 
 /** One check for each group that loses the zone or has Launch suspended. */
-export async function seenExcluded(record: ExclusionRecord, { world, signal }: ObserveContext): Promise<EffectCheck[]> {
+export async function checkExcluded(
+  record: ExclusionRecord,
+  { world, signal }: ObserveContext,
+): Promise<ActiveCheck[]> {
   const groups = record.groups.filter((group) => group.placement ?? group.suspends.includes("Launch"));
   const now = await (await world.autoScaling()).groups({ names: groups.map(({ name }) => name), signal });
   return groups.map(({ name: id, placement: planned }) => {
     const group = now.find(({ name }) => name === id);
-    if (!group) return { id, took: false, says: `group ${shortName(id)} is gone` };
+    if (!group) return { id, active: false, says: `group ${shortName(id)} is gone` };
     if (!planned) {
-      const took = group.suspended.includes("Launch");
-      return { id, took, says: `Launch of ${shortName(id)} is ${took ? "" : "not "}suspended` };
+      const active = group.suspended.includes("Launch");
+      return { id, active, says: `Launch of ${shortName(id)} is ${active ? "" : "not "}suspended` };
     }
     const zone = record.zone?.name ?? "";
-    const took = !group.zones.includes(zone);
-    return { id, took, says: `${shortName(id)} ${took ? "can't" : "can still"} launch in ${zone}` };
+    const active = !group.zones.includes(zone);
+    return { id, active, says: `${shortName(id)} ${active ? "can't" : "can still"} launch in ${zone}` };
   });
 }
 
@@ -265,7 +268,7 @@ function launchedAnyway({ name, members }: LiveGroup, { zone }: ExclusionRecord)
 /** Puts the zone back before it resumes AZRebalance, which would otherwise empty the zone. */
 export async function restoreZone(
   record: ExclusionRecord,
-  context: FaultContext,
+  context: UndoContext,
   notStarted?: ReadonlySet<string>,
 ): Promise<string> {
   if (hasNotBegun(record)) return notBegun;
@@ -278,7 +281,7 @@ export async function restoreZone(
   /** One group that AWS rejects must not keep the others out of the zone. */
   const failures = new Map<string, unknown>();
   const said = await restoreAll(context, {
-    things: narrowed,
+    resources: narrowed,
     stepsOf: ({ name }) => [`zones of ${name}`],
     otherwise: `still without one of their zones: ${names.join(", ")}`,
     async look() {
@@ -323,25 +326,27 @@ export async function restoreZone(
 function standingOf(
   planned: NarrowedGroup,
   group: LiveGroup | undefined,
-  { fault, marks }: ExclusionRecord,
-  context: FaultContext,
+  { marks }: ExclusionRecord,
+  context: UndoContext,
 ): Standing {
   const { name, by, original } = planned;
   const what = `group ${shortName(name)}`;
   if (!group) return { left: `${what} is gone` };
-  const taken = taggedByAnother(what, group.tags, marks?.[name], fault, context);
+  const taken = taggedByAnother(what, group.tags, marks?.[name], context);
   if (taken !== undefined) return { left: taken };
   const gainedSubnets = by === "zones" && group.subnets !== undefined;
   if (!gainedSubnets && isSameSet(group[by], remaining(planned))) return "ours";
   if (!gainedSubnets && isSameSet(group[by], original)) return "as before";
   // Stale data: these are the tags and subnets of an earlier fault.
-  if (alreadyTagged(what, group.tags) !== undefined && !isTaggedBy(group.tags, fault, context)) return "between";
+  if (alreadyTagged(what, group.tags) !== undefined && !isTaggedBy(group.tags, context.fault, context))
+    return "between";
   return {
     left: `${what} was set to ${(group.subnets ?? group.zones).join(", ")} by someone else: left unchanged (before the drill it had ${original.join(", ")})`,
   };
 }
 
-export function restoreZoneByHand(record: ExclusionRecord, environment: Environment, isPending: IsPending): string[] {
+export function restoreZoneByHand(record: ExclusionRecord, context: ByHandContext): string[] {
+  const { environment, isPending } = context;
   const pending = narrowedIn(record).filter(({ name }) => isPending(`zones of ${name}`));
   const updates = pending.map(({ name, by, original }) =>
     awsCommand(
@@ -353,7 +358,7 @@ export function restoreZoneByHand(record: ExclusionRecord, environment: Environm
       ...(by === "subnets" ? ["--vpc-zone-identifier", original.join(",")] : ["--availability-zones", ...original]),
     ),
   );
-  return [...updates, ...resumeByHand(record, environment, isPending)];
+  return [...updates, ...resumeByHand(record, context)];
 }
 
 type NarrowedGroup = Placement & { readonly name: string };

@@ -1,27 +1,27 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import {
-  definePlatformFault,
-  machineSelects,
-  pickInstances,
-  targetOf,
-  type FaultContext,
-} from "../../../kinds/index.ts";
+import { defineFault, machineSelects, pickInstances, targetOf, type FaultContext } from "../../../kinds/index.ts";
 import { awsCommand, codeOf, type Ec2Client, type NetworkInterface } from "../../../platform/index.ts";
 import {
   alreadyTagged,
-  inTags,
-  noRoomFor,
+  createdResources,
   onceVisible,
   ownershipFilter,
-  ownershipTagsFor,
   ownIds,
-  readLeft,
+  ownRecord,
   removeOnceFree,
+  taggedRecord,
   undoWithinMs,
   waitOutStaleTags,
+  type UndoContext,
 } from "../../../undoing/index.ts";
-import { evidenceActions, planVerification, portSchema, seenIsolated, stillSilent } from "../evidence/sightings.ts";
+import {
+  checkIsolated,
+  evidenceActions,
+  findUnresponsive,
+  planVerification,
+  portSchema,
+} from "../evidence/verification.ts";
 
 /** Stored on our security group, which is created before any interface is moved to it. */
 const left = z.strictObject({
@@ -30,16 +30,18 @@ const left = z.strictObject({
     z.strictObject({ id: z.string(), instance: z.string(), name: z.string(), groups: z.array(z.string()) }),
   ),
 });
-const record = left.extend({
-  fault: z.string(),
-  lastsMs: z.number(),
-  /** The ids of our security groups: empty until it is created, absent from journals that don't record it. */
-  own: z.array(z.string()).optional(),
+const record = left.extend({ own: ownRecord });
+const securityGroup = createdResources({
+  type: "security-group",
+  noun: "security group",
+  left,
+  claims: ({ interfaces }) => interfaces.map(({ id }) => id),
 });
 type Isolation = z.output<typeof record>;
 type Interface = Isolation["interfaces"][number];
 
-export default definePlatformFault<{ port?: number }>({
+export default defineFault({
+  name: "instance-isolate",
   summary: "blocks new connections to and from EC2 instances",
   description: "Replaces their security groups with an empty one. Connections that are already open may survive.",
   undoneBy: "restoring the original security groups",
@@ -60,9 +62,11 @@ export default definePlatformFault<{ port?: number }>({
     ],
     optionalIam: evidenceActions,
   },
-  traits: { wording: { participle: "closed to new connections" } },
+  wording: { participle: "closed to new connections" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { inventory, world } = context;
     const picked = pickInstances(spec, context);
     const ec2 = await world.ec2();
@@ -92,13 +96,17 @@ export default definePlatformFault<{ port?: number }>({
       silenced: true as const,
       isCutOff: true as const,
     }));
-    return {
+    const { evidence, ...verification } = await planVerification(
       targets,
-      ...(await planVerification(targets, { effect: "isolated", port: spec.port }, context)),
+      { effect: "isolated", port: spec.port },
+      context,
+    );
+    context.plan({
+      targets,
+      ...verification,
       says:
         `isolate ${picked.map(({ name }) => shortName(name)).join(", ")}: replace their security groups with an empty one ` +
         "(ModifyNetworkInterfaceAttribute, undone by restoring the original groups); open, tracked connections stay open",
-      undo: { fault: spec.id, lastsMs: context.lastsMs, ...toUndo, own: [] },
       objections: [
         ...(vpcs.length > 1
           ? [
@@ -106,29 +114,27 @@ export default definePlatformFault<{ port?: number }>({
             ]
           : []),
         ...marked,
-        ...noRoomFor("our security group", undefined, toUndo, world.environment.name),
+        ...securityGroup.noRoom(toUndo, context),
         ...bare.map(({ name }) => `${shortName(name)} has no network interface according to EC2`),
       ],
-    };
+    });
+    return { ...toUndo, own: [], evidence };
   },
 
-  claims: (undoRecord) => record.parse(undoRecord).interfaces.map(({ id }) => id),
-
-  async inject({ undo }, context) {
-    const planned = record.parse(undo);
-    const { fault, lastsMs, vpc, interfaces } = planned;
-    const { world, clock, run, signal } = context;
+  async inject(_settings, context) {
+    const { fault, state, world, clock, run, signal } = context;
+    const { vpc, interfaces } = state;
     const ec2 = await world.ec2();
     const own = await ec2.createSecurityGroup(
       {
         name: nameFor(fault, run),
         description: "created by firedrill: allows no traffic",
         vpc,
-        tags: inTags(ownershipTagsFor(fault, lastsMs, { vpc, interfaces }, context)),
+        tags: securityGroup.tagsFor(state, context),
       },
       signal,
     );
-    await context.amend({ ...planned, own: [own] });
+    await context.save({ ...state, own: [own] });
     await onceVisible(clock, signal, () => ec2.revokeDefaultEgress(own, signal));
     for (const [instance, ofIt] of Map.groupBy(interfaces, (one) => one.instance)) {
       await context.strike([instance], async () => {
@@ -137,17 +143,14 @@ export default definePlatformFault<{ port?: number }>({
     }
   },
 
-  observe: seenIsolated,
-  observesFromNodes: true,
-  missing: stillSilent,
+  isActive: (_settings, context) => checkIsolated(context),
+  checkRecovery: (_settings, context) => findUnresponsive(context),
 
-  undoWithinMs,
-  async undo(undoRecord, context) {
-    const isolation = record.parse(undoRecord);
-    const { interfaces } = isolation;
-    const { world, signal } = context;
+  async undo(_settings, context) {
+    const { state, world, signal } = context;
+    const { interfaces } = state;
     const ec2 = await world.ec2();
-    const own = await findOwnGroups(isolation, ec2, context);
+    const own = await findOwnGroups(state, ec2, context);
     const outcomes = new Map<string, Outcome>();
     const restore = async (inUse: boolean): Promise<void> => {
       const live = await ec2.networkInterfaces({ "network-interface-id": interfaces.map(({ id }) => id) }, signal);
@@ -182,21 +185,12 @@ export default definePlatformFault<{ port?: number }>({
     return summary("deleted our security group");
   },
 
-  fromTags(fault, things) {
-    const found = readLeft(things, "security-group", left);
-    return {
-      fault,
-      lastsMs: 0,
-      vpc: found[0]?.left.vpc ?? "",
-      interfaces: found.flatMap(({ left: { interfaces } }) => interfaces),
-      own: found.map(({ id }) => id),
-    };
-  },
-
-  byHand: (undoRecord, environment, _run, isPending) =>
-    record
-      .parse(undoRecord)
-      .interfaces.filter(({ id }) => isPending(id))
+  observesFromNodes: true,
+  timeouts: { undoMs: undoWithinMs },
+  ...taggedRecord(record, [securityGroup]),
+  byHand: ({ interfaces }, { environment, isPending }) =>
+    interfaces
+      .filter(({ id }) => isPending(id))
       .map(({ id, groups }) =>
         awsCommand(
           environment,
@@ -235,11 +229,11 @@ function nameFor(fault: string, run: FaultContext["run"]): string {
   return `firedrill ${run.id} ${fault}`;
 }
 
-function findOwnGroups({ fault, vpc, own }: Isolation, ec2: Ec2Client, context: FaultContext): Promise<string[]> {
-  const { run, signal } = context;
+function findOwnGroups({ vpc, own }: Isolation, ec2: Ec2Client, context: UndoContext): Promise<string[]> {
+  const { fault, run, signal } = context;
   const search = async () => [
     ...(await ec2.securityGroups({ "group-name": [nameFor(fault, run)], "vpc-id": [vpc] }, signal)),
-    ...(await ec2.securityGroups(ownershipFilter(fault, context), signal)),
+    ...(await ec2.securityGroups(ownershipFilter(context), signal)),
   ];
   return ownIds(own, search, context);
 }

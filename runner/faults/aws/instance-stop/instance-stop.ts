@@ -1,32 +1,26 @@
 import { z } from "zod";
 import { poolOf, type Instance } from "../../../core/index.ts";
-import {
-  definePlatformFault,
-  machineSelects,
-  pickInstances,
-  targetOf,
-  type PlanContext,
-} from "../../../kinds/index.ts";
+import { defineFault, machineSelects, pickInstances, targetOf, type PlanContext } from "../../../kinds/index.ts";
 import { isDenied } from "../../../platform/index.ts";
-import { notBegun, undoWithinMs } from "../../../undoing/index.ts";
-import { hasNotBegun } from "../../undo-records.ts";
+import { taggedRecord, undoWithinMs } from "../../../undoing/index.ts";
 import {
+  instanceTags,
   isReplaced,
   saysOfStopping,
   startAgain,
   startByHand,
   stopInstances,
   stoppedEntry,
-  stoppedFromTags,
   stoppedRecord,
   stopPermissions,
   stopTargets,
   taggingObjections,
   whyUnstoppable,
 } from "../instances/stopped-instances.ts";
-import { observeStates, protectedOnes, volumesLostToo } from "../instances/termination.ts";
+import { checkStates, protectedOnes, volumesLostToo } from "../instances/termination.ts";
 
-export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
+export default defineFault({
+  name: "instance-stop",
   summary: "stops EC2 instances; their groups may replace them",
   undoneBy: "starting them again",
   triesUndo: true,
@@ -39,23 +33,23 @@ export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
   }),
   selects: machineSelects,
   permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeInstanceAttribute", ...stopPermissions] },
-  traits: { wording: { participle: "stopped" } },
+  wording: { participle: "stopped" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
-    const { inventory, world, lastsMs } = context;
+  async prepare(spec, context) {
+    const { inventory, world } = context;
     const picked = pickInstances(spec, context);
     const ofTags = await taggingObjections(picked, context);
     const replaced = picked.filter((instance) => isReplaced(instance, inventory));
     const instances = picked.map((instance) => stoppedEntry(instance, replaced.includes(instance)));
     const persistent = await mayBePersistent(picked, context);
-    return {
+    context.plan({
       targets: stopTargets(
         picked.map((instance) => targetOf(instance, inventory)),
         instances,
       ),
       says: saysOfStopping(picked, replaced, inventory, { shutdown: spec.how !== "crash" }),
-      undo: { fault: spec.id, lastsMs, instances, marks: {} },
-      ...(spec.how === "crash" && { settings: { how: spec.how } }),
       objections: [
         ...picked
           .filter(({ id }) => !persistent.includes(id))
@@ -65,27 +59,17 @@ export default definePlatformFault<{ how?: "shutdown" | "crash" }>({
         ...volumesLostToo(replaced, world.environment),
         ...ofTags,
       ],
-    };
+    });
+    return { instances, marks: {} };
   },
+  inject: ({ how }, context) => stopInstances(context.state, context, { shutdown: how !== "crash" }),
+  isActive: (_settings, context) => checkStates(context.targets, context),
+  undo: async (_settings, context) => (await startAgain(context.state, context)).join("; "),
 
-  claims: (undoRecord) => stoppedRecord.parse(undoRecord).instances.map(({ id }) => id),
-
-  inject: ({ undo, settings }, context) =>
-    stopInstances(stoppedRecord.parse(undo), context, { shutdown: settings?.["how"] !== "crash" }),
-
-  observe: ({ targets }, context) => observeStates(targets, context),
-
-  undoWithinMs,
-  isOnlyWatched: true,
-  async undo(undoRecord, context) {
-    const known = stoppedRecord.parse(undoRecord);
-    if (hasNotBegun(known)) return notBegun;
-    return (await startAgain(known, context)).join("; ");
-  },
-
-  fromTags: stoppedFromTags,
-  byHand: (undoRecord, environment, _run, isPending) =>
-    startByHand(stoppedRecord.parse(undoRecord).instances, environment, isPending),
+  timeouts: { undoMs: undoWithinMs },
+  earlyEnd: "watched",
+  ...taggedRecord(stoppedRecord, [instanceTags]),
+  byHand: ({ instances }, context) => startByHand(instances, context),
 });
 
 /**

@@ -1,17 +1,16 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
-import { definePlatformFault, pickInstances, targetOf } from "../../../kinds/index.ts";
-import { observeInOrder, termination } from "../instances/termination.ts";
+import { defineFault, pickInstances, targetOf } from "../../../kinds/index.ts";
+import { checkOrderly, checkStates, termination } from "../instances/termination.ts";
 
-type How = "crash" | "shutdown" | "orderly";
-
-const calls: Readonly<Record<How, string | undefined>> = {
+const calls = {
   crash: undefined,
   shutdown: "TerminateInstances after an OS shutdown",
   orderly: "TerminateInstanceInAutoScalingGroup",
 };
 
-export default definePlatformFault<{ how: How }>({
+export default defineFault({
+  name: "instance-terminate",
   summary: "terminates EC2 instances, abruptly or gracefully",
   example: { how: "shutdown", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({
@@ -25,34 +24,29 @@ export default definePlatformFault<{ how: How }>({
   selects: ["role", "notRole", "zone", "notZone", "tags", "names", "pick"],
   permissions: { iam: [...termination.permissions.iam, "autoscaling:TerminateInstanceInAutoScalingGroup"] },
   standardFailure: ({ how }) => (how === "crash" ? "killed" : undefined),
-  traits: { wording: { participle: "terminated" } },
+  wording: { participle: "terminated" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { inventory, world } = context;
     const picked = pickInstances(spec, context);
     const orderly = spec.how === "orderly";
     const groupless = orderly ? picked.filter(({ group }) => group === undefined) : [];
-    return {
+    context.plan({
       targets: picked.map((instance) => targetOf(instance, inventory)),
       says: termination.says(picked, inventory, calls[spec.how]),
-      undo: null,
-      settings: { how: spec.how },
       objections: [
         ...(await termination.objections(picked, world)),
         ...groupless.map(
           ({ name }) => `${shortName(name)} is not in an Auto Scaling Group, which how: orderly needs; use how: crash`,
         ),
       ],
-    };
+    });
   },
-
-  inject(plan, context) {
-    const how = plan.settings?.["how"];
-    return how === "orderly"
-      ? termination.injectInOrder(plan, context)
-      : termination.inject(plan, context, { shutdown: how === "shutdown" });
-  },
-
-  observe: (plan, context) =>
-    plan.settings?.["how"] === "orderly" ? observeInOrder(plan.targets, context) : termination.observe(plan, context),
+  inject: ({ how }, context) =>
+    how === "orderly"
+      ? termination.injectInOrder(context.targets, context)
+      : termination.inject(context.targets, context, { shutdown: how === "shutdown" }),
+  isActive: ({ how }, context) => (how === "orderly" ? checkOrderly : checkStates)(context.targets, context),
 });

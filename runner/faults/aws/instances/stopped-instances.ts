@@ -1,33 +1,21 @@
 import { z } from "zod";
 import { nodePoolKey, shortName, type Instance, type Inventory, type Target } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
-import {
-  type FaultContext,
-  type InjectContext,
-  type IsPending,
-  type PlanContext,
-  type TaggedResource,
-} from "../../../kinds/index.ts";
+import type { ByHandContext, PlanContext } from "../../../kinds/index.ts";
 import { awsCommand, codeOf, replacingProcesses } from "../../../platform/index.ts";
 import {
-  alreadyTagged,
-  inTags,
-  noRoomFor,
-  ownershipTagsFor,
-  readLeft,
-  removeOwnershipTags,
+  changedResources,
   restoreAll,
+  taggable,
   taggedByAnother,
   tagsRecord,
-  waitOutStaleTags,
   waitUntil,
+  type MarkingContext,
+  type UndoContext,
 } from "../../../undoing/index.ts";
 import { keyPermission, saysOfKeys } from "../../undo-records.ts";
 import { saysOfDisks } from "./termination.ts";
 
 export const stoppedRecord = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
   instances: z.array(
     z.strictObject({
       id: z.string(),
@@ -39,6 +27,8 @@ export const stoppedRecord = z.strictObject({
 });
 type Stopped = z.output<typeof stoppedRecord>;
 export type StoppedInstance = Stopped["instances"][number];
+
+export const instanceTags = changedResources({ resource: taggable.instance, list: "instances" });
 
 export const stopPermissions = [
   "ec2:StopInstances",
@@ -107,29 +97,21 @@ export function saysOfStopping(
 /** Why these instances can't take ownership tags. */
 export async function taggingObjections(instances: readonly Instance[], context: PlanContext): Promise<string[]> {
   if (instances.length === 0) return [];
-  const { world } = context;
-  const ec2 = await world.ec2();
-  const { live, marked } = await waitOutStaleTags(context, async () => {
-    const now = await ec2.instances({ ids: instances.map(({ id }) => id) });
-    return { live: now, marked: now.flatMap(({ name, tags }) => alreadyTagged(shortName(name), tags) ?? []) };
-  });
-  if (marked.length > 0) return marked;
-  return live.flatMap(({ name, tags }) => noRoomFor(shortName(name), tags, {}, world.environment.name));
+  const ids = instances.map(({ id }) => id);
+  const { live, marked } = await instanceTags.inspect(ids, context);
+  return marked.length > 0 ? marked : live.flatMap((one) => instanceTags.noRoom(one, {}, context));
 }
 
 /** Tags the instances, and stops them in one call if it can. Those that were terminated meanwhile are spared. */
-export async function stopInstances(
-  record: Stopped,
-  context: InjectContext,
+export async function stopInstances<State extends Stopped>(
+  state: State,
+  context: MarkingContext<State>,
   { shutdown }: { shutdown: boolean },
 ): Promise<void> {
-  const { fault, lastsMs, instances, marks } = record;
   const { world, signal } = context;
   const ec2 = await world.ec2();
-  const all = instances.map(({ id }) => id);
-  const tags = inTags(ownershipTagsFor(fault, lastsMs, {}, context));
-  await context.amend({ ...record, marks: { ...marks, ...Object.fromEntries(all.map((id) => [id, tags])) } });
-  await ec2.tag(all, tags, signal);
+  const all = state.instances.map(({ id }) => id);
+  await instanceTags.mark(state, context);
   const waiting = new Set(all);
   const tryToStop = async (ids: readonly string[]): Promise<void> => {
     try {
@@ -150,7 +132,7 @@ export async function stopInstances(
     async () => {
       const now = await ec2.instances({ ids: [...waiting], signal });
       for (const { id } of now.filter(({ state }) => gone.includes(state))) {
-        context.spare([id], "it was already terminated");
+        context.spareTargets([id], "it was already terminated");
         waiting.delete(id);
       }
       const ready = now.filter(({ id, state }) => waiting.has(id) && state !== "pending").map(({ id }) => id);
@@ -160,16 +142,10 @@ export async function stopInstances(
   );
 }
 
-export function stoppedFromTags(fault: string, things: readonly TaggedResource[]): Stopped {
-  const instances = readLeft(things, "instance", z.strictObject({})).map(({ id }) => ({ id, name: id }));
-  return { fault, lastsMs: 0, instances };
-}
-
-/** Each that may have been replaced gets its own command, as a terminated instance fails the whole call. */
+/** Each instance that may have been replaced gets its own command, as a terminated instance fails the whole call. */
 export function startByHand(
   instances: readonly StoppedInstance[],
-  environment: Environment,
-  isPending: IsPending,
+  { environment, isPending }: ByHandContext,
 ): string[] {
   const pending = instances.filter(({ id }) => isPending(id));
   return [...Map.groupBy(pending, ({ id, replaced }) => replaced && id).values()].map((some) =>
@@ -193,27 +169,26 @@ function whyStopped(reason: string | undefined): string {
  * @returns what was done with each
  */
 export async function startAgain(
-  { fault, instances, marks }: Pick<Stopped, "fault" | "instances" | "marks">,
-  context: FaultContext,
+  { instances, marks }: Stopped,
+  context: UndoContext,
   which = instances,
 ): Promise<string[]> {
   const { world, signal } = context;
   const ec2 = await world.ec2();
-  const look = (some: Stopped["instances"]) => ec2.instances({ ids: some.map(({ id }) => id), signal });
   const called = new Map(which.map(({ id, name }) => [id, name]));
   // One machine that can't start, for lack of capacity or of a key, must not keep the others down.
   const failures: unknown[] = [];
   /** By id, with the reason if EC2 gave one. */
   const down = new Map<string, string | undefined>(which.map(({ id }) => [id, undefined]));
   const said = await restoreAll(context, {
-    things: which,
+    resources: which,
     stepsOf: ({ id }) => [id],
     otherwise: () =>
       `still not running: ${[...(down.size > 0 ? down : called).keys()].map((id) => `${called.get(id)}${whyStopped(down.get(id))}`).join(", ")}`,
     steadyMs: 1_000,
     async look() {
       if (failures.length > 0) throw failures[0];
-      const now = await look(which);
+      const now = await ec2.instances({ ids: which.map(({ id }) => id), signal });
       return which.map(({ id, name, replaced = false }) => {
         const instance = now.find((one) => one.id === id);
         if (!instance || [...gone, "running"].includes(instance.state)) down.delete(id);
@@ -221,7 +196,7 @@ export async function startAgain(
         if (!instance || gone.includes(instance.state))
           return { left: `${name} was replaced by its group, or terminated: left unchanged`, expected: replaced };
         called.set(id, shortName(instance.name));
-        const left = taggedByAnother(name, instance.tags, marks?.[id], fault, context);
+        const left = taggedByAnother(name, instance.tags, marks?.[id], context);
         if (left !== undefined) return { left };
         return ({ stopped: "ours", running: "as before" } as const)[instance.state] ?? "between";
       });
@@ -239,10 +214,6 @@ export async function startAgain(
       }
     },
   });
-  const alive = (await look(instances)).filter(
-    ({ id, state, name, tags }) =>
-      !gone.includes(state) && taggedByAnother(name, tags, marks?.[id], fault, context) === undefined,
-  );
-  await removeOwnershipTags(marks, alive, (ids, tags) => ec2.untag(ids, tags, signal));
+  await instanceTags.unmark(instances, { marks }, context);
   return said;
 }

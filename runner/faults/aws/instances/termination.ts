@@ -5,13 +5,13 @@ import {
   messageOf,
   poolOf,
   shortName,
-  type FaultPlan,
   type Instance,
   type Inventory,
+  type Target,
 } from "../../../core/index.ts";
-import { isOutOfService, type InjectContext, type ObserveContext, type EffectCheck } from "../../../kinds/index.ts";
+import { isOutOfService, type ActiveCheck, type InjectContext, type ObserveContext } from "../../../kinds/index.ts";
 import { awsCommand, codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
-import { type Environment } from "../../../environment/index.ts";
+import type { Environment } from "../../../environment/index.ts";
 
 /** What a group must be able to do to replace a terminated machine. */
 const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];
@@ -65,8 +65,8 @@ export const termination = {
 
   /** All in one call. Instances that can't be terminated are spared; the others are still killed. */
   async inject(
-    { targets }: Pick<FaultPlan, "targets">,
-    { world, signal, strike, spare }: InjectContext,
+    targets: readonly Target[],
+    { world, signal, strike, spareTargets }: InjectContext,
     { shutdown = false } = {},
   ): Promise<void> {
     const ec2 = await world.ec2();
@@ -75,7 +75,7 @@ export const termination = {
     const ids = targets.map(({ id }) => id);
     try {
       const before = await kill(ids);
-      if (before.length > 0) spare(before, "it was already terminated");
+      if (before.length > 0) spareTargets(before, "it was already terminated");
     } catch (error) {
       if (!spares(error)) throw error;
       // If one machine can't be terminated, the call fails for its whole zone but still succeeds for other zones.
@@ -85,7 +85,7 @@ export const termination = {
             await kill([id]);
           } catch (reason) {
             if (!spares(reason)) throw reason;
-            spare([id], messageOf(reason));
+            spareTargets([id], messageOf(reason));
           }
         }),
       );
@@ -97,8 +97,8 @@ export const termination = {
    * here.
    */
   async injectInOrder(
-    { targets }: Pick<FaultPlan, "targets">,
-    { world, signal, strike, spare }: InjectContext,
+    targets: readonly Target[],
+    { world, signal, strike, spareTargets }: InjectContext,
   ): Promise<void> {
     const autoScaling = await world.autoScaling();
     const kept = await protectionsOf(targets, ["disableApiTermination", "disableApiStop"], world);
@@ -106,7 +106,7 @@ export const termination = {
       instance: { id },
       protection,
     } of kept)
-      spare([id], `it is protected from ${protections[protection].from}`);
+      spareTargets([id], `it is protected from ${protections[protection].from}`);
     await Promise.all(
       targets.map(async ({ id }) => {
         if (kept.some(({ instance }) => instance.id === id)) return;
@@ -115,43 +115,41 @@ export const termination = {
         } catch (error) {
           // It has left its group, or the group is already terminating it.
           if (codeOf(error) !== "ValidationError") throw error;
-          spare([id], messageOf(error));
+          spareTargets([id], messageOf(error));
         }
       }),
     );
   },
-
-  observe: ({ targets }: Pick<FaultPlan, "targets">, context: ObserveContext): Promise<EffectCheck[]> =>
-    observeStates(targets, context),
 } as const;
 
-/** Protected, or already gone. */
+/** Whether EC2 refused because the machine is protected, or already gone. */
 function spares(error: unknown): boolean {
   return ["OperationNotPermitted", "InvalidInstanceID.NotFound"].includes(codeOf(error));
 }
 
-export async function observeStates(
-  targets: FaultPlan["targets"],
+/** One check for each machine among the targets, which counts as hit once it is neither starting nor running. */
+export async function checkStates(
+  targets: readonly Target[],
   { world, signal }: ObserveContext,
-): Promise<EffectCheck[]> {
+): Promise<ActiveCheck[]> {
   const machines = targets.filter(({ kind }) => kind === "instance");
   const now = await (await world.ec2()).instances({ ids: machines.map(({ id }) => id), signal });
   return machines.map(({ id, name }) => {
     const state = now.find((instance) => instance.id === id)?.state ?? "gone";
-    return { id, took: !["pending", "running"].includes(state), says: `${name} is ${state}` };
+    return { id, active: !["pending", "running"].includes(state), says: `${name} is ${state}` };
   });
 }
 
-/** Like {@link observeStates}, but a machine is waited for while its group drains it or runs its lifecycle hooks. */
-export async function observeInOrder(targets: FaultPlan["targets"], context: ObserveContext): Promise<EffectCheck[]> {
-  const checks = await observeStates(targets, context);
-  if (checks.every(({ took }) => took)) return checks;
+/** Like {@link checkStates}, but a machine is waited for while its group drains it or runs its lifecycle hooks. */
+export async function checkOrderly(targets: readonly Target[], context: ObserveContext): Promise<ActiveCheck[]> {
+  const checks = await checkStates(targets, context);
+  if (checks.every(({ active }) => active)) return checks;
   const names = [...new Set(targets.flatMap(({ group }) => group ?? []))];
   const groups = await (await context.world.autoScaling()).groups({ names, signal: context.signal });
   const members = groups.flatMap((group) => group.members);
   return checks.map((check) => {
     const lifecycle = members.find(({ instanceId }) => instanceId === check.id)?.lifecycle;
-    if (check.took || !lifecycle?.startsWith("Terminating")) return check;
+    if (check.active || !lifecycle?.startsWith("Terminating")) return check;
     const says = `${check.says}, in state ${lifecycle} of its group`;
     // A retained machine stays until somebody terminates it.
     if (lifecycle === "Terminating:Retained") return { ...check, says };

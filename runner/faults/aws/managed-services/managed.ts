@@ -11,7 +11,6 @@ import {
   NothingSelected,
   primaryOf,
   Refused,
-  type FaultPlan,
   type ManagedResource,
   type ManagedService,
   type Target,
@@ -165,7 +164,7 @@ export const callsAtOnce = 8;
 /** These services take one target in a call. No more calls are made after one has failed, or the run was stopped. */
 export async function strikeEach(
   targets: readonly Target[],
-  { strike, spare, stopping }: InjectContext,
+  { strike, spareTargets, stopping }: InjectContext,
   call: (target: Target) => Promise<void>,
 ): Promise<void> {
   const waiting = new Set(targets.map(({ id }) => id));
@@ -174,7 +173,7 @@ export async function strikeEach(
     waiting.delete(target.id);
     await strike([target.id], () => call(target));
   });
-  spare([...waiting], "the run was stopped");
+  spareTargets([...waiting], "the run was stopped");
   if (failures.length > 0) throw failures[0];
 }
 
@@ -183,10 +182,6 @@ type FailoverState = Pick<ManagedResource, "members" | "failedOverAtMs" | "recov
 /** Later events are compared with these, so our own clock doesn't matter. */
 export function stateOf({ members, failedOverAtMs = 0, recoveredAtMs = 0, abandonedAtMs = 0 }: FailoverState) {
   return { members, failedOverAtMs, recoveredAtMs, abandonedAtMs };
-}
-
-export function stateBefore({ before }: FaultPlan, id: string): FailoverState {
-  return before![id] as FailoverState;
 }
 
 /**

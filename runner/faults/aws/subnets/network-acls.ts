@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Environment } from "../../../environment/index.ts";
-import { type FaultContext, type IsPending, type TaggedResource } from "../../../kinds/index.ts";
+import type { ByHandContext } from "../../../kinds/index.ts";
 import {
   awsCommand,
   codeOf,
@@ -9,7 +9,14 @@ import {
   type Ec2Client,
   type NetworkAcl,
 } from "../../../platform/index.ts";
-import { ownershipFilter, ownIds, readLeft, removeOnceFree } from "../../../undoing/index.ts";
+import {
+  createdResources,
+  ownershipFilter,
+  ownIds,
+  ownRecord,
+  removeOnceFree,
+  type UndoContext,
+} from "../../../undoing/index.ts";
 import { mergeRanges } from "../evidence/address-ranges.ts";
 import { outputOf } from "../../../core/index.ts";
 
@@ -24,28 +31,25 @@ const left = z.strictObject({
 
 /** Everything needed to restore the original network ACLs of a zone's subnets. */
 export const partitionRecord = left.extend({
-  fault: z.string(),
-  lastsMs: z.number(),
   /**
    * The ACLs that already existed: if a subnet has one of them, someone chose it. Absent when our ACL was found by its
    * tags; then that goes for any other ACL.
    */
   known: z.array(z.string()).optional(),
-  /** The ids of our ACLs: empty until they are created, absent from journals that don't record them. */
-  own: z.array(z.string()).optional(),
-  /** The rules that they were given. */
+  own: ownRecord,
+  /** The rules that our ACLs were given. */
   carry: z.array(z.string()).optional(),
   /** By subnet: the id of its association with our ACL. */
   ties: z.record(z.string(), z.string()).optional(),
 });
 export type PartitionRecord = z.output<typeof partitionRecord>;
 
-export function partitionFromTags(fault: string, things: readonly TaggedResource[]): PartitionRecord {
-  const found = readLeft(things, "network-acl", left);
-  if (!found[0]) throw new Error("no network ACL");
-  const subnets = new Map(found.flatMap((one) => one.left.subnets.map((subnet) => [subnet.id, subnet] as const)));
-  return { fault, lastsMs: 0, ...found[0].left, subnets: [...subnets.values()], own: found.map(({ id }) => id) };
-}
+export const ownAcls = createdResources({
+  type: "network-acl",
+  noun: "network ACL",
+  left,
+  claims: ({ subnets }) => subnets.map(({ id }) => id),
+});
 
 export function describePartition(scope: PartitionRecord["scope"], zone: string, subnets: readonly string[]): string {
   const from = scope === "all" ? "everything" : "the other zones";
@@ -59,17 +63,17 @@ export function describePartition(scope: PartitionRecord["scope"], zone: string,
  *
  * @throws Error when a subnet has a new ACL that is not known to be ours, or ours can't be deleted
  */
-export async function restoreSubnets(record: PartitionRecord, context: FaultContext): Promise<string> {
+export async function restoreSubnets(record: PartitionRecord, context: UndoContext): Promise<string> {
   const { world, signal } = context;
   const ec2 = await world.ec2();
-  const own = await ownIds(record.own, () => ec2.networkAcls(ownershipFilter(record.fault, context), signal), context);
+  const own = await ownIds(record.own, () => ec2.networkAcls(ownershipFilter(context), signal), context);
   const said = new Map<string, string>();
   const changed = new Map<string, string>();
   /** Subnets that we have tried to move off our ACL, successfully or not. */
   const tried = new Set<string>();
   const restoreEach = async (inUse: boolean): Promise<void> => {
     const acls = await ec2.networkAcls({ "vpc-id": [record.vpc] }, signal);
-    for (const acl of acls) if (own.includes(acl.id)) tellEdits(acl, record, said);
+    for (const acl of acls) if (own.includes(acl.id)) reportEdits(acl, record, context.fault, said);
     // Nobody can go back to an ACL that was deleted.
     for (const { id, original } of record.subnets)
       if (!acls.some((acl) => acl.id === original)) context.progress?.done(id);
@@ -114,8 +118,7 @@ export async function restoreSubnets(record: PartitionRecord, context: FaultCont
  */
 export function restoreByHand(
   { subnets }: Pick<PartitionRecord, "subnets">,
-  environment: Environment,
-  isPending: IsPending,
+  { environment, isPending }: ByHandContext,
 ): string[] {
   return subnets
     .filter(({ id }) => isPending(id))
@@ -164,8 +167,8 @@ async function restore(
   const association = current?.associations.find(({ subnet }) => subnet === id);
   if (!current || !association) return { says: `subnet ${id} is gone`, byOthers: true };
   const isOurs = own.includes(current.id);
-  const tie = isOurs ? association.id : current.id === original && inUse ? ties?.[id] : undefined;
-  if (tie !== undefined) {
+  const associationId = isOurs ? association.id : current.id === original && inUse ? ties?.[id] : undefined;
+  if (associationId !== undefined) {
     if (!acls.some((acl) => acl.id === original)) {
       throw new Error(
         `the original network ACL ${original} of subnet ${id} is gone, and the subnet still has ours (${current.id}); give it another one`,
@@ -173,7 +176,7 @@ async function restore(
     }
     tried.add(id);
     try {
-      await ec2.replaceAclAssociation(tie, original, signal);
+      await ec2.replaceAclAssociation(associationId, original, signal);
       return { says: `restored subnet ${id} to ${original}` };
     } catch (error) {
       // The association id was stale; the next check will have the current one.
@@ -192,7 +195,12 @@ async function restore(
 /**
  * Reports rules that someone else added to our ACL. Missing rules are ignored: the injection may have been interrupted.
  */
-function tellEdits({ id, rules }: NetworkAcl, { fault, carry }: PartitionRecord, said: Map<string, string>): void {
+function reportEdits(
+  { id, rules }: NetworkAcl,
+  { carry }: PartitionRecord,
+  fault: string,
+  said: Map<string, string>,
+): void {
   const added = carry ? rules.map(ruleText).filter((rule) => !carry.includes(rule)) : [];
   if (added.length > 0) said.set(id, `someone has edited network ACL ${id} of fault ${fault}: ${added.join(", ")}`);
 }

@@ -1,31 +1,26 @@
 import { z } from "zod";
 import { dataVolumes, shortName, type Volume } from "../../../core/index.ts";
 import {
-  definePlatformFault,
+  defineFault,
   machineSelects,
   matchMachines,
   pickFrom,
   requireInstances,
   targetOf,
-  type FaultContext,
 } from "../../../kinds/index.ts";
 import { awsCommand, codeOf, type Ec2Client, type Ec2Instance } from "../../../platform/index.ts";
 import {
-  alreadyTagged,
-  inTags,
-  noRoomFor,
-  notBegun,
-  ownershipTagsFor,
-  readLeft,
-  removeOwnershipTags,
+  changedResources,
   restoreAll,
+  taggable,
   taggedByAnother,
+  taggedRecord,
   tagsRecord,
   undoWithinMs,
-  waitOutStaleTags,
   type Standing,
+  type UndoContext,
 } from "../../../undoing/index.ts";
-import { hasNotBegun, keyPermission, saysOfKeys } from "../../undo-records.ts";
+import { keyPermission, saysOfKeys } from "../../undo-records.ts";
 
 /** Stored on each volume, since a detached volume does not record where it was attached. */
 const left = z.strictObject({
@@ -37,15 +32,12 @@ const left = z.strictObject({
   deleteOnTermination: z.literal(true).optional(),
 });
 const volumeRecord = left.extend({ id: z.string() });
-const record = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
-  volumes: z.array(volumeRecord),
-  marks: tagsRecord,
-});
+const record = z.strictObject({ volumes: z.array(volumeRecord), marks: tagsRecord });
+const volumeTags = changedResources({ resource: taggable.volume, list: "volumes", left });
 type DetachedVolume = z.output<typeof volumeRecord>;
 
-export default definePlatformFault({
+export default defineFault({
+  name: "volume-detach",
   summary: "detaches the data volumes of running EC2 instances",
   description: "The detach is forced: nothing is unmounted first.",
   undoneBy: "attaching them again",
@@ -66,10 +58,12 @@ export default definePlatformFault({
     ],
   },
   sparesZone: true,
-  traits: { wording: { clause: "{targets} lost {its disk|their disks}" } },
+  wording: { clause: "{targets} lost {its disk|their disks}" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
-    const { inventory, rng, world } = context;
+  async prepare(spec, context) {
+    const { inventory, rng } = context;
     const select = spec.select ?? {};
     const having = matchMachines(inventory, select).filter((instance) => dataVolumes(instance).length > 0);
     const picked = pickFrom(having, select.pick ?? "all", rng);
@@ -84,18 +78,14 @@ export default definePlatformFault({
         ...(deleteOnTermination ? { deleteOnTermination } : {}),
       })),
     );
-    const ec2 = await world.ec2();
-    const { live, marked } = await waitOutStaleTags(context, async () => {
-      const now = await ec2.volumes({ ids: volumes.map(({ id }) => id) });
-      return { live: now, marked: now.flatMap(({ id, tags }) => alreadyTagged(`volume ${id}`, tags) ?? []) };
-    });
-    const noRoom = volumes.flatMap(({ id, ...where }) =>
-      noRoomFor(`volume ${id}`, live.find((one) => one.id === id)?.tags, where, world.environment.name),
+    const ids = volumes.map(({ id }) => id);
+    const { live, marked } = await volumeTags.inspect(ids, context);
+    const noRoom = volumes.flatMap((one) =>
+      volumeTags.noRoom(live.find(({ id }) => id === one.id) ?? one, one, context),
     );
-    return {
+    context.plan({
       targets: picked.map((instance) => ({ ...targetOf(instance, inventory), survives: true as const })),
       says: `detach ${volumes.map(({ id, name }) => `${id} from ${name}`).join(", ")} (DetachVolume with force, undone by AttachVolume unless something else has attached it; the OS may need a reboot before it can reuse the device name)${saysOfKeys(live)}`,
-      undo: { fault: spec.id, lastsMs: context.lastsMs, volumes, marks: {} },
       objections: [
         ...marked,
         ...noRoom,
@@ -107,26 +97,18 @@ export default definePlatformFault({
             : [],
         ),
       ],
-    };
+    });
+    return { volumes, marks: {} };
   },
 
-  claims: (undoRecord) => record.parse(undoRecord).volumes.map(({ id }) => id),
-
-  async inject({ undo }, context) {
-    const planned = record.parse(undo);
-    const { fault, lastsMs, volumes } = planned;
+  async inject(_settings, context) {
+    const { volumes } = await volumeTags.mark(context.state, context);
     const ec2 = await context.world.ec2();
-    const marks = Object.fromEntries(
-      volumes.map(({ id, ...where }) => [id, inTags(ownershipTagsFor(fault, lastsMs, where, context))]),
-    );
-    await context.amend({ ...planned, marks });
-    for (const [id, tags] of Object.entries(marks)) await ec2.tag([id], tags, context.signal);
     for (const { id, instance } of volumes)
       await context.strike([instance], () => ec2.forceDetach(id, instance, context.signal));
   },
 
-  async observe({ undo, targets }, { world, signal }) {
-    const { volumes } = record.parse(undo);
+  async isActive(_settings, { state: { volumes }, targets, world, signal }) {
     const now = await (await world.ec2()).volumes({ ids: volumes.map(({ id }) => id), signal });
     return targets.map(({ id: instance, name }) => {
       const still = now
@@ -134,31 +116,27 @@ export default definePlatformFault({
         .map(({ id }) => id);
       return {
         id: instance,
-        took: still.length === 0,
+        active: still.length === 0,
         says:
           still.length === 0 ? `${name} has lost its data volumes` : `${still.join(", ")} is still attached to ${name}`,
       };
     });
   },
 
-  undoWithinMs,
-  isOnlyWatched: true,
-  async undo(undoRecord, context) {
-    const { fault, volumes, marks } = record.parse(undoRecord);
-    if (hasNotBegun({ marks })) return notBegun;
+  async undo(_settings, context) {
+    const { volumes, marks } = context.state;
     const { world, clock, signal } = context;
     const ec2 = await world.ec2();
-    const look = () => ec2.volumes({ ids: volumes.map(({ id }) => id), signal });
     const inUseSinceMs = new Map<string, number>();
     let standings: readonly Standing[] = [];
     const said = await restoreAll(context, {
-      things: volumes,
+      resources: volumes,
       stepsOf: ({ id }) => [id],
       otherwise: `still not reattached: ${volumes.map(({ id, name }) => `${id} of ${name}`).join(", ")}`,
       steadyMs: 1_000,
       async look() {
         const [now, machines] = await Promise.all([
-          look(),
+          ec2.volumes({ ids: volumes.map(({ id }) => id), signal }),
           ec2.instances({ ids: volumes.map(({ instance }) => instance), signal }),
         ]);
         standings = volumes.map((volume) =>
@@ -166,7 +144,7 @@ export default definePlatformFault({
             volume,
             now.find(({ id }) => id === volume.id),
             machines,
-            { fault, marks, context },
+            context,
           ),
         );
         for (const [index, { id }] of volumes.entries())
@@ -190,21 +168,15 @@ export default definePlatformFault({
         await ec2.setDeleteOnTermination(instance, device, signal);
       context.progress?.done(`deletion of ${id}`);
     }
-    const now = (await look()).filter(
-      ({ id, tags }) => taggedByAnother(id, tags, marks?.[id], fault, context) === undefined,
-    );
-    await removeOwnershipTags(marks, now, (ids, tags) => ec2.untag(ids, tags, signal));
+    await volumeTags.unmark(volumes, { marks }, context);
     return said.join("; ");
   },
 
-  fromTags: (fault, things) => ({
-    fault,
-    lastsMs: 0,
-    volumes: readLeft(things, "volume", left).map(({ id, left: where }) => ({ id, ...where })),
-  }),
-
-  byHand: (undoRecord, environment, _run, isPending) =>
-    record.parse(undoRecord).volumes.flatMap(({ id, instance, device, card, deleteOnTermination }) => {
+  timeouts: { undoMs: undoWithinMs },
+  earlyEnd: "watched",
+  ...taggedRecord(record, [volumeTags]),
+  byHand: ({ volumes }, { environment, isPending }) =>
+    volumes.flatMap(({ id, instance, device, card, deleteOnTermination }) => {
       const mapping = JSON.stringify([{ DeviceName: device, Ebs: { DeleteOnTermination: true } }]);
       const attaching = awsCommand(
         environment,
@@ -241,10 +213,10 @@ function standingOf(
   { id, instance, name }: DetachedVolume,
   now: Volume | undefined,
   machines: readonly Ec2Instance[],
-  { fault, marks, context }: { fault: string; marks: z.output<typeof tagsRecord>; context: FaultContext },
+  context: UndoContext & { readonly state: z.output<typeof record> },
 ): Standing {
   if (!now) return { left: `volume ${id} of ${name} is gone` };
-  const left = taggedByAnother(id, now.tags, marks?.[id], fault, context);
+  const left = taggedByAnother(id, now.tags, context.state.marks?.[id], context);
   if (left !== undefined) return { left };
   if (now.attachment?.state === "attached") {
     return now.attachment.instanceId === instance

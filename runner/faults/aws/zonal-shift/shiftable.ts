@@ -1,5 +1,4 @@
 /** What a zonal shift can move: how each type of resource is found, and how the shift shows on it. */
-import { z } from "zod";
 import {
   commandLines,
   count,
@@ -9,7 +8,7 @@ import {
   type FaultPlan,
   type Target,
 } from "../../../core/index.ts";
-import type { EffectCheck, ObserveContext, PlanContext } from "../../../kinds/index.ts";
+import type { ActiveCheck, ObserveContext, PlanContext } from "../../../kinds/index.ts";
 import { awsCommand, resources, type World } from "../../../platform/index.ts";
 
 interface Selection {
@@ -19,6 +18,14 @@ interface Selection {
   readonly names: readonly string[] | undefined;
 }
 
+/** What the check of a shift compares with. */
+interface Baseline {
+  /** By ARN: the DNS names of the load balancers. */
+  readonly dnsNames?: Readonly<Record<string, string>>;
+  /** The groups' members, or the cluster's cordoned nodes, before the shift. */
+  readonly earlier?: readonly string[];
+}
+
 interface Shiftable {
   /** How to allow zonal shifts. */
   readonly howToEnable: string;
@@ -26,8 +33,11 @@ interface Shiftable {
   plan(
     selection: Selection,
     context: PlanContext,
-  ): Promise<Pick<FaultPlan, "targets" | "objections" | "settings" | "before" | "effectWithinMs">>;
-  observe(plan: FaultPlan, from: { zone: string; zoneId: string }, context: ObserveContext): Promise<EffectCheck[]>;
+  ): Promise<Pick<FaultPlan, "targets" | "objections" | "effectWithinMs"> & { readonly baseline: Baseline }>;
+  check(
+    state: Baseline & { readonly zone: string; readonly zoneId: string },
+    context: ObserveContext & { readonly targets: readonly Target[] },
+  ): Promise<ActiveCheck[]>;
 }
 
 function targetOf(
@@ -40,8 +50,6 @@ function targetOf(
 async function isApplied(arn: string, zoneId: string, { world, signal }: ObserveContext): Promise<boolean> {
   return (await (await world.zonalShift()).movedFrom(arn, signal))?.includes(zoneId) === true;
 }
-
-const dnsNames = z.object({ names: z.record(z.string(), z.string()) });
 
 const loadBalancer: Shiftable = {
   howToEnable: "set its attribute zonal_shift.config.enabled to true",
@@ -59,42 +67,39 @@ const loadBalancer: Shiftable = {
       targets: await Promise.all(
         picked.map(async (one) => targetOf("load-balancer", { ...one, tags: await balancing.tags(one.arn) })),
       ),
-      settings: { names: Object.fromEntries(picked.map(({ arn, dnsName = "" }) => [arn, dnsName])) },
+      baseline: { dnsNames: Object.fromEntries(picked.map(({ arn, dnsName = "" }) => [arn, dnsName])) },
       objections: picked.flatMap(({ name, zones }) =>
         zones.length < 2 ? [`load balancer ${name} is only in ${zone}, so there is nowhere to move its traffic`] : [],
       ),
     };
   },
 
-  async observe({ targets, settings }, { zone }, { world, signal }) {
-    const { names } = dnsNames.parse(settings);
+  async check({ zone, dnsNames = {} }, { targets, world, signal }) {
     const [dns, ec2] = [await world.dns(), await world.ec2()];
     return Promise.all(
       targets.map(async ({ id, name }) => {
         const [leadsTo, nodes] = await Promise.all([
-          dns.addresses(names[id]!, signal),
+          dns.addresses(dnsNames[id]!, signal),
           ec2.balancerAddresses(id, signal),
         ]);
         const inZone = nodes.filter((node) => node.zone === zone).map(({ address }) => address);
         if (inZone.length === 0 || leadsTo.length === 0)
           return {
             id,
-            took: false,
+            active: false,
             inForce: true,
             says: `${inZone.length === 0 ? `EC2 reports no address for load balancer ${name} in ${zone}` : `the name of load balancer ${name} does not resolve`}`,
           };
-        const took = !leadsTo.some((address) => inZone.includes(address));
+        const active = !leadsTo.some((address) => inZone.includes(address));
         return {
           id,
-          took,
-          says: `the name of load balancer ${name} ${took ? "no longer" : "still"} resolves to an address in ${zone}`,
+          active,
+          says: `the name of load balancer ${name} ${active ? "no longer" : "still"} resolves to an address in ${zone}`,
         };
       }),
     );
   },
 };
-
-const earlierMembers = z.object({ members: z.array(z.string()) });
 
 const group: Shiftable = {
   howToEnable: "set ZonalShiftEnabled in its AvailabilityZoneImpairmentPolicy",
@@ -114,7 +119,7 @@ const group: Shiftable = {
       targets: picked.map((one) => targetOf("group", one)),
       // Only a launch shows it, whenever that comes.
       effectWithinMs: lastsMs,
-      before: { members: picked.flatMap(({ members }) => members.map(({ instanceId }) => instanceId)).sort() },
+      baseline: { earlier: picked.flatMap(({ members }) => members.map(({ instanceId }) => instanceId)).sort() },
       objections: picked.flatMap(({ name, zones }) => {
         if (!zones.includes(zone))
           return [
@@ -125,32 +130,29 @@ const group: Shiftable = {
     };
   },
 
-  async observe({ targets, before }, { zone, zoneId }, context) {
-    const { world, signal } = context;
-    const earlier = new Set(earlierMembers.parse(before).members);
+  async check({ zone, zoneId, earlier = [] }, context) {
+    const { targets, world, signal } = context;
     const groups = await (await world.autoScaling()).groups({ names: targets.map(({ name }) => name), signal });
     return Promise.all(
-      targets.map(async ({ id, name }): Promise<EffectCheck> => {
+      targets.map(async ({ id, name }): Promise<ActiveCheck> => {
         const members = groups.find((one) => one.name === name)?.members;
         if (!members || !(await isApplied(id, zoneId, context)))
-          return { id, took: false, says: `AWS has not applied the shift to group ${name}` };
-        const launched = members.filter(({ instanceId }) => !earlier.has(instanceId));
+          return { id, active: false, says: `AWS has not applied the shift to group ${name}` };
+        const launched = members.filter(({ instanceId }) => !earlier.includes(instanceId));
         const inZone = launched.find((member) => member.zone === zone);
-        if (inZone) return { id, took: false, says: `group ${name} still launched ${inZone.instanceId} in ${zone}` };
+        if (inZone) return { id, active: false, says: `group ${name} still launched ${inZone.instanceId} in ${zone}` };
         return launched.length === 0
           ? {
               id,
-              took: false,
+              active: false,
               inForce: true,
               says: `AWS reports group ${name} as shifted, but it has launched nothing that could show it`,
             }
-          : { id, took: true, says: `group ${name} launched ${count(launched.length, "machine")}, none in ${zone}` };
+          : { id, active: true, says: `group ${name} launched ${count(launched.length, "machine")}, none in ${zone}` };
       }),
     );
   },
 };
-
-const earlierCordons = z.object({ cordoned: z.array(z.string()) });
 
 interface TaintedNode {
   readonly metadata?: { readonly name?: string };
@@ -185,7 +187,7 @@ const eksCluster: Shiftable = {
     const hasRoom = nodes.some((node) => node.zone !== zone && node.ready && !node.unschedulable);
     return {
       targets: [{ ...targetOf("eks-cluster", cluster), zone }],
-      before: { cordoned: nodes.flatMap((node) => (node.unschedulable ? [node.name] : [])).sort() },
+      baseline: { earlier: nodes.flatMap((node) => (node.unschedulable ? [node.name] : [])).sort() },
       objections: [
         ...(isOwn
           ? []
@@ -195,32 +197,31 @@ const eksCluster: Shiftable = {
     };
   },
 
-  async observe({ targets, before }, { zone, zoneId }, context) {
-    const { world, signal } = context;
+  async check({ zone, zoneId, earlier = [] }, context) {
+    const { targets, world, signal } = context;
     const { id, name } = targets[0]!;
     if (!(await isApplied(id, zoneId, context)))
-      return [{ id, took: false, says: `AWS has not applied the shift to EKS cluster ${name}` }];
-    const { cordoned } = earlierCordons.parse(before);
+      return [{ id, active: false, says: `AWS has not applied the shift to EKS cluster ${name}` }];
     const [all, tainted] = await Promise.all([
       (await world.kubernetes()).nodes({ signal }),
       shiftedNodes(world, signal),
     ]);
     // A cordon from before the shift shows nothing.
     const nodes = all.filter(
-      (node) => node.zone === zone && (tainted.includes(node.name) || !cordoned.includes(node.name)),
+      (node) => node.zone === zone && (tainted.includes(node.name) || !earlier.includes(node.name)),
     );
     const open = nodes.find((node) => !node.unschedulable && !tainted.includes(node.name));
-    if (open) return [{ id, took: false, says: `node ${open.name} in ${zone} is not cordoned` }];
+    if (open) return [{ id, active: false, says: `node ${open.name} in ${zone} is not cordoned` }];
     return nodes.length === 0
       ? [
           {
             id,
-            took: false,
+            active: false,
             inForce: true,
             says: `AWS reports EKS cluster ${name} as shifted, but no node in ${zone} can show it`,
           },
         ]
-      : [{ id, took: true, says: `the nodes of EKS cluster ${name} in ${zone} are cordoned` }];
+      : [{ id, active: true, says: `the nodes of EKS cluster ${name} in ${zone} are cordoned` }];
   },
 };
 

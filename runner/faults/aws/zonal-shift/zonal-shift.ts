@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { advice, commandLines, ExpectedError, listed, outputOf } from "../../../core/index.ts";
-import { definePlatformFault, type FaultContext, type InjectContext } from "../../../kinds/index.ts";
+import { defineFault, type FaultContext, type InjectContext } from "../../../kinds/index.ts";
 import { awsCommand, codeOf, type ZonalShift, type ZonalShiftClient } from "../../../platform/index.ts";
 import {
   cancelShiftByHand,
@@ -9,15 +9,17 @@ import {
   lookUntilFound,
   notBegun,
   onceVisible,
-  readLeft,
+  ownRecord,
   shiftComment,
   shiftedResource,
+  storedOn,
+  taggedRecord,
   undoWithinMs,
   waitOutStaleTags,
   waitUntil,
   zonalShift,
 } from "../../../undoing/index.ts";
-import { type Environment } from "../../../environment/index.ts";
+import type { Environment } from "../../../environment/index.ts";
 import { shiftable, shiftedNodes } from "./shiftable.ts";
 
 const schema = z.strictObject({
@@ -30,16 +32,14 @@ const schema = z.strictObject({
 });
 
 /** The shift itself records what it moves and from where. */
-const left = z.strictObject({ balancer: z.string() });
+const left = z.strictObject({ balancer: z.string() }).transform(({ balancer }) => ({ balancers: [balancer] }));
 const record = z.strictObject({
-  fault: z.string(),
   /** The ARNs of what is shifted, of any type. */
   balancers: z.array(z.string()),
   zone: z.string(),
   zoneId: z.string(),
   minutes: z.number(),
-  /** The ids of the shifts that were started; absent from journals that don't record it. */
-  own: z.array(z.string()).optional(),
+  own: ownRecord,
 });
 
 /**
@@ -55,7 +55,8 @@ const endsWithinMs = 60_000;
 /** EKS polls for shifts. */
 const nodesReturnWithinMs = 3 * 60_000;
 
-export default definePlatformFault<z.output<typeof schema>>({
+export default defineFault({
+  name: "zonal-shift",
   responds: true,
   summary: "moves traffic, or groups' launches, away from a zone",
   description:
@@ -111,9 +112,11 @@ export default definePlatformFault<z.output<typeof schema>>({
       },
     },
   },
-  traits: { wording: { clause: "traffic of {targets} was shifted away from a zone" } },
+  wording: { clause: "traffic of {targets} was shifted away from a zone" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { world, lastsMs } = context;
     const { names, zone } = spec.select ?? {};
     if (typeof zone !== "string")
@@ -121,45 +124,43 @@ export default definePlatformFault<z.output<typeof schema>>({
         `response ${spec.id}: select.zone is missing; give the zone to move traffic away from, such as $zone`,
       );
     const [shifts, ec2] = [await world.zonalShift(), await world.ec2()];
-    const found = await shiftable[spec.resource ?? "load-balancer"].plan({ id: spec.id, zone, names }, context);
+    const { baseline, ...found } = await shiftable[spec.resource ?? "load-balancer"].plan(
+      { id: spec.id, zone, names },
+      context,
+    );
     const arns = found.targets.map(({ id }) => id);
     const { marked } = await waitOutStaleTags(context, async () => ({
       marked: (await Promise.all(arns.map((arn) => whyNot(arn, shifts, world.environment)))).flat(),
     }));
     const zoneId = (await ec2.zoneIds())[zone];
     const minutes = Math.min(mostMinutes, Math.ceil(lastsMs / 60_000) + graceMinutes);
-    return {
+    context.plan({
       ...found,
       says: `move ${whatMoves(arns)} away from ${zone} (StartZonalShift, undone by CancelZonalShift, which can't be tested in advance; it expires after ${minutes} min)`,
-      undo: { fault: spec.id, balancers: arns, zone, zoneId: zoneId ?? "", minutes, own: [] },
       effectWithinMs: Math.max(effectWithinMs, found.effectWithinMs ?? 0),
       objections: [
         ...marked,
         ...(zoneId === undefined ? [`EC2 did not report the id of zone ${zone}; try again: ${advice("plan")}`] : []),
         ...found.objections,
       ],
-    };
+    });
+    return { balancers: arns, zone, zoneId: zoneId ?? "", minutes, own: [], ...baseline };
   },
 
-  async inject({ undo }, context) {
-    const planned = record.parse(undo);
+  async inject(_settings, context) {
+    const { state } = context;
     const own: string[] = [];
-    for (const balancer of planned.balancers) {
-      own.push(await context.strike([balancer], () => begin(balancer, planned, context)));
-      await context.amend({ ...planned, own: [...own] });
+    for (const balancer of state.balancers) {
+      own.push(await context.strike([balancer], () => startShift(balancer, state, context)));
+      await context.save({ ...state, own });
     }
   },
 
-  async observe(plan, context) {
-    const planned = record.parse(plan.undo);
-    return shiftable[shiftedResource(planned.balancers[0]!).kind].observe(plan, planned, context);
-  },
+  isActive: ({ resource = "load-balancer" }, context) => shiftable[resource].check(context.state, context),
 
-  undoWithinMs,
-  isOnlyWatched: true,
-  async undo(undoRecord, context) {
-    const { fault, balancers, zone, own } = record.parse(undoRecord);
-    const { world, signal } = context;
+  async undo(_settings, context) {
+    const { fault, state, world, signal } = context;
+    const { balancers, zone, own } = state;
     const shifts = await world.zonalShift();
     const active = async (): Promise<ZonalShift[]> =>
       (await Promise.all(balancers.map((balancer) => shifts.active(balancer, signal)))).flat();
@@ -203,20 +204,10 @@ export default definePlatformFault<z.output<typeof schema>>({
       : "nothing to undo: the shift had already ended";
   },
 
-  fromTags(fault, things) {
-    const found = readLeft(things, zonalShift, left);
-    return {
-      fault,
-      balancers: found.map(({ left: { balancer } }) => balancer),
-      zone: "its zone",
-      zoneId: "",
-      minutes: 0,
-      own: found.map(({ id }) => id),
-    };
-  },
-
-  byHand(undoRecord, environment, run, isPending) {
-    const { fault, balancers, own } = record.parse(undoRecord);
+  timeouts: { undoMs: undoWithinMs },
+  earlyEnd: "watched",
+  ...taggedRecord(record, [storedOn(zonalShift, left, "own")], { zone: "its zone", zoneId: "", minutes: 0 }),
+  byHand({ balancers, own }, { fault, environment, run, isPending }) {
     if (own?.length === balancers.length) return own.filter(isPending).map((id) => cancelShiftByHand(environment, id));
     return balancers.map((balancer) => {
       const query = `items[?starts_with(comment, 'firedrill ${run.id} ${fault} ')].zonalShiftId`;
@@ -266,12 +257,12 @@ async function whyNot(arn: string, shifts: ZonalShiftClient, environment: Enviro
 }
 
 /** An attempt whose answer was lost may have started the shift; the retry then conflicts with our own. */
-async function begin(
+async function startShift(
   resource: string,
-  { fault, zoneId: awayFrom, minutes }: z.output<typeof record>,
-  context: InjectContext,
+  { zoneId: awayFrom, minutes }: z.output<typeof record>,
+  context: InjectContext & { readonly fault: string },
 ): Promise<string> {
-  const { world, signal } = context;
+  const { fault, world, signal } = context;
   const shifts = await world.zonalShift();
   try {
     return await shifts.start({ resource, awayFrom, minutes, comment: shiftComment(fault, context) }, signal);

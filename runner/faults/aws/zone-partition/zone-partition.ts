@@ -2,38 +2,30 @@ import { z } from "zod";
 import type { ZoneChoice } from "../../../../scenarios/select.ts";
 import { ExpectedError, shortName, subnetsOf, type Inventory } from "../../../core/index.ts";
 import {
-  definePlatformFault,
+  defineFault,
   matchInstances,
   matchMembers,
   requireInstances,
   runningInstances,
   targetOf,
-  type EffectCheck,
+  type ActiveCheck,
 } from "../../../kinds/index.ts";
 import { codeOf, ruleText, type Ec2Client } from "../../../platform/index.ts";
+import { alreadyTagged, onceVisible, taggedRecord, undoWithinMs, waitOutStaleTags } from "../../../undoing/index.ts";
 import {
-  alreadyTagged,
-  inTags,
-  noRoomFor,
-  onceVisible,
-  ownershipTagsFor,
-  undoWithinMs,
-  waitOutStaleTags,
-} from "../../../undoing/index.ts";
-import {
+  checkPartitioned,
   evidenceActions,
+  findUnresponsive,
   isChecked,
   planVerification,
   portSchema,
-  seenPartitioned,
-  stillSilent,
-} from "../evidence/sightings.ts";
+} from "../evidence/verification.ts";
 import { podsIn, subnetBystanders } from "../subnets/subnet-bystanders.ts";
-import { subnetsToCut, type SubnetChoice } from "./zone-subnets.ts";
+import { subnetsToCut } from "./zone-subnets.ts";
 import {
   describePartition,
   noRoomForRules,
-  partitionFromTags,
+  ownAcls,
   partitionRecord,
   restoreByHand,
   restoreSubnets,
@@ -43,13 +35,9 @@ import {
 
 const cutOff = { survives: true, silenced: true, isCutOff: true } as const;
 
-type Scope = "zone" | "all";
-
-/** By machine: where it has an interface that is not cut off. */
-const settingsSchema = z.object({ elsewhere: z.record(z.string(), z.string()) });
-
 /** Network ACLs are stateless: open connections break at once, in both directions. */
-export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoice>({
+export default defineFault({
+  name: "zone-partition",
   summary: "cuts the subnets of a zone off with a network ACL",
   undoneBy: "restoring the original ACL",
   triesUndo: true,
@@ -96,9 +84,11 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
     optionalIam: evidenceActions,
   },
   hitsZone: true,
-  traits: { wording: { participle: "cut off" } },
+  wording: { participle: "cut off" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
+  async prepare(spec, context) {
     const { inventory, world } = context;
     const { leader, ...rest } = spec.select ?? {};
     const zone = leader === true ? zoneOfLeader(inventory, rest.zone) : rest.zone;
@@ -155,11 +145,11 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
         subnetIds.includes(subnet) ? [] : id,
       ),
     };
-    return {
+    const { evidence, ...verification } = await planVerification(machines, expected, context);
+    context.plan({
       targets: [...machines, ...pods],
       subnets: subnetIds,
-      settings: { elsewhere: Object.fromEntries(elsewhere.map(({ id, open }) => [id, open])) },
-      ...(await planVerification(machines, expected, context)),
+      ...verification,
       bystanders: [...bystanders.map(hit), ...pods, ...unlisted.bystanders],
       ...(unlisted.names.length > 0 && { alsoHit: unlisted.names }),
       says: [
@@ -167,16 +157,6 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
         ...elsewhere.map(({ open }) => open),
         ...(unlisted.names.length > 0 ? [`also in these subnets and cut off: ${unlisted.names.join(", ")}`] : []),
       ].join("; "),
-      undo: {
-        fault: spec.id,
-        lastsMs: context.lastsMs,
-        vpc,
-        subnets,
-        denied,
-        known: acls.map(({ id }) => id).sort(),
-        scope: spec.scope,
-        own: [],
-      },
       objections: [
         ...(vpcs.length > 1
           ? [
@@ -186,25 +166,33 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
         ...(spec.scope === "zone"
           ? originals.flatMap((acl) => noRoomForRules(acl, rulesAgainst(denied, acl.rules), world.environment))
           : []),
-        ...noRoomFor("our network ACL", undefined, { vpc, subnets, scope: spec.scope }, world.environment.name),
+        ...ownAcls.noRoom({ vpc, subnets, scope: spec.scope }, context),
         ...subnets
           .filter(({ original }) => original === "")
           .map(({ id }) => `subnet ${id} has no network ACL according to EC2`),
         ...marked,
         ...unlisted.objections,
       ],
+    });
+    return {
+      vpc,
+      subnets,
+      denied,
+      known: acls.map(({ id }) => id).sort(),
+      scope: spec.scope,
+      own: [],
+      evidence,
+      /** By machine: where it has an interface that is not cut off. */
+      elsewhere: Object.fromEntries(elsewhere.map(({ id, open }) => [id, open])),
     };
   },
 
-  claims: (undoRecord) => partitionRecord.parse(undoRecord).subnets.map(({ id }) => id),
-
-  async inject({ undo, targets }, context) {
-    const planned = partitionRecord.parse(undo);
-    const { fault, lastsMs, vpc, subnets, scope, denied = [] } = planned;
-    const { world, clock, signal } = context;
+  async inject(_settings, context) {
+    const { state, targets, world, clock, signal } = context;
+    const { vpc, subnets, scope, denied = [] } = state;
     const ec2 = await world.ec2();
     const now = await ec2.networkAcls({ "association.subnet-id": subnets.map(({ id }) => id) }, signal);
-    const ties = subnets.map(({ id, original }) => {
+    const moves = subnets.map(({ id, original }) => {
       const acl = now.find(({ associations }) => associations.some(({ subnet }) => subnet === id));
       const association = acl?.associations.find(({ subnet }) => subnet === id);
       if (!association || acl?.id !== original) {
@@ -220,90 +208,88 @@ export default definePlatformFault<{ scope: Scope; port?: number } & SubnetChoic
       };
     });
 
-    const tags = inTags(ownershipTagsFor(fault, lastsMs, { vpc, subnets, scope }, context));
+    const tags = ownAcls.tagsFor({ vpc, subnets, scope }, context);
     const own = new Map<string, string>();
-    for (const { like, rules } of ties) {
+    for (const { like, rules } of moves) {
       if (own.has(like)) continue;
       const acl = await ec2.createNetworkAcl(vpc, tags, signal);
       own.set(like, acl);
-      await context.amend({ ...planned, own: [...own.values()] });
+      await context.save({ ...state, own: [...own.values()] });
       for (const rule of rules) await onceVisible(clock, signal, () => ec2.addAclRule(acl, rule, signal));
     }
     const made = {
-      ...planned,
+      ...state,
       own: [...own.values()],
-      carry: [...new Set(ties.flatMap(({ rules }) => rules.map(ruleText)))],
+      carry: [...new Set(moves.flatMap(({ rules }) => rules.map(ruleText)))],
     };
-    await context.amend(made);
+    await context.save(made);
 
-    const tied: Record<string, string> = {};
+    const associations: Record<string, string> = {};
     await context.strike(
       targets.map(({ id }) => id),
       async () => {
-        for (const { id, association, like } of ties) {
-          let tie = association;
-          tied[id] = await onceVisible(clock, signal, async () => {
+        for (const { id, association, like } of moves) {
+          let current = association;
+          associations[id] = await onceVisible(clock, signal, async () => {
             try {
-              return await ec2.replaceAclAssociation(tie, own.get(like)!, signal);
+              return await ec2.replaceAclAssociation(current, own.get(like)!, signal);
             } catch (error) {
               // The id was stale, from before an earlier run: every replacement changes it.
               if (codeOf(error) === "InvalidAssociationID.NotFound")
-                tie =
-                  (await tieOf(
+                current =
+                  (await associationOf(
                     ec2,
                     subnets.find((one) => one.id === id)!,
                     signal,
-                  )) ?? tie;
+                  )) ?? current;
               throw error;
             }
           });
         }
       },
     );
-    await context.amend({ ...made, ties: tied });
+    await context.save({ ...made, ties: associations });
   },
 
   /** If a machine is still reachable through another interface, only what runs on it can show that it was cut off. */
-  async observe(plan, context) {
-    const { elsewhere } = settingsSchema.parse(plan.settings);
-    const seen = await seenPartitioned(
-      { ...plan, targets: plan.targets.filter(({ kind }) => kind !== "pod") },
-      context,
-    );
-    const isCutOff = seen.some(({ id, took }) => took && !(id in elsewhere));
-    const pods = plan.targets
+  async isActive(_settings, context) {
+    const {
+      targets,
+      planned,
+      state: { elsewhere, evidence },
+    } = context;
+    const seen = await checkPartitioned({ ...context, targets: targets.filter(({ kind }) => kind !== "pod") });
+    const isCutOff = seen.some(({ id, active }) => active && !(id in elsewhere));
+    const pods = targets
       .filter(({ kind }) => kind === "pod")
       .map(({ id, name }) => ({
         id,
-        took: isCutOff,
+        active: isCutOff,
         inForce: true,
         says: `${name} shares a subnet with the machines`,
       }));
-    return [...seen, ...pods].map((one: EffectCheck) => {
+    return [...seen, ...pods].map((one: ActiveCheck) => {
       const open = elsewhere[one.id];
       if (open === undefined) return one;
       // For a bystander, it is enough to see that its subnet is cut off.
-      const took = plan.bystanders?.some(({ id }) => id === one.id)
-        ? one.took || isCutOff
-        : one.took && isChecked(one.id, plan);
-      return { ...one, took, partly: true, says: `${one.says}; ${open}` };
+      const active = planned.bystanders?.some(({ id }) => id === one.id)
+        ? one.active || isCutOff
+        : one.active && isChecked(one.id, evidence);
+      return { ...one, active, partly: true, says: `${one.says}; ${open}` };
     });
   },
 
+  checkRecovery: (_settings, context) => findUnresponsive(context),
+  undo: (_settings, context) => restoreSubnets(context.state, context),
+
   observesFromNodes: true,
-  missing: stillSilent,
-
-  undoWithinMs,
-  undo: (undoRecord, context) => restoreSubnets(partitionRecord.parse(undoRecord), context),
-
-  fromTags: partitionFromTags,
-
-  byHand: (undoRecord, environment, _run, isPending) =>
-    restoreByHand(partitionRecord.parse(undoRecord), environment, isPending),
+  timeouts: { undoMs: undoWithinMs },
+  ...taggedRecord(partitionRecord, [ownAcls]),
+  byHand: restoreByHand,
 });
 
 /** The subnet's association with the ACL that it had at planning time; undefined while EC2 reports a different ACL. */
-async function tieOf(
+async function associationOf(
   ec2: Ec2Client,
   { id, original }: PartitionRecord["subnets"][number],
   signal: AbortSignal,

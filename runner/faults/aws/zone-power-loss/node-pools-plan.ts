@@ -58,10 +58,10 @@ const namesOf = (machines: readonly Instance[]): string =>
  */
 export async function planNodePools(
   lost: readonly Instance[],
-  { fault, zone }: { readonly fault: string; readonly zone: string },
+  zone: string,
   context: PlanContext,
 ): Promise<NodePoolsPlan> {
-  const { world, signal, lastsMs } = context;
+  const { world, signal } = context;
   const nodes = lost.filter(({ tags }) => nodePoolKey in tags);
   if (nodes.length === 0) return { objections: [] };
   const noAccess = await whyNoAccess(context);
@@ -129,7 +129,7 @@ export async function planNodePools(
     ),
   ];
   return {
-    record: { fault, lastsMs, zone, pools: pools.map((pool) => ({ name: nameOf(pool), uid: pool.metadata!.uid! })) },
+    record: { zone, pools: pools.map((pool) => ({ name: nameOf(pool), uid: pool.metadata!.uid! })) },
     says: `keep ${nodePoolNames(pools.map(nameOf))} out of ${zone} (${remarks.join("; ")})`,
     objections,
   };

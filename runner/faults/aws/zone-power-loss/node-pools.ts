@@ -5,15 +5,15 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError, listed, Refused } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
-import {
-  type EffectCheck,
-  type FaultContext,
-  type FaultPreflightContext,
-  type InjectContext,
-  type IsPending,
-  type ObserveContext,
-  type TaggedResource,
+import type {
+  ActiveCheck,
+  ByHandContext,
+  FaultContext,
+  FaultPreflightContext,
+  FaultState,
+  InjectContext,
+  ObserveContext,
+  TaggedResource,
 } from "../../../kinds/index.ts";
 import {
   isConflict,
@@ -35,9 +35,10 @@ import {
   lookUntilFound,
   NeedsHuman,
   noAnnotations,
-  retry,
   readLeft,
+  retry,
   waitUntil,
+  type UndoContext,
 } from "../../../undoing/index.ts";
 import { requireAdmitted } from "../../undo-records.ts";
 import { chooseExclusion, isExclusion, isExclusionInJq } from "./node-pool-exclusion.ts";
@@ -45,14 +46,13 @@ import { chooseExclusion, isExclusion, isExclusionInJq } from "./node-pool-exclu
 /** Stored on each pool. `claims` are those that the cluster had in the zone when the fault began. */
 const left = z.strictObject({ zone: z.string(), claims: z.array(z.string()) });
 
-export const nodePoolsRecord = z.strictObject({
-  fault: z.string(),
-  lastsMs: z.number(),
+export const nodePoolsRecord = z.object({
   zone: z.string(),
   pools: z.array(z.strictObject({ name: z.string(), uid: z.string() })),
 });
 export type NodePoolsRecord = z.output<typeof nodePoolsRecord>;
 type PoolRef = NodePoolsRecord["pools"][number];
+type Owner = Pick<FaultState<unknown>, "fault" | "lastsMs">;
 
 // List entries have no names, so ours is spelled as nobody else's is: with three zeros.
 const driftPause: NodeBudget = { nodes: "000", reasons: ["Drifted"] };
@@ -95,24 +95,23 @@ async function findPool(ref: PoolRef, { world, signal }: ObserveContext): Promis
   return pool?.metadata?.uid === ref.uid ? pool : undefined;
 }
 
-function markedByOthers(pool: NodePool, fault: string, context: ObserveContext): string | undefined {
+function markedByOthers(pool: NodePool, context: ObserveContext & Pick<Owner, "fault">): string | undefined {
   const { name, annotations } = pool.metadata!;
-  return isOwn(pool, fault, context) ? undefined : alreadyAnnotated(`node pool ${name}`, annotations);
+  return isOwn(pool, context.fault, context) ? undefined : alreadyAnnotated(`node pool ${name}`, annotations);
 }
 
 /** Conflicts are common: Karpenter updates a pool's status whenever a node comes or goes. */
 async function changePool(
   ref: PoolRef,
   change: Change,
-  { fault }: NodePoolsRecord,
-  context: ObserveContext,
+  context: ObserveContext & Pick<Owner, "fault">,
   { dryRun = false } = {},
 ): Promise<void> {
   const client = await context.world.kubernetes();
   for (let conflicts = 0; ; conflicts += 1) {
     const pool = await findPool(ref, context);
     if (!pool) throw new ExpectedError(`node pool ${ref.name} no longer exists`);
-    const marked = markedByOthers(pool, fault, context);
+    const marked = markedByOthers(pool, context);
     if (marked) throw new ExpectedError(marked);
     try {
       const now = await client.merge<NodePool>(refOf(ref), patchFor(pool, change), {
@@ -142,25 +141,30 @@ async function readZone(zone: string, context: FaultPreflightContext | InjectCon
 }
 
 /** Refuses unless dry runs of the change and of its undo pass for all pools. */
-export async function preflightNodePools(record: NodePoolsRecord, context: FaultPreflightContext): Promise<void> {
-  const { fault, lastsMs, zone, pools } = record;
+export async function preflightNodePools(
+  { zone, pools }: NodePoolsRecord,
+  context: FaultPreflightContext & Owner,
+): Promise<void> {
+  const { fault, lastsMs } = context;
   const annotations = annotationsFor(fault, lastsMs, { zone, claims: [] }, context);
   const { excluded } = await readZone(zone, context);
   for (const ref of pools) {
-    const dryRun = (change: Change) => () => changePool(ref, change, record, context, { dryRun: true });
+    const dryRun = (change: Change) => () => changePool(ref, change, context, { dryRun: true });
     await requireAdmitted("its undo", dryRun({ excluded: false, paused: false, annotations: noAnnotations }), context);
     await requireAdmitted("it", dryRun({ excluded, paused: true, annotations }), context);
   }
 }
 
-export async function excludeNodePools(record: NodePoolsRecord, context: InjectContext): Promise<void> {
-  const { fault, lastsMs, zone, pools } = record;
-  const { clock, signal } = context;
+export async function excludeNodePools(
+  { zone, pools }: NodePoolsRecord,
+  context: InjectContext & Owner,
+): Promise<void> {
+  const { fault, lastsMs, clock, signal } = context;
   if (pools.length === 0) return;
   const { claims, excluded } = await readZone(zone, context);
   const annotations = annotationsFor(fault, lastsMs, { zone, claims: claims.map(({ name }) => name) }, context);
   for (const ref of pools)
-    await retry(context, () => changePool(ref, { excluded, paused: true, annotations }, record, context));
+    await retry(context, () => changePool(ref, { excluded, paused: true, annotations }, context));
   await clock.sleep(cacheLagMs, signal);
 }
 
@@ -174,17 +178,17 @@ function whyNotInForce(pool: NodePool, zone: string, claims: readonly NodeClaim[
 }
 
 /** One check for each pool, of its current state. */
-export async function observeNodePools(
+export async function checkNodePools(
   { zone, pools }: NodePoolsRecord,
   context: ObserveContext,
-): Promise<EffectCheck[]> {
+): Promise<ActiveCheck[]> {
   if (pools.length === 0) return [];
   const claims = await listNodeClaims(await context.world.kubernetes(), { zone, signal: context.signal });
   return Promise.all(
     pools.map(async (ref) => {
       const pool = await findPool(ref, context);
       const why = pool ? whyNotInForce(pool, zone, claims) : `node pool ${ref.name} no longer exists`;
-      return { id: `nodepool/${ref.name}`, took: !why, says: why ?? `node pool ${ref.name} can't launch in ${zone}` };
+      return { id: `nodepool/${ref.name}`, active: !why, says: why ?? `node pool ${ref.name} can't launch in ${zone}` };
     }),
   );
 }
@@ -210,9 +214,8 @@ async function forEachPool(pools: readonly PoolRef[], step: (ref: PoolRef) => Pr
 }
 
 /** Removes our two entries and nothing else: first the requirement, then the budget once nothing drifts because of it. */
-export async function restoreNodePools(record: NodePoolsRecord, context: FaultContext): Promise<string> {
-  const { fault, zone, pools } = record;
-  const { world, clock, signal } = context;
+export async function restoreNodePools({ zone, pools }: NodePoolsRecord, context: UndoContext): Promise<string> {
+  const { fault, world, clock, signal } = context;
   if (pools.length === 0) return "no node pool to restore";
   const client = await world.kubernetes();
   const [otherCluster] = kubernetesRefusals(world.environment, { clusterUid: await client.clusterUid({ signal }) });
@@ -220,7 +223,7 @@ export async function restoreNodePools(record: NodePoolsRecord, context: FaultCo
 
   const isOurs = (pool: NodePool | undefined): boolean =>
     pool !== undefined &&
-    !markedByOthers(pool, fault, context) &&
+    !markedByOthers(pool, context) &&
     (isOwn(pool, fault, context) || isExcluded(pool) || isPaused(pool));
   const claims = await listNodeClaims(client, { zone, signal });
   const restored: string[] = [];
@@ -233,14 +236,14 @@ export async function restoreNodePools(record: NodePoolsRecord, context: FaultCo
     const ended = whyNotInForce(pool, zone, claims);
     if (ended) context.hadEnded?.(ended);
     if (!isOurs(pool)) return;
-    if (isExcluded(pool)) await changePool(ref, { excluded: false }, record, context);
+    if (isExcluded(pool)) await changePool(ref, { excluded: false }, context);
     context.progress?.done(`zones of node pool ${ref.name}`);
     if (isPaused(pool)) {
       const otherwise = `Karpenter still marks nodes of pool ${ref.name} in ${zone} as drifted, so the budget that protects them stays; check that Karpenter is running`;
       await waitUntil(context, driftClearsWithinMs, otherwise, async () => !(await hasStaleDrift(ref, zone, context)));
       await clock.sleep(cacheLagMs, signal);
     }
-    await changePool(ref, { paused: false, annotations: noAnnotations }, record, context);
+    await changePool(ref, { paused: false, annotations: noAnnotations }, context);
     context.progress?.done(`node pool ${ref.name}`);
     restored.push(ref.name);
   });
@@ -253,24 +256,21 @@ export function nodePoolNames(names: readonly string[]): string {
   return `node ${names.length === 1 ? "pool" : "pools"} ${listed(names.toSorted(), Infinity)}`;
 }
 
-/** Reads the node pools among these things; undefined if there are none. */
-export function nodePoolsFromTags(fault: string, things: readonly TaggedResource[]): NodePoolsRecord | undefined {
-  const type = resources.nodepools.name;
-  const found = readLeft(
-    things.filter((one) => one.type === type),
-    type,
-    left,
-  );
-  const [zone, other] = new Set(found.map((one) => one.left.zone));
-  if (other !== undefined) throw new Error(`one fault excluded conflicting zones: ${zone} and ${other}`);
-  if (zone === undefined) return undefined;
-  return { fault, lastsMs: 0, zone, pools: found.map(({ name, id: uid }) => ({ name, uid })) };
-}
+/** How the annotated node pools relate to a record's `nodePools`. */
+export const nodePoolMarks = {
+  type: resources.nodepools.name,
+  claims: ({ nodePools }: { readonly nodePools?: NodePoolsRecord | undefined }) =>
+    nodePools?.pools.map(({ name }) => `node pool ${name}`) ?? [],
+  toRecord(pools: readonly TaggedResource[]) {
+    const [zone, other] = new Set(readLeft(pools, resources.nodepools.name, left).map((one) => one.left.zone));
+    if (other !== undefined) throw new Error(`one fault excluded conflicting zones: ${zone} and ${other}`);
+    return { nodePools: { zone, pools: pools.map(({ name, id: uid }) => ({ name, uid })) } };
+  },
+};
 
 export function restoreNodePoolsByHand(
   { pools }: NodePoolsRecord,
-  environment: Environment,
-  isPending: IsPending,
+  { environment, isPending }: ByHandContext,
 ): string[] {
   return pools
     .filter(({ name }) => isPending(`node pool ${name}`))

@@ -1,14 +1,12 @@
 // Gives a zone its power back: machines, groups and node pools.
 import type { z } from "zod";
 import { messageOf } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
-import { type FaultContext, type IsPending, type TaggedResource } from "../../../kinds/index.ts";
-import { resources } from "../../../platform/index.ts";
-import { NeedsHuman, notBegun, undoAttempts, undoWithinMs } from "../../../undoing/index.ts";
-import { nodePoolsFromTags, nodePoolsRecord, restoreNodePools, restoreNodePoolsByHand } from "./node-pools.ts";
-import { startAgain, startByHand, stoppedFromTags, stoppedRecord } from "../instances/stopped-instances.ts";
+import type { ByHandContext, UndoContext } from "../../../kinds/index.ts";
+import { NeedsHuman, notBegun, undoAttempts, undoWithinMs, type UndoContext } from "../../../undoing/index.ts";
+import { nodePoolsRecord, restoreNodePools, restoreNodePoolsByHand } from "./node-pools.ts";
+import { startAgain, startByHand, stoppedRecord } from "../instances/stopped-instances.ts";
 import { protectedGroups, resumeWithinMs } from "../groups/suspension.ts";
-import { exclusionFromTags, exclusionRecord, restoreZone, restoreZoneByHand } from "../groups/zone-exclusion.ts";
+import { exclusionRecord, restoreZone, restoreZoneByHand } from "../groups/zone-exclusion.ts";
 
 /** `marks` has the tags of both groups and instances. */
 export const powerRecord = exclusionRecord.extend({
@@ -19,37 +17,23 @@ type PowerRecord = z.output<typeof powerRecord>;
 
 const retryMs = 2_000;
 
-export function powerFromTags(fault: string, things: readonly TaggedResource[]): PowerRecord {
-  const { instances } = stoppedFromTags(
-    fault,
-    things.filter(({ type }) => type === "instance"),
-  );
-  const nodePools = nodePoolsFromTags(fault, things);
-  const groups = things.filter(({ type }) => type !== "instance" && type !== resources.nodepools.name);
-  return {
-    ...exclusionFromTags(fault, groups),
-    ...(instances.length > 0 && { instances }),
-    ...(nodePools && { nodePools }),
-  };
-}
-
-export function restorePowerByHand(record: PowerRecord, environment: Environment, isPending: IsPending): string[] {
+export function restorePowerByHand(record: PowerRecord, context: ByHandContext): string[] {
   const { instances = [], nodePools } = record;
   return [
-    ...startByHand(instances, environment, isPending),
-    ...restoreZoneByHand(record, environment, isPending),
-    ...(nodePools ? restoreNodePoolsByHand(nodePools, environment, isPending) : []),
+    ...startByHand(instances, context),
+    ...restoreZoneByHand(record, context),
+    ...(nodePools ? restoreNodePoolsByHand(nodePools, context) : []),
   ];
 }
 
 /** Each part is restored even if another fails. Karpenter goes last, as it may need the machines to run on. */
-export async function restorePower(record: PowerRecord, context: FaultContext): Promise<string> {
+export async function restorePower(record: PowerRecord, context: UndoContext): Promise<string> {
   const { groups, marks, nodePools } = record;
   const instances = record.instances?.filter(({ id }) => !marks || id in marks) ?? [];
   const protecting = protectedGroups(record).map(({ name }) => name);
   const { keeping, others } = Object.groupBy(groups, ({ name }) => (protecting.includes(name) ? "keeping" : "others"));
   const notStarted = new Set(instances.map(({ id }) => id));
-  const start = async (own: FaultContext): Promise<string> => {
+  const start = async (own: UndoContext): Promise<string> => {
     const markRestarted = (ids: readonly string[]): void => {
       for (const id of ids) notStarted.delete(id);
       own.aws?.markRestarted?.(ids);
@@ -72,7 +56,7 @@ export async function restorePower(record: PowerRecord, context: FaultContext): 
 }
 
 interface Step {
-  run(context: FaultContext): Promise<string>;
+  run(context: UndoContext): Promise<string>;
   /** The next step starts at once. */
   readonly inBackground?: boolean;
 }
@@ -84,7 +68,7 @@ interface Step {
  */
 async function attemptAll(
   steps: readonly Step[],
-  context: FaultContext & { readonly deadlineMs: number },
+  context: UndoContext & { readonly deadlineMs: number },
   retryUntilMs: number,
 ): Promise<string[]> {
   const { clock, signal, deadlineMs } = context;
@@ -98,8 +82,8 @@ async function attemptAll(
       unfinished[index] = [...new Set([what, failure])].filter(Boolean).join("; ");
       context.awaits?.(unfinished.filter(Boolean).join("; ") || undefined);
     };
-    const run = undoAttempts((own) => step.run(own));
-    const attempt = async (own: FaultContext): Promise<string> => {
+    const run = undoAttempts((own: UndoContext) => step.run(own));
+    const attempt = async (own: UndoContext): Promise<string> => {
       try {
         const said = await run(own);
         failure = undefined;

@@ -1,33 +1,35 @@
 import { z } from "zod";
 import { ExpectedError, withDeadline, type Instance, type Inventory } from "../../../core/index.ts";
 import type { Select } from "../../../../scenarios/select.ts";
-import { definePlatformFault, matchGroups, targetOf } from "../../../kinds/index.ts";
-import { liveGroups, waitOutStaleTags } from "../../../undoing/index.ts";
+import { defineFault, matchGroups, targetOf } from "../../../kinds/index.ts";
+import { taggedRecord } from "../../../undoing/index.ts";
 import { nodePoolRules, planNodePools } from "./node-pools-plan.ts";
-import { excludeNodePools, observeNodePools, preflightNodePools } from "./node-pools.ts";
-import { healthProcesses, planMachines, type PowerOff } from "./power-loss-machines.ts";
-import { powerFromTags, powerRecord, restorePower, restorePowerByHand } from "./power-loss-undo.ts";
-import { pendingWithinMs, stopInstances, stopPermissions, stopTargets } from "../instances/stopped-instances.ts";
+import { checkNodePools, excludeNodePools, nodePoolMarks, preflightNodePools } from "./node-pools.ts";
+import { healthProcesses, planMachines } from "./power-loss-machines.ts";
+import { powerRecord, restorePower, restorePowerByHand } from "./power-loss-undo.ts";
 import {
-  changedGroups,
-  protectedGroups,
-  protectionPermissions,
-  resumeWithinMs,
-  suspensionPermissions,
-} from "../groups/suspension.ts";
-import { observeStates, termination } from "../instances/termination.ts";
+  instanceTags,
+  pendingWithinMs,
+  stopInstances,
+  stopPermissions,
+  stopTargets,
+} from "../instances/stopped-instances.ts";
+import { protectedGroups, protectionPermissions, resumeWithinMs, suspensionPermissions } from "../groups/suspension.ts";
+import { checkStates, termination } from "../instances/termination.ts";
 import {
+  checkExcluded,
   excludeZone,
   exclusionPermissions,
+  exclusionTags,
   planExclusion,
   preflightExclusion,
-  seenExcluded,
 } from "../groups/zone-exclusion.ts";
 import { startedInZone, surveyZone } from "./zone-starts.ts";
 
 const poolCheckMs = 3_000;
 
-export default definePlatformFault<{ machines?: PowerOff }>({
+export default defineFault({
+  name: "zone-power-loss",
   summary: "cuts the power of a zone's instances, and blocks launches",
   description:
     "The Auto Scaling Groups that match the selection or have a selected machine can't launch in the zone while it lasts. If Karpenter runs a selected machine, neither can any node pool of its cluster that firedrill may change. Those that have other zones refill there, except groups with a balanced-only distribution.",
@@ -64,10 +66,12 @@ export default definePlatformFault<{ machines?: PowerOff }>({
   ],
   hitsZone: true,
   standardFailure: () => "killed",
-  traits: { wording: { clause: "{targets} lost power" } },
+  wording: { clause: "{targets} lost power" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, context) {
-    const { inventory, world } = context;
+  async prepare(spec, context) {
+    const { inventory } = context;
     const { id: fault, select = {} } = spec;
     const { zone } = select;
     if (typeof zone !== "string")
@@ -76,12 +80,12 @@ export default definePlatformFault<{ machines?: PowerOff }>({
     const machines = await planMachines(spec, zone, context);
     const { lost, stopped, keptBy } = machines;
     const names = groupsToExclude(lost, select, inventory);
-    const { live, marked } = await waitOutStaleTags(context, () => liveGroups(names, world));
+    const { live, marked } = await exclusionTags.inspect(names, context);
     const alsoSuspend = (name: string) => (keptBy.includes(name) ? healthProcesses : []);
-    const groups = await planExclusion(live, { fault, zone, alsoSuspend }, context);
+    const groups = await planExclusion(live, { zone, alsoSuspend }, context);
     const pools = await planNodePools(
       lost.filter(({ managedBy }) => managedBy === undefined),
-      { fault, zone },
+      zone,
       context,
     );
     // A machine's opt-in covers a group that only launches in its zone.
@@ -89,70 +93,56 @@ export default definePlatformFault<{ machines?: PowerOff }>({
       ({ name, placement }) => placement ?? !lost.some(({ group }) => group === name),
     );
     const steps = [...machines.says, live.length > 0 && groups.says, pools.says, machines.saysOfLeftOut];
-    return {
+    context.plan({
       targets: stopTargets(
         lost.map((instance) => targetOf(instance, inventory)),
         stopped,
       ),
       says: `cut the power to ${zone}: ${steps.filter(Boolean).join("; ")}`,
-      undo: {
-        ...groups.record,
-        ...(stopped.length > 0 && { instances: stopped }),
-        ...(pools.record && { nodePools: pools.record }),
-      },
-      before: survey.before,
       ...groups.plan,
       ...(guarded.length > 0 && { groups: guarded.map(({ name }) => name) }),
       ...(stopped.length > 0 &&
         lost.some(({ state }) => state === "pending") && { waitsMs: pendingWithinMs + (groups.plan.waitsMs ?? 0) }),
       objections: [...survey.objections, ...machines.objections, ...marked, ...groups.objections, ...pools.objections],
+    });
+    return {
+      ...groups.record,
+      ...(stopped.length > 0 && { instances: stopped }),
+      ...(pools.record && { nodePools: pools.record }),
+      baseline: survey.baseline,
     };
   },
 
-  claims(undoRecord) {
-    const { instances = [], nodePools, ...record } = powerRecord.parse(undoRecord);
-    return [
-      ...changedGroups(record),
-      ...instances.map(({ id }) => id),
-      ...(nodePools?.pools ?? []).map(({ name }) => `node pool ${name}`),
-    ];
+  async preflight(_settings, context) {
+    const { state } = context;
+    await preflightExclusion(state, context);
+    if (state.nodePools) await preflightNodePools(state.nodePools, context);
   },
 
-  async preflight({ undo }, context) {
-    const record = powerRecord.parse(undo);
-    await preflightExclusion(record, context);
-    if (record.nodePools) await preflightNodePools(record.nodePools, context);
-  },
-
-  async inject(plan, injecting) {
-    let record = powerRecord.parse(plan.undo);
-    const context: typeof injecting = {
-      ...injecting,
-      amend: (part) => injecting.amend((record = powerRecord.parse({ ...record, ...part }))),
-    };
-    const { instances = [], nodePools } = record;
+  async inject(_settings, context) {
     // Block launches first: groups and pools replace machines quickly.
-    await excludeZone(record, context);
+    const state = await excludeZone(context.state, context);
+    const { instances = [], nodePools } = state;
     if (nodePools) await excludeNodePools(nodePools, context);
-    const targets = plan.targets.filter(({ id }) => !instances.some((one) => one.id === id));
-    if (targets.length > 0) await termination.inject({ targets }, context);
-    if (instances.length > 0) await stopInstances({ ...record, instances }, context, { shutdown: false });
+    const killed = context.targets.filter(({ id }) => !instances.some((one) => one.id === id));
+    if (killed.length > 0) await termination.inject(killed, context);
+    if (instances.length > 0) await stopInstances({ ...state, instances }, context, { shutdown: false });
   },
 
-  async observe(plan, context) {
-    const { instances = [], nodePools, ...record } = powerRecord.parse(plan.undo);
+  async isActive(_settings, context) {
+    const { instances = [], nodePools, baseline, ...record } = context.state;
     // Both at once, as a slow EC2 leaves no time for one after the other.
     const [states, zone] = await Promise.all([
-      observeStates(plan.targets, context),
-      context.undoneMs === undefined ? startedInZone(plan, context) : undefined,
+      checkStates(context.targets, context),
+      context.undoneMs === undefined ? startedInZone(baseline, context) : undefined,
     ]);
     // A terminated machine that is reported as running again is a stale read.
     const machines = states.map((check) =>
       instances.some(({ id }) => id === check.id) ? check : { ...check, inForce: true },
     );
-    if (!zone || machines.some(({ took }) => !took)) return machines;
+    if (!zone || machines.some(({ active }) => !active)) return machines;
     const [groups, [pools]] = await Promise.all([
-      seenExcluded({ ...record, groups: record.groups.filter(({ placement }) => placement) }, context),
+      checkExcluded({ ...record, groups: record.groups.filter(({ placement }) => placement) }, context),
       // The Kubernetes API may have gone down with the zone. EC2 still shows what Karpenter launches.
       Promise.allSettled([
         nodePools
@@ -160,7 +150,7 @@ export default definePlatformFault<{ machines?: PowerOff }>({
               context.clock,
               poolCheckMs,
               "reading node pools",
-              (signal) => observeNodePools(nodePools, { ...context, signal }),
+              (signal) => checkNodePools(nodePools, { ...context, signal }),
               context.signal,
             )
           : [],
@@ -168,19 +158,20 @@ export default definePlatformFault<{ machines?: PowerOff }>({
     ]);
     return [...machines, zone, ...groups, ...(pools.status === "fulfilled" ? pools.value : [])];
   },
-  leavesTrace: true,
 
-  async finalCheck(plan, context) {
-    const { took, says } = await startedInZone(plan, context);
-    return took ? [] : [says];
+  async finalCheck(_settings, context) {
+    const { active, says } = await startedInZone(context.state.baseline, context);
+    return active ? [] : [says];
   },
 
-  undoWithinMs: resumeWithinMs,
+  undo: (_settings, context) => restorePower(context.state, context),
+
+  leavesTrace: true,
+  timeouts: { undoMs: resumeWithinMs },
   aws: { protects: protectedGroups },
-  undo: (record, context) => restorePower(powerRecord.parse(record), context),
-  fromTags: powerFromTags,
-  byHand: (record, environment, _run, isPending) =>
-    restorePowerByHand(powerRecord.parse(record), environment, isPending),
+  ...taggedRecord(powerRecord, [exclusionTags, instanceTags, nodePoolMarks], { groups: [] }),
+  hasPartialMarks: true,
+  byHand: restorePowerByHand,
 });
 
 /** Includes groups that have no machine in the zone right now: they must not launch one there either. */

@@ -3,29 +3,29 @@ import type { Select } from "../../../../scenarios/select.ts";
 import {
   clusterNameOf,
   isStranger,
-  nodePoolKey,
   listed,
   matchesPatterns,
+  nodePoolKey,
   poolOf,
   shortName,
-  type FaultPlan,
   type Instance,
+  type Target,
 } from "../../../core/index.ts";
 import {
   managedObjections,
   matchesInstance,
-  type EffectCheck,
+  type ActiveCheck,
   type ObserveContext,
   type PlanContext,
 } from "../../../kinds/index.ts";
 import { listWithManaged } from "../../../platform/index.ts";
 import { denialOfMachine } from "../../../undoing/index.ts";
 
-type Before = {
+interface ZoneBaseline {
   readonly select: Select & { readonly zone: string };
   /** The zone's machines at planning time, except those that were stopped. */
   readonly known: readonly string[];
-};
+}
 
 export function hasPower({ state }: Pick<Instance, "state">): boolean {
   return state === "running" || state === "pending";
@@ -33,22 +33,21 @@ export function hasPower({ state }: Pick<Instance, "state">): boolean {
 
 /** Reads the zone itself: the inventory lacks what EC2 hides, what has not opted in, and what other faults hit. */
 export async function surveyZone(
-  select: Before["select"],
+  select: ZoneBaseline["select"],
   { world, inventory, signal }: PlanContext,
-): Promise<{ before: Before; objections: string[] }> {
+): Promise<{ baseline: ZoneBaseline; objections: string[] }> {
   const all = await listWithManaged(world, { zone: select.zone, signal });
   const known = all.filter(({ state }) => state !== "stopped" && state !== "stopping").map(({ id }) => id);
   const visible = new Set(inventory.instances.map(({ id }) => id));
   const hidden = all.filter((one) => !visible.has(one.id) && hasPower(one) && matchesInstance(one, select));
-  return { before: { select, known: known.sort() }, objections: select.optedIn ? [] : managedObjections(hidden) };
+  return { baseline: { select, known: known.sort() }, objections: select.optedIn ? [] : managedObjections(hidden) };
 }
 
 /** Fails if a machine has got power that matches the selection, or belongs to a target's group or pool. */
 export async function startedInZone(
-  { before, targets }: FaultPlan,
-  { world, signal, undoneMs = Infinity }: ObserveContext,
-): Promise<EffectCheck> {
-  const { select, known } = before as Before;
+  { select, known }: ZoneBaseline,
+  { targets, world, signal, undoneMs = Infinity }: ObserveContext & { readonly targets: readonly Target[] },
+): Promise<ActiveCheck> {
   const { zone } = select;
   const { environment } = world;
   const old = new Set(known);
@@ -74,10 +73,10 @@ export async function startedInZone(
     )
     .map(({ id, name }) => (name === id ? id : `${shortName(name)} (${id})`));
   return started.length === 0
-    ? { id: zone, took: true, says: `no machine has started in ${zone}` }
+    ? { id: zone, active: true, says: `no machine has started in ${zone}` }
     : {
         id: zone,
-        took: false,
+        active: false,
         says: `${listed(started.sort(), 3)} started in ${zone}, which should have had no power`,
       };
 }

@@ -3,7 +3,7 @@ import type { Select } from "../../../../scenarios/select.ts";
 import { ExpectedError, type Inventory, type Target } from "../../../core/index.ts";
 import {
   byMemberId,
-  definePlatformFault,
+  defineFault,
   leaderOf,
   machineSelects,
   matchesLeadership,
@@ -16,11 +16,12 @@ import {
 } from "../../../kinds/index.ts";
 import { inPod, type PodMember, type World } from "../../../platform/index.ts";
 import { podKilling, seenToEnd } from "../../kubernetes/objects/pods.ts";
-import { termination } from "../../aws/instances/termination.ts";
+import { checkStates, termination } from "../../aws/instances/termination.ts";
 import { preflightDeletions } from "../../kubernetes/objects/dry-runs.ts";
 
 /** For a static pod this kills the node's machine, since deleting its mirror pod does nothing. */
-export default definePlatformFault({
+export default defineFault({
+  name: "etcd-member-kill",
   summary: "kills etcd members with the instances or pods they run on",
   notes: [
     "A static pod can't be killed through the Kubernetes API, so the EC2 instance of its node is terminated. If there is none, the drill is refused.",
@@ -34,9 +35,11 @@ export default definePlatformFault({
     eitherPlatform: true,
   },
   standardFailure: () => "killed",
-  traits: { wording: { participle: "terminated" } },
+  wording: { participle: "terminated" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, { inventory, rng, world }) {
+  async pick(spec, { inventory, rng, world }) {
     if (!inventory.etcd)
       throw new ExpectedError(`fault ${spec.id}: the environment file names no etcd, so there is no member to kill`);
     const select = spec.select ?? {};
@@ -66,7 +69,6 @@ export default definePlatformFault({
         ...(instances.length > 0 ? [termination.says(instances, inventory)] : []),
         ...(pods.length > 0 ? [podKilling.says(pods, 0)] : []),
       ].join("; "),
-      undo: null,
       objections: [
         ...inPods.objections,
         ...(instances.length > 0 ? await termination.objections(instances, world) : []),
@@ -80,20 +82,21 @@ export default definePlatformFault({
 
   preflight: preflightDeletions,
 
-  async inject(plan, context) {
-    const machines = plan.targets.filter(({ kind }) => kind === "instance");
-    const pods = plan.targets.filter(({ kind }) => kind === "pod");
+  async inject(_settings, context) {
+    const machines = context.targets.filter(({ kind }) => kind === "instance");
+    const pods = context.targets.filter(({ kind }) => kind === "pod");
     await Promise.all([
-      machines.length > 0 ? termination.inject({ targets: machines }, context) : undefined,
+      machines.length > 0 ? termination.inject(machines, context) : undefined,
       pods.length > 0 ? podKilling.inject(pods, 0, context) : undefined,
     ]);
   },
 
-  async observe({ targets }, context) {
+  async isActive(_settings, context) {
+    const { targets } = context;
     const pods = targets.filter(({ kind }) => kind === "pod");
     const machines = targets.filter(({ kind }) => kind === "instance");
     const seen = await Promise.all([
-      machines.length > 0 ? termination.observe({ targets: machines }, context) : [],
+      machines.length > 0 ? checkStates(machines, context) : [],
       pods.length > 0 ? seenToEnd(pods, context) : [],
     ]);
     return seen.flat();

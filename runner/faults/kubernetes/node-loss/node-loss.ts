@@ -2,7 +2,7 @@ import { z } from "zod";
 import { byName, count, type Instance } from "../../../core/index.ts";
 import {
   clusterOf,
-  definePlatformFault,
+  defineFault,
   eksOperator,
   isOwnPod,
   managedObjections,
@@ -14,10 +14,11 @@ import {
   targetOf,
 } from "../../../kinds/index.ts";
 import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
-import { termination } from "../../aws/instances/termination.ts";
+import { checkStates, termination } from "../../aws/instances/termination.ts";
 
 /** The API is not notified: the node just stops renewing its lease. */
-export default definePlatformFault({
+export default defineFault({
+  name: "node-loss",
   summary: "terminates the EC2 instances of Kubernetes nodes",
   description: "All pods on them are lost. Instances are found by the `spec.providerID` of the nodes.",
   example: { select: { zone: "any", pick: 1 } },
@@ -25,9 +26,11 @@ export default definePlatformFault({
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
   permissions: { iam: termination.permissions.iam, rbac: nodeInventoryRules },
-  traits: { wording: { participle: "terminated" } },
+  wording: { participle: "terminated" },
+  together: true,
+  isSelfVerifying: true,
 
-  async plan(spec, { inventory, rng, world }) {
+  async pick(spec, { inventory, rng, world }) {
     const select = spec.select ?? {};
     const cluster = clusterOf(inventory, spec.id);
     const picked = pickFrom(matchNodes(cluster, select), select.pick ?? "all", rng);
@@ -51,7 +54,6 @@ export default definePlatformFault({
         ...pods.map(podTarget).sort(byName),
       ],
       says: `${termination.says(instances, inventory)}: node ${picked.map(({ name }) => name).join(", ")} with ${count(pods.length, "pod")}`,
-      undo: null,
       objections: [
         ...managedObjections(autoMode.map(({ name }) => ({ name, managedBy: eksOperator }))),
         ...unlisted.filter((node) => !autoMode.includes(node)).map((node) => noMachine(node.name, node.instanceId)),
@@ -60,19 +62,23 @@ export default definePlatformFault({
     };
   },
 
-  async inject(plan, context) {
-    await termination.inject({ targets: plan.targets.filter(({ kind }) => kind === "instance") }, context);
+  inject(_settings, context) {
+    const machines = context.targets.filter(({ kind }) => kind === "instance");
+    return termination.inject(machines, context);
   },
 
   /** A pod is lost with the machine of its node. */
-  async observe({ targets }, context) {
-    const machines = await termination.observe({ targets }, context);
+  async isActive(_settings, context) {
+    const { targets } = context;
+    const machines = await checkStates(targets, context);
     const nodeOf = new Map(targets.map(({ id, node }) => [id, node]));
     return targets.flatMap(({ kind, id, name, node }) => {
       const machine = machines.find((seen) => (kind === "instance" ? seen.id === id : nodeOf.get(seen.id) === node));
       if (!machine) return [];
       return [
-        kind === "instance" ? machine : { id, took: machine.took, says: `${name} was on ${node}, and ${machine.says}` },
+        kind === "instance"
+          ? machine
+          : { id, active: machine.active, says: `${name} was on ${node}, and ${machine.says}` },
       ];
     });
   },

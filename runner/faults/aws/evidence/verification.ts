@@ -1,14 +1,24 @@
 /** How a partition, an isolation or a reboot is verified. EC2 reports the machines as running throughout. */
 import { z } from "zod";
-import type { FaultPlan, Inventory, Target } from "../../../core/index.ts";
-import type { EffectCheck, ObserveContext, PlanContext } from "../../../kinds/index.ts";
+import type { Inventory, Target } from "../../../core/index.ts";
+import type { ActiveCheck, MissingTarget, PlanContext } from "../../../kinds/index.ts";
 import { MachineUnreachable, type MachineRef, type World } from "../../../platform/index.ts";
-import { machineRef, refOfMachine } from "../../undo-records.ts";
-import { chooseEvidence, evidenceSchema, type Expected, type Verification } from "./choose.ts";
+import { refOfMachine } from "../../undo-records.ts";
+import { chooseEvidence, type Expected, type SourceEvidence } from "./choose.ts";
 import * as etcd from "./etcd-members.ts";
-import { observeEvidence } from "./read.ts";
+import { checkSources, findSilent } from "./read.ts";
+import type { CheckContext, Verification } from "./source.ts";
 
-export { stillSilent } from "./read.ts";
+interface BootEvidence {
+  readonly by: "boots";
+  /** By instance id: its machine, and its boot id before the fault. */
+  readonly boots: Readonly<Record<string, { readonly machine: MachineRef; readonly boot: string | undefined }>>;
+}
+
+export type Evidence = etcd.MemberEvidence | BootEvidence | SourceEvidence;
+
+/** The context of a fault whose state has the evidence from {@link planVerification}, unless there was none. */
+export type EvidenceContext = CheckContext & { readonly state: { readonly evidence?: Evidence | undefined } };
 
 export const portSchema = z
   .int()
@@ -30,34 +40,44 @@ export async function planVerification(
   targets: readonly Target[],
   expected: Expected,
   context: PlanContext,
-): Promise<Verification> {
+): Promise<Verification<Evidence>> {
   const { inventory, world } = context;
   const own = await (expected.effect === "rebooted" ? planRestarts : etcd.planByMembers)(targets, inventory, world);
-  return own?.before ? own : chooseEvidence(targets, expected, context);
+  return own?.evidence ? own : chooseEvidence(targets, expected, context);
 }
 
 /** Whether a machine is checked itself, and not just judged by the others. */
-export function isChecked(id: string, { before = {} }: FaultPlan): boolean {
-  return evidenceSchema.safeParse(before).data?.covered.includes(id) ?? id in before;
+export function isChecked(id: string, evidence: Evidence | undefined): boolean {
+  return evidence?.by === "sources"
+    ? evidence.covered.includes(id)
+    : evidence?.by === "members" && id in evidence.hosted;
 }
 
-const orByEvidence =
-  (byMembers: typeof observeEvidence): typeof observeEvidence =>
-  (plan, context) =>
-    (evidenceSchema.safeParse(plan.before).success ? observeEvidence : byMembers)(plan, context);
+function checkWith(checkMembers: typeof etcd.checkIsolated) {
+  return async (context: EvidenceContext): Promise<readonly ActiveCheck[]> => {
+    const { evidence } = context.state;
+    if (!evidence) return [];
+    if (evidence.by === "members") return checkMembers(evidence, context);
+    return evidence.by === "boots" ? checkBoots(evidence, context) : checkSources(evidence, context);
+  };
+}
 
-export const seenIsolated = orByEvidence(etcd.seenIsolated);
-export const seenPartitioned = orByEvidence(etcd.seenPartitioned);
+export const checkIsolated = checkWith(etcd.checkIsolated);
+export const checkPartitioned = checkWith(etcd.checkPartitioned);
+export const checkRestarted = checkWith(etcd.checkRestarting);
 
-/** By instance: its machine and its boot id before the fault. */
-const bootsSchema = z.object({ boots: z.record(z.string(), z.object({ machine: machineRef, boot: z.string() })) });
+/** The machines that a source of evidence doesn't see again after the fault. */
+export async function findUnresponsive(context: EvidenceContext): Promise<MissingTarget[]> {
+  const { evidence } = context.state;
+  return evidence?.by === "sources" ? findSilent(evidence, context) : [];
+}
 
 /** Plans to verify a reboot through the machines' etcd members, or by their boot ids if all of them can be reached. */
 export async function planRestarts(
   targets: readonly Target[],
   inventory: Inventory,
   world: World,
-): Promise<Verification> {
+): Promise<Verification<Evidence>> {
   const byMembers = await etcd.planByMembers(targets, inventory, world);
   if (byMembers) return byMembers;
   const unseen = "nothing can show that the machines restart";
@@ -69,19 +89,17 @@ export async function planRestarts(
     }),
   );
   return boots.every(([, { boot }]) => boot !== undefined)
-    ? { before: { boots: Object.fromEntries(boots) }, verifiedBy: "reading their boot ids" }
+    ? { evidence: { by: "boots", boots: Object.fromEntries(boots) }, verifiedBy: "reading their boot ids" }
     : { unobservable: `${unseen}; firedrill cannot read the boot id of all of them` };
 }
 
-export async function seenToRestart(plan: FaultPlan, context: ObserveContext): Promise<readonly EffectCheck[]> {
-  const known = bootsSchema.safeParse(plan.before);
-  if (!known.success) return orByEvidence(etcd.seenRestarting)(plan, context);
+function checkBoots({ boots }: BootEvidence, context: CheckContext): Promise<ActiveCheck[]> {
   return Promise.all(
-    plan.targets.map(async ({ id, name }) => {
-      const { machine, boot } = known.data.boots[id]!;
+    context.targets.map(async ({ id, name }) => {
+      const { machine, boot } = boots[id]!;
       const now = await bootOf(machine, context.world, context.signal);
-      if (now === undefined) return { id, took: false, says: `could not check whether ${name} has restarted` };
-      return { id, took: now !== boot, says: now === boot ? `${name} has not restarted` : `${name} has restarted` };
+      if (now === undefined) return { id, active: false, says: `could not check whether ${name} has restarted` };
+      return { id, active: now !== boot, says: now === boot ? `${name} has not restarted` : `${name} has restarted` };
     }),
   );
 }
