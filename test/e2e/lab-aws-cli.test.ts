@@ -165,10 +165,8 @@ describe("lab AWS: the aws command line", () => {
       { "euw1-az1": 0, "euw1-az2": 1 },
     );
     const [command] = zonalShift.byHand!(
-      { fault: "shift", balancers: [balancer], zone: "eu-west-1a", zoneId: "euw1-az1", minutes: 5, own: [] },
-      sampleEnvironment(),
-      { id: "run-1", drill: "d" },
-      () => true,
+      { balancers: [balancer], zone: "eu-west-1a", zoneId: "euw1-az1", minutes: 5, own: [] },
+      { fault: "shift", environment: sampleEnvironment(), run: { id: "run-1", drill: "d" }, isPending: () => true },
     );
 
     await promisify(execFile)("sh", ["-c", `aws() { command aws --endpoint-url ${lab.endpoint} "$@"; }; ${command}`], {

@@ -16,7 +16,7 @@ import {
   ownExperiments,
   whenChosen,
 } from "./experiment.ts";
-import { prepareExperiment } from "./plan.ts";
+import { prepareExperiment, type FisSettings } from "./plan.ts";
 import { restoreByHand } from "../subnets/network-acls.ts";
 import { checkRestarted } from "../evidence/verification.ts";
 import { startAgain, startByHand } from "../instances/stopped-instances.ts";
@@ -95,7 +95,7 @@ export default defineFault({
   conditionalPermissions: Object.entries(readActions).map(([hits, iam]) => ({
     neededFor: `allow: [${hits}]`,
     iam,
-    whenSet: ({ allow = [] }) => allow.some((one) => one === hits),
+    whenSet: ({ allow = [] }: Pick<FisSettings, "allow">) => allow.some((one) => one === hits),
   })),
 
   prepare: async (spec, context) => prepareExperiment(spec, await templateOf(spec, context.world), context),

@@ -104,7 +104,7 @@ export async function prepareExperiment(
   );
   const subnets = resourcesOf(steps, "subnets").map(({ id, attributes }) => ({
     id,
-    original: attributes["NetworkAclId"] ?? "",
+    original: String(attributes["NetworkAclId"] ?? ""),
   }));
   const skips = skipped.map(({ action }) => action).join(", ");
   const { evidence, ...verification } = machines.restarts;

@@ -43,7 +43,7 @@ interface Fate {
 interface MachinesPlan {
   readonly lost: readonly Instance[];
   /** The rest of `lost` is terminated. */
-  readonly stopped: readonly StoppedInstance[];
+  readonly stopped: StoppedInstance[];
   /** The groups that need {@link healthProcesses} suspended. */
   readonly keptBy: readonly string[];
   /** Clauses that start with a verb. */

@@ -1,7 +1,7 @@
 // Gives a zone its power back: machines, groups and node pools.
 import type { z } from "zod";
 import { messageOf } from "../../../core/index.ts";
-import type { ByHandContext, UndoContext } from "../../../kinds/index.ts";
+import type { ByHandContext } from "../../../kinds/index.ts";
 import { NeedsHuman, notBegun, undoAttempts, undoWithinMs, type UndoContext } from "../../../undoing/index.ts";
 import { nodePoolsRecord, restoreNodePools, restoreNodePoolsByHand } from "./node-pools.ts";
 import { startAgain, startByHand, stoppedRecord } from "../instances/stopped-instances.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { groupOf } from "../../../../runner/campaigns/schedule/hits.ts";
 import { NothingSelected } from "../../../../runner/core/index.ts";
-import { loadKinds } from "../../../../runner/kinds/index.ts";
+import { checkFault, loadKinds } from "../../../../runner/kinds/index.ts";
 import { refusalsFor } from "../../../../runner/planning/guard.ts";
 import { findExamples, simulate } from "../../../../runner/planning/iam/checks.ts";
 import { rightsOf, statementsFor } from "../../../../runner/planning/index.ts";
@@ -82,7 +82,7 @@ describe("faults on managed services", () => {
       "ledger",
       "Abandoning user requested failover since a failover recently occurred on the database instance.",
     );
-    const [seen] = await kinds.faults["rds-failover"]!.observe!(plan.faults[0]!, input as never);
+    const [seen] = await checkFault(kinds.faults["rds-failover"]!, plan.faults[0]!, input as never);
     assert.match(seen!.says, /RDS abandoned the failover of ledger, as it had one recently/);
   });
 
