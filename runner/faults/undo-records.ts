@@ -11,11 +11,6 @@ export function refOfMachine({ id, name, address }: MachineRef): z.output<typeof
   return { id, name, ...(address !== undefined && { address }) };
 }
 
-/** Whether the injection never got as far as its first change. Journals that don't record marks can't tell. */
-export function hasNotBegun({ marks }: { readonly marks?: object | undefined }): boolean {
-  return marks !== undefined && Object.keys(marks).length === 0;
-}
-
 /**
  * The name of the objects that a fault creates. It is deterministic, so the undo finds an object even if the create
  * call was never answered.

@@ -40,7 +40,7 @@ export {
   tagsRecord,
   type MarkingContext,
   type UndoContext,
-} from "./marking.ts";
+} from "./tag-marks.ts";
 export { listReadable, type Found } from "./list-readable.ts";
 export { dropLeftTables, tableCleanup, type LeftTable } from "./postgres-tables.ts";
 export {

@@ -19,7 +19,7 @@ import {
   type Standing,
   type UndoContext,
 } from "../../../undoing/index.ts";
-import { hasNotBegun, requireToUndo } from "../../undo-records.ts";
+import { requireToUndo } from "../../undo-records.ts";
 import { awsCommand } from "../../../platform/index.ts";
 import { isChanged, preflightSuspension, resume, resumeByHand, suspend, suspensionRecord } from "./suspension.ts";
 
@@ -271,7 +271,8 @@ export async function restoreZone(
   context: UndoContext,
   notStarted?: ReadonlySet<string>,
 ): Promise<string> {
-  if (hasNotBegun(record)) return notBegun;
+  // The injection saves its marks before it changes a group.
+  if (record.marks && Object.keys(record.marks).length === 0) return notBegun;
   const narrowed = narrowedIn(record);
   if (narrowed.length === 0) return resume(record, context, notStarted);
   const { world, signal } = context;

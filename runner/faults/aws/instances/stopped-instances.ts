@@ -103,14 +103,14 @@ export async function taggingObjections(instances: readonly Instance[], context:
 }
 
 /** Tags the instances, and stops them in one call if it can. Those that were terminated meanwhile are spared. */
-export async function stopInstances<State extends Stopped>(
+export async function stopInstances<State extends Partial<Stopped>>(
   state: State,
   context: MarkingContext<State>,
   { shutdown }: { shutdown: boolean },
 ): Promise<void> {
   const { world, signal } = context;
   const ec2 = await world.ec2();
-  const all = state.instances.map(({ id }) => id);
+  const all = state.instances?.map(({ id }) => id) ?? [];
   await instanceTags.mark(state, context);
   const waiting = new Set(all);
   const tryToStop = async (ids: readonly string[]): Promise<void> => {

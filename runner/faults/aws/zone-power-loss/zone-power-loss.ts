@@ -126,7 +126,7 @@ export default defineFault({
     if (nodePools) await excludeNodePools(nodePools, context);
     const killed = context.targets.filter(({ id }) => !instances.some((one) => one.id === id));
     if (killed.length > 0) await termination.inject(killed, context);
-    if (instances.length > 0) await stopInstances({ ...state, instances }, context, { shutdown: false });
+    if (instances.length > 0) await stopInstances(state, context, { shutdown: false });
   },
 
   async isActive(_settings, context) {

@@ -3,9 +3,10 @@ import instanceIsolate from "../../../../runner/faults/aws/instance-isolate/inst
 import instanceReboot from "../../../../runner/faults/aws/instance-reboot/instance-reboot.ts";
 import zonePartition from "../../../../runner/faults/aws/zone-partition/zone-partition.ts";
 import type { MachineRef, RegisteredTarget, TcpResult, World } from "../../../../runner/platform/index.ts";
+import type { Fault } from "../../../../runner/kinds/index.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { FakeAws } from "./fake-aws.ts";
-import { selecting, underTest, type Fault } from "../fault-under-test.ts";
+import { selecting, underTest } from "../fault-under-test.ts";
 
 const peer4 = { select: { names: ["peer-4"], zone: "eu-west-1b" } };
 const cluster = { kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" } };

@@ -5,13 +5,14 @@ import fisExperiment from "../../../../runner/faults/aws/fis-experiment/fis-expe
 import { resourceClasses } from "../../../../runner/faults/aws/fis-experiment/actions.ts";
 import { actionsFor } from "../../../../runner/kinds/fault.ts";
 import { refusalsFor } from "../../../../runner/planning/guard.ts";
+import type { Fault } from "../../../../runner/kinds/index.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import { sampleAws, sampleEnvironment } from "../../sample-platform.ts";
 import { sampleScenario } from "../../sample-scenario.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { sampleTemplate } from "./fake-fis.ts";
 import { front } from "./fake-shifts.ts";
-import { injected, onPlatform, planned, refuses, undoesEverything, type Fault } from "../fault-under-test.ts";
+import { injected, onPlatform, planned, refuses, undoesEverything } from "../fault-under-test.ts";
 import { aimAt, powerInterruption, templateOf, useTemplate } from "./fis-templates.ts";
 import { verdictText } from "../../../verdict-text.ts";
 

@@ -26,8 +26,9 @@ import asgSuspend from "../../../../runner/faults/aws/asg-suspend/asg-suspend.ts
 import instanceIsolate from "../../../../runner/faults/aws/instance-isolate/instance-isolate.ts";
 import volumeDetach from "../../../../runner/faults/aws/volume-detach/volume-detach.ts";
 import zonePartition from "../../../../runner/faults/aws/zone-partition/zone-partition.ts";
+import type { Fault } from "../../../../runner/kinds/index.ts";
 import { worldOf } from "../../platform/worlds.ts";
-import { selecting, type Fault } from "../fault-under-test.ts";
+import { selecting } from "../fault-under-test.ts";
 import { injectOn, planOn } from "../real-clients.ts";
 
 const foreverMs = 600_000;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fault from "../../../../runner/faults/aws/zone-power-loss/zone-power-loss.ts";
+import { argumentsFor, type ObserveContext } from "../../../../runner/kinds/index.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { awsError } from "../fake-errors.ts";
@@ -169,7 +170,8 @@ describe("zone-power-loss with machines: stop", () => {
   it("doesn't blame anybody for a launch that its undo allowed", async () => {
     const [{ aws }, plan] = await injected(fault, spec);
     aws.instances.set("i-new", { ...aws.instances.get("i-4")!, id: "i-new", state: "running", launchedAtMs: 60_000 });
-    const lapses = (undoneMs: number) => fault.finalCheck!(plan, { world: aws.world(), undoneMs } as never);
+    const lapses = (undoneMs: number) =>
+      fault.finalCheck!(...argumentsFor(fault, plan, { world: aws.world(), undoneMs } as unknown as ObserveContext));
     assert.deepEqual(await lapses(60_400), []);
     assert.match((await lapses(65_000)).join(), /i-new.* started in eu-west-1b/);
   });

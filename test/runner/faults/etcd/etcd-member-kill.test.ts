@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import etcdMemberKill from "../../../../runner/faults/etcd/etcd-member-kill/etcd-member-kill.ts";
+import { prepareFault } from "../../../../runner/kinds/index.ts";
 import { pickMemberPods } from "../../../../runner/faults/kubernetes/container-signal/etcd-pods.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
@@ -14,7 +15,8 @@ describe("etcd-member-kill, of members that run as pods", () => {
       clientUrls: [`https://${host(index + 1)}:2379`],
     }));
     const inventory = { ...rest, kubernetes: undefined, etcd: { ...etcd!, members } };
-    return etcdMemberKill.plan(
+    return prepareFault(
+      etcdMemberKill,
       { id: "f", kind: "etcd-member-kill", select },
       { inventory, lastsMs: 60_000, rng: seeded(1), world: aws.world() },
     );
@@ -120,7 +122,8 @@ describe("etcd-member-kill, of members that run as pods", () => {
   it("doesn't call Kubernetes if every member has a machine", async () => {
     const aws = new FakeAws();
     const world = { ...aws.world(), kubernetes: () => Promise.reject(new Error("asked")) };
-    const found = await etcdMemberKill.plan(
+    const found = await prepareFault(
+      etcdMemberKill,
       { id: "f", kind: "etcd-member-kill", select: { leader: true } },
       { inventory: aws.inventory(), lastsMs: 60_000, rng: seeded(1), world },
     );
