@@ -340,7 +340,7 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
 
   it("needs more permissions only for what the drill allows", () => {
     const added = (more: object) =>
-      actionsFor(fisExperiment as Fault, { id: "f", kind: "k", ...more }).filter(
+      actionsFor(fisExperiment, { id: "f", kind: "k", ...more }).filter(
         (one) => !fisExperiment.permissions.iam.includes(one),
       );
     assert.deepEqual(
