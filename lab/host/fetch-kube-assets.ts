@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { kubePrograms } from "../kubernetes/assets/programs.ts";
 import { findProgram } from "../programs.ts";
 
-/** The release that is fetched when no Kubernetes is found. DESIGN.md explains the choice. */
+/** The release that is fetched when no Kubernetes is found. docs/design/lab.md explains the choice. */
 export const usualRelease: Release = { version: "1.34.3", condaMegabytes: 62 };
 const releases = "https://dl.k8s.io/release/";
 const architectures: Partial<Record<NodeJS.Architecture, string>> = { x64: "amd64", arm64: "arm64" };

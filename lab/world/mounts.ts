@@ -118,7 +118,7 @@ case $RUNTIME in /run/*)
   mount -n --bind "$RUNTIME" "$new\${RUNTIME#/run}" ;;
 esac
 mount -n --move "$new" /run
-# For the type of each, and why, see DESIGN.md
+# For the type of each, and why, see docs/design/lab.md
 mount -n -t ramfs -o mode=0755 volumes /run/volumes
 mount -n -t ramfs -o mode=0755 besides /run/firedrill/besides
 for disk in $DISKS; do

@@ -106,7 +106,11 @@ interface Options {
 
 /** A cluster for one test, whose Deployment `web` is ready. FIREDRILL_TEST_KEEP=<folder> keeps its user's runs. */
 export async function startCluster(moto: Moto, { replicas, batch = false, metrics = false, maxNodes = 0 }: Options) {
-  const given = givenFolder("FIREDRILL_CLUSTER_AUTOSCALER", ["cluster-autoscaler", "kwok", "stage-fast.yaml"]);
+  const given = givenFolder(
+    "FIREDRILL_CLUSTER_AUTOSCALER",
+    ["cluster-autoscaler", "kwok", "stage-fast.yaml"],
+    "test/kwok/README.md",
+  );
   const cluster = await startKwokCluster(moto, given, matchNodesToInstances(moto));
   const { api, access, create, get } = cluster;
   await create(

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { checkoutWithExamples } from "../project/guide-examples.ts";
 import { root } from "./firedrill.ts";
 
-describe("the guide in CONTRIBUTING.md", () => {
+describe("the contributors' guide", () => {
   it("has complete examples: they type-check and pass the contract tests, as does a new fault", function () {
     this.timeout(300_000);
     const { checkout } = checkoutWithExamples([

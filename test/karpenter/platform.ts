@@ -62,7 +62,11 @@ const deleteLostClaims: Reconcile = async (api, { lost }) => {
 
 /** A cluster for one test, whose Deployment `web` is ready on nodes of the pool `default`. */
 export async function startCluster(moto: Moto, replicas: number, spread?: Record<string, string>) {
-  const given = givenFolder("FIREDRILL_KARPENTER", ["karpenter", "crds", "kwok", "stage-fast.yaml"]);
+  const given = givenFolder(
+    "FIREDRILL_KARPENTER",
+    ["karpenter", "crds", "kwok", "stage-fast.yaml"],
+    "test/kwok/README.md",
+  );
   const cluster = await startKwokCluster(moto, given, deleteLostClaims);
   const { api, home, kubectl, create, readyPods } = cluster;
   await kubectl("create", "--validate=false", "-f", `${given("crds")}/`);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { join } from "node:path";
 import { CLI_LAYERS, ROOMS } from "../../scripts/import-rules.ts";
 import { root, put, textAt } from "../scratch.ts";
-import { checkoutWithExamples, guide } from "./guide-examples.ts";
+import { checkoutWithExamples, guide, rigReadmes } from "./guide-examples.ts";
 
-describe("the guide in CONTRIBUTING.md", () => {
+describe("the contributors' guide", () => {
   it("lists the rooms from the bottom up, as their doors describe them", () => {
     const [table] = /^\| room \|.*?\n\n/ms.exec(guide)!;
     const rows = [...table.matchAll(/^\| `([a-z-]+)` \| (.*) \|$/gm)].map(([, room, has]) => [room, has]);
@@ -26,7 +26,9 @@ describe("the guide in CONTRIBUTING.md", () => {
   });
 
   it("names only files and folders that exist", () => {
-    const named = [...guide.matchAll(/`((?:cli|runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(
+    const pages = ["DESIGN.md", ...globSync("docs/design/*.md", { cwd: root }), ...rigReadmes];
+    const text = [guide, ...pages.map((page) => textAt(root, page))].join("\n");
+    const named = [...text.matchAll(/`((?:cli|runner|reports|scenarios|scripts|test|docs)\/[\w./-]*)`/g)].map(
       ([, path]) => path!,
     );
     assert.ok(named.length > 20);

@@ -18,8 +18,9 @@ import { loadScenario } from "../../scenarios/load.ts";
 import { faultBase, limitsSchema, probeBase, sloForms } from "../../scenarios/schema.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 import { root, textAt } from "../scratch.ts";
+import { rigReadmes } from "./guide-examples.ts";
 
-const documents = [
+const shipped = [
   "README.md",
   "CONTRIBUTING.md",
   "DESIGN.md",
@@ -27,6 +28,7 @@ const documents = [
   "CHANGELOG.md",
   ...globSync("{docs,examples}/**/*.md", { cwd: root }).sort(),
 ];
+const documents = [...shipped, ...rigReadmes];
 const read = (path: string): string => textAt(root, path);
 /** Fails with the names for which it doesn't hold. */
 const assertEach = (names: readonly string[], holds: (name: string) => boolean, where?: string): void =>
@@ -73,14 +75,6 @@ describe("the documents", () => {
       assert.deepEqual(broken, []);
     });
 
-    it(`${document} is in the package with all that it links to`, () => {
-      const packed = [...manifest.files, "README.md", "LICENSE"];
-      const missing = [document, ...linksOf(document).map(({ path }) => path)].filter(
-        (path) => !packed.some((one) => path === one || path.startsWith(`${one}/`)),
-      );
-      assert.deepEqual(missing, []);
-    });
-
     it(`${document} names only npm scripts that exist`, () => {
       const named = [...read(document).matchAll(/npm (?:run (?:-s )?)?(start|test|(?<=run (?:-s )?)[a-z][\w:]*)/g)].map(
         (match) => match[1]!,
@@ -107,9 +101,32 @@ describe("the documents", () => {
     });
   }
 
-  it("the index has a link to each page", () => {
-    const linked = linksOf("docs/README.md").map(({ path }) => path);
-    assertEach(globSync("docs/*/*.md", { cwd: root }), (page) => linked.includes(page));
+  for (const document of shipped) {
+    it(`${document} is in the package with all that it links to`, () => {
+      const packed = [...manifest.files, "README.md", "LICENSE"];
+      const missing = [document, ...linksOf(document).map(({ path }) => path)].filter(
+        (path) => !packed.some((one) => path === one || path.startsWith(`${one}/`)),
+      );
+      assert.deepEqual(missing, []);
+    });
+  }
+
+  for (const [index, pattern] of Object.entries({
+    "docs/README.md": "docs/!(contributing|design)/*.md",
+    "CONTRIBUTING.md": "docs/contributing/*.md",
+    "docs/design/README.md": "docs/design/!(README).md",
+  })) {
+    it(`${index} has a link to each of its pages`, () => {
+      const pages = globSync(pattern, { cwd: root });
+      const linked = linksOf(index).map(({ path }) => path);
+      assert.ok(pages.length > 0);
+      assertEach(pages, (page) => linked.includes(page));
+    });
+  }
+
+  it("docs/contributing/tests.md names the README of each test rig", () => {
+    const text = read("docs/contributing/tests.md");
+    assertEach(rigReadmes, (path) => text.includes(`\`${path}\``));
   });
 
   it("the how-tos show files that load", async () => {
@@ -128,10 +145,8 @@ describe("the documents", () => {
     assert.match(blocks("README.md", "sh")[1]!, /^npm install --global .*\nfiredrill run /m);
   });
 
-  it("DESIGN.md names at least one existing test for each promise of docs/background/safety.md", () => {
-    const [, section = ""] = read("DESIGN.md").split(/^## The tests behind each promise$/m);
-    const promises = section
-      .split(/^#/m)[0]!
+  it("docs/design/safety-tests.md names at least one existing test for each promise of docs/background/safety.md", () => {
+    const promises = read("docs/design/safety-tests.md")
       .split("\n")
       .filter((line) => line.startsWith("| ") && !line.startsWith("| promise"));
     const tests = promises.map((line) => [...line.matchAll(/`(test\/[^`]+)`/g)].map((match) => match[1]!));
@@ -287,9 +302,7 @@ describe("the documents", () => {
   });
 
   it("each dependency is explained, and no other", () => {
-    const explained = read("DESIGN.md")
-      .split("\n## ")
-      .find((part) => part.startsWith("Dependencies\n"))!
+    const explained = read("docs/design/dependencies.md")
       .split("\n")
       .filter((line) => line.startsWith("| `"))
       .flatMap((line) => [...line.split("|")[1]!.matchAll(/`([^`]+)`/g)].map((match) => match[1]!));

@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { put, textAt, root, tempFolder } from "../scratch.ts";
 
-export const guide = textAt(root, "CONTRIBUTING.md");
+/** The READMEs of the test rigs. `test/programs/` is left out, because it holds unpacked third-party programs. */
+export const rigReadmes = globSync("test/!(programs)/**/README.md", { cwd: root }).sort();
+
+/** The text of CONTRIBUTING.md and of the pages in `docs/contributing/`. */
+export const guide = ["CONTRIBUTING.md", ...globSync("docs/contributing/*.md", { cwd: root }).sort()]
+  .map((page) => textAt(root, page))
+  .join("\n");
 
 /**
  * Copies parts of this checkout and adds what the guide shows: its examples, and a new fault.

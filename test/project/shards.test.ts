@@ -34,9 +34,7 @@ describe("the shards of tests", () => {
 
   it("run the tests of every safety promise in CI, except for these variants", () => {
     assert.match(read(".ci/run"), /npm test\n.*npm test -- faults safety\n/);
-    const promises = read("DESIGN.md")
-      .split(/^## /m)
-      .find((part) => part.startsWith("The tests behind each promise"))!;
+    const promises = read("docs/design/safety-tests.md");
     const named = testFiles("**/*").filter((file) =>
       [file, `${dirname(file)}/\``].some((path) => promises.includes(path)),
     );

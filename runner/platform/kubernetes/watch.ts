@@ -68,7 +68,7 @@ class ListAgain extends Error {}
  * A silent watch proves nothing: it may have stalled. So an independent read keeps confirming it: for small collections
  * by comparing all versions, for large ones by checking that the server answers and that bookmarks arrive. Anything
  * unconfirmed is in doubt, and a missed change causes a new list. The library's own `Watch` can't do that: it ends
- * streams that are quiet for 30 seconds, and swallows errors in its callbacks. See `DESIGN.md`.
+ * streams that are quiet for 30 seconds, and swallows errors in its callbacks. See `docs/design/clients.md`.
  *
  * @throws KubernetesFailure when it can't be listed
  */

@@ -10,7 +10,7 @@ import { textAt } from "../../scratch.ts";
 export const kedaNamespace = "keda";
 export const adapter = "keda-metrics-apiserver";
 
-const given = () => givenFolder("FIREDRILL_KEDA", ["keda", "keda-adapter", "keda.yaml"]);
+const given = () => givenFolder("FIREDRILL_KEDA", ["keda", "keda-adapter", "keda.yaml"], "test/keda/README.md");
 
 /** Makes the Deployment run the given program of the same name. */
 async function useGivenProgram({ spec }: V1Deployment): Promise<void> {
