@@ -5,6 +5,10 @@ import { visibleJson } from "./escaping/untrusted.ts";
 export default defineFormat({
   summary: "For programs: the judged run as it is, with a schema version.",
   extension: "json",
-  // Stringifying turns an infinite bound into null.
-  render: ({ observations: _, ...told }) => `${visibleJson(JSON.stringify(told, null, 2))}\n`,
+  render({ observations: _, ...report }) {
+    // The file identifies a step of a rolling fault by its id alone.
+    const faults = report.faults.map(({ step: _step, ...fault }) => fault);
+    // Stringifying turns an infinite bound into null.
+    return `${visibleJson(JSON.stringify({ ...report, faults }, null, 2))}\n`;
+  },
 });

@@ -3,7 +3,14 @@ import { join } from "node:path";
 import { ZodError } from "zod";
 import { loadFormats, type Style } from "../../reports/format.ts";
 import { inWords } from "../../reports/words/report.ts";
-import { ExpectedError, hasCode, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import {
+  ExpectedError,
+  hasCode,
+  messageOf,
+  parseFaultId,
+  privateFolder,
+  replaceFile,
+} from "../../runner/core/index.ts";
 import { judgeRun, reportSchema, type JudgedRun } from "../../runner/judging/index.ts";
 import { loadColours } from "../terminal/colours.ts";
 import { terminalColumns } from "../terminal/output.ts";
@@ -48,7 +55,8 @@ export async function reportedRun(folder: string): Promise<JudgedRun | undefined
  * @throws errors that {@link isNoReport} recognises
  */
 export function parseReport(text: string): JudgedRun {
-  return reportSchema.parse(JSON.parse(text));
+  const report = reportSchema.parse(JSON.parse(text));
+  return { ...report, faults: report.faults.map((fault) => ({ ...fault, ...parseFaultId(fault.id) })) };
 }
 
 export function isNoReport(error: unknown): boolean {

@@ -1,3 +1,4 @@
+import { idInDrill, type FaultRef } from "../../runner/core/fault-step.ts";
 import type { FaultFacts, JudgedFault, JudgedRun, RunFacts } from "../../runner/judging/index.ts";
 
 /** The faults and the responses. */
@@ -10,14 +11,14 @@ export function openFaults(run: JudgedRun): readonly JudgedFault[] {
 }
 
 /** The plan of a fault, of one of its steps, or of a response. */
-export function plannedAct(id: string, { plan }: RunFacts) {
-  return [...(plan?.faults ?? []), ...(plan?.responses ?? [])].find((one) => one.id === id.split("/")[0]);
+export function plannedAct(fault: FaultRef, { plan }: Pick<RunFacts, "plan">) {
+  return [...(plan?.faults ?? []), ...(plan?.responses ?? [])].find(({ id }) => id === idInDrill(fault));
 }
 
 /** False for a kill, or a command without an undo, although firedrill may clean up after them. */
-export function wasReversed({ id, undone }: FaultFacts, run: RunFacts): boolean {
-  const planned = plannedAct(id, run);
-  return undone !== null && !planned?.maySurvive && !planned?.undoOnlyCleansUp;
+export function wasReversed(fault: FaultFacts, run: RunFacts): boolean {
+  const planned = plannedAct(fault, run);
+  return fault.undone !== null && !planned?.maySurvive && !planned?.undoOnlyCleansUp;
 }
 
 /** The command that completed the record of a run that died, if any. */

@@ -1,3 +1,4 @@
+import { idInDrill } from "../../runner/core/fault-step.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
 
 /** When a fault was in force: others or the platform may have ended it before its undo. A kill takes no time. */
@@ -8,7 +9,7 @@ export function faultSpan(run: JudgedRun, fault: JudgedFault): { fromMs: number;
   const choreEndMs = Math.max(atMs, effect?.at?.max ?? 0);
   const fromMs = tookMs === undefined ? atMs : choreEndMs - tookMs;
   if (open) return { fromMs, toMs: run.run.endMs };
-  const planned = run.plan?.faults.find((one) => one.id === id.split("/")[0]);
+  const planned = run.plan?.faults.find((one) => one.id === idInDrill(fault));
   if (!undone || planned?.undoOnlyCleansUp) return { fromMs, toMs: tookMs === undefined ? atMs : choreEndMs };
   const hitsMs = run.waterfall
     .filter((recovery) => recovery.fault === id)

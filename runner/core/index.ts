@@ -157,7 +157,6 @@ export {
 export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {
   breaksNothing,
-  idInDrill,
   mostObserversApart,
   observersOf,
   rollingSteps,
@@ -181,6 +180,7 @@ export {
 } from "./plan.ts";
 export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
 export { exitCodeOfCell, isAboutDependency, type DependencyFailure } from "./survey-cells.ts";
+export { formatStepId, idInDrill, parseFaultId, type FaultRef, type FaultStep } from "./fault-step.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,

@@ -1,3 +1,4 @@
+import type { FaultRef } from "./fault-step.ts";
 import type { PodMesh } from "./inventory.ts";
 import type { Remedy } from "./remedy.ts";
 import type { Target } from "./shapes.ts";
@@ -228,8 +229,7 @@ export function observersOf(probe: string, { observers = [] }: Pick<Plan, "obser
 /** With more observers than this, a probe's latencies are merged before they are recorded. */
 export const mostObserversApart = 32;
 
-export interface PlannedFault extends FaultPlan {
-  readonly id: string;
+export interface PlannedFault extends FaultPlan, FaultRef {
   readonly kind: string;
   /** When it starts, in words: `0s`, `1s`, `after zone`. */
   readonly when: string;
@@ -285,9 +285,4 @@ export const workOfCommand = { id: "command", kind: "during" } as const;
 /** Whether a drill only measures: a command, or the work of others. */
 export function breaksNothing({ faults }: { readonly faults: readonly { readonly kind: string }[] }): boolean {
   return faults.every(({ kind }) => kind === workOfCommand.kind);
-}
-
-/** A fault's id in the drill. The steps of a rolling one are called `<id>/<target>`. */
-export function idInDrill(id: string): string {
-  return id.split("/")[0]!;
 }

@@ -75,7 +75,7 @@ export function awaitedAlerts(
 ): Slo[] {
   return scenario.slos.filter(({ probe, firesWithin, from }) => {
     if (firesWithin === undefined) return false;
-    const fromMs = injections.find(({ spec }) => from === undefined || idInDrill(spec.id) === from)?.inForce?.fromMs;
+    const fromMs = injections.find(({ plan }) => from === undefined || idInDrill(plan) === from)?.inForce?.fromMs;
     const stream = streams.find((one) => one.probe === probe);
     if (fromMs === undefined || !stream || stream.lastBadMs >= fromMs) return false;
     // The whole error bar has to be over the limit.

@@ -1,8 +1,10 @@
 import { actsOf, isResponse, type FaultSpec } from "../../scenarios/schema.ts";
 import {
+  formatStepId,
   messageOf,
   Refused,
   rollingSteps,
+  type FaultStep,
   type Inventory,
   type Plan,
   type PlannedFault,
@@ -246,13 +248,13 @@ export class Injector {
       .finally(() => (this.#renewal = undefined)));
   }
 
-  async #inject(spec: FaultSpec, signal: AbortSignal): Promise<void> {
+  async #inject(spec: FaultSpec, signal: AbortSignal, step?: FaultStep): Promise<void> {
     const renewing = this.#renewLock(spec, signal);
     const renewal = renewing && (await renewing);
     const isInjected = await this.#inTurn(async (allMarked) => {
       // Planning a runbook asks the broken platform, which may hang until the fault is undone.
       if (this.#input.kinds.faults[spec.kind]?.mayRespond && isResponse(spec, this.#input.scenario)) allMarked();
-      const { fault, inventory, lookedMs } = await this.#planLive(spec, signal);
+      const { fault, inventory, lookedMs } = await this.#planLive(spec, signal, step);
       if (needsNewPreflight(fault, this.#input.plan)) {
         // Trying its undo could otherwise undo another fault.
         this.#requireUnmarked(spec.id, claimsOf(fault, this.#input.kinds));
@@ -274,7 +276,7 @@ export class Injector {
       if (injection.isOpen && spec.for === undefined) this.#undoAtTimeLimit(injection);
       return true;
     });
-    if (!isInjected) await this.#inject(spec, signal);
+    if (!isInjected) await this.#inject(spec, signal, step);
   }
 
   /** A rolling fault: each target on its own, planned and guarded when its turn comes. */
@@ -285,12 +287,12 @@ export class Injector {
       if (index > 0) await this.#input.whole(signal);
       // A command takes machines, unless it is given a namespace.
       const select = { names: [id], ...(fault.maySurvive && namespace !== undefined && { namespace }) };
-      const step = { ...once, id: `${spec.id}/${name}`, select };
-      await this.#inject(step, signal);
+      const step = { fault: spec.id, target: name };
+      await this.#inject({ ...once, id: formatStepId(step), select }, signal, step);
       if (!fault.undo) continue;
       // Its undo only cleans up, but its target isn't checked before that.
       await this.effectsSeen(signal);
-      await this.#undo(this.#injections.find((one) => one.spec === step));
+      await this.#undo(this.#injections.find((one) => one.plan.step === step));
     }
   }
 
@@ -307,7 +309,7 @@ export class Injector {
     return mine;
   }
 
-  async #planLive(spec: FaultSpec, signal: AbortSignal): Promise<LivePlan> {
+  async #planLive(spec: FaultSpec, signal: AbortSignal, step?: FaultStep): Promise<LivePlan> {
     const { scenario, world, clock, kinds } = this.#input;
     if (isResponse(spec, scenario)) return this.#planResponse(spec, signal);
     const { environment } = world;
@@ -322,7 +324,7 @@ export class Injector {
     for (let attempt = 1; ; attempt += 1) {
       const lookedMs = clock.now();
       const { identity, inventory } = await discover(world, clock, needs, signal);
-      const written = await this.#plan(spec, inventory, signal);
+      const written = { ...(await this.#plan(spec, inventory, signal)), ...(step && { step }) };
       const reduced = planned && attempt > 1 && kinds.faults[spec.kind]?.withinPlan?.(spec, planned, written);
       const fault = reduced ? await this.#plan(reduced, inventory, signal) : written;
       const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;

@@ -79,8 +79,9 @@ export interface Hit {
 }
 
 export function hitsIn({ faults, scenario, run }: JudgedRun): Hit[] {
-  return faults.flatMap(({ id, injectedMs, targets }): Hit[] => {
-    const fault = scenario.faults.find((one) => one.id === idInDrill(id));
+  return faults.flatMap((injected): Hit[] => {
+    const { injectedMs, targets } = injected;
+    const fault = scenario.faults.find(({ id }) => id === idInDrill(injected));
     if (!fault || injectedMs === null) return [];
     if (targets.length === 0) return [{ fault, targets: 0 }];
     return servicesHit(targets).map(({ service, targets: own }) => {

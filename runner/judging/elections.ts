@@ -1,7 +1,7 @@
 /** Workloads that elect a leader through a Lease: they have not recovered while nobody leads. */
 import { isOwnedBy, type Bar } from "../core/index.ts";
 import type { ElectionFacts } from "./facts/targets.ts";
-import { faultBar, hitBar, partsOf } from "./fault-times.ts";
+import { faultBar, hitBar, injectionsOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory } from "./run-history.ts";
 import { atMost, rank, timeOf, usedOf } from "./slo/finding.ts";
@@ -50,7 +50,7 @@ export function allowingForElections(slo: SloFacts, probe: ProbeHistory | undefi
   const [measured] = slo.times ?? [];
   if (limitMs === undefined || !measured || !probe?.traits.recoverySteps?.includes("ready")) return slo;
   const { namespace, owner } = history.started.scenario.probes[probe.name]?.select ?? {};
-  const faults = from === undefined ? history.faults : partsOf(from, history.faults);
+  const faults = from === undefined ? history.faults : injectionsOf(from, history.faults);
   const owners = ({ workload, namespace: place }: ElectionFacts) =>
     faults.flatMap(({ targets }) => targets).find((one) => one.namespace === place && one.workload === workload)
       ?.owners;

@@ -1,4 +1,4 @@
-import { idInDrill, type Bar, type PlannedFault, type Target } from "../core/index.ts";
+import { idInDrill, type Bar, type FaultRef, type PlannedFault, type Target } from "../core/index.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 
 /**
@@ -15,27 +15,27 @@ export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
   return fault.hits.get(id) ?? faultBar(fault);
 }
 
-/** The fault with this id in the drill, or the parts of a rolling one. */
-export function partsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
-  return faults.filter((fault) => idInDrill(fault.id) === id);
+/** The fault with this id in the drill, or its steps if it is a rolling fault. */
+export function injectionsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
+  return faults.filter((fault) => idInDrill(fault) === id);
 }
 
-/** The plan of a fault, or of the rolling one that it is a part of. Under older rules, a part has none. */
-export function plannedAs(id: string, { plan, rules }: Pick<History, "plan" | "rules">): PlannedFault | undefined {
-  return plan?.faults.find((one) => one.id === (rules >= 5 ? idInDrill(id) : id));
+/** The plan of a fault, or of the rolling one that it is a step of. Under older rules, a step has none. */
+export function planOf(fault: FaultRef, { plan, rules }: Pick<History, "plan" | "rules">): PlannedFault | undefined {
+  return plan?.faults.find(({ id }) => id === (rules >= 5 ? idInDrill(fault) : fault.id));
 }
 
 /** Targets are selected again at the injection, when another member may lead. What the plan predicted is then void. */
 export function hitAsPlanned(history: Pick<History, "plan" | "rules" | "faults">): boolean {
-  return history.faults.every(({ id, targets }) => {
-    const planned = plannedAs(id, history)?.targets;
-    return !planned || targets.every(({ name }) => planned.some((one) => one.name === name));
+  return history.faults.every((fault) => {
+    const planned = planOf(fault, history)?.targets;
+    return !planned || fault.targets.every(({ name }) => planned.some((one) => one.name === name));
   });
 }
 
-/** When the search for a fault's recovery ends: the next part of a rolling fault causes its own outages. */
+/** When the search for a fault's recovery ends: the next step of a rolling fault causes its own outages. */
 export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
-  const next = partsOf(idInDrill(fault.id), faults).find(
+  const next = injectionsOf(idInDrill(fault), faults).find(
     ({ id, intentMs }) => id !== fault.id && intentMs > fault.intentMs,
   );
   return next?.intentMs ?? endMs;

@@ -1,5 +1,13 @@
 import { actsOf } from "../../scenarios/schema.ts";
-import { ExpectedError, surgeSchema, type Bar, type Counterpart, type Expectation, type Plan } from "../core/index.ts";
+import {
+  ExpectedError,
+  parseFaultId,
+  surgeSchema,
+  type Bar,
+  type Counterpart,
+  type Expectation,
+  type Plan,
+} from "../core/index.ts";
 import {
   absenceSchema,
   endingSchema,
@@ -116,7 +124,7 @@ export function readHistory(entries: Iterable<Entry>): History {
       }
       case "fault.intent":
         faults.set(entry.fault, {
-          id: entry.fault,
+          ...parseFaultId(entry.fault),
           kind: entry.kind,
           says: entry.says,
           sum: entry.sum,

@@ -211,13 +211,14 @@ function judgeSlos(
 }
 
 function judgedFault(fault: FaultHistory, history: History): FaultFacts {
-  const { id, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone } = fault;
+  const { id, step, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone } = fault;
   const lastsMs = actsOf(history.started.scenario).find((spec) => spec.id === id)?.for;
   const [effect, among] = [effectOf(fault), podsAmong(fault, history)];
   const surge = surgeOf(fault, history);
   const healedMs = healedAtMs(fault, history);
   return {
     id,
+    ...(step && { step }),
     kind,
     says,
     sum,

@@ -14,6 +14,7 @@ import {
   targetSchema,
   text,
   wellAgainSchema,
+  type FaultRef,
   type KindTraits,
   type Value,
 } from "../core/index.ts";
@@ -404,21 +405,23 @@ export interface RunFacts extends z.output<typeof whole>, Observed {
 export type VerdictFacts = z.output<typeof verdict.facts>;
 export type ScoreFacts = z.output<typeof score.facts>;
 export type SloFacts = z.output<typeof slo.facts>;
-export type FaultFacts = z.output<typeof faultFacts>;
+export type FaultFacts = z.output<typeof faultFacts> & FaultRef;
 export type EffectFacts = NonNullable<FaultFacts["effect"]>;
 export type ResponsesFacts = z.output<typeof responsesFacts>;
 export type RecoveryFacts = z.output<typeof recoveryFacts>;
 export type StepFacts = z.output<typeof step.facts>;
 export type Note = z.output<typeof note.facts>;
 
-export interface JudgedRun extends z.output<typeof reportSchema>, Observed {}
+export interface JudgedRun extends z.output<typeof reportSchema>, Observed {
+  readonly faults: readonly JudgedFault[];
+}
 export type VerdictValue = z.output<typeof verdictValue>;
 export type JudgedFinding = z.output<typeof finding>;
 export type JudgedCounterexample = z.output<typeof counterexample>;
 export type Score = JudgedRun["score"];
 export type JudgedSlo = JudgedRun["slos"][number];
 export type MeasuredTime = z.output<typeof measuredTime>;
-export type JudgedFault = JudgedRun["faults"][number];
+export type JudgedFault = z.output<typeof faultReport> & FaultRef;
 export type JudgedResponses = NonNullable<JudgedRun["responses"]>;
 export type JudgedResponse = JudgedResponses["given"][number];
 export type Recovery = JudgedRun["waterfall"][number];

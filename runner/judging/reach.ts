@@ -61,8 +61,9 @@ function hasFailedSince(fromMs: number, observations: StreamHistory["observation
 }
 
 /** Pods may have left a node between the plan and its drain. */
-function isHitThrough({ fault: id, reach, through = [] }: Link, { id: own, targets }: FaultHistory): boolean {
-  if (reach !== "yes" || idInDrill(own) !== id) return false;
+function isHitThrough({ fault: id, reach, through = [] }: Link, fault: FaultHistory): boolean {
+  if (reach !== "yes" || idInDrill(fault) !== id) return false;
+  const { targets } = fault;
   const isComplete = through.length <= maxLinkNames && targets.some(({ kind }) => kind === "node");
   return !isComplete || targets.some((target) => through.includes(linkName(target)));
 }

@@ -1,7 +1,7 @@
 import { callFailures, measuresRequests, type Remedy } from "../core/index.ts";
 import { failuresOf } from "../platform/index.ts";
 import type { CallersFacts } from "./facts/callers.ts";
-import { partsOf } from "./fault-times.ts";
+import { injectionsOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { History } from "./run-history.ts";
 
@@ -27,7 +27,7 @@ export function remediesOf(history: History, slos: readonly SloFacts[], callers?
     if (verdict === "broken" && finding?.code === "over-limit")
       seen.push({ symptom: "failed-requests", failure: mostFrequent(finding.failed) });
   const fitting = (plan?.faults ?? [])
-    .filter(({ id }) => partsOf(id, faults).some(({ injectedMs }) => injectedMs !== null))
+    .filter(({ id }) => injectionsOf(id, faults).some(({ injectedMs }) => injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)
     .filter((remedy) => seen.some((evidence) => fits(remedy, evidence)));
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];

@@ -1,7 +1,7 @@
 import type { WellAgain } from "../core/index.ts";
 import { effectOf } from "./effect.ts";
 import type { Doubt } from "./facts/run.ts";
-import { faultBar } from "./fault-times.ts";
+import { faultBar, injectionsOf } from "./fault-times.ts";
 import type { FaultFacts, ResponsesFacts } from "./judged-run.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 import { windowOf } from "./slo/finding.ts";
@@ -24,7 +24,7 @@ export function judgedResponses(
   } = history;
   if (scenario.respond === undefined || faults.length === 0) return undefined;
   const given = responses.map((response) => {
-    const fault = faults.find(({ id }) => id === response.respondsTo);
+    const [fault] = injectionsOf(response.respondsTo!, faults);
     const seen = effectOf(response)?.at;
     const begun = fault && faultBar(fault);
     return {

@@ -6,6 +6,7 @@ import {
   type ConnectionFailure,
   type Counterpart,
   type Expectation,
+  type FaultRef,
   type Plan,
   type ProbeTraits,
   type Target,
@@ -107,8 +108,7 @@ export interface ProbeHistory {
   readonly streams: readonly StreamHistory[];
 }
 
-export interface FaultHistory {
-  readonly id: string;
+export interface FaultHistory extends FaultRef {
   readonly kind: string;
   readonly says: string;
   readonly sum: string;

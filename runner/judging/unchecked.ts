@@ -6,7 +6,7 @@ import type { TargetFacts, Unchecked } from "./facts/targets.ts";
 import type { SloFacts, VerdictFacts } from "./judged-run.ts";
 import type { Unreached } from "./reach.ts";
 import { isMeasured, type History } from "./run-history.ts";
-import { plannedAs } from "./fault-times.ts";
+import { planOf } from "./fault-times.ts";
 
 export function uncheckedOf(
   history: History,
@@ -20,7 +20,7 @@ export function uncheckedOf(
   const back = records.filter(({ state, before }) => state === "back" && before.length > 0);
   const named = (is: (record: TargetFacts) => boolean): string[] => back.filter(is).map(({ name }) => name);
   const injected = history.faults.filter(({ injectedMs }) => injectedMs !== null);
-  const planned = injected.flatMap(({ id }) => plannedAs(id, history) ?? []);
+  const planned = injected.flatMap((fault) => planOf(fault, history) ?? []);
   const knowsRoles = history.milestones.some(({ facet }) => facet === "holder");
   const ways = history.notes.flatMap(({ fact }): Unchecked[] =>
     fact.code === "ways-untested" ? [{ ...fact, code: "ways" }] : [],

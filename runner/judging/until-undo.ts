@@ -1,5 +1,5 @@
 import { limitsOutages, needsFailover } from "../core/index.ts";
-import { faultBar, plannedAs } from "./fault-times.ts";
+import { faultBar, planOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { windowOf, type Window } from "./slo/finding.ts";
@@ -36,7 +36,7 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
   return history.faults.flatMap((fault) => {
     const inForce = { fromMs: faultBar(fault).min, toMs: undoBeganMs(fault, history) };
     if (!fault.undone || inForce.toMs === Infinity) return [];
-    if (plannedAs(fault.id, history)?.undoOnlyCleansUp) return [];
+    if (planOf(fault, history)?.undoOnlyCleansUp) return [];
     const minMs = Math.min(Math.max(minFailureMs, probe.timeoutMs), (inForce.toMs - faultBar(fault).max) / 2);
     const beganByMs = inForce.toMs - minMs;
     const down = probe.streams.flatMap(

@@ -214,7 +214,7 @@ function rightsMissing({ shortcomings = [] }: GuardInput): readonly string[] {
 function notAsApproved({ approved, faults }: GuardInput): string[] {
   if (!approved) return [];
   return faults.flatMap((fault) => {
-    const was = approved.faults.find(({ id, rolling }) => id === fault.id || (rolling && idInDrill(fault.id) === id));
+    const was = approved.faults.find(({ id }) => id === idInDrill(fault));
     const isApproved = was?.rolling
       ? fault.targets.every(({ id }) => was.targets.some((target) => target.id === id))
       : was && isSameFault(was, fault);

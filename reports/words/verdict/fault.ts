@@ -1,4 +1,5 @@
 // The field Fault: what was done to which targets, when, and for how long.
+import { idInDrill } from "../../../runner/core/fault-step.ts";
 import { count, listedInProse, truncated } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
@@ -19,7 +20,7 @@ export function faultField(run: RunFacts): string[] {
   if (run.measured) return workInWords(run.measured, run);
   if (run.faults.length === 0) return [notBegun[("of" in run.verdict.basis && run.verdict.basis.of) || "faults"]];
   // The steps of a rolling fault are one line.
-  const groups = Map.groupBy([...run.faults, ...(run.responses?.given ?? [])], ({ id }) => id.split("/")[0]!);
+  const groups = Map.groupBy([...run.faults, ...(run.responses?.given ?? [])], idInDrill);
   return [...groups].flatMap(([id, steps]) => {
     const prefix = "to" in steps[0]! ? "in response, " : "";
     const done = steps.filter(({ injectedMs }) => injectedMs !== null);
@@ -67,7 +68,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const targets = mainTargets(steps);
   const { who, isOne } = subjectOf(targets, first, run);
   const at = startOf(first, run);
-  const planned = plannedAct(id, run);
+  const planned = plannedAct(first, run);
   const [noun, given] = "to" in first ? ["step", "run"] : ["fault", "injected"];
   const generic = `${noun} “${id}” (${planned?.runs === undefined ? first.kind : `the command “${truncated(planned.runs, maxCommandLength)}”`})`;
   const attempt = (on: string): string =>

@@ -1,4 +1,5 @@
 // The field Not tested: what the verdict says nothing about, and why.
+import { idInDrill } from "../../../runner/core/fault-step.ts";
 import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts, Unchecked } from "../../../runner/judging/index.ts";
@@ -52,7 +53,7 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
 }
 
 function cutShort({ run: { undoneEarly }, faults, plan, scenario }: RunFacts): Maybe[] {
-  const skipped = (plan?.faults ?? []).filter(({ id }) => !faults.some((fault) => fault.id.split("/")[0] === id));
+  const skipped = (plan?.faults ?? []).filter(({ id }) => !faults.some((fault) => idInDrill(fault) === id));
   return [
     undoneEarly &&
       `the rest of the drill, which was ended after ${roughTime(undoneEarly.atMs)} because it was already broken${scenario.undoEarly ? "; add --no-undo-early to run all of it" : ""}`,

@@ -242,7 +242,8 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
 
 /** The time since the first fault says little about a fault that hit one target after the other. */
 function slowestStep({ faults, waterfall }: RunFacts): Maybe {
-  const lengths = waterfall.flatMap(({ fault, whole }) => (fault.includes("/") ? (whole?.max ?? Infinity) : []));
+  const stepIds = new Set(faults.flatMap(({ id, step }) => (step ? id : [])));
+  const lengths = waterfall.flatMap(({ fault, whole }) => (stepIds.has(fault) ? (whole?.max ?? Infinity) : []));
   const longestMs = Math.max(0, ...lengths);
   return (
     faults.length > 1 &&

@@ -1,7 +1,7 @@
 /** Which failures of a Service's callers a drill asks for, and how many others it tolerates. */
 import type { Slo } from "../../../scenarios/schema.ts";
 import { faultTraits } from "../../core/index.ts";
-import { faultBar, partsOf, plannedAs } from "../fault-times.ts";
+import { faultBar, injectionsOf, planOf } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
 import { isMeasured, type History, type ProbeHistory } from "../run-history.ts";
 import type { Window } from "../slo/finding.ts";
@@ -34,7 +34,7 @@ export function injectedInto(service: string, { faults, started, plan, rules }: 
     const kinds = faultTraits(fault.kind, started).failsRequests;
     const { namespace, service: name, percent } = fault.undoRecord ?? {};
     if (!kinds || [namespace, name].join("/") !== service) return [];
-    const more = plannedAs(fault.id, { plan, rules })?.alsoFailsRequests ?? [];
+    const more = planOf(fault, { plan, rules })?.alsoFailsRequests ?? [];
     return {
       kinds: [...new Set([...kinds, ...more])],
       share: Number(percent) / 100,
@@ -82,7 +82,10 @@ function limitOf(slo: Slo, window: Window | undefined, { faults, endMs }: Histor
     return { ...named, share: (budget.spend * (1 - budget.slo) * budget.window) / lengthMs };
   }
   if (recoversWithin === undefined) return undefined;
-  const lastMs = Math.max(0, ...(from === undefined ? faults : partsOf(from, faults)).map((one) => faultBar(one).max));
+  const lastMs = Math.max(
+    0,
+    ...(from === undefined ? faults : injectionsOf(from, faults)).map((one) => faultBar(one).max),
+  );
   const nextMs = Math.min(...faults.map(({ intentMs }) => intentMs).filter((ms) => ms > lastMs));
   return { ...named, share: 0, fromMs: lastMs + recoversWithin, toMs: nextMs };
 }

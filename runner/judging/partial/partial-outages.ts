@@ -106,8 +106,8 @@ function ofRecurring(
   history: History,
 ) {
   const spacingMs = stream.requests?.spacingMs ?? probe.everyMs;
-  // The next part of a rolling fault only begins once the probes have recovered.
-  const barriersMs = history.faults.flatMap((fault) => (fault.id.includes("/") ? faultBar(fault).min : []));
+  // The next step of a rolling fault only begins once the probes have recovered.
+  const barriersMs = history.faults.flatMap((fault) => (fault.step ? faultBar(fault).min : []));
   const all = findRecurring(log.failures, { total: log.total, spacingMs, barriersMs });
   const isNoisy = log.failures.some(
     (one, index) =>

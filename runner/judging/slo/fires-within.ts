@@ -1,4 +1,4 @@
-import { faultBar, partsOf } from "../fault-times.ts";
+import { faultBar, injectionsOf } from "../fault-times.ts";
 import {
   atMost,
   gapIn,
@@ -16,7 +16,7 @@ import {
  * and before the first that found it firing came back. Only our own clock is used, as the monitoring's may be off.
  */
 export function judgeAlert({ slo, probe, window, faults, blind }: SloInput): Finding {
-  const [fault] = slo.from === undefined ? faults : partsOf(slo.from, faults);
+  const [fault] = slo.from === undefined ? faults : injectionsOf(slo.from, faults);
   if (!fault || fault.injectedMs === null) return notMeasured({ code: "no-fault", fault: slo.from });
   const [stream] = probe.streams;
   if (!stream || probe.streams.length > 1) return noData(probe.name);

@@ -2,7 +2,7 @@ import { sloForms, type Slo, type SloForm } from "../../../scenarios/schema.ts";
 import { faultTraits, isKill, type Bar, type Expectation, type Target } from "../../core/index.ts";
 import { concerns } from "../causes/trouble.ts";
 import type { SloBasis, Surprise } from "../facts/slo.ts";
-import { faultBar, plannedAs } from "../fault-times.ts";
+import { faultBar, planOf } from "../fault-times.ts";
 import type { RecoveryFacts, SloFacts } from "../judged-run.ts";
 import { isMeasured, type FaultHistory, type History, type ProbeHistory } from "../run-history.ts";
 import { judgeAlways, judgeAvailability, judgeErrorBudget, judgeNever, judgeWall } from "./availability.ts";
@@ -161,15 +161,16 @@ export function partOf(
  * Infinite if that wasn't seen, or can't be, as with a rollout.
  */
 function endOf(
-  { id, kind, intentMs, injectedMs, undoRecord, undone }: FaultHistory,
+  fault: FaultHistory,
   recoveries: readonly RecoveryFacts[],
   { plan, rules }: Pick<History, "plan" | "rules">,
 ): number {
-  if (isMeasured({ kind })) return injectedMs ?? Infinity;
-  const backMs = recoveries.flatMap(({ fault, whole }) => (fault === id ? intentMs + (whole?.max ?? Infinity) : []));
+  const { id, intentMs, injectedMs, undoRecord, undone } = fault;
+  if (isMeasured(fault)) return injectedMs ?? Infinity;
+  const backMs = recoveries.flatMap((one) => (one.fault === id ? intentMs + (one.whole?.max ?? Infinity) : []));
   if (!undone) return undoRecord !== null || backMs.length === 0 ? Infinity : Math.max(...backMs);
   if (!undone.verified) return Infinity;
-  const planned = plannedAs(id, { plan, rules });
+  const planned = planOf(fault, { plan, rules });
   return rules >= 4 && planned && isKill(planned) ? Math.max(undone.atMs, ...backMs) : undone.atMs;
 }
 

@@ -1,5 +1,5 @@
 import { idInDrill, type Bar } from "../../core/index.ts";
-import { faultBar, partsOf } from "../fault-times.ts";
+import { faultBar, injectionsOf } from "../fault-times.ts";
 import { stalledMs, type Stall } from "../observations.ts";
 import type { FaultHistory } from "../run-history.ts";
 import {
@@ -20,7 +20,7 @@ import { recoveryFrom, recoveryOf } from "./recovery.ts";
 
 /**
  * `recoversWithin`: from a fault to a lasting recovery; zero if the probe never went bad. The last stream to recover
- * decides. Each fault, each part of a rolling one and each strike gets the full time, and the worst counts. An SLO that
+ * decides. Each fault, each step of a rolling one and each strike gets the full time, and the worst counts. An SLO that
  * names a fault only covers that one, but anything still bad at the end has not recovered.
  */
 export function judgeRecovery(given: SloInput): Finding {
@@ -40,7 +40,7 @@ export function judgeRecovery(given: SloInput): Finding {
     (rank[b.finding.verdict] - rank[a.finding.verdict] || b.length.max - a.length.max) > 0 ? b : a,
   );
   const { finding, part } = worst;
-  const isFirst = slo.from === undefined && part === faults[0] && !part.id.includes("/");
+  const isFirst = slo.from === undefined && part === faults[0] && !part.step;
   if (found.length === 1 || isFirst) return finding;
   return {
     ...finding,
@@ -61,9 +61,8 @@ function wasHit({ injectedMs, failedMs }: FaultHistory): boolean {
 
 /** The fault that an SLO names; otherwise all faults that no other SLO names. */
 function meantBy({ slo, faults, apart }: SloInput): FaultHistory[] {
-  if (slo.from !== undefined) return partsOf(slo.from, faults);
-  const wholeOf = ({ id }: FaultHistory): string => idInDrill(id);
-  return faults.filter((fault) => !apart?.has(wholeOf(fault)) || wholeOf(fault) === wholeOf(faults[0]!));
+  if (slo.from !== undefined) return injectionsOf(slo.from, faults);
+  return faults.filter((fault) => !apart?.has(idInDrill(fault)) || idInDrill(fault) === idInDrill(faults[0]!));
 }
 
 function leftBadBy(

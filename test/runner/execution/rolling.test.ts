@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { parseReport } from "../../../cli/results/judged-run.ts";
+import json from "../../../reports/json.ts";
 import type { Target } from "../../../runner/core/shapes.ts";
+import type { JudgedRun } from "../../../runner/judging/index.ts";
 import { targetOf, type Fault, type Probe } from "../../../runner/kinds/index.ts";
 import { planFault, refusalsFor } from "../../../runner/planning/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
+import { judge } from "../../judged.ts";
 import { runDrill, Service, serviceKinds } from "../engine.ts";
 import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
@@ -54,6 +58,18 @@ describe("a rolling fault", () => {
       if (index > 0) assert.ok(at - times[index - 1]! >= 6, `${at} after ${times[index - 1]}`);
     const intents = of("fault.intent").map(({ fault }) => fault);
     assert.deepEqual(intents, ["f/peer-1", "f/peer-2", "f/peer-3"]);
+  });
+
+  it("has its steps again when its report.json, which has only their ids, is read", async () => {
+    const run = judge((await roll(() => true)).entries);
+    const steps = ["peer-1", "peer-2", "peer-3"].map((name) => ({ fault: "f", target: name }));
+    const text = await json.render(run);
+    for (const { faults } of [run, parseReport(text)])
+      assert.deepEqual(
+        faults.map(({ step }) => step),
+        steps,
+      );
+    assert.ok((JSON.parse(text) as JudgedRun).faults.every((fault) => !("step" in fault)));
   });
 
   it("stops when a wall of the environment is open", async () => {

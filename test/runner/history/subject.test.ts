@@ -36,6 +36,7 @@ describe("what a run drilled", () => {
       const faults = names.map((name) => ({
         ...heldRun.faults[0]!,
         id: `${fault.id}/${name}`,
+        step: { fault: fault.id, target: name },
         targets: [podTarget(name, { workload: "deployment/web" })],
       }));
       const hits = hitsIn({ ...heldRun, faults, scenario: { ...heldRun.scenario, faults: [fault] } });

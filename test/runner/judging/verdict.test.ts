@@ -3,7 +3,7 @@ import type { Counterpart } from "../../../runner/core/shapes.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedRun } from "../../../runner/judging/judged-run.ts";
 import { judge } from "../../judged.ts";
-import { answers, drill, instance, JournalBuilder, timeline } from "../journal-builder.ts";
+import { answers, drill, faultAtMs, instance, JournalBuilder, timeline } from "../journal-builder.ts";
 import { verdictText } from "../../verdict-text.ts";
 
 const endMs = 10_000;
@@ -166,6 +166,24 @@ describe("a drill with a response", () => {
     return judge(journal.end(6_000, 8_000).entries).verdict;
   };
   const good = answers(0, 8_000);
+
+  it("times a response to a rolling fault from its first step", () => {
+    const journal = new JournalBuilder(spec)
+      .fault(0, "zone/peer-1", [instance(1)])
+      .fault(2_000, "zone/peer-2", [instance(2)])
+      .intent(3_000, "shift", { kind: "zonal-shift", targets: [instance(3)], observed: true, respondsTo: "zone" })
+      .add(3_100, "fault.injected", { fault: "shift" })
+      .add(3_500, "fault.effect", {
+        fault: "shift",
+        id: instance(3).id,
+        took: true,
+        says: "shifted",
+        notYet: faultAtMs + 3_400,
+        seen: faultAtMs + 3_500,
+      });
+    const { responses } = judge(journal.end(6_000, 8_000).entries);
+    assert.deepEqual(responses!.given[0]!.inForce, { min: 3_392, max: 3_500 });
+  });
 
   it("is held when the response fixed what was bad", () => {
     assert.equal(verdict(timeline(0, "b", 1_500, "g", 8_000)).value, "held");
