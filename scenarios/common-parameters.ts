@@ -1,5 +1,6 @@
 /** The parameters that every drill takes without declaring them. A survey adapts the drills of its cells with them. */
 import { kindNamed, type Vocabulary } from "./schema.ts";
+import { formDefinitions, sloForms } from "./slo-forms.ts";
 import { parseHeaders } from "./traffic.ts";
 import { isMapping } from "./yaml-tree.ts";
 
@@ -24,8 +25,7 @@ export function splitCommon(set: Readonly<Record<string, string>>, drill: unknow
   return { common: Object.fromEntries(given) as CommonValues, own: Object.fromEntries(own) };
 }
 
-/** The limits that say what users may notice. The others are about one probe's own data. */
-const outageForms = ["always", "availability", "longestOutage", "recoversWithin"];
+const copiedForms = sloForms.filter((form) => formDefinitions[form].coversEntryUrls);
 
 /**
  * Applies them to a drill as it is written, which the loader then checks as usual. The probes of entry URLs get the
@@ -50,7 +50,7 @@ export function withCommon(
   const model = judged.find((name) => kindNamed(vocabulary.probes, specOf(name).kind)?.isClient) ?? judged[0];
   const ofModel = (all: unknown[]): Mapping[] => all.filter(isMapping).filter(({ probe }) => probe === model);
   // Only the service's own requests tell whether a dependency is hard or soft.
-  const limits = ofModel(slos).filter((slo) => !slo.exercises && outageForms.some((form) => form in slo));
+  const limits = ofModel(slos).filter((slo) => !slo.exercises && copiedForms.some((form) => form in slo));
   const names = Object.keys(entryProbes);
   const { timeout = "2s" } = isHttp(specOf(model)) ? specOf(model) : {};
   return {

@@ -8,10 +8,10 @@ import {
   responseBase,
   responseSchema,
   scenarioSchema,
-  sloForms,
   type Kind,
   type Vocabulary,
 } from "./schema.ts";
+import { sloForms } from "./slo-forms.ts";
 
 export type JsonSchema = z.core.JSONSchema.BaseSchema;
 

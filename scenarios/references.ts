@@ -5,6 +5,7 @@ import { isMapping, pathText, type Path, type Report } from "./yaml-tree.ts";
 import { checkOnceProbes } from "./once.ts";
 import { isWall } from "./values.ts";
 import { kindNamed, type Vocabulary } from "./schema.ts";
+import { formDefinitions, sloForms } from "./slo-forms.ts";
 
 /** Works on the unvalidated drill, so that all problems are reported at once; wrong shapes are left to the schema. */
 export function checkReferences(drill: Record<string, unknown>, report: Report, vocabulary: Vocabulary): void {
@@ -204,13 +205,11 @@ function checkTimes(drill: Record<string, unknown>, slos: readonly Entry[], repo
   }
 }
 
-/** For some SLO forms: what they measure, and the flags of the probe kinds that record it. */
+/** For each recording that a form of SLO can need: what messages call it, and the flags of the probes that make it. */
 const recordings = {
-  consistent: { about: "a history", by: ["recordsHistory"] },
-  lossless: { about: "writes or events", by: ["recordsWrites", "followsEvents"] },
-  duplicates: { about: "writes or events", by: ["recordsWrites", "followsEvents"] },
-  rpo: { about: "writes or events", by: ["recordsWrites", "followsEvents"] },
-  ordered: { about: "events", by: ["followsEvents"] },
+  history: { about: "a history", by: ["recordsHistory"] },
+  writes: { about: "writes or events", by: ["recordsWrites", "followsEvents"] },
+  events: { about: "events", by: ["followsEvents"] },
 } as const;
 
 function checkRecords(
@@ -222,9 +221,9 @@ function checkRecords(
   for (const [index, slo] of slos) {
     const { probe } = slo;
     const spec = isMapping(drill.probes) && typeof probe === "string" ? drill.probes[probe] : undefined;
-    const form = (Object.keys(recordings) as (keyof typeof recordings)[]).find((one) => slo[one] !== undefined);
+    const form = sloForms.find((one) => formDefinitions[one].needs && slo[one] !== undefined);
     if (form === undefined || !isMapping(spec)) continue;
-    const { about, by } = recordings[form];
+    const { about, by } = recordings[formDefinitions[form].needs!];
     const kind = kindNamed(probes, spec.kind);
     const key = kind?.recordsOnlyWith;
     if (key !== undefined && spec[key] === undefined && by.some((flag) => kind?.[flag]))

@@ -1,10 +1,11 @@
-import { duration, identifier, percentage, positiveDuration, watched } from "./values.ts";
+import { duration, identifier, positiveDuration, watched } from "./values.ts";
 import type { Path, Report } from "./yaml-tree.ts";
 import { z } from "zod";
 import { faultBase, probeBase, responseBase } from "./base-keys.ts";
 import { runsOnce } from "./once.ts";
 import { parameterSchema } from "./parameters.ts";
 import { selectSchema, share, type Select } from "./select.ts";
+import { formDefinitions, formKeys, sloForms, toleranceOf } from "./slo-forms.ts";
 import { loadSchema } from "./traffic.ts";
 
 export { faultBase, probeBase, responseBase };
@@ -16,41 +17,14 @@ const mappingLike = (example: string) => ({
     code === "invalid_type" ? `give a mapping, such as ${example}` : undefined,
 });
 
-const latencyObjective = z
-  .strictObject({
-    p50: duration.optional(),
-    p99: duration.optional(),
-    "p99.9": duration.optional(),
-    max: duration.optional(),
-  })
-  .refine((value) => Object.keys(value).length > 0, { error: "give at least one of p50, p99, p99.9, max" });
-
-const errorBudget = z.strictObject({
-  slo: percentage.describe("The SLO over the window, such as 99.95%"),
-  window: positiveDuration.describe("The window of the SLO, such as 30d"),
-  spend: percentage.describe("The share of the window's error budget that this drill may use up"),
-});
-
-/** Each SLO has exactly one. */
-export const sloForms = [
-  "always",
-  "never",
-  "availability",
-  "longestOutage",
-  "recoversWithin",
-  "firesWithin",
-  "latency",
-  "errorBudget",
-  "consistent",
-  "lossless",
-  "duplicates",
-  "rpo",
-  "ordered",
-] as const;
-export type SloForm = (typeof sloForms)[number];
-
 const sloWindows = ["fault", "recovery", "all"] as const;
 export type SloWindow = (typeof sloWindows)[number];
+
+const fromFault = sloForms.filter((form) => formDefinitions[form].countsFromFault);
+
+// The JSON Schema and report.json list an SLO's keys in the order below, so it must not change.
+const { always, never, availability, longestOutage, recoversWithin, firesWithin, latency, consistent, ...otherForms } =
+  formKeys;
 
 export const sloSchema = z
   .strictObject({
@@ -63,19 +37,13 @@ export const sloSchema = z
         "Its original name, if it was renamed: baselines, histories, metrics and JUnit files keep using that one",
       ),
     probe: identifier.describe("The probe that measures it"),
-    always: z.literal(true).optional().describe("Every answer is good"),
-    never: z.literal(true).optional().describe("No answer is good"),
-    availability: percentage.optional().describe("At least this share of the answers is good"),
-    longestOutage: duration.optional().describe("The longest allowed gap between two good answers"),
-    recoversWithin: duration
-      .optional()
-      .describe(
-        "How long it may take after each fault until the probe is good again and stays good for at least recovery.stableFor",
-      ),
-    firesWithin: positiveDuration
-      .optional()
-      .describe("How long after the first fault the probe's alert, alarm or monitor may take to fire"),
-    from: identifier.optional().describe("With recoversWithin or firesWithin: counts from this fault alone"),
+    always,
+    never,
+    availability,
+    longestOutage,
+    recoversWithin,
+    firesWithin,
+    from: identifier.optional().describe(`With ${fromFault.join(" or ")}: counts from this fault alone`),
     outageUntilUndo: z
       .literal("expected")
       .optional()
@@ -87,7 +55,7 @@ export const sloSchema = z
       .describe(
         "The id of a fault on a dependency. The SLO only holds if the probe's requests were seen to use that dependency: they failed, or waited for it",
       ),
-    latency: latencyObjective.optional().describe("How long good answers may take"),
+    latency,
     during: z
       .enum(sloWindows)
       .optional()
@@ -100,33 +68,20 @@ export const sloSchema = z
       .describe(
         "Judges each observer of the probe separately, and says for how many it has to hold; by default their answers are judged together",
       ),
-    errorBudget: errorBudget.optional().describe("How much of an error budget the outages may use up"),
-    lossless: z.literal(true).optional().describe("No acknowledged write or event is lost"),
-    duplicates: z.int().min(0).optional().describe("At most this many extra copies of writes or events"),
-    rpo: duration.optional().describe("The longest stretch of time whose acknowledged writes or events may be lost"),
-    ordered: z
-      .literal(true)
-      .optional()
-      .describe("Events with the same key arrived in the order they were published; for an events probe"),
-    consistent: z
-      .literal(true)
-      .optional()
-      .describe("The history recorded over the whole run is consistent; for an etcd-consistency probe"),
+    ...otherForms,
+    consistent,
   })
   .refine((slo) => sloForms.filter((form) => slo[form] !== undefined).length === 1, {
     error: `give exactly one of ${sloForms.join(", ")}`,
   })
-  .refine((slo) => slo.from === undefined || (slo.recoversWithin ?? slo.firesWithin) !== undefined, {
+  .refine((slo) => slo.from === undefined || fromFault.some((form) => slo[form] !== undefined), {
     path: ["from"],
-    error: "it only works with recoversWithin or firesWithin",
+    error: `it only works with ${fromFault.join(" or ")}`,
   })
-  .refine((slo) => slo.during === undefined || slo.recoversWithin === undefined, {
-    path: ["during"],
-    error: "it does not apply to recoversWithin: leave it out",
-  })
-  .refine((slo) => slo.during === undefined || slo.firesWithin === undefined, {
-    path: ["during"],
-    error: "it does not apply to firesWithin: leave it out",
+  .superRefine((slo, context) => {
+    for (const form of fromFault)
+      if (slo.during !== undefined && slo[form] !== undefined)
+        context.addIssue({ code: "custom", path: ["during"], message: `it does not apply to ${form}: leave it out` });
   });
 
 const replicaLimit = z
@@ -400,13 +355,11 @@ function remember(kind: Kind, make: () => z.ZodObject): z.ZodObject {
 /** The SLOs that have to hold while the faults are in force, and that an outage breaks for good. */
 export function uptimeSlos({ slos, probes, limits }: Pick<Scenario, "slos" | "probes" | "limits">): Slo[] {
   if (limits.quorumLoss === "expected") return [];
-  return slos.filter(
-    (slo) =>
-      (slo.always ?? slo.longestOutage ?? slo.availability ?? slo.errorBudget) !== undefined &&
-      slo.during !== "recovery" &&
-      slo.outageUntilUndo !== "expected" &&
-      !runsOnce(probes[slo.probe]),
-  );
+  return slos.filter((slo) => {
+    const { failedShare, outageMs, totalOutageMs } = toleranceOf(slo);
+    const isAboutReturn = slo.during === "recovery" || slo.outageUntilUndo === "expected";
+    return (failedShare ?? outageMs ?? totalOutageMs) !== undefined && !isAboutReturn && !runsOnce(probes[slo.probe]);
+  });
 }
 
 /** A drill's faults, then its responses. */

@@ -8,7 +8,8 @@ import { observersNeed } from "../../scenarios/observers.ts";
 import { loadScenario, valueOf } from "../../scenarios/load.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { ScenarioError } from "../../scenarios/problem.ts";
-import { kindNamed, sloForms, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import { kindNamed, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import { formDefinitions, sloForms } from "../../scenarios/slo-forms.ts";
 import { parseService, serviceSchema } from "../../scenarios/service.ts";
 import { longestMs } from "./followed-command.ts";
 import { rateForEach } from "./services.ts";
@@ -80,13 +81,13 @@ export function scenarioFor(
   const asked = objectives.flatMap((text) => {
     const objective = objectiveIn(text);
     return judged.map((probe) => ({
-      name: `${probe}: ${formOf(objective)}`,
+      name: `${probe}: ${defaultName(objective)}`,
       probe,
       ...objective,
     }));
   });
   const others = names
-    .map((probe) => ({ name: `${probe}: ${formOf({ longestOutage: 0 })}`, probe, longestOutage: longest }))
+    .map((probe) => ({ name: `${probe}: ${defaultName({ longestOutage: 0 })}`, probe, longestOutage: longest }))
     .filter((one) => !asked.some((other) => other.name === one.name));
   const drill = {
     name: name ?? usualName(work),
@@ -268,9 +269,10 @@ function objectiveIn(text: string): object {
   return value as object;
 }
 
-function formOf(objective: object): string {
-  const form = sloForms.find((one) => one in objective) ?? Object.keys(objective).join(" ");
-  return form === "longestOutage" ? "downtime" : form.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+function defaultName(objective: object): string {
+  const form = sloForms.find((one) => one in objective);
+  const words = (form ?? Object.keys(objective).join(" ")).replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  return (form && formDefinitions[form].defaultName) ?? words;
 }
 
 /** Not the name of the drill whose probes it borrows: that drill was not run. */

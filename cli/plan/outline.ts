@@ -4,11 +4,12 @@ import { objectiveOf } from "../../reports/words/slos.ts";
 import { isKill, listed, roughTime, time, type Expectation, type Plan } from "../../runner/core/index.ts";
 import { longestDrillMs, shortestDrillMs, withLag, type Prepared } from "../../runner/planning/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
-import { sloForms, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
+import { uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
+import { formOf } from "../../scenarios/slo-forms.ts";
 
 export function sloLines({ slos, probes }: Scenario): string[] {
   return slos.map((slo) => {
-    const form = sloForms.find((one) => slo[one] !== undefined)!;
+    const form = formOf(slo);
     const limit = objectiveOf({ form, slo, counts: "answers", noun: "record" }, runsOnce(probes[slo.probe]));
     return `"${slo.name}": ${limit} (probe ${slo.probe})`;
   });

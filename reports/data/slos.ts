@@ -6,31 +6,26 @@ export function trackedName({ name, slo }: JudgedSlo): string {
   return slo.formerly ?? name;
 }
 
+/** The limit of an SLO whose form takes a single number: milliseconds, a share or a count. */
+export function limitOf({ form, slo }: SloFacts): number {
+  return Number(slo[form]);
+}
+
 /** Undefined unless the SLO limits a length of time. */
-export function againstLimit({
-  measure,
-  slo,
-}: SloFacts): { readonly length: Bar; readonly limitMs: number } | undefined {
+export function againstLimit(slo: SloFacts): { readonly length: Bar; readonly limitMs: number } | undefined {
+  const { measure } = slo;
   switch (measure.code) {
-    case "outage":
-      return { length: measure.length, limitMs: slo.longestOutage! };
     case "no-outage":
-      return { length: { min: 0, max: measure.resolutionMs }, limitMs: slo.longestOutage! };
-    case "recovery":
-      return { length: measure.length, limitMs: slo.recoversWithin! };
+      return { length: { min: 0, max: measure.resolutionMs }, limitMs: limitOf(slo) };
     case "no-recovery":
-      return { length: { min: measure.leastMs, max: Infinity }, limitMs: slo.recoversWithin ?? slo.longestOutage! };
-    case "alert":
-      return { length: measure.length, limitMs: slo.firesWithin! };
+      return { length: { min: measure.leastMs, max: Infinity }, limitMs: limitOf(slo) };
     case "no-alert":
-      return { length: { min: measure.afterMs, max: Infinity }, limitMs: slo.firesWithin! };
-    case "time-lost":
-      return { length: measure.length, limitMs: slo.rpo! };
+      return { length: { min: measure.afterMs, max: Infinity }, limitMs: limitOf(slo) };
     case "budget":
       return { length: measure.length, limitMs: measure.allowedMs };
     case "latency":
       return measure.percentiles.find(({ of }) => of === measure.worst);
     default:
-      return undefined;
+      return "length" in measure ? { length: measure.length, limitMs: limitOf(slo) } : undefined;
   }
 }

@@ -2,28 +2,31 @@
 import { count, listedInProse, measuredTime } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Measure, SloFacts } from "../../runner/judging/index.ts";
+import { limitOf } from "../data/slos.ts";
 import { countOf } from "./nouns.ts";
 import { because, clauses, was } from "./sentences.ts";
 import { offset } from "./times.ts";
 
-export function fatesMeasured(measure: Extract<Measure, { events: number }>, { noun, basis }: SloFacts): string {
+export function lossMeasured(
+  measure: Extract<Measure, { code: "lost" | "time-lost" }>,
+  { noun, basis }: SloFacts,
+): string {
   const all = countOf(measure.of, noun ?? "event");
-  if (measure.code === "duplicates") return `${count(measure.events, "duplicate")} among ${all}`;
-  if (measure.code === "out-of-order") return `${measure.events} of ${all} out of order`;
   if (noun && basis.code === "still-due") return `${measure.events + basis.events} of ${all} not found`;
   if (measure.events === 0) return `none of ${all} was lost`;
   return measure.code === "lost" ? `${measure.events} of ${all} lost` : measuredTime(measure.length, measure.bestMs);
 }
 
-/** Why an `rpo` is broken or inconclusive; undefined if it is just too close to call. */
+/** Why an SLO on the time lost is broken or inconclusive; undefined if it is just too close to call. */
 export function whyTimeLost(
   { length, events, of }: Extract<Measure, { code: "time-lost" }>,
-  { verdict, slo, noun = "event" }: SloFacts,
+  slo: SloFacts,
 ): string | undefined {
+  const { verdict, noun = "event" } = slo;
   if (verdict === "broken") return `${events} of ${countOf(of, `acknowledged ${noun}`)} ${was(events)} lost`;
   if (length.max === Infinity) return `the loss may reach back to before the first ${noun}`;
   if (events > 0) return undefined;
-  return `no ${noun} was sent for ${time(length.max, "up")}, so a loss of ${time(slo.rpo!)} may not show`;
+  return `no ${noun} was sent for ${time(length.max, "up")}, so a loss of ${time(limitOf(slo))} may not show`;
 }
 
 type OfEvents = "no-events" | "event" | "arrived" | "still-due" | "no-pairs" | "reading-cut";

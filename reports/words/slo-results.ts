@@ -1,55 +1,14 @@
-// What an SLO measured, and why it has its verdict.
-import { count, listed, measuredTime, percent } from "../../runner/core/counts.ts";
+// Why an SLO has its verdict.
+import { count, listed, measuredTime } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
-import type { Gap, Measure, OutageCount, SloFacts } from "../../runner/judging/index.ts";
-import { againstLimit } from "../data/slos.ts";
-import { fatesBasis, fatesMeasured, whyTimeLost } from "./fates.ts";
+import type { Gap, SloFacts } from "../../runner/judging/index.ts";
+import { againstLimit, limitOf } from "../data/slos.ts";
+import { fatesBasis } from "./fates.ts";
 import { basisInWords, violationInWords } from "./findings.ts";
 import { amongInWords } from "./observers.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
+import { countOutages, measuredOf, tooClose, wordsFor, wrongAnswer } from "./slo-measures.ts";
 
-export function measuredOf(slo: SloFacts): string {
-  const { measure, form } = slo;
-  switch (measure.code) {
-    case "nothing":
-      return "nothing";
-    case "answers":
-      return `${measure.of - measure.wrong} of ${count(measure.of, "answer")} ${form === "never" ? "bad" : "good"}`;
-    case "check":
-      return measure.passed ? "passed" : "failed";
-    case "attempts":
-      return `${count(measure.of, "attempt")}, ${measure.through || "none"} got through`;
-    case "share": {
-      const { share, counts, of } = measure;
-      return share.min === share.max
-        ? `${percent(share.min)} of ${counts === "requests" ? count(of, "request") : of}`
-        : `between ${percent(share.min)} and ${percent(share.max)}`;
-    }
-    case "no-alert":
-      return `not fired after ${time(measure.afterMs, "down")}`;
-    case "alert":
-    case "outage":
-      return measuredTime(measure.length, measure.bestMs);
-    case "no-outage":
-      return `none longer than ${time(measure.resolutionMs, "up")}`;
-    case "recovery":
-      return measure.length.max === 0 ? "never went bad" : measuredTime(measure.length, measure.bestMs);
-    case "no-recovery":
-      return `not recovered after ${time(measure.afterMs)}`;
-    case "budget":
-      return measure.length.max === 0 ? "nothing spent" : measuredTime(measure.length, measure.bestMs);
-    case "latency":
-      return measure.percentiles.map(({ of, length }) => `${of} ${measuredTime(length)}`).join(", ");
-    case "operations":
-      return `no violation in ${count(measure.of, "operation")}`;
-    case "violation":
-      return basisInWords(measure.found);
-    default:
-      return fatesMeasured(measure, slo);
-  }
-}
-
-/** Why an SLO has its verdict. */
 export function whyOf(slo: SloFacts): string {
   const { lag, probe, verdict, basis } = slo;
   if (!lag || verdict !== "inconclusive" || ["unwatched", "undone-early"].includes(basis.code)) return withDetails(slo);
@@ -81,7 +40,8 @@ const notExercised: Readonly<Record<string, string>> = {
 };
 
 /** What would let the next run decide an inconclusive SLO. */
-export function adviceFor({ verdict, basis, measure, lag, slo }: SloFacts): string | undefined {
+export function adviceFor(slo: SloFacts): string | undefined {
+  const { verdict, basis, measure, lag } = slo;
   if (verdict !== "inconclusive") return undefined;
   if (
     ("stalledMs" in basis && basis.stalledMs) ||
@@ -112,20 +72,18 @@ export function adviceFor({ verdict, basis, measure, lag, slo }: SloFacts): stri
     case "never-bad":
     case "fired":
       if (measure.code !== "time-lost") return lag ? undefined : "probe more often";
-      return measure.length.max === Infinity ? `give a baseline of more than ${time(slo.rpo!)}` : "raise the rate";
+      return measure.length.max === Infinity ? `give a baseline of more than ${time(limitOf(slo))}` : "raise the rate";
     default:
       return undefined;
   }
 }
 
 function basisOf(slo: SloFacts): string {
-  const { basis, verdict, form } = slo;
+  const { basis, verdict, measure, form } = slo;
   const whose = "stream" in basis && basis.stream !== undefined ? `probe ${basis.stream}: ` : "";
   switch (basis.code) {
     case "measured":
-      return slo.measure.code === "outage"
-        ? tooClose(slo, basis.stalledMs)
-        : byMeasure(slo) + asStalled(basis.stalledMs);
+      return (wordsFor(measure).reason?.(measure, slo) ?? tooClose(slo)) + asStalled(basis.stalledMs);
     case "no-fault":
       return basis.fault === undefined ? "no fault was injected" : `fault ${basis.fault} was not injected`;
     case "no-time-after-fault":
@@ -159,7 +117,7 @@ function basisOf(slo: SloFacts): string {
       );
     }
     case "wrong-answer":
-      return `first ${form === "never" ? "good" : "bad"} answer from probe ${basis.stream} at ${time(basis.atMs)}${basis.outage ? `, in an outage of ${measuredTime(basis.outage.length, basis.outage.bestMs)}` : ""}${because(basis.why)}`;
+      return `first ${wrongAnswer(slo)} answer from probe ${basis.stream} at ${time(basis.atMs)}${basis.outage ? `, in an outage of ${measuredTime(basis.outage.length, basis.outage.bestMs)}` : ""}${because(basis.why)}`;
     case "ran-once":
       return `probe ${slo.probe} ${verdict === "inconclusive" ? "gave no result" : measuredOf(slo)} after recovery${aside(basis.why)}`;
     case "not-run":
@@ -194,10 +152,10 @@ function basisOf(slo: SloFacts): string {
     case "not-over":
       return `an outage had lasted ${time(basis.afterMs)} and wasn't over when the run ended${because(basis.why)}`;
     case "recovered":
-      if (verdict === "inconclusive") return tooClose(slo, basis.stalledMs);
+      if (verdict === "inconclusive") return tooClose(slo) + asStalled(basis.stalledMs);
       return `${whose}recovered${verdict === "broken" ? " too late" : `, and stayed good for ${time(basis.stableForMs)}`}`;
     case "never-bad":
-      if (verdict === "inconclusive") return tooClose(slo, basis.gap?.stalledMs);
+      if (verdict === "inconclusive") return tooClose(slo) + asStalled(basis.gap?.stalledMs);
       return basis.gap ? `no outage was seen, but there is ${gapInWords(basis.gap)}` : "no outage was seen";
     case "not-recovered": {
       const { last, stableForMs, isLost } = basis;
@@ -250,65 +208,6 @@ function basisOf(slo: SloFacts): string {
   }
 }
 
-function byMeasure(slo: SloFacts): string {
-  const { measure, verdict, form } = slo;
-  const isClose = verdict === "inconclusive";
-  switch (measure.code) {
-    case "answers":
-      return `none of ${count(measure.of, "answer")} was ${form === "never" ? "good" : "bad"}`;
-    case "share": {
-      const counted =
-        measure.counts === "requests"
-          ? failedRequests(measure)
-          : `${measure.of - measure.failed} of ${count(measure.of, "answer")} good${andUnknown(measure)}`;
-      return isClose ? `too close to call: ${counted}, against ${percent(slo.slo.availability!)}` : counted;
-    }
-    case "budget": {
-      const { by, isSure, length, bestMs } = measure;
-      const stalled = "failed" in by && by.stalled ? `, and at least ${by.stalled} waited out a stall` : "";
-      const from = "failed" in by ? failedRequests(by) + stalled : badAnswers(by.outages, by.singles);
-      return isClose
-        ? `${tooClose(slo)} (${from})`
-        : from === noneBad
-          ? `${noneBad}${length.max === 0 ? "" : `; up to ${time(length.max, "up")} may have been missed`}`
-          : `bad for ${isSure || length.max === 0 ? time(bestMs) : measuredOf(slo)} (${from})`;
-    }
-    case "latency": {
-      const { length, limitMs } = againstLimit(slo)!;
-      return isClose
-        ? `too close to call: ${measure.worst} ${measuredTime(length)} against ${time(limitMs)}, ${latenciesOf(measure)}`
-        : `${measure.worst} ${latenciesOf(measure)}`;
-    }
-    case "duplicates":
-      return slo.noun
-        ? `the read-back found ${count(measure.events, "extra copy", "extra copies")}`
-        : `${count(measure.events, "event")} arrived again`;
-    case "time-lost":
-      return whyTimeLost(measure, slo) ?? tooClose(slo);
-    default:
-      return tooClose(slo);
-  }
-}
-
-function tooClose(slo: SloFacts, stalledMs?: number): string {
-  return `too close to call: ${measuredOf(slo)} against ${time(againstLimit(slo)!.limitMs)}${asStalled(stalledMs)}`;
-}
-
-function latenciesOf(measure: Extract<Measure, { code: "latency" }>): string {
-  const { counts, of, unknown } = measure;
-  if (counts === "events")
-    return `of ${count(of, "event")}${unknown > 0 ? `, ${unknown} of which did not arrive` : ""}`;
-  return `of ${count(of, counts === "requests" ? "successful request" : "good answer")}${andUnknown(measure)}`;
-}
-
-function failedRequests(counted: { readonly failed: number; readonly of: number; readonly unknown: number }): string {
-  return `${counted.failed} of ${count(counted.of, "request")} failed${andUnknown(counted)}`;
-}
-
-function andUnknown({ unknown }: { readonly unknown: number }): string {
-  return unknown > 0 ? `, ${unknown} unknown` : "";
-}
-
 function gapInWords({ stream, fromMs, toMs, isLate, stalledMs, why }: Gap, starting = ""): string {
   if (why) return `probe ${stream} had no result for ${time(toMs - fromMs)}${starting}${aside(why)}`;
   return `no ${isLate ? "answer" : "data"} from probe ${stream} for ${time(toMs - fromMs)}${starting}${asStalled(stalledMs)}`;
@@ -320,19 +219,4 @@ function mayHideOutage(gap: Gap): string {
 
 function asStalled(stalledMs: number | undefined): string {
   return stalledMs === undefined ? "" : `, as firedrill itself stalled for ${time(stalledMs)}`;
-}
-
-const noneBad = "no bad answer was seen";
-
-function badAnswers(outages: OutageCount, singles: number): string {
-  const some = outages.certain + outages.possible > 0 && countOutages(outages);
-  return [some, singles > 0 && count(singles, "single bad answer")].filter(Boolean).join(" and ") || noneBad;
-}
-
-/** Such as `2 outages and 11 possible ones`: late answers on a busy machine look like an outage, too. */
-export function countOutages({ certain, possible }: OutageCount): string {
-  if (possible === 0) return count(certain, "outage");
-  return certain === 0
-    ? count(possible, "possible outage")
-    : `${count(certain, "outage")} and ${count(possible, "possible one")}`;
 }

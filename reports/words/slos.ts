@@ -1,4 +1,4 @@
-import { count, listed, percent } from "../../runner/core/counts.ts";
+import { count, percent } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedSlo, SloFacts } from "../../runner/judging/index.ts";
 import { causeInWords } from "./causes.ts";
@@ -6,7 +6,8 @@ import { expectationText, surpriseOf } from "./expectations.ts";
 import { plural, stored } from "./nouns.ts";
 import { forWhom } from "./observers.ts";
 import { clauses } from "./sentences.ts";
-import { adviceFor, measuredOf, whyOf } from "./slo-results.ts";
+import { measuredOf, wordsFor } from "./slo-measures.ts";
+import { adviceFor, whyOf } from "./slo-results.ts";
 import { againstLimit } from "../data/slos.ts";
 
 export function sloInWords(slo: SloFacts): JudgedSlo {
@@ -29,51 +30,47 @@ export function partOf({ slo }: Pick<SloFacts, "slo">): string {
 }
 
 type Objective = Pick<SloFacts, "form" | "slo" | "counts" | "noun">;
+type Form = SloFacts["form"];
+
+/** What each form of SLO requires, given its limit. */
+const objectives: { readonly [F in Form]: (limit: NonNullable<SloFacts["slo"][F]>, about: Objective) => string } = {
+  always: () => "always good",
+  never: () => "never good",
+  availability: (share, { counts }) =>
+    `at least ${percent(share)} ${counts === "requests" ? "of requests succeed" : "good"}`,
+  longestOutage: (limitMs) => `longest outage at most ${time(limitMs)}`,
+  recoversWithin: (limitMs) => `recovers within ${time(limitMs)}`,
+  firesWithin: (limitMs) => `fires within ${time(limitMs)}`,
+  latency: (limits) =>
+    (["p50", "p99", "p99.9", "max"] as const)
+      .flatMap((part) => (limits[part] === undefined ? [] : [`${part} at most ${time(limits[part])}`]))
+      .join(", "),
+  errorBudget: ({ slo, window, spend }) =>
+    `spends at most ${percent(spend)} of the error budget of ${percent(slo)} over ${time(window)}: ${time(spend * (1 - slo) * window)}`,
+  consistent: () => "consistent",
+  lossless: (_limit, { noun = "event" }) => `no acknowledged ${noun} is lost`,
+  duplicates(max, { noun }) {
+    if (max !== 0) return `at most ${count(max, "duplicate")}`;
+    return noun ? `no ${noun} is ${stored(noun)} twice` : "no event arrives twice";
+  },
+  rpo: (limitMs, { noun = "event" }) => `at most ${time(limitMs)} of ${plural(noun)} lost`,
+  ordered: () => "events with the same key stay in order",
+};
 
 /** What an SLO requires, such as `longest outage at most 5 s during the fault`. */
 export function objectiveOf(slo: Objective, runsOnce: boolean): string {
-  return `${runsOnce ? "passes after recovery" : limitOf(slo)}${partOf(slo)}${forWhom(slo)}`;
+  return `${runsOnce ? "passes after recovery" : limitInWords(slo.form, slo)}${partOf(slo)}${forWhom(slo)}`;
 }
 
-function limitOf({ form, slo, counts, noun }: Objective): string {
+function limitInWords<F extends Form>(form: F, about: Objective): string {
+  const { slo, counts } = about;
   if (counts === "attempts") return "nothing gets through";
-  switch (form) {
-    case "always":
-      return "always good";
-    case "never":
-      return "never good";
-    case "availability":
-      return `at least ${percent(slo.availability!)} ${counts === "requests" ? "of requests succeed" : "good"}`;
-    case "longestOutage":
-      return `longest outage at most ${time(slo.longestOutage!)}`;
-    case "recoversWithin":
-      return `recovers within ${time(slo.recoversWithin!)}${slo.from ? ` of fault ${slo.from}` : ""}`;
-    case "firesWithin":
-      return `fires within ${time(slo.firesWithin!)}${slo.from ? ` of fault ${slo.from}` : ""}`;
-    case "latency":
-      return (["p50", "p99", "p99.9", "max"] as const)
-        .flatMap((part) => (slo.latency![part] === undefined ? [] : [`${part} at most ${time(slo.latency![part])}`]))
-        .join(", ");
-    case "errorBudget": {
-      const { slo: target, window, spend } = slo.errorBudget!;
-      return `spends at most ${percent(spend)} of the error budget of ${percent(target)} over ${time(window)}: ${time(spend * (1 - target) * window)}`;
-    }
-    case "consistent":
-      return "consistent";
-    case "lossless":
-      return `no acknowledged ${noun ?? "event"} is lost`;
-    case "rpo":
-      return `at most ${time(slo.rpo!)} of ${plural(noun ?? "event")} lost`;
-    case "duplicates":
-      if (slo.duplicates !== 0) return `at most ${count(slo.duplicates!, "duplicate")}`;
-      return noun ? `no ${noun} is ${stored(noun)} twice` : "no event arrives twice";
-    case "ordered":
-      return "events with the same key stay in order";
-  }
+  if (!(form in objectives)) return "a form of SLO that only a newer firedrill knows";
+  return `${objectives[form](slo[form]!, about)}${slo.from ? ` of fault ${slo.from}` : ""}`;
 }
 
 function marginOf(slo: SloFacts): string {
-  const { verdict, measure, form } = slo;
+  const { verdict, measure } = slo;
   if (verdict === "inconclusive") return "";
   const timed = againstLimit(slo);
   if (timed) {
@@ -83,18 +80,5 @@ function marginOf(slo: SloFacts): string {
       ? `over by ${length.max === Infinity ? "at least " : ""}${time(length.min - limitMs)}`
       : "";
   }
-  switch (measure.code) {
-    case "answers":
-      return measure.wrong === 0
-        ? `no ${form === "never" ? "good" : "bad"} answer`
-        : `${count(measure.wrong, "answer")} too many`;
-    case "share":
-      return verdict === "held"
-        ? `${percent(measure.share.min - slo.slo.availability!)} to spare`
-        : `short by ${percent(slo.slo.availability! - measure.share.max)}`;
-    case "violation":
-      return measure.others.length > 0 ? `also failed: ${listed(measure.others)}` : "";
-    default:
-      return "";
-  }
+  return wordsFor(measure).margin?.(measure, slo) ?? "";
 }

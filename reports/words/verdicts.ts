@@ -3,7 +3,7 @@ import type { JudgedRun, JudgedSlo, JudgedStream, Outage, ScoreFacts } from "../
 import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
 import { because, clauses } from "./sentences.ts";
 import { zonesInWords } from "./spared.ts";
-import { countOutages } from "./slo-results.ts";
+import { countOutages } from "./slo-measures.ts";
 import { outageLength, utcOf } from "./times.ts";
 
 export const exitWords: Readonly<Record<number, { readonly label: string; readonly meaning: string }>> = {

@@ -1,14 +1,15 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
+import { definitionOf, downtimeLimitMs, toleranceOf } from "../../scenarios/slo-forms.ts";
 import type { Plan } from "./plan.ts";
 
 /** Whether an outage can break this form of SLO. */
 export function limitsOutages(slo: Slo): boolean {
-  return (outageLimitMs(slo) ?? slo.availability ?? slo.always ?? slo.latency) !== undefined;
+  return definitionOf(slo).tolerates !== undefined;
 }
 
 /** The longest outage that an SLO allows; undefined for the forms that name no such time. */
-export function outageLimitMs({ longestOutage, recoversWithin, errorBudget: budget }: Slo): number | undefined {
-  return longestOutage ?? recoversWithin ?? (budget && budget.spend * (1 - budget.slo) * budget.window);
+export function outageLimitMs(slo: Slo): number | undefined {
+  return downtimeLimitMs(slo) ?? toleranceOf(slo).totalOutageMs;
 }
 
 /**

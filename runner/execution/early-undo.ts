@@ -1,4 +1,5 @@
 import { uptimeSlos, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { outageLimitMs, type Clock, type Plan } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import { letterOf, type EarlyBreach, type Entry, type Journal } from "../journal/index.ts";
@@ -94,7 +95,7 @@ function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
     if (entry.type !== "observations") return false;
     const { probe, raw, t } = entry;
     const own = slos.filter((slo) => slo.probe === probe);
-    if (own.some(({ never, latency }) => never ?? latency)) return true;
+    if (own.some((slo) => definitionOf(slo).brokenByGoodAnswers)) return true;
     const bad = raw.find(([, , letter, , , requests]) => letter === letterOf.bad || requests?.followUps);
     if (!bad) return false;
     if (!firstBadMs.has(probe)) firstBadMs.set(probe, bad[0]);

@@ -1,4 +1,5 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { idInDrill, type Clock, type Plan } from "../core/index.ts";
 import { statedShare } from "../judging/index.ts";
 import { failoverLimits } from "../planning/index.ts";
@@ -34,7 +35,7 @@ export async function holdFaults(
   const settling = streams.filter(
     ({ probe }) =>
       !plan.targetProbes?.includes(probe) &&
-      !scenario.slos.some((slo) => slo.probe === probe && (slo.never ?? slo.firesWithin)),
+      !scenario.slos.some((slo) => slo.probe === probe && definitionOf(slo).expectsBadAnswers),
   );
   for (;;) {
     const nowMs = clock.now();

@@ -1,3 +1,4 @@
+import { numericLimit } from "../../scenarios/slo-forms.ts";
 import { exitCodes, measuresRequests, probeTraits, type Bar, type WellAgain } from "../core/index.ts";
 import {
   areaScores,
@@ -134,11 +135,8 @@ function summedSlo({ name, verdict, measured, used, times = [], slo }: JudgedSlo
   };
 }
 
-function limitOf(
-  { longestOutage, recoversWithin, firesWithin, rpo, latency }: JudgedSlo["slo"],
-  of: string,
-): number | null {
-  return longestOutage ?? recoversWithin ?? firesWithin ?? rpo ?? latency?.[of as keyof typeof latency] ?? null;
+function limitOf(slo: JudgedSlo["slo"], of: string): number | null {
+  return numericLimit(slo) ?? slo.latency?.[of as keyof typeof slo.latency] ?? null;
 }
 
 function timeOf({ min, max }: Bar, bestMs: number): SummedTime {

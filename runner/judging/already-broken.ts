@@ -1,5 +1,6 @@
 // Judges a run that is still going on.
 import type { Slo } from "../../scenarios/schema.ts";
+import { definitionOf, toleranceOf } from "../../scenarios/slo-forms.ts";
 import type { EarlyBreach, Entry } from "../journal/index.ts";
 import { brokenCaller } from "./callers/judge-callers.ts";
 import { tookHold } from "./effect.ts";
@@ -31,7 +32,7 @@ function brokenForCaller(history: History, slos: readonly Slo[], maxPartMs: MaxP
     const slo = slos.find((one) => one.name === name);
     if (name !== undefined && !slo) return undefined;
     // A budget doesn't grow with the run.
-    if (slo?.errorBudget) return 1;
+    if (slo && toleranceOf(slo).totalOutageMs !== undefined) return 1;
     const soFarMs = Math.max(1, Math.min(history.endMs, toMs) - fromMs);
     return soFarMs / maxPartMs(slo ?? {}, soFarMs);
   });
@@ -57,9 +58,9 @@ function brokenForProbe(history: History, slos: readonly Slo[], maxPartMs: MaxPa
 }
 
 /** Good answers may still dilute a share or a percentile, or show that a recovery was just in time. */
-function isFinal({ form, slo, measure }: SloFacts): boolean {
+function isFinal({ slo, measure }: SloFacts): boolean {
   if (measure.code === "no-recovery" && slo.recoversWithin !== undefined) return measure.leastMs > slo.recoversWithin;
-  return form !== "availability" && form !== "latency";
+  return !definitionOf(slo).isAggregate;
 }
 
 /**

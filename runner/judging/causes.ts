@@ -1,3 +1,4 @@
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { faultTraits } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
 import { podFails } from "./causes/failing-pods.ts";
@@ -178,7 +179,7 @@ const causes: readonly FindCause[] = [
  */
 export function causeOf(slo: SloFacts, input: CauseInput): Cause | undefined {
   // What holds up a recovery doesn't explain a silent alert, or lost data.
-  if (slo.form === "firesWithin" || slo.form === "rpo" || slo.noun !== undefined) return undefined;
+  if (definitionOf(slo.slo).ignoresRecovery || slo.noun !== undefined) return undefined;
   const probe = input.history.probes.find(({ name }) => name === slo.probe);
   // A breach or a drift is the finding itself, not the result of something being down.
   if (!probe || probe.traits.isSecurityCheck || input.history.faults.length === 0) return undefined;

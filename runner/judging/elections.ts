@@ -45,7 +45,7 @@ function between(start: Bar, end: Bar): Bar {
 }
 
 /** `recoversWithin` on a workload's pods is only met once one of them leads again. */
-export function allowingForElections(slo: SloFacts, probe: ProbeHistory | undefined, history: History): SloFacts {
+export function adjustForLeaderElection(slo: SloFacts, history: History, probe: ProbeHistory | undefined): SloFacts {
   const { recoversWithin: limitMs, from } = slo.slo;
   const [measured] = slo.times ?? [];
   if (limitMs === undefined || !measured || !probe?.traits.recoverySteps?.includes("ready")) return slo;

@@ -80,7 +80,7 @@ const atOnceMs = 250;
  * A fault may hit only the agent that answers a lookup, such as Patroni, and leave the server running. Its silence then
  * doesn't show that there was only one holder.
  */
-export function allowingForSilentAgent(slo: SloFacts, history: History): SloFacts {
+export function adjustForSilentAgent(slo: SloFacts, history: History): SloFacts {
   const { rules, faults, milestones, probes, started } = history;
   if (rules < 4 || slo.verdict !== "held" || slo.form !== "always") return slo;
   const changes = holderChanges(milestones).filter(({ source }) => source === `probe ${slo.probe}`);

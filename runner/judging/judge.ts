@@ -12,8 +12,8 @@ import { causeOf } from "./causes.ts";
 import { clusterLives, instanceLives, withDowntime } from "./lives.ts";
 import { holderTimelines, judgedProbe, observationsOf } from "./lanes.ts";
 import { effectOf, healedAtMs, withNotices } from "./effect.ts";
-import { allowingForElections, judgeElections } from "./elections.ts";
-import { allowingForSilentAgent, judgeFailovers } from "./failovers.ts";
+import { adjustForLeaderElection, judgeElections } from "./elections.ts";
+import { adjustForSilentAgent, judgeFailovers } from "./failovers.ts";
 import { faultBar, hitAsPlanned } from "./fault-times.ts";
 import { readHistory } from "./history.ts";
 import type { FaultFacts, JudgedLoad, Note, RecoveryFacts, RunFacts, SloFacts } from "./judged-run.ts";
@@ -21,25 +21,32 @@ import { requestNotes } from "./traffic/notes.ts";
 import { measuredIn, type FaultHistory, type History, type ProbeHistory } from "./run-history.ts";
 import { judgedResponses } from "./responses.ts";
 import { isOpen, verdictOf } from "./verdict.ts";
-import { allowingForLogins } from "./logins.ts";
+import { adjustForFailedLogin } from "./logins.ts";
 import { byObservers, judgedObservers, withoutDrained } from "./observers.ts";
 import { narrowed, type RunPart } from "./parts.ts";
 import { judgeScaling } from "./scaling.ts";
 import { scoreOf } from "./score.ts";
 import { surgeOf } from "./surges.ts";
 import type { Window } from "./slo/finding.ts";
-import { allowingForDelay, judgeSlo, noBetterThanTable, partOf, surpriseOf, unwatched } from "./slo/judge-slo.ts";
-import { allowingForBaseline } from "./slo/baseline.ts";
-import { allowingForEarlyOutage } from "./slo/early-outage.ts";
-import { allowingForExercise } from "./slo/exercise.ts";
-import { allowingForNoLeases } from "./slo/node-leases.ts";
+import {
+  adjustForProbeLag,
+  adjustForUnfinishedRun,
+  judgeSlo,
+  partOf,
+  surpriseOf,
+  widenToTargetDowntime,
+} from "./slo/judge-slo.ts";
+import { adjustForBaselineFailures } from "./slo/baseline.ts";
+import { adjustForEarlyOutage } from "./slo/early-outage.ts";
+import { adjustForUnusedDependency } from "./slo/exercise.ts";
+import { adjustForMissingLeases } from "./slo/node-leases.ts";
 import { judgeOnce } from "./slo/once.ts";
-import { allowingForEarlyUndo, undoneEarlyIn } from "./undone-early.ts";
-import { allowingForUndo } from "./until-undo.ts";
+import { adjustForEarlyUndo, undoneEarlyIn } from "./undone-early.ts";
+import { adjustForOutageUntilUndo } from "./until-undo.ts";
 import { judgeTargets } from "./target-records.ts";
 import { judgedLoad } from "./traffic/latencies.ts";
 import { waterfall } from "./waterfall.ts";
-import { allowingForUnrest, judgeWrites } from "./writes.ts";
+import { adjustForIncompleteRecovery, judgeWrites } from "./writes.ts";
 
 export interface JudgeOptions {
   /** The histories that probes have recorded beside the journal, by probe. */
@@ -146,6 +153,21 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   };
 }
 
+/** Each corrects an SLO's result for something that its probe's answers don't show. They apply in this order. */
+const adjustments = [
+  adjustForSilentAgent,
+  adjustForIncompleteRecovery,
+  adjustForUnusedDependency,
+  adjustForMissingLeases,
+  adjustForEarlyOutage,
+  adjustForBaselineFailures,
+  widenToTargetDowntime,
+  adjustForLeaderElection,
+  adjustForFailedLogin,
+  adjustForUnfinishedRun,
+  adjustForEarlyUndo,
+];
+
 function judgeSlos(
   history: History,
   recoveries: readonly RecoveryFacts[],
@@ -173,27 +195,16 @@ function judgeSlos(
         writes: history.writes.get(slo.probe),
       });
     const judgeIn = (window: Window | null, asked: ProbeHistory = probe ?? nothing, blind = history.blind): SloFacts =>
-      allowingForUndo(measureIn(window, asked, blind), asked, history, (other) => measureIn(other, asked, blind));
+      adjustForOutageUntilUndo(measureIn(window, asked, blind), asked, history, (other) =>
+        measureIn(other, asked, blind),
+      );
     const isOnce = runsOnce(scenario.probes[slo.probe]);
     const found = isOnce
       ? judgeOnce(slo, history)
       : probe?.streams[0]?.by
         ? byObservers(slo, probe, part, history, judgeIn)
-        : allowingForDelay(probe, part, history, judgeIn);
-    const corrections: ((facts: SloFacts, history: History) => SloFacts)[] = [
-      allowingForSilentAgent,
-      allowingForUnrest,
-      (facts) => allowingForExercise(facts, probe, history),
-      (facts) => allowingForNoLeases(facts, probe, history),
-      (facts) => allowingForEarlyOutage(facts, probe, history),
-      (facts) => allowingForBaseline(facts, probe, history),
-      (facts) => noBetterThanTable(facts, probe, history, recoveries),
-      (facts) => allowingForElections(facts, probe, history),
-      allowingForLogins,
-      unwatched,
-      allowingForEarlyUndo,
-    ];
-    const judged = corrections.reduce((facts, correct) => correct(facts, history), found);
+        : adjustForProbeLag(probe, part, history, judgeIn);
+    const judged = adjustments.reduce((facts, adjust) => adjust(facts, history, probe, recoveries), found);
     const causedBy =
       isOnce ||
       ["until-undo", "undone-early", "login-failed", "failing-before", "no-leader"].includes(judged.basis.code)

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { sloForms, type Slo } from "../../scenarios/schema.ts";
+import type { Slo } from "../../scenarios/schema.ts";
+import { sloForms } from "../../scenarios/slo-forms.ts";
 import { counterexampleSchema, findingSchema, type JudgedConsistency } from "../consistency/index.ts";
 import {
   counterpartSchema,

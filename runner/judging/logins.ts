@@ -6,7 +6,7 @@ export function failedLogins({ notes }: Pick<History, "notes">) {
 }
 
 /** What a probe saw without a valid login says nothing about its service. */
-export function allowingForLogins(slo: SloFacts, history: History): SloFacts {
+export function adjustForFailedLogin(slo: SloFacts, history: History): SloFacts {
   const failed = history.faults.length > 0 && failedLogins(history).find(({ probes }) => probes.includes(slo.probe));
   return failed
     ? { ...slo, verdict: "inconclusive", used: null, basis: { code: "login-failed", origin: failed.origin } }

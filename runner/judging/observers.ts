@@ -27,9 +27,9 @@ export function byObservers(
   history: History,
   judge: Judge,
 ): SloFacts {
-  if (wanted === undefined) return allowingForClocks(probe, part, history, judge);
+  if (wanted === undefined) return adjustForClockSkew(probe, part, history, judge);
   const each = [...Map.groupBy(probe.streams, ({ by }) => by!.observer)]
-    .map(([observer, streams]) => ({ observer, slo: allowingForClocks({ ...probe, streams }, part, history, judge) }))
+    .map(([observer, streams]) => ({ observer, slo: adjustForClockSkew({ ...probe, streams }, part, history, judge) }))
     .sort((a, b) => rank[a.slo.verdict] - rank[b.slo.verdict] || (a.slo.used ?? 0) - (b.slo.used ?? 0));
   const of = each.length;
   const needed = wanted === "all" ? of : wanted === "any" ? 1 : Math.ceil((of * Number.parseFloat(wanted)) / 100);
@@ -39,7 +39,7 @@ export function byObservers(
 }
 
 /** On an observer's clock, the SLO's part of the run may be a little longer or shorter. The verdict must not care. */
-function allowingForClocks(probe: ProbeHistory, part: Window | null, history: History, judge: Judge): SloFacts {
+function adjustForClockSkew(probe: ProbeHistory, part: Window | null, history: History, judge: Judge): SloFacts {
   const observers = [...new Set(probe.streams.map(({ by }) => by!.observer))];
   const blind = joined(
     observers.flatMap((name) => (name === "here" ? history.blind : (history.observers.get(name)?.blind ?? []))),

@@ -1,4 +1,5 @@
 /** What firedrill's own stalls are to blame for. Nothing here changes a verdict. */
+import { numericLimit } from "../../scenarios/slo-forms.ts";
 import { exitCodes, type Bar } from "../core/index.ts";
 import type { JudgedRun, JudgedSlo } from "./judged-run.ts";
 import { stalledMs } from "./observations.ts";
@@ -42,7 +43,7 @@ function isUndecidedByStall({ basis, measure, slo, lag, exercise }: JudgedSlo): 
       return basis.gap?.stalledMs !== undefined;
     case "recovered":
       if (basis.isOnlyStalled) return true;
-      return measure?.code === "recovery" && measure.length.max - (basis.stalledMs ?? -Infinity) <= slo.recoversWithin!;
+      return measure?.code === "recovery" && measure.length.max - (basis.stalledMs ?? -Infinity) <= numericLimit(slo)!;
     case "measured":
       return basis.stalledMs !== undefined;
     default:
@@ -69,7 +70,7 @@ function holdsWithout(stallMs: number, { measure }: Finding, { slo, probe, windo
   const within = ({ min, max }: Bar): number => stalledMs(blind, min, max);
   switch (measure.code) {
     case "share":
-      return explains(measure.unknown) && (measure.of - measure.failed) / measure.of >= slo.availability!;
+      return explains(measure.unknown) && (measure.of - measure.failed) / measure.of >= numericLimit(slo)!;
     case "latency":
       return measure.percentiles.every(({ length, limitMs }) =>
         length.max === Infinity ? explains(measure.unknown) : length.max - stallMs <= limitMs,
@@ -79,7 +80,7 @@ function holdsWithout(stallMs: number, { measure }: Finding, { slo, probe, windo
     case "outage":
       return probe.streams
         .flatMap((stream) => outagesIn(stream, window))
-        .every(({ start, end, length }) => end && length.max - within(start) - within(end) <= slo.longestOutage!);
+        .every(({ start, end, length }) => end && length.max - within(start) - within(end) <= numericLimit(slo)!);
     default:
       return false;
   }

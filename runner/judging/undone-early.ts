@@ -9,7 +9,7 @@ export function undoneEarlyIn({ notes }: Pick<History, "notes">): RunFacts["run"
 }
 
 /** What held under shortened faults wasn't tested, and neither was what only broke because they were gone. */
-export function allowingForEarlyUndo(facts: SloFacts, history: History): SloFacts {
+export function adjustForEarlyUndo(facts: SloFacts, history: History): SloFacts {
   const early = history.notes.find(({ fact }) => fact.code === "undone-early" || fact.code === "watching");
   if (!early) return facts;
   const { verdict, basis, form } = facts;

@@ -1,3 +1,4 @@
+import { toleranceOf } from "../../scenarios/slo-forms.ts";
 import { limitsOutages, needsFailover } from "../core/index.ts";
 import { faultBar, planOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
@@ -85,7 +86,7 @@ function failingSinceMs({ observations }: StreamHistory, { fromMs, toMs }: Windo
  *
  * @param judgeIn judges the same SLO in another part of the run
  */
-export function allowingForUndo(
+export function adjustForOutageUntilUndo(
   facts: SloFacts,
   probe: ProbeHistory,
   history: History,
@@ -100,10 +101,10 @@ export function allowingForUndo(
   const wouldBreak = ({ downShare, isOutage, inForce }: FailureAtUndo): boolean => {
     if (slo.availability !== undefined)
       return 1 - downShare < slo.availability || judgeIn(inForce).verdict === "broken";
-    if (isOutage || slo.errorBudget) return true;
+    if (isOutage || toleranceOf(slo).totalOutageMs !== undefined) return true;
     // Where the drill says which share of the checks may fail, that SLO decides.
     const hasShare = started.scenario.slos.some((one) => one.probe === slo.probe && one.availability !== undefined);
-    return slo.recoversWithin !== undefined && !hasShare;
+    return toleranceOf(slo).recoveryMs !== undefined && !hasShare;
   };
   const failures = failuresAtUndo(probe, history).filter(wouldBreak);
   const unproven = failures.find(({ fault }) => needsFailover(slo, fault, started.scenario, plan));

@@ -1,3 +1,4 @@
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { exitCodes, workOfCommand, type Bar, type ExitCode } from "../core/index.ts";
 import { effectOf, healedAtMs, endedByOthers, isInDoubt, tookHold, unnoticed, untried } from "./effect.ts";
 import type { CallersFacts } from "./facts/callers.ts";
@@ -234,8 +235,8 @@ function whyNotHeld(
 }
 
 /** By what matters most: lost data, doubled writes, something that is still down, failed requests, any other figure over its limit. */
-function weightOf({ form, measure, counts, verdict, noun }: SloFacts): number {
-  if (form === "consistent" || form === "lossless" || form === "rpo") return 4;
+function weightOf({ slo, measure, counts, verdict, noun }: SloFacts): number {
+  if (definitionOf(slo).detects) return 4;
   if (noun !== undefined) return 3;
   if (measure.code === "no-recovery") return 2;
   return verdict === "broken" && counts === "requests" ? 1 : 0;

@@ -1,3 +1,4 @@
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { managedKinds, type Bar, type Target } from "../core/index.ts";
 import { faultBar, hitBar } from "./fault-times.ts";
 import type { RecoveryFacts, StepFacts } from "./judged-run.ts";
@@ -106,8 +107,7 @@ export function sloMet(fault: FaultHistory, input: WaterfallInput): Step[] {
   const endMs = windowOf(input).toMs;
   const step = sloStep;
   const found = scenario.slos.flatMap((slo) => {
-    const probe =
-      (slo.never ?? slo.firesWithin) === undefined ? input.probes.find(({ name }) => name === slo.probe) : undefined;
+    const probe = !definitionOf(slo).expectsBadAnswers && input.probes.find(({ name }) => name === slo.probe);
     return probe
       ? [
           {

@@ -1,3 +1,4 @@
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { rounded, type Bar } from "../core/index.ts";
 import { notRead } from "../journal/index.ts";
 import { fatesOfEvents } from "./events.ts";
@@ -113,9 +114,9 @@ function stalled({ blind, probe, window }: SloInput): SloBasis | undefined {
 }
 
 /** After a recovery that timed out, the read-back can prove a loss, but not that none is still to come. */
-export function allowingForUnrest(slo: SloFacts, { rules, returned }: History): SloFacts {
+export function adjustForIncompleteRecovery(slo: SloFacts, { rules, returned }: History): SloFacts {
   const isAtRest = !returned || (returned.missing.length === 0 && returned.unknown === undefined);
-  return rules >= 4 && !isAtRest && slo.verdict === "held" && ["lossless", "rpo", "duplicates"].includes(slo.form)
+  return rules >= 4 && !isAtRest && slo.verdict === "held" && definitionOf(slo.slo).needs === "writes"
     ? { ...slo, verdict: "inconclusive", used: null, basis: { code: "not-at-rest" } }
     : slo;
 }

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
+import { toleranceOf } from "../../scenarios/slo-forms.ts";
 import {
   listed,
   type Expectation,
@@ -62,9 +63,10 @@ function lasting({ faults }: Scenario, isKilled: boolean): string {
 }
 
 function expectationOf(slo: Slo, { down, says }: Prediction): Expectation[] {
-  const { name, always, longestOutage, recoversWithin, availability } = slo;
-  const timed = longestOutage !== undefined ? "longest outage" : recoversWithin !== undefined ? "recovery" : undefined;
-  if (timed === undefined && !always && availability === undefined) return [];
+  const { name, always } = slo;
+  const { failedShare, outageMs, recoveryMs } = toleranceOf(slo);
+  const timed = outageMs !== undefined ? "longest outage" : recoveryMs !== undefined ? "recovery" : undefined;
+  if (timed === undefined && failedShare === undefined) return [];
   const base = { slo: name, runs: 0 };
   if (down === "no")
     return [

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import {
   messageOf,
   type Clock,
@@ -146,7 +147,7 @@ export class TargetRecords {
     const pods = [...owners].flatMap((key) => indexPods(inventory.kubernetes).byOwner.get(key) ?? []);
     const hosts = all.filter((one) => one.code === "host");
     // Stateless services connect to each other as they please.
-    const isAboutData = this.#input.scenario?.slos.some(({ lossless, rpo }) => (lossless ?? rpo) !== undefined);
+    const isAboutData = this.#input.scenario?.slos.some((slo) => definitionOf(slo).detects === "data-loss");
     const lookups = faults.flatMap((plan) => this.#lookups(plan, {}, inventory)());
     const errors = await Promise.all([
       this.#lookupChecks.preflight(lookups, inventory, signal),

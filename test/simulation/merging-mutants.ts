@@ -11,9 +11,9 @@ export const mergingMutants: readonly Mutant[] = [
   {
     name: "an observer that stops is left out",
     file: "runner/judging/observers.ts",
-    code: "if (wanted === undefined) return allowingForClocks(probe,",
+    code: "if (wanted === undefined) return adjustForClockSkew(probe,",
     instead:
-      "if (wanted === undefined) return allowingForClocks({ ...probe, streams: probe.streams.filter((one) => absencesOf(one, probe, windowOf(history)).length === 0) },",
+      "if (wanted === undefined) return adjustForClockSkew({ ...probe, streams: probe.streams.filter((one) => absencesOf(one, probe, windowOf(history)).length === 0) },",
   },
   {
     name: "a batch that is handed over twice counts twice",

@@ -3,6 +3,7 @@ import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime, time } from "../../../runner/core/durations.ts";
 import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
+import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
 import { total, traitsOf } from "../probes.ts";
@@ -83,7 +84,7 @@ export function userImpact(run: RunFacts): string | undefined {
   );
   if (limit?.measure.code !== "outage" || limit.measure.length.max < longest.length.min)
     return `${whoFailed(worst)} for ${lengthInWords(longest.length, longest.lengthMs)}${allowed}`;
-  const [{ length, bestMs }, limitMs] = [limit.measure, limit.slo.longestOutage!];
+  const [{ length, bestMs }, limitMs] = [limit.measure, limitOf(limit)];
   const lasted = lengthInWords(length.min < 0.9 * longest.length.min ? { ...length, min: 0 } : length, bestMs, limitMs);
   return `${whoFailed(worst)} for ${lasted}, within the limit of ${time(limitMs)}${aside(label)}`;
 }

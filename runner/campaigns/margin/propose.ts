@@ -1,4 +1,5 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
+import { downtimeLimitMs } from "../../../scenarios/slo-forms.ts";
 import { Refused, type Expectation } from "../../core/index.ts";
 import type { Prepared } from "../../planning/index.ts";
 import type { Interval } from "./search.ts";
@@ -62,8 +63,8 @@ export async function proposalOf(values: readonly number[], planAt: PlanAt): Pro
 function expectedToBreak({ scenario, expects }: Planned): Expectation | undefined {
   const lastsMs = Math.max(0, ...scenario.faults.map((fault) => fault.for ?? fault.minDuration ?? 0));
   return expects.find(({ slo, verdict }) => {
-    const { longestOutage, recoversWithin = Infinity } = scenario.slos.find(({ name }) => name === slo)!;
+    const limitMs = downtimeLimitMs(scenario.slos.find(({ name }) => name === slo)!) ?? Infinity;
     // Without a verdict, its probe is expected to be down while the fault lasts.
-    return verdict === undefined ? lastsMs >= (longestOutage ?? recoversWithin) : verdict === "broken";
+    return verdict === undefined ? lastsMs >= limitMs : verdict === "broken";
   });
 }

@@ -1,5 +1,6 @@
 /** Which failures of a Service's callers a drill asks for, and how many others it tolerates. */
 import type { Slo } from "../../../scenarios/schema.ts";
+import { toleranceOf } from "../../../scenarios/slo-forms.ts";
 import { faultTraits } from "../../core/index.ts";
 import { faultBar, injectionsOf, planOf } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
@@ -62,7 +63,7 @@ export function limitsFor(service: string, history: History, slos: readonly SloF
   if (own.length > 0) return own;
   if (isSubject(service, history)) {
     // The drill says nothing about these requests, so they may fail for as long as anything may take to recover.
-    const deadlines = slos.flatMap(({ slo }) => (slo.recoversWithin ? limitOf(slo, wholeRun, history)! : []));
+    const deadlines = slos.flatMap(({ slo }) => (toleranceOf(slo).recoveryMs ? limitOf(slo, wholeRun, history)! : []));
     return deadlines.sort((a, b) => b.fromMs - a.fromMs).slice(0, 1);
   }
   // A bystander may fare no worse than what the drill is about.
@@ -72,20 +73,15 @@ export function limitsFor(service: string, history: History, slos: readonly SloF
 
 function limitOf(slo: Slo, window: Window | undefined, { faults, endMs }: History): Limit | undefined {
   if (!window) return undefined;
-  const { always, availability, longestOutage, recoversWithin, errorBudget: budget, from } = slo;
+  const { failedShare, outageMs, totalOutageMs, recoveryMs } = toleranceOf(slo);
   const named = { ...window, slo: slo.name };
-  if (always) return { ...named, share: 0 };
-  if (availability !== undefined) return { ...named, share: 1 - availability };
-  if (longestOutage !== undefined) return { ...named, outageMs: longestOutage };
-  if (budget) {
-    const lengthMs = Math.max(1, Math.min(endMs, window.toMs) - window.fromMs);
-    return { ...named, share: (budget.spend * (1 - budget.slo) * budget.window) / lengthMs };
-  }
-  if (recoversWithin === undefined) return undefined;
-  const lastMs = Math.max(
-    0,
-    ...(from === undefined ? faults : injectionsOf(from, faults)).map((one) => faultBar(one).max),
-  );
+  if (failedShare !== undefined) return { ...named, share: failedShare };
+  if (outageMs !== undefined) return { ...named, outageMs };
+  if (totalOutageMs !== undefined)
+    return { ...named, share: totalOutageMs / Math.max(1, Math.min(endMs, window.toMs) - window.fromMs) };
+  if (recoveryMs === undefined) return undefined;
+  const timed = slo.from === undefined ? faults : injectionsOf(slo.from, faults);
+  const lastMs = Math.max(0, ...timed.map((one) => faultBar(one).max));
   const nextMs = Math.min(...faults.map(({ intentMs }) => intentMs).filter((ms) => ms > lastMs));
-  return { ...named, share: 0, fromMs: lastMs + recoversWithin, toMs: nextMs };
+  return { ...named, share: 0, fromMs: lastMs + recoveryMs, toMs: nextMs };
 }

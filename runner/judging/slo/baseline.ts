@@ -1,3 +1,4 @@
+import { downtimeLimitMs, toleranceOf } from "../../../scenarios/slo-forms.ts";
 import type { Outage, SloFacts } from "../judged-run.ts";
 import { failureLogOf, type Failure } from "../partial/failures.ts";
 import type { History, ProbeHistory, StreamHistory } from "../run-history.ts";
@@ -12,7 +13,11 @@ interface Counts {
 const nearly = 0.8;
 
 /** A fault can't be blamed for what the service did without it: such an SLO is inconclusive instead of broken. */
-export function allowingForBaseline(facts: SloFacts, probe: ProbeHistory | undefined, history: History): SloFacts {
+export function adjustForBaselineFailures(
+  facts: SloFacts,
+  history: History,
+  probe: ProbeHistory | undefined,
+): SloFacts {
   const { slo, part, verdict, measure } = facts;
   if (history.rules < 5 || verdict !== "broken" || !probe || !part || probe.wall !== undefined) return facts;
   if (probe.traits.isSecurityCheck || probe.streams.some(({ isLost }) => isLost)) return facts;
@@ -27,7 +32,7 @@ export function allowingForBaseline(facts: SloFacts, probe: ProbeHistory | undef
     used: null,
     basis: { code: "failing-before", failed, of },
   };
-  const limitMs = slo.longestOutage ?? slo.recoversWithin;
+  const limitMs = downtimeLimitMs(slo);
   if (limitMs !== undefined && isUsualShare({ failed, of }, probe, part, limitMs)) return excused;
   // A service that never came back is worse off than one that did before.
   if (measure.code === "no-recovery") return facts;
@@ -38,7 +43,7 @@ export function allowingForBaseline(facts: SloFacts, probe: ProbeHistory | undef
   const isAsLong = beforeMs >= nearly * afterMs;
   const isAsBad =
     slo.availability === undefined
-      ? (slo.always ?? slo.errorBudget ?? limitMs) !== undefined && isAsLong && beforeMs >= (limitMs ?? 0)
+      ? Object.keys(toleranceOf(slo)).length > 0 && isAsLong && beforeMs >= (limitMs ?? 0)
       : failed / of > 1 - slo.availability;
   return isAsBad ? excused : facts;
 }

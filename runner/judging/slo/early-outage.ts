@@ -1,3 +1,4 @@
+import { toleranceOf } from "../../../scenarios/slo-forms.ts";
 import type { Outage, SloFacts } from "../judged-run.ts";
 import { measuredIn, type History, type ProbeHistory, type StreamHistory } from "../run-history.ts";
 import { isCertain, notMeasured } from "./finding.ts";
@@ -6,11 +7,11 @@ import { isCertain, notMeasured } from "./finding.ts";
  * Other people don't wait for firedrill's baseline, so an outage in it may be the one that the run was started for. It
  * isn't measured, and so an SLO that it could have broken doesn't hold.
  */
-export function allowingForEarlyOutage(facts: SloFacts, probe: ProbeHistory | undefined, history: History): SloFacts {
+export function adjustForEarlyOutage(facts: SloFacts, history: History, probe: ProbeHistory | undefined): SloFacts {
   if (history.rules < 4 || facts.verdict !== "held" || measuredIn(history)?.of !== "others") return facts;
-  const limitMs = facts.slo.longestOutage ?? 0;
-  // These count failed checks, so answers that were only late wouldn't have broken them during the measurement either.
-  const ignoresLate = history.rules >= 5 && (facts.form === "always" || facts.form === "availability");
+  const { failedShare, outageMs: limitMs = 0 } = toleranceOf(facts.slo);
+  // A share counts failed checks, so answers that were only late wouldn't have broken it during the measurement either.
+  const ignoresLate = history.rules >= 5 && failedShare !== undefined;
   const couldBreak = ({ length, late }: Outage): boolean => length.max > limitMs && !(late && ignoresLate);
   for (const stream of probe?.streams ?? []) {
     const outage = stream.outages.find((one) => isEarly(one, stream) && couldBreak(one));

@@ -16,7 +16,11 @@ const minRequests = 3;
 const minBreakerTimeoutMs = 250;
 
 /** Adds what the fault did to the requests. An SLO that held without their using the dependency is inconclusive. */
-export function allowingForExercise(facts: SloFacts, probe: ProbeHistory | undefined, history: History): SloFacts {
+export function adjustForUnusedDependency(
+  facts: SloFacts,
+  history: History,
+  probe: ProbeHistory | undefined,
+): SloFacts {
   if (facts.slo.exercises === undefined) return facts;
   const exercise = exerciseOf(facts.slo.exercises, probe, history);
   return facts.verdict !== "held" || exercise.value === "exercised"

@@ -1,3 +1,4 @@
+import { definitionOf } from "../../../scenarios/slo-forms.ts";
 import { shortName } from "../../core/index.ts";
 import { fatesOfEvents, firstArrivals, orderOf } from "../events.ts";
 import { timeLost, type Fates } from "../fates.ts";
@@ -85,10 +86,8 @@ function judgeFates(input: SloInput, read: (fates: Fates) => Reading): Finding {
 function fatesOf(input: SloInput): Fates | undefined {
   const { slo, events, writes, window } = input;
   if (writes) return fatesOfWrites(writes, input);
-  return (
-    events &&
-    (slo.lossless || slo.rpo !== undefined ? fatesOfStoredEvents(events, input) : fatesOfEvents(events, window))
-  );
+  if (!events) return undefined;
+  return definitionOf(slo).detects === "data-loss" ? fatesOfStoredEvents(events, input) : fatesOfEvents(events, window);
 }
 
 function noneOf(numbers: readonly number[], input: SloInput): Pick<Reading, "used" | "broken"> {

@@ -1,4 +1,5 @@
-import { sloForms, type Slo, type SloForm } from "../../../scenarios/schema.ts";
+import type { Slo } from "../../../scenarios/schema.ts";
+import { definitionOf, downtimeLimitMs, formOf, type SloForm } from "../../../scenarios/slo-forms.ts";
 import { faultTraits, isKill, type Bar, type Expectation, type Target } from "../../core/index.ts";
 import { concerns } from "../causes/trouble.ts";
 import type { SloBasis, Surprise } from "../facts/slo.ts";
@@ -51,7 +52,7 @@ export function judgeSlo({
   ...input
 }: Omit<SloInput, "window"> & { readonly window: Window | null }): SloFacts {
   const { slo } = input;
-  const form = sloForms.find((one) => slo[one] !== undefined)!;
+  const form = formOf(slo);
   const isWall = input.probe.wall !== undefined;
   const noun = input.writes?.noun ?? (input.probe.traits.recordsWrites && "write");
   const about = {
@@ -60,11 +61,11 @@ export function judgeSlo({
     form,
     slo,
     counts: isWall ? "attempts" : countsRequests(input.probe) ? "requests" : "answers",
-    ...(noun && (slo.lossless ?? slo.duplicates ?? slo.rpo) !== undefined && { noun }),
+    ...(noun && definitionOf(slo).needs === "writes" && { noun }),
   } as const;
   if (input.faults.length === 0) return { ...about, ...notMeasured({ code: "no-fault" }) };
   if (!window) return { ...about, ...notMeasured({ code: "no-time-after-fault" }) };
-  const down = input.faults.some(isMeasured) ? downBefore(input.probe) : undefined;
+  const down = input.faults.some(isMeasured) ? earlierOutage(input.probe) : undefined;
   const whole = { ...input, window };
   return {
     ...about,
@@ -76,7 +77,7 @@ export function judgeSlo({
 }
 
 /** An outage that predates the measured work wasn't caused by it. */
-function downBefore({ streams }: ProbeHistory): SloBasis | undefined {
+function earlierOutage({ streams }: ProbeHistory): SloBasis | undefined {
   return streams.flatMap(({ name, outages }) =>
     outages
       .filter(({ start, end }) => start.max < 0 && (end?.min ?? Infinity) > 0)
@@ -85,12 +86,12 @@ function downBefore({ streams }: ProbeHistory): SloBasis | undefined {
 }
 
 /**
- * For a probe that lags, like an alarm: held only by all answers that may be about the SLO's part of the run, broken
- * only by those that must be.
+ * Some probes lag behind the platform, as an alarm does. Their SLO only holds if it does for all answers that may be
+ * about its part of the run, and is only broken by answers that must be.
  *
  * @param part null when the run has no such part
  */
-export function allowingForDelay(
+export function adjustForProbeLag(
   probe: ProbeHistory | undefined,
   part: Window | null,
   history: History,
@@ -123,7 +124,7 @@ export function allowingForDelay(
 }
 
 /** In a run that ended early, an SLO that held so far proves nothing. */
-export function unwatched(slo: SloFacts, { rules, ended }: Pick<History, "rules" | "ended">): SloFacts {
+export function adjustForUnfinishedRun(slo: SloFacts, { rules, ended }: Pick<History, "rules" | "ended">): SloFacts {
   if (rules < 2 || slo.verdict !== "held" || ended?.outcome === "finished") return slo;
   const soFar = ended === null && slo.used !== null && { usedSoFar: slo.used };
   const basis = { code: "unwatched", hasEnded: ended !== null, ...soFar } as const;
@@ -138,15 +139,16 @@ export function unwatched(slo: SloFacts, { rules, ended }: Pick<History, "rules"
 export function partOf(
   history: Pick<History, "phases" | "endMs" | "faults" | "started" | "plan" | "rules">,
   recoveries: readonly RecoveryFacts[],
-  { during = "all", availability, latency }: Pick<Slo, "during" | "availability" | "latency">,
+  slo: Pick<Slo, "during" | SloForm>,
 ): Window | null {
+  const { during = "all" } = slo;
   const whole = windowOf(history);
   if (during === "all") return whole;
   const overMs = Math.max(whole.fromMs, ...history.faults.map((fault) => endOf(fault, recoveries, history)));
   if (during === "fault") {
     // Setup and cleanup would dilute a share or a percentile with good answers.
     const spans = history.faults.map((fault) =>
-      (availability ?? latency) !== undefined && faultTraits(fault.kind, history.started).hasSetup
+      definitionOf(slo).isAggregate && faultTraits(fault.kind, history.started).hasSetup
         ? { fromMs: faultBar(fault).min, toMs: (fault.injectedMs ?? Infinity) + (fault.lastsMs ?? Infinity) }
         : whole,
     );
@@ -174,25 +176,25 @@ function endOf(
   return rules >= 4 && planned && isKill(planned) ? Math.max(undone.atMs, ...backMs) : undone.atMs;
 }
 
-/** Other keys of a selection can't be matched against a target. */
-const comparable = new Set(["role", "namespace", "owner"]);
+/** Only these keys of a probe's selection can be matched against a target. */
+const matchableKeys = new Set(["role", "namespace", "owner"]);
 
-interface Away {
+interface Downtime {
   readonly target: string;
   readonly length: Bar;
 }
 
 /**
- * An SLO on downtime can't be better than the recovery table if both cover the same things: control planes may report
- * a loss late. The table's extra time then goes into the error bar, and decides.
+ * Control planes may report a loss late, so a probe can measure less downtime than a target that it counts really had.
+ * The SLO's error bar is then widened to the target's downtime, and judged again.
  */
-export function noBetterThanTable(
+export function widenToTargetDowntime(
   slo: SloFacts,
-  probe: ProbeHistory | undefined,
   history: History,
+  probe: ProbeHistory | undefined,
   recoveries: readonly RecoveryFacts[],
 ): SloFacts {
-  const limitMs = slo.slo.longestOutage ?? slo.slo.recoversWithin;
+  const limitMs = downtimeLimitMs(slo.slo);
   const [measured] = slo.times ?? [];
   if (
     history.rules < 2 ||
@@ -200,19 +202,20 @@ export function noBetterThanTable(
     limitMs === undefined ||
     !measured ||
     !probe ||
-    wereAsked(probe, history)
+    werePodsProbed(probe, history)
   )
     return slo;
-  const longest = awayIn(probe, history, recoveries).reduce<Away | undefined>(
+  const longest = targetDowntimes(probe, history, recoveries).reduce<Downtime | undefined>(
     (a, b) => (a && a.length.min >= b.length.min ? a : b),
     undefined,
   );
   if (!longest || longest.length.min <= measured.length.max + probe.everyMs) return slo;
   const length = { min: measured.length.min, max: longest.length.max };
+  const code = definitionOf(slo.slo).countsFromFault ? "recovery" : "outage";
   return {
     ...slo,
     verdict: atMost(length, limitMs),
-    measure: { code: slo.form === "longestOutage" ? "outage" : "recovery", length, bestMs: longest.length.min },
+    measure: { code, length, bestMs: longest.length.min },
     basis: { code: "slower-target", target: longest.target, took: longest.length, reported: measured.length },
     used: usedOf(longest.length.min, limitMs),
     times: [timeOf(measured.of, length, longest.length.min)],
@@ -220,23 +223,23 @@ export function noBetterThanTable(
 }
 
 /** The pods' own answers are better evidence than what Kubernetes reported. */
-function wereAsked({ name }: ProbeHistory, { asked }: History): boolean {
+function werePodsProbed({ name }: ProbeHistory, { asked }: History): boolean {
   const workloads = asked.get(name) ?? [];
   return workloads.length > 0 && workloads.every(({ way, unchecked }) => way !== undefined && unchecked === undefined);
 }
 
-/** How long each thing that a probe counts was down; empty if the probe accepts fewer than all. */
-function awayIn(probe: ProbeHistory, history: History, recoveries: readonly RecoveryFacts[]): Away[] {
+/** How long each target that a probe counts was down. The list is empty if the probe accepts fewer than all. */
+function targetDowntimes(probe: ProbeHistory, history: History, recoveries: readonly RecoveryFacts[]): Downtime[] {
   const spec = history.started.scenario.probes[probe.name];
   const steps = probe.traits.recoverySteps;
-  if (!spec || !steps || "atLeast" in spec || Object.keys(spec.select ?? {}).some((key) => !comparable.has(key)))
+  if (!spec || !steps || "atLeast" in spec || Object.keys(spec.select ?? {}).some((key) => !matchableKeys.has(key)))
     return [];
-  const isMeant = (target: Target): boolean =>
+  const isCounted = (target: Target): boolean =>
     probe.traits.layer === "nodes"
       ? target.node !== undefined && target.kind !== "pod"
       : concerns(probe, target, history);
   return history.faults.flatMap((fault) => {
-    const names = new Set(fault.targets.filter(isMeant).map(({ name }) => name));
+    const names = new Set(fault.targets.filter(isCounted).map(({ name }) => name));
     return recoveries
       .filter((one) => one.fault === fault.id && names.has(one.target))
       .flatMap(({ target, steps: its }) => {

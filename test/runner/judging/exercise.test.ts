@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { SloFacts } from "../../../runner/judging/index.ts";
 import type { History, ProbeHistory } from "../../../runner/judging/run-history.ts";
-import { allowingForExercise } from "../../../runner/judging/slo/exercise.ts";
+import { adjustForUnusedDependency } from "../../../runner/judging/slo/exercise.ts";
 import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
 
 /** An SLO that held, on 20 good requests a second. @param delayAt by the time since the fault */
@@ -23,10 +23,10 @@ function judged(delayAt: (ms: number) => number, { attempts = [500], lastsMs = 1
     undoRecord: {},
     undone,
   };
-  const { verdict, exercise } = allowingForExercise(
+  const { verdict, exercise } = adjustForUnusedDependency(
     { verdict: "held", slo: { exercises: "db" } } as SloFacts,
-    { timeoutMs: 8_000, streams: [{ requests: { windows } }] } as unknown as ProbeHistory,
     { faults: [fault], phases: [], rules } as unknown as History,
+    { timeoutMs: 8_000, streams: [{ requests: { windows } }] } as unknown as ProbeHistory,
   );
   return `${verdict}: ${exercise?.value}`;
 }

@@ -1,3 +1,4 @@
+import { downtimeLimitMs } from "../../../../scenarios/slo-forms.ts";
 import { probesOfEntryUrl } from "../../../environment/index.ts";
 import type { Milestone } from "../../../journal/index.ts";
 import type { JudgedRun, JudgedStream } from "../../../judging/index.ts";
@@ -102,7 +103,7 @@ export function timelineOf(
     fault: { fromMs: faultMs, toMs: faultMs + (fault.undone?.atMs ?? run.endMs) },
     limitMs: slos
       .filter(({ probe }) => clients.some(({ name }) => name === probe))
-      .flatMap(({ slo }) => slo.recoversWithin ?? slo.longestOutage ?? [])[0],
+      .flatMap(({ slo }) => downtimeLimitMs(slo) ?? [])[0],
   };
 }
 

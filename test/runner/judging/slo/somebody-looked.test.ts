@@ -4,7 +4,7 @@ import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
 import type { RawObservation } from "../../../../runner/journal/entries.ts";
 import type { Stall } from "../../../../runner/judging/observations.ts";
 import type { JudgedRun } from "../../../../runner/judging/judged-run.ts";
-import { sloForms, type SloForm } from "../../../../scenarios/schema.ts";
+import { sloForms, type SloForm } from "../../../../scenarios/slo-forms.ts";
 import { judge } from "../../../judged.ts";
 import { answers, drill, JournalBuilder, timeline } from "../../journal-builder.ts";
 import { probeSimulated, type TrueOutage } from "../../simulated-service.ts";
