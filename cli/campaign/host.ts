@@ -1,7 +1,7 @@
 /** Connects the campaign engine to real platforms, processes and receivers. */
 import { howToRecover } from "../../reports/words/endings.ts";
 import { campaignWords } from "../../reports/words/gate.ts";
-import type { CampaignHost, DrillCall, Lack } from "../../runner/campaigns/index.ts";
+import type { CampaignHost, DrillCall, HealthProblem } from "../../runner/campaigns/index.ts";
 import { exitCodes, ExpectedError, messageOf, realClock } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
@@ -105,16 +105,13 @@ async function checkHealth(
   if (environment.enter && steppedInto() === undefined) {
     const { exitCode, printed, error } = await query(setup, ["status", "--health", ...flags], stop);
     if (printed && (exitCode === exitCodes.held || exitCode === exitCodes.inconclusive))
-      return printed as { lacks: Lack[] };
+      return printed as { problems: HealthProblem[] };
     throw new ExpectedError(error);
   }
   // What it finds goes into the campaign's files, and may quote a server.
   try {
-    const { lacks, inventory } = await healthCheck(environment, { out: setup.out, stop, warn: warnOnce });
-    return {
-      lacks: lacks.map((lack) => ({ ...lack, what: mask.text(lack.what), why: mask.text(lack.why) })),
-      inventory,
-    };
+    const { problems, inventory } = await healthCheck(environment, { out: setup.out, stop, warn: warnOnce });
+    return { problems: mask.data(problems), inventory };
   } catch (error) {
     throw new ExpectedError(mask.text(messageOf(error)));
   }

@@ -1,6 +1,6 @@
 import { markFindingInWords } from "../../reports/words/marks.ts";
 import { statusWords } from "../../reports/words/status.ts";
-import { failingMembers, lacksOf, type Lack } from "../../runner/campaigns/index.ts";
+import { failingMembers, healthProblems, type HealthProblem } from "../../runner/campaigns/index.ts";
 import { advice, messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { discover, requireVerifiedTls } from "../../runner/planning/index.ts";
@@ -19,7 +19,7 @@ interface HealthCheckOptions {
 export function healthCheck(
   environment: Environment,
   options: HealthCheckOptions,
-): Promise<{ lacks: Lack[]; inventory: Inventory }> {
+): Promise<{ problems: HealthProblem[]; inventory: Inventory }> {
   const { stop } = options;
   // Credentials that only read the platform may have no right to the lock.
   const withoutLock = (error: unknown): [] => {
@@ -46,8 +46,11 @@ export function healthCheck(
     const marked = [
       ...refusals.map(markFindingInWords),
       ...lost.map((record) => statusWords.broken({ what: statusWords.lost(record), todo: advice("recover --sweep") })),
-    ].map((why) => ({ what: environment.name, why, isError: true as const, mayBeMeant: false }));
-    return { lacks: [...lacksOf(inventory), ...(await failingMembers(inventory, world, stop)), ...marked], inventory };
+    ].map(
+      (message) => ({ resource: { kind: "environment", name: environment.name }, code: "error", message }) as const,
+    );
+    const failing = await failingMembers(inventory, world, stop);
+    return { problems: [...healthProblems(inventory), ...failing, ...marked], inventory };
   });
 }
 

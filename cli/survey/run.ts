@@ -16,7 +16,7 @@ import {
   stopForEntryUrl,
   SurveyCells,
   surveyExitCode,
-  toleratedLacks,
+  toleratedProblems,
   type Campaign,
   type CellSources,
   type GateOutcome,
@@ -109,7 +109,7 @@ export async function runSurvey(campaign: Campaign, planned: Survey): Promise<nu
         signal: campaign.signal,
       }),
     }),
-    tolerates: toleratedLacks(plan),
+    tolerates: toleratedProblems(plan),
     stopAfter: ({ judged }) => stopForEntryUrl(plan, judged),
     reporters: [cells, recorder, progress],
   });

@@ -5,7 +5,7 @@ import type {
   EndedRun,
   GateOutcome,
   GateResult,
-  Lack,
+  ProblemDescription,
   Objections,
   StopReason,
   Unhealthy,
@@ -132,10 +132,10 @@ export function stopInWords(stop: StopReason, of = "gate"): string {
 export function unhealthyInWords(found: Unhealthy): string {
   if (found.code === "unchecked")
     return `${found.of === "health" ? "its health" : "whether a fault was left in force"} could not be checked: ${found.why}`;
-  return found.code === "lack" ? lackText(found.lack) : found.text;
+  return found.code === "lack" ? problemText(found.lack) : found.text;
 }
 
-export function lackText({ what, why, isError }: Lack): string {
+export function problemText({ what, why, isError }: ProblemDescription): string {
   return `${what} ${isError ? "is not healthy: " : ""}${why}`;
 }
 
@@ -230,8 +230,8 @@ export const campaignWords = {
     `${kind} ${id} has stopped, and a human is needed: ${stopInWords(stop, kind)}`,
 };
 
-export const waitingFor = (lacks: readonly Unhealthy[]): string =>
-  `waiting until the environment is healthy: ${lacks.map(unhealthyInWords).join("; ")}`;
+export const waitingFor = (found: readonly Unhealthy[]): string =>
+  `waiting until the environment is healthy: ${found.map(unhealthyInWords).join("; ")}`;
 
 /** @param code marks up a name */
 export function gateLine(result: GateResult, code: (name: string) => string): string {

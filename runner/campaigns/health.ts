@@ -5,44 +5,47 @@ import { routineChangeOf } from "../kubernetes-model/index.ts";
 import { isHealthy } from "../planning/index.ts";
 import { alarmsOf, membersThere, unitsOf, type World } from "../platform/index.ts";
 
-export interface Lack {
-  /** What it is about: `etcd member peer-3`. */
-  readonly what: string;
-  /** A predicate that follows `what`, such as `is not ready`, or an error message. */
-  readonly why: string;
-  readonly isError?: true;
-  /** It is about an Auto Scaling Group. */
-  readonly isGroup?: true;
-  /** It may be intentional, like a cordoned node, and only counts if it is new. */
-  readonly mayBeMeant: boolean;
-  /** How many pods a workload is short of. */
-  readonly missingPods?: number;
-  /** The processes of a group that are suspended. */
-  readonly suspended?: readonly string[];
+export interface Resource {
+  readonly kind: "environment" | "etcd" | "etcd-member" | "etcd-endpoint" | "group" | "node" | "workload" | "member";
+  readonly name: string;
+  /** The namespace of a workload, or the health check that lists a member. */
+  readonly scope?: string;
 }
 
-export type Unhealthy =
-  | { readonly code: "lack"; readonly lack: Lack }
-  /** A run has left something open; `text` says how to undo it. */
-  | { readonly code: "left"; readonly text: string }
-  | { readonly code: "unchecked"; readonly of: "health" | "leftovers"; readonly why: string };
+type Condition =
+  | { readonly code: "learner" | "not-following" | "not-ready" | "cordoned" }
+  | { readonly code: "error" | "alarm"; readonly message: string }
+  | { readonly code: "below-capacity" | "pods-not-ready"; readonly ready: number; readonly desired: number }
+  | { readonly code: "suspended"; readonly processes: readonly string[] };
+
+/** A problem is identified by its resource and its code. The other fields say how severe it is. */
+export type HealthProblem = Condition & { readonly resource: Resource };
+
+export const isSameResource = (a: Resource, b: Resource): boolean =>
+  a.kind === b.kind && a.name === b.name && a.scope === b.scope;
+
+/** Operators also cause these conditions on purpose, so a campaign only counts them if they are new. */
+export const mayBeIntentional = ({ code }: HealthProblem): boolean =>
+  code === "cordoned" || code === "suspended" || code === "pods-not-ready";
 
 /**
  * Why a platform isn't healthy. Every etcd member must be healthy and follow the leader, with no alarm raised; every
- * Auto Scaling Group must be at full size and able to launch; every node ready, unless an autoscaler is removing it; and every workload must have its
- * replicas.
+ * Auto Scaling Group must be at full size and able to launch; every node ready, unless an autoscaler is removing it;
+ * and every workload must have its replicas.
  */
-export function lacksOf(inventory: Inventory): Lack[] {
-  return [...lacksOfEtcd(inventory), ...lacksOfGroups(inventory), ...lacksOfCluster(inventory)];
+export function healthProblems(inventory: Inventory): HealthProblem[] {
+  return [...etcdProblems(inventory), ...groupProblems(inventory), ...clusterProblems(inventory)];
 }
 
-/** Those that are new or worse, or can't be intentional. */
-export function newLacks(lacks: readonly Lack[], before: readonly Lack[]): Lack[] {
-  const earlier = new Map(before.filter(({ mayBeMeant }) => mayBeMeant).map((lack) => [lack.what, lack]));
-  return lacks.filter(({ what, mayBeMeant, missingPods = 0, suspended = [] }) => {
-    const was = earlier.get(what);
-    if (!mayBeMeant || !was) return true;
-    return missingPods > (was.missingPods ?? 0) || suspended.some((one) => !was.suspended?.includes(one));
+/** The problems that are new or have become worse, or that can't be intentional. */
+export function newProblems(problems: readonly HealthProblem[], before: readonly HealthProblem[]): HealthProblem[] {
+  return problems.filter((now) => {
+    const was = before.find(({ code, resource }) => code === now.code && isSameResource(resource, now.resource));
+    if (now.code === "pods-not-ready" && was?.code === now.code)
+      return now.desired - now.ready > was.desired - was.ready;
+    if (now.code === "suspended" && was?.code === now.code)
+      return now.processes.some((name) => !was.processes.includes(name));
+    return !was || !mayBeIntentional(now);
   });
 }
 
@@ -52,104 +55,131 @@ export function newLacks(lacks: readonly Lack[], before: readonly Lack[]): Lack[
  * workload there may suffer from a drill, and still counts.
  */
 export function withoutRoutineChanges(
-  lacks: readonly Lack[],
-  { first, now }: Record<"first" | "now", Inventory>,
+  problems: readonly HealthProblem[],
+  inventories: Record<"first" | "now", Inventory>,
   { kubernetes }: Environment,
-): Lack[] {
+): HealthProblem[] {
   const own = [...(kubernetes?.namespaces ?? ["*"]), ...(kubernetes?.extraNamespaces ?? []), "kube-*"];
-  const known = new Map(first.kubernetes?.workloads.map((one) => [workloadSubject(one.ref, one.namespace), one]));
-  const routine = now.kubernetes?.workloads.flatMap((one) => {
-    const subject = workloadSubject(one.ref, one.namespace);
-    const change = routineChangeOf(known.get(subject), one);
-    const isOthers = !own.some((pattern) => matchesPattern(one.namespace, pattern));
-    return change === "scale-up" || (change === "rollout" && isOthers) ? [subject] : [];
+  return problems.filter(({ resource }) => {
+    const [first, now] = [inventories.first, inventories.now].map((inventory) =>
+      inventory.kubernetes?.workloads.find((one) => isSameResource(workloadResource(one), resource)),
+    );
+    if (!now) return true;
+    const change = routineChangeOf(first, now);
+    return change === "rollout" ? own.some((pattern) => matchesPattern(now.namespace, pattern)) : change !== "scale-up";
   });
-  const excused = new Set(routine);
-  return lacks.filter(({ what }) => !excused.has(what));
 }
 
-export const groupSubject = (name: string): string => `group ${shortName(name)}`;
-export const workloadSubject = (ref: string, namespace: string): string => `${ref} in ${namespace}`;
+export function workloadResource({ ref, namespace }: { ref: string; namespace: string }): Resource {
+  return { kind: "workload", name: ref, scope: namespace };
+}
 
-function lacksOfEtcd(inventory: Inventory): Lack[] {
+function* etcdProblems(inventory: Inventory): Iterable<HealthProblem> {
   const { members = [], strangers = [] } = inventory.etcd ?? {};
-  const sick = members.filter((member) => !isHealthy(member, inventory));
-  return [
-    ...sick.map((member) => ({
-      what: `etcd member ${member.name || member.id}`,
-      ...(member.learner
-        ? { why: "is only a learner" }
-        : member.silence === undefined
-          ? { why: "does not follow the leader" }
-          : { why: member.silence, isError: true as const }),
-      mayBeMeant: false,
-    })),
-    ...strangers.flatMap(({ endpoint, why, inPlaceOf }) =>
-      inPlaceOf === undefined
-        ? [{ what: `etcd endpoint ${endpoint}`, why, isError: true as const, mayBeMeant: false }]
-        : [],
-    ),
-    ...alarmsOf(inventory).map((why) => ({ what: "etcd", why, mayBeMeant: false })),
-  ];
+  for (const { id, name, learner, silence } of members.filter((member) => !isHealthy(member, inventory))) {
+    const resource = { kind: "etcd-member", name: name || id } as const;
+    if (learner) yield { resource, code: "learner" };
+    else if (silence === undefined) yield { resource, code: "not-following" };
+    else yield { resource, code: "error", message: silence };
+  }
+  for (const { endpoint, why } of strangers.filter(({ inPlaceOf }) => inPlaceOf === undefined))
+    yield { resource: { kind: "etcd-endpoint", name: endpoint }, code: "error", message: why };
+  for (const message of alarmsOf(inventory)) yield { resource: { kind: "etcd", name: "etcd" }, code: "alarm", message };
 }
 
-function lacksOfGroups(inventory: Inventory): Lack[] {
-  return inventory.groups.flatMap((group) => {
-    const about = { what: groupSubject(group.name), isGroup: true as const };
-    const standing = unitsOf(membersThere(group, inventory));
-    return [
-      ...(standing < group.desired
-        ? [{ ...about, why: `has ${standing} of ${group.desired} in service`, mayBeMeant: false }]
-        : []),
-      ...(group.suspended.length > 0
-        ? [
-            {
-              ...about,
-              why: `has ${group.suspended.toSorted().join(", ")} suspended`,
-              suspended: group.suspended,
-              mayBeMeant: true,
-            },
-          ]
-        : []),
-    ];
-  });
+function* groupProblems(inventory: Inventory): Iterable<HealthProblem> {
+  for (const group of inventory.groups) {
+    const resource = { kind: "group", name: group.name } as const;
+    const ready = unitsOf(membersThere(group, inventory));
+    if (ready < group.desired) yield { resource, code: "below-capacity", ready, desired: group.desired };
+    if (group.suspended.length > 0) yield { resource, code: "suspended", processes: group.suspended };
+  }
 }
 
-function lacksOfCluster({ kubernetes }: Inventory): Lack[] {
-  if (!kubernetes) return [];
-  const { workloads } = kubernetes;
+function* clusterProblems({ kubernetes }: Inventory): Iterable<HealthProblem> {
+  if (!kubernetes) return;
   const nodes = kubernetes.nodes.filter(({ isMarkedForRemoval }) => !isMarkedForRemoval);
-  return [
-    ...nodes
-      .filter(({ ready }) => !ready)
-      .map(({ name }) => ({ what: `node ${name}`, why: "is not ready", mayBeMeant: false })),
-    ...nodes
-      .filter(({ unschedulable }) => unschedulable)
-      .map(({ name }) => ({ what: `node ${name}`, why: "is cordoned", mayBeMeant: true })),
-    ...workloads
-      .filter(({ ready, desired }) => ready < desired)
-      .map(({ namespace, ref, ready, desired }) => ({
-        what: workloadSubject(ref, namespace),
-        why: `has ${ready} of ${desired} pods ready`,
-        missingPods: desired - ready,
-        mayBeMeant: true,
-      })),
-  ];
+  for (const { name, ready } of nodes) if (!ready) yield { resource: { kind: "node", name }, code: "not-ready" };
+  for (const { name, unschedulable } of nodes)
+    if (unschedulable) yield { resource: { kind: "node", name }, code: "cordoned" };
+  for (const { ref, namespace, ready, desired } of kubernetes.workloads)
+    if (ready < desired)
+      yield { resource: workloadResource({ ref, namespace }), code: "pods-not-ready", ready, desired };
 }
 
 /** The members that fail one of the environment's health checks. */
-export async function failingMembers(inventory: Inventory, world: World, signal?: AbortSignal): Promise<Lack[]> {
+export async function failingMembers(
+  inventory: Inventory,
+  world: World,
+  signal?: AbortSignal,
+): Promise<HealthProblem[]> {
   const { environment } = world;
-  const lacks = Object.entries(environment.healthChecks ?? {}).map(async ([name, check]) => {
+  const problems = Object.entries(environment.healthChecks ?? {}).map(async ([scope, check]) => {
     const answers = await askAll("health-check", check, candidatesIn(check, inventory, environment), { world, signal });
     return answers
       .filter(({ holds }) => !holds)
-      .map((one): Lack => ({
-        what: `${name} on ${candidateName(one, answers)}`,
-        why: one.says,
-        isError: true,
-        mayBeMeant: false,
+      .map((one): HealthProblem => ({
+        resource: { kind: "member", name: candidateName(one, answers), scope },
+        code: "error",
+        message: one.says,
       }));
   });
-  return (await Promise.all(lacks)).flat();
+  return (await Promise.all(problems)).flat();
+}
+
+/** A problem in words, in the format of `status --health --json` and `margin.json`. */
+export type ProblemDescription = ReturnType<typeof describeProblem>;
+
+export type Unhealthy =
+  | { readonly code: "lack"; readonly lack: ProblemDescription }
+  /** A run has left something open; `text` says how to undo it. */
+  | { readonly code: "left"; readonly text: string }
+  | { readonly code: "unchecked"; readonly of: "health" | "leftovers"; readonly why: string };
+
+export function describeProblem(problem: HealthProblem) {
+  return {
+    what: resourceLabel(problem.resource),
+    ...(problem.resource.kind === "group" && { isGroup: true }),
+    why: conditionText(problem),
+    ...(problem.code === "error" && { isError: true }),
+    ...(problem.code === "pods-not-ready" && { missingPods: problem.desired - problem.ready }),
+    ...(problem.code === "suspended" && { suspended: problem.processes }),
+    mayBeMeant: mayBeIntentional(problem),
+  };
+}
+
+/** Game days and schedules store these labels and read them back, so they must not be reworded. */
+export function resourceLabel({ kind, name, scope }: Resource): string {
+  return {
+    environment: name,
+    etcd: name,
+    "etcd-member": `etcd member ${name}`,
+    "etcd-endpoint": `etcd endpoint ${name}`,
+    group: `group ${shortName(name)}`,
+    node: `node ${name}`,
+    workload: `${name} in ${scope}`,
+    member: `${scope} on ${name}`,
+  }[kind];
+}
+
+function conditionText(condition: Condition): string {
+  switch (condition.code) {
+    case "learner":
+      return "is only a learner";
+    case "not-following":
+      return "does not follow the leader";
+    case "not-ready":
+      return "is not ready";
+    case "cordoned":
+      return "is cordoned";
+    case "below-capacity":
+      return `has ${condition.ready} of ${condition.desired} in service`;
+    case "pods-not-ready":
+      return `has ${condition.ready} of ${condition.desired} pods ready`;
+    case "suspended":
+      return `has ${condition.processes.toSorted().join(", ")} suspended`;
+    case "error":
+    case "alarm":
+      return condition.message;
+  }
 }

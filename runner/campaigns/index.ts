@@ -58,13 +58,20 @@ export type {
   Uncompared,
 } from "./gate/result.ts";
 export { calledForBy, checkPaths, parseShard, requireMatches, shardOf, taggedWith } from "./gate/select.ts";
-export { failingMembers, lacksOf, type Lack, type Unhealthy } from "./health.ts";
+export {
+  describeProblem,
+  failingMembers,
+  healthProblems,
+  type HealthProblem,
+  type ProblemDescription,
+  type Unhealthy,
+} from "./health.ts";
 export { coverageOf, type Coverage, type CoverageCell, type Proof } from "./coverage/coverage.ts";
 export { readLiveServices, type LiveServices } from "./coverage/live.ts";
 export { stopForEntryUrl } from "./survey/answers.ts";
 export { fingerprintOf, type Fingerprint } from "./survey/fingerprint.ts";
 export { settledPlan, SurveyCells, type CellSources } from "./survey/cells.ts";
-export { cellOfRun, skippedCell, surveyExitCode, toleratedLacks } from "./survey/outcome.ts";
+export { cellOfRun, skippedCell, surveyExitCode, toleratedProblems } from "./survey/outcome.ts";
 export { hitsOfRun, recentHits } from "./schedule/hits.ts";
 export { runSlot, type SlotWords } from "./schedule/slot.ts";
 export { runSchedule, type ScheduleWords, type SlotEnd } from "./schedule/scheduler.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { recoveryWords as words } from "../../reports/words/endings.ts";
 import { stopInWords } from "../../reports/words/gate.ts";
-import type { CampaignHost, Lack, Reporter, RunReport, RunRequest } from "../../runner/campaigns/index.ts";
+import type { CampaignHost, HealthProblem, Reporter, RunReport, RunRequest } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import {
   stopHolder,
@@ -20,8 +20,13 @@ import { simulatedClock } from "../runner/simulated-clock.ts";
 import { campaignKinds, healthyWithinMs, type CampaignKind, type Setting } from "./campaign-kinds.ts";
 
 const runMs = 240_000;
-const deadMember: Lack = { what: "etcd member e3", why: "does not follow the leader", mayBeMeant: false };
-const missingPod: Lack = { what: "deployment/web in shop", why: "has 1 of 2 pods ready", mayBeMeant: true };
+const deadMember: HealthProblem = { resource: { kind: "etcd-member", name: "e3" }, code: "not-following" };
+const missingPod: HealthProblem = {
+  resource: { kind: "workload", name: "deployment/web", scope: "shop" },
+  code: "pods-not-ready",
+  ready: 1,
+  desired: 2,
+};
 
 /** A platform on which every run holds, until a test changes that. */
 class Platform {
@@ -42,7 +47,7 @@ class Platform {
   environment = sampleEnvironment();
   lock: LockRecord | undefined;
   hold: Hold | undefined;
-  lacks: Lack[] = [];
+  problems: HealthProblem[] = [];
   left: string[] = [];
   isApproved = true;
   untilMs: number | undefined;
@@ -95,7 +100,7 @@ class Platform {
       checkHealth: async () => {
         this.checkedAtMs.push(clock.wall());
         await this.onCheck();
-        return { lacks: this.lacks };
+        return { problems: this.problems };
       },
       leftovers: async () => this.left,
       notify: async (_, stop) => void this.notified.push(stopInWords(stop)),
@@ -153,38 +158,41 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
     });
 
     it("breaks nothing on a platform that is unhealthy at the start", async () => {
-      platform.lacks = [deadMember];
+      platform.problems = [deadMember];
       await expect(4, 0, /not healthy before (any|the first) fault: etcd member e3 does not follow/);
       assert.deepEqual([platform.checkedAtMs.length, platform.notified], [1, []]);
     });
 
     it("runs despite what was already so, and may be intentional", async () => {
-      platform.lacks = [missingPod];
+      platform.problems = [missingPod];
       await expect(0, "all");
     });
 
-    for (const lack of [deadMember, missingPod])
-      it(`stops for a human, and notifies, when a drill that held leaves ${lack.what} unhealthy`, async () => {
-        platform.first = () => void (platform.lacks = [lack]);
-        await expect(6, 1, new RegExp(`${lack.what} ${lack.why}`));
+    for (const [problem, what, why] of [
+      [deadMember, "etcd member e3", "does not follow the leader"],
+      [missingPod, "deployment/web in shop", "has 1 of 2 pods ready"],
+    ] as const)
+      it(`stops for a human, and notifies, when a drill that held leaves ${what} unhealthy`, async () => {
+        platform.first = () => void (platform.problems = [problem]);
+        await expect(6, 1, new RegExp(`${what} ${why}`));
         assert.equal(platform.checkedAtMs.at(-1)! - platform.launched[0]!.endMs!, healthyWithinMs);
         assert.match(platform.notified.join("\n"), /^\S+ left the environment unhealthy: [^\n]+$/);
       });
 
     if (kind.continues)
       it("doesn't take what it left unhealthy for intentional when it starts again", async () => {
-        platform.first = () => void (platform.lacks = [missingPod]);
+        platform.first = () => void (platform.problems = [missingPod]);
         await expect(6, 1);
         await expect(4, 1, /has 1 of 2 pods ready/);
         await expect(4, 1);
-        platform.lacks = [];
+        platform.problems = [];
         await expect(0, "all");
       });
 
     it("waits for a platform that recovers in time", async () => {
       platform.first = () => {
-        platform.lacks = [deadMember];
-        platform.later(runMs + healthyWithinMs - 5_000, () => (platform.lacks = []));
+        platform.problems = [deadMember];
+        platform.later(runMs + healthyWithinMs - 5_000, () => (platform.problems = []));
       };
       await expect(0, "all");
       const [first, second] = platform.launched;
@@ -194,8 +202,8 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
 
     it("reports each run and each wait once, in order, and closes its reporter", async () => {
       platform.first = () => {
-        platform.lacks = [deadMember];
-        platform.later(runMs + 10_000, () => (platform.lacks = []));
+        platform.problems = [deadMember];
+        platform.later(runMs + 10_000, () => (platform.problems = []));
       };
       platform.others = { exitCode: 6 };
       await expect(6, 2);
@@ -211,7 +219,7 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
 
     it("still checks health, notifies and asks for a human when a run's end can't be recorded", async () => {
       platform.reporter = { onEnd: () => Promise.reject(new Error("no space left on device")) };
-      platform.first = () => void (platform.lacks = [deadMember]);
+      platform.first = () => void (platform.problems = [deadMember]);
       await expect(6, 1, /a human is needed, .*; also: no space left/);
       assert.equal(platform.notified.length, 1);
     });
@@ -296,7 +304,7 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
 
       it(`starts nothing more on ${how} between two runs, and blames no drill`, async () => {
         platform.first = () => {
-          platform.lacks = [deadMember];
+          platform.problems = [deadMember];
           platform.later(runMs + 10_000, end);
         };
         // A scheduler that is told to exit between two drills has done nothing wrong.

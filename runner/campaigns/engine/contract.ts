@@ -5,7 +5,7 @@ import type { Environment } from "../../environment/index.ts";
 import type { Entry } from "../../journal/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { CampaignLock } from "../../recovery/index.ts";
-import type { Lack, Unhealthy } from "../health.ts";
+import type { HealthProblem, Unhealthy } from "../health.ts";
 
 /** A drill as `firedrill run` takes it, and where it runs. */
 export interface DrillCall {
@@ -99,7 +99,10 @@ export interface CampaignHost {
   plan(call: DrillCall, signal: AbortSignal): Promise<PlanReport>;
   approval(call: DrillCall): Promise<ApprovalState>;
   /** @throws if the environment can't be checked */
-  checkHealth(environment: string | null, signal: AbortSignal): Promise<{ lacks: Lack[]; inventory?: Inventory }>;
+  checkHealth(
+    environment: string | null,
+    signal: AbortSignal,
+  ): Promise<{ problems: HealthProblem[]; inventory?: Inventory }>;
   /** What runs have left to undo there, each with what to do. */
   leftovers(environment: string | null): Promise<readonly string[]>;
   /** Tells the environment's receivers that a drill has left it unhealthy. */
@@ -139,7 +142,7 @@ export interface Reporter<Item = unknown> {
   onEnd?(run: Item & RunResult, done: number): void | Promise<void>;
   onRetry?(spoiled: Item & RunResult, count: { readonly retry: number; readonly of: number }): void;
   /** The environment isn't healthy yet. */
-  onWait?(lacks: readonly Unhealthy[], environment: string | null): void;
+  onWait?(found: readonly Unhealthy[], environment: string | null): void;
   /** Called last, however the campaign ends. */
   onClose?(): void;
 }
@@ -163,10 +166,10 @@ export interface Policy {
   stopAfter?(run: RunResult): Stop | undefined;
   /** It continues an earlier campaign, from whose last run the platform may still be recovering. */
   readonly isResumed?: boolean;
-  /** What an earlier campaign left unhealthy, by {@link Lack.what}: that is never taken to be intentional. */
+  /** The labels of the resources that an earlier campaign left unhealthy. Their problems are never intentional. */
   readonly unresolved?: readonly string[] | undefined;
-  /** Whether runs may go on despite this lack, given those that were there before the first. */
-  tolerates?(lack: Lack, atStart: readonly Lack[]): boolean;
+  /** Whether runs may go on despite this problem, given those that were there before the first. */
+  tolerates?(problem: HealthProblem, atStart: readonly HealthProblem[]): boolean;
 }
 
 export interface Source<Item> extends Policy {

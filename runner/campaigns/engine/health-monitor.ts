@@ -1,5 +1,12 @@
 import { messageOf, withDeadline, type Inventory } from "../../core/index.ts";
-import { newLacks, withoutRoutineChanges, type Lack, type Unhealthy } from "../health.ts";
+import {
+  describeProblem,
+  newProblems,
+  resourceLabel,
+  withoutRoutineChanges,
+  type HealthProblem,
+  type Unhealthy,
+} from "../health.ts";
 import type { CampaignHost, Policy } from "./contract.ts";
 
 const checkEveryMs = 2_000;
@@ -11,27 +18,22 @@ const freshForMs = 10_000;
 /** An environment's health during one campaign. What was already so at its first check may be intentional. */
 export function healthMonitor(environment: string | null, host: CampaignHost, policy: Policy, interrupt: AbortSignal) {
   const { clock } = host;
-  let atStart: readonly Lack[] | undefined;
+  let atStart: readonly HealthProblem[] | undefined;
   let first: Inventory | undefined;
   let healthyAtMs = -Infinity;
 
   async function check(): Promise<Unhealthy[]> {
     try {
       const ask = (signal: AbortSignal) => host.checkHealth(environment, signal);
-      const { lacks: all, inventory: now } = await withDeadline(
-        clock,
-        checkTimeoutMs,
-        "the health check",
-        ask,
-        interrupt,
-      );
-      const lacks = now
-        ? withoutRoutineChanges(all, { first: (first ??= now), now }, host.environments.get(environment)!)
-        : all;
-      const before = (atStart ??= lacks.filter(({ what }) => !policy.unresolved?.includes(what)));
-      return newLacks(lacks, before).flatMap((lack) =>
-        policy.tolerates?.(lack, before) ? [] : { code: "lack", lack },
-      );
+      const found = await withDeadline(clock, checkTimeoutMs, "the health check", ask, interrupt);
+      const now = found.inventory;
+      const problems = now
+        ? withoutRoutineChanges(found.problems, { first: (first ??= now), now }, host.environments.get(environment)!)
+        : found.problems;
+      const before = (atStart ??= problems.filter((one) => !policy.unresolved?.includes(resourceLabel(one.resource))));
+      return newProblems(problems, before)
+        .filter((problem) => !policy.tolerates?.(problem, before))
+        .map((problem) => ({ code: "lack", lack: describeProblem(problem) }));
     } catch (error) {
       return [{ code: "unchecked", of: "health", why: messageOf(error) }];
     }

@@ -82,7 +82,7 @@ export async function runSource<Item>(
   }
 
   async function settle(environment: string | null, forMs: number): Promise<Unhealthy[]> {
-    const onWait = (lacks: Unhealthy[]): void => reporters.forEach((one) => one.onWait?.(lacks, environment));
+    const onWait = (found: Unhealthy[]): void => reporters.forEach((one) => one.onWait?.(found, environment));
     const found = await monitors.get(environment)!.settle(forMs, onWait);
     unhealthy.push(...found);
     return found;

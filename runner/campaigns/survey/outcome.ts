@@ -2,8 +2,9 @@
 import { exitCodeOfCell, exitCodes, mostSevere, type Bar } from "../../core/index.ts";
 import { probesOfEntryUrl } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
+import type { Policy } from "../engine/contract.ts";
 import type { EndedRun } from "../gate/result.ts";
-import { groupSubject, workloadSubject, type Lack } from "../health.ts";
+import { isSameResource, mayBeIntentional, workloadResource, type Resource } from "../health.ts";
 import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
 import { firstToExit } from "./causes/helper-containers.ts";
 import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
@@ -139,20 +140,19 @@ export function surveyExitCode({ services, cells, unread }: SurveyPlan<SurveyCel
  * A workload or group that was unhealthy before the survey may stay so, or flap, as long as no cell hits it. Nodes and
  * etcd carry the others, and have to be healthy.
  */
-export function toleratedLacks({ services, cells }: SurveyPlan): (lack: Lack, atStart: readonly Lack[]) => boolean {
-  const subjects = (has: (cell: PlannedCell) => boolean): Set<string> => {
+export function toleratedProblems({ services, cells }: SurveyPlan): NonNullable<Policy["tolerates"]> {
+  const resourcesOf = (has: (cell: PlannedCell) => boolean): Resource[] => {
     const ids = new Set(cells.filter(has).map(({ service }) => service));
-    return new Set(
-      services.flatMap((one) => {
-        if (!ids.has(one.id) || one.kind === "etcd") return [];
-        return one.kind === "group" ? groupSubject(one.name) : workloadSubject(one.workload, one.namespace);
-      }),
-    );
+    return services.flatMap((one) => {
+      if (!ids.has(one.id) || one.kind === "etcd") return [];
+      return one.kind === "group" ? { kind: "group", name: one.name } : workloadResource({ ...one, ref: one.workload });
+    });
   };
-  const hit = subjects(({ entry }) => entry !== undefined);
-  const unhealthy = subjects(({ skipped }) => skipped?.code === "unhealthy");
-  return ({ what, mayBeMeant, isGroup = false }, atStart) => {
-    if (hit.has(what)) return false;
-    return unhealthy.has(what) || ((mayBeMeant || isGroup) && atStart.some((before) => before.what === what));
+  const hit = resourcesOf(({ entry }) => entry !== undefined);
+  const unhealthy = resourcesOf(({ skipped }) => skipped?.code === "unhealthy");
+  return (problem, atStart) => {
+    const isSame = (other: Resource): boolean => isSameResource(problem.resource, other);
+    const mayStay = mayBeIntentional(problem) || problem.resource.kind === "group";
+    return !hit.some(isSame) && (unhealthy.some(isSame) || (mayStay && atStart.some((one) => isSame(one.resource))));
   };
 }

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
-import { lackText } from "../../../reports/words/gate.ts";
-import { lacksOf, newLacks, withoutRoutineChanges } from "../../../runner/campaigns/health.ts";
+import { problemText } from "../../../reports/words/gate.ts";
+import {
+  describeProblem,
+  healthProblems,
+  newProblems,
+  withoutRoutineChanges,
+} from "../../../runner/campaigns/health.ts";
 import type { EtcdMember, Group, Inventory, Workload } from "../../../runner/core/inventory.ts";
 import { daemonSetOf, deploymentOf, replicaSetOf, statefulSetOf } from "../../../runner/platform/kubernetes/objects.ts";
 import { mergeReplicaSets } from "../../../runner/platform/kubernetes/owners.ts";
@@ -47,14 +52,14 @@ const withGroup = (change: Partial<Group>): Inventory => ({ ...whole, groups: [g
 const withCluster = (change: object): Inventory => ({ ...whole, kubernetes: { ...cluster, ...change } });
 
 describe("a platform's health check", () => {
-  it("passes on a healthy platform", () => assert.deepEqual(lacksOf(whole), []));
+  it("passes on a healthy platform", () => assert.deepEqual(healthProblems(whole), []));
 
   it("passes when there is nothing to check", () => {
-    assert.deepEqual(lacksOf({ instances: [], groups: [], volumes: [], etcd: undefined }), []);
+    assert.deepEqual(healthProblems({ instances: [], groups: [], volumes: [], etcd: undefined }), []);
   });
 
   it("passes when the instances' weights add up to the desired capacity", () => {
-    assert.deepEqual(lacksOf(withGroup({ desired: 6, members: [{ ...member, weight: 6 }] })), []);
+    assert.deepEqual(healthProblems(withGroup({ desired: 6, members: [{ ...member, weight: 6 }] })), []);
   });
 
   const peer3 = (change: Partial<EtcdMember>): Inventory => ({
@@ -112,45 +117,55 @@ describe("a platform's health check", () => {
     ],
   ];
   for (const [what, inventory, lines] of cases)
-    it(`reports ${what}`, () => assert.deepEqual(lacksOf(inventory).map(lackText), lines));
+    it(`reports ${what}`, () =>
+      assert.deepEqual(healthProblems(inventory).map(describeProblem).map(problemText), lines));
 
   it("excuses a workload that has got better, but not one that has got worse", () => {
-    const having = (ready: number) => lacksOf({ ...whole, kubernetes: { ...cluster, workloads: [{ ...web, ready }] } });
-    assert.deepEqual(newLacks(having(2), having(1)), []);
-    assert.deepEqual(newLacks(having(1), having(2)), having(1));
+    const having = (ready: number) =>
+      healthProblems({ ...whole, kubernetes: { ...cluster, workloads: [{ ...web, ready }] } });
+    assert.deepEqual(newProblems(having(2), having(1)), []);
+    assert.deepEqual(newProblems(having(1), having(2)), having(1));
   });
 
   it("doesn't miss a node that an autoscaler is removing", () => {
     const leaving = { ...node, ready: false, unschedulable: true, isMarkedForRemoval: true };
-    assert.deepEqual(lacksOf(withCluster({ nodes: [leaving] })), []);
+    assert.deepEqual(healthProblems(withCluster({ nodes: [leaving] })), []);
+  });
+
+  it("doesn't excuse a group because another one has the same short name", () => {
+    const suspended = (name: string) => healthProblems(withGroup({ name, suspended: ["Launch"] }));
+    assert.equal(newProblems(suspended("nodes.blue"), suspended("nodes.green")).length, 1);
   });
 
   it("excuses a workload that lacks as many pods as before at another size", () => {
     const having = (ready: number, desired: number) =>
-      lacksOf(withCluster({ workloads: [{ ...web, ready, desired }] }));
-    assert.deepEqual(newLacks(having(3, 4), having(2, 3)), []);
-    assert.deepEqual(newLacks(having(1, 2), having(2, 3)), []);
+      healthProblems(withCluster({ workloads: [{ ...web, ready, desired }] }));
+    assert.deepEqual(newProblems(having(3, 4), having(2, 3)), []);
+    assert.deepEqual(newProblems(having(1, 2), having(2, 3)), []);
   });
 
   it("excuses only what was there before the drill and may be intentional", () => {
-    const before = lacksOf({
+    const before = healthProblems({
       ...whole,
       groups: [group(1, { suspended: ["Launch"] })],
       kubernetes: { ...cluster, nodes: [{ ...node, unschedulable: true }] },
     });
-    assert.deepEqual(newLacks(before, before), []);
-    const after = lacksOf({
+    assert.deepEqual(newProblems(before, before), []);
+    const after = healthProblems({
       ...whole,
       groups: [group(1, { suspended: ["Launch"], members: [] })],
       kubernetes: { ...cluster, nodes: [{ ...node, unschedulable: true }], workloads: [{ ...web, ready: 2 }] },
     });
-    assert.deepEqual(newLacks(after, before).map(lackText), [
+    assert.deepEqual(newProblems(after, before).map(describeProblem).map(problemText), [
       "group peer-1 has 0 of 1 in service",
       "deployment/web in shop has 2 of 3 pods ready",
     ]);
-    assert.deepEqual(newLacks(lacksOf(withGroup({ suspended: ["Launch", "Terminate"] })), before).map(lackText), [
-      "group peer-1 has Launch, Terminate suspended",
-    ]);
+    assert.deepEqual(
+      newProblems(healthProblems(withGroup({ suspended: ["Launch", "Terminate"] })), before)
+        .map(describeProblem)
+        .map(problemText),
+      ["group peer-1 has Launch, Terminate suspended"],
+    );
   });
 });
 
@@ -185,7 +200,7 @@ describe("health between runs, in a shared cluster", () => {
   function isCounted(first: Workload[], now: Workload[], keys: object = { namespaces: ["shop"] }): boolean {
     const environment = sampleEnvironment({ kubernetes: { kubeconfig: "/k", context: "staging", ...keys } });
     const inventories = { first: withCluster({ workloads: first }), now: withCluster({ workloads: now }) };
-    return withoutRoutineChanges(lacksOf(inventories.now), inventories, environment).length > 0;
+    return withoutRoutineChanges(healthProblems(inventories.now), inventories, environment).length > 0;
   }
 
   const onDelete = { updateStrategy: { type: "OnDelete" } };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { failingMembers } from "../../../runner/campaigns/index.ts";
+import { describeProblem, failingMembers } from "../../../runner/campaigns/index.ts";
 import type { PlannedFault } from "../../../runner/core/index.ts";
 import { preflightLookups } from "../../../runner/planning/lookup-preflight.ts";
 import type { AskCandidate, World } from "../../../runner/platform/index.ts";
@@ -41,7 +41,7 @@ describe("a cluster with an unhealthy member", () => {
     assert.deepEqual(await refusalsOfHitting("web", Infinity), []));
 
   it("is not healthy for status and gates", async () =>
-    assert.partialDeepStrictEqual(await failingMembers(inventory, worldWith(Infinity)), [
+    assert.partialDeepStrictEqual((await failingMembers(inventory, worldWith(Infinity))).map(describeProblem), [
       { what: "db on db-2", why: "status 503" },
     ]));
 

@@ -4,7 +4,7 @@ import {
   conclude,
   runGate,
   type GateDrill,
-  type Lack,
+  type HealthProblem,
   type PlannedRun,
   type Reporter,
 } from "../../../../runner/campaigns/index.ts";
@@ -15,9 +15,12 @@ import { simulatedClock, type SimulatedClock } from "../../simulated-clock.ts";
 import { gateDrill } from "./sample-gate.ts";
 
 const minuteMs = 60_000;
-const lack = (what: string, mayBeMeant = false): Lack => ({ what, why: "is not ready", mayBeMeant });
+const notReady = (name: string, kind: "node" | "group" = "node"): HealthProblem => ({
+  resource: { kind, name },
+  code: "not-ready",
+});
 
-const afterFirst = (what: string) => (n: number) => (n > 1 ? [lack(what)] : []);
+const afterFirst = (problem: HealthProblem) => (n: number) => (n > 1 ? [problem] : []);
 
 interface Play {
   /** The exit code of each run by its drill; 0 by default. */
@@ -26,7 +29,7 @@ interface Play {
   stalls?: number;
   takesMs?: number;
   /** What the n-th health check finds missing, counted from 1. */
-  look?: (n: number, environment: string | null) => readonly Lack[];
+  look?: (n: number, environment: string | null) => readonly HealthProblem[];
   left?: () => readonly string[];
   failFast?: boolean;
   withinMs?: number;
@@ -75,7 +78,7 @@ async function play(
       if (exitCode !== 130 && (stalls -= 1) >= 0) return { exitCode: 4, judged: stalledRun(), error: "" };
       return { exitCode, judged: null, error: "" };
     },
-    checkHealth: async (environment) => ({ lacks: [...look((looks += 1), environment)] }),
+    checkHealth: async (environment) => ({ problems: [...look((looks += 1), environment)] }),
     leftovers: async () => left(),
   });
   const reporter: Reporter<PlannedRun> = {
@@ -130,7 +133,7 @@ describe("a gate", () => {
 
   it("stops for a human when a drill leaves it unhealthy, even if its SLOs held", async () => {
     const { events, exitCode, notWhole, notRun, stopped } = await play([a, b], {
-      look: afterFirst("group peer-3"),
+      look: afterFirst(notReady("peer-3", "group")),
     });
     assert.deepEqual(events, ["+a1", "-a1:0", "waiting: group peer-3 is not ready", "not run b1"]);
     assert.equal(exitCode, 6);
@@ -140,7 +143,7 @@ describe("a gate", () => {
   });
 
   it("checks health after the last drill too", async () => {
-    assert.equal((await play([a], { look: afterFirst("node n1") })).exitCode, 6);
+    assert.equal((await play([a], { look: afterFirst(notReady("n1")) })).exitCode, 6);
   });
 
   it("stops running drills at the overall timeout, and fails", async () => {
@@ -179,7 +182,7 @@ describe("a gate", () => {
   });
 
   it("doesn't blame a refused run for what happened meanwhile", async () => {
-    const { exitCode, stopped } = await play([a, b], { codes: { a: 3 }, look: afterFirst("node n1") });
+    const { exitCode, stopped } = await play([a, b], { codes: { a: 3 }, look: afterFirst(notReady("n1")) });
     assert.deepEqual([exitCode, stopped], [4, "the environment was not healthy before b: node n1 is not ready"]);
   });
 
@@ -189,14 +192,14 @@ describe("a gate", () => {
 });
 
 describe("a gate with a run that a stall spoiled", () => {
-  const slowToHeal = (n: number) => (n > 1 && n < 30 ? [lack("node")] : []);
+  const slowToHeal = (n: number) => (n > 1 && n < 30 ? [notReady("n1")] : []);
   const cases: [what: string, Play, begun: string, exitCode: number, retried: number][] = [
     ["retries it at once, also with --fail-fast", { stalls: 2, failFast: true }, "aaab", 0, 2],
     ["gives up after its retries", { stalls: 3 }, "aaab", 4, 2],
     ["doesn't retry a retry that broke", { codes: { a: 1 } }, "aab", 1, 1],
     ["doesn't retry one that is inconclusive for another reason", { codes: { a: 4 } }, "aab", 4, 1],
     ["fails if the retry is refused", { codes: { a: 3 } }, "aab", 3, 1],
-    ["doesn't retry on an unhealthy platform", { look: afterFirst("node") }, "a", 6, 0],
+    ["doesn't retry on an unhealthy platform", { look: afterFirst(notReady("n1")) }, "a", 6, 0],
     ["doesn't retry while a fault is left", { left: () => ["a fault"] }, "a", 6, 0],
     ["doesn't retry after a stop", { look: slowToHeal, interruptAfterMs: 70_000 }, "a", 130, 0],
     ["doesn't retry when time is up", { look: slowToHeal, withinMs: 70_000 }, "a", 4, 0],

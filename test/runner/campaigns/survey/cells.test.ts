@@ -8,9 +8,9 @@ import {
   skippedCell,
   SurveyCells,
   surveyExitCode,
-  toleratedLacks,
+  toleratedProblems,
   type Fingerprint,
-  type Lack,
+  type HealthProblem,
   type SurveyPlan,
 } from "../../../../runner/campaigns/index.ts";
 import { brokenRun, heldRun } from "../../../reports/sample-runs.ts";
@@ -29,7 +29,7 @@ interface Play {
   stalls?: string;
   withoutReport?: boolean;
   /** What the n-th health check finds, from 0. */
-  lacks?: (n: number) => Lack[];
+  problems?: (n: number) => HealthProblem[];
   fingerprint?: (service: string) => Fingerprint | undefined;
   causesFail?: boolean;
   withinMs?: number;
@@ -40,7 +40,7 @@ interface Play {
 async function play({
   plan = planOf(),
   codes = {},
-  lacks = () => [],
+  problems = () => [],
   fingerprint = () => ({ hash: "1" }),
   ...rest
 }: Play = {}) {
@@ -72,7 +72,7 @@ async function play({
         },
         () => ({ exitCode: 130, judged: null, error: "" }),
       ),
-    checkHealth: async () => ({ lacks: lacks(looks++) }),
+    checkHealth: async () => ({ problems: problems(looks++) }),
   });
   const toRun = plan.cells.filter(({ id, entry }) => entry && !cells.runs.has(id));
   const driven = await clock.until(
@@ -83,7 +83,7 @@ async function play({
         retries: 1,
         withinMs: rest.withinMs,
         healthyWithinMs: 60_000,
-        tolerates: toleratedLacks(plan),
+        tolerates: toleratedProblems(plan),
         reporters: [cells],
       }),
     ),
@@ -99,11 +99,11 @@ async function play({
   };
 }
 
-const short = (name: string, ready: number): Lack => ({
-  what: `deployment/${name} in shop`,
-  why: `has ${ready} of 2 pods ready`,
-  missingPods: 2 - ready,
-  mayBeMeant: true,
+const short = (name: string, ready: number): HealthProblem => ({
+  resource: { kind: "workload", name: `deployment/${name}`, scope: "shop" },
+  code: "pods-not-ready",
+  ready,
+  desired: 2,
 });
 
 describe("a survey", () => {
@@ -138,25 +138,27 @@ describe("a survey", () => {
     ["stops when its time is up", { withinMs: 1.5 * cellMs }, "held out-of-time out-of-time: 4"],
     [
       "stops when a service that it hit gets worse",
-      { lacks: (n) => [short("a", n > 0 ? 0 : 1)] },
+      { problems: (n) => [short("a", n > 0 ? 0 : 1)] },
       "held stopped stopped: 6",
     ],
     [
       "doesn't start while a node is down",
-      { lacks: () => [{ what: "node n", why: "is not ready", mayBeMeant: false }] },
+      { problems: () => [{ resource: { kind: "node", name: "n" }, code: "not-ready" }] },
       "stopped stopped stopped: 4",
     ],
     [
       "isn't blocked by services that were unhealthy before, even if they flap",
       {
         plan: planOf({ a: { code: "unhealthy", ready: 1, desired: 2 } }),
-        lacks: (n) => (n > 0 ? [short("a", 0), short("x", 0)] : [short("x", 1)]),
+        problems: (n) => (n > 0 ? [short("a", 0), short("x", 0)] : [short("x", 1)]),
       },
       "unhealthy held held: 4",
     ],
     [
       "isn't blocked by a group that was short before, and that no cell hits",
-      { lacks: () => [{ what: "group batch", why: "has 1 of 2 in service", mayBeMeant: false, isGroup: true }] },
+      {
+        problems: () => [{ resource: { kind: "group", name: "batch" }, code: "below-capacity", ready: 1, desired: 2 }],
+      },
       "held held held: 0",
     ],
     ["passes without an exempt cell", { plan: planOf({ a: { code: "exempt" } }) }, "exempt held held: 0"],
