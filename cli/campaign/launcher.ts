@@ -114,7 +114,8 @@ export function processLauncher(input: LauncherInput): Pick<CampaignHost, "launc
   return {
     async launch(request, options) {
       const words = [...input.wordsOf(request), ...optionWords("--plan", request.plan)];
-      const { failure, ...report } = await runProcess(input, words, options);
+      const { failure, ...ended } = await runProcess(input, words, options);
+      const report = { ...ended, ...(failure?.failedAfterStart && { failedAfterStart: true }) };
       const { exitCode, killedBy, judged } = report;
       if (killedBy) return { ...report, error: campaignWords.killedBy(killedBy) };
       const log = logOf(input.logs, options.id);

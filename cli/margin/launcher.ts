@@ -1,6 +1,6 @@
 import { join, relative } from "node:path";
 import { watchBeyond, type Launcher, type MarginRun } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, realClock, replaceFile } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, FailedAfterStart, realClock, replaceFile } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { ownLab } from "../platform/environment-file.ts";
@@ -54,7 +54,8 @@ export function marginLauncher(
       return { exitCode: judged.verdict.exitCode, judged, error: "" };
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error;
-      return { exitCode: signal.aborted ? exitCodes.interrupted : error.exitCode, judged: null, error: error.message };
+      const exitCode = signal.aborted ? exitCodes.interrupted : error.exitCode;
+      return { exitCode, judged: null, error: error.message, failedAfterStart: error instanceof FailedAfterStart };
     }
   };
 }

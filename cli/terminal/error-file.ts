@@ -1,17 +1,33 @@
 /** How a run tells whoever started it why it has no verdict. Only a file survives entering a lab. */
 import { rmSync } from "node:fs";
 import { z } from "zod";
-import { ErrorWithHints, jsonOf, messageOf, readOwn, Refused, replaceFile } from "../../runner/core/index.ts";
+import {
+  ErrorWithHints,
+  FailedAfterStart,
+  jsonOf,
+  messageOf,
+  readOwn,
+  Refused,
+  replaceFile,
+} from "../../runner/core/index.ts";
 import { mask, warn } from "./output.ts";
 
-const errorFileSchema = z.object({ message: z.string(), reasons: z.array(z.string()) });
+const errorFileSchema = z.object({
+  message: z.string(),
+  reasons: z.array(z.string()),
+  failedAfterStart: z.literal(true).optional(),
+});
 
 /** An error as the user would read it, and its reasons and hints one by one. */
 export type Failure = z.output<typeof errorFileSchema>;
 
 export function writeErrorFile(path: string, error: unknown): void {
   const reasons = linesOf(error).map((text) => mask.text(text).trim());
-  const failure: Failure = { message: mask.text(messageOf(error)), reasons: reasons.filter(Boolean) };
+  const failure: Failure = {
+    message: mask.text(messageOf(error)),
+    reasons: reasons.filter(Boolean),
+    ...(error instanceof FailedAfterStart && { failedAfterStart: true }),
+  };
   try {
     replaceFile(path, `${JSON.stringify(failure)}\n`);
   } catch (unwritten) {

@@ -53,6 +53,9 @@ export class Refused extends ExpectedError {
   }
 }
 
+/** An error from a run that had already started. Whatever its exit code, the run may have changed the platform. */
+export class FailedAfterStart extends ExpectedError {}
+
 /** Another error, with a line for each thing that the user can do about it. */
 export class ErrorWithHints extends ExpectedError {
   readonly hints: readonly string[];

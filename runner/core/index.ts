@@ -81,6 +81,7 @@ export {
   exitCodes,
   ErrorWithHints,
   ExpectedError,
+  FailedAfterStart,
   hasCode,
   jsonOf,
   messageOf,

@@ -5,6 +5,7 @@ import {
   advice,
   breaksNothing,
   ExpectedError,
+  FailedAfterStart,
   keepHeapSmall,
   realClock,
   Refused,
@@ -142,6 +143,7 @@ export interface Host {
  * `<out>/<id>`; the caller writes the reports.
  *
  * @throws Refused, ExpectedError for bad input, or what `confirm` throws; in each case nothing was touched
+ * @throws FailedAfterStart in place of any ExpectedError once the run has started
  */
 export async function runDrill(input: DrillInput): Promise<JudgedRun> {
   const { environment, id, host } = input;
@@ -152,7 +154,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       `the name of this run, ${host.mask.text(id)}, has a secret of the environment in it; rename the drill, or change the secret`,
     );
   requireReadableNames(environment, host.mask);
-  const notes: Notes = { journal: undefined };
+  const notes: Notes = { journal: undefined, hasStarted: false };
   const note = (fact: RunNote): void =>
     notes.journal
       ? noteFact({ journal: notes.journal, words: host.journalWords }, fact)
@@ -198,6 +200,9 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
         startWatchdog(input.watchdog, folder, world.variables, note).leave();
     });
     return await runLocked(input, { teardown, world, unverified, lock, lockStep, folder, notes });
+  } catch (error) {
+    if (!notes.hasStarted || !(error instanceof ExpectedError)) throw error;
+    throw new FailedAfterStart(error.message, error.exitCode, { cause: error });
   } finally {
     notes.journal = undefined;
     await teardown.unwind();
@@ -207,6 +212,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
 /** Notes go into the journal while the run goes on, and to the user before and after. */
 interface Notes {
   journal: Journal | undefined;
+  hasStarted: boolean;
 }
 
 interface Locked {
@@ -275,6 +281,7 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
   });
   const { journal, lost } = armed;
   notes.journal = journal;
+  notes.hasStarted = true;
   const shared = breaksNothing(scenario) ? undefined : shareRun(id, journal, world, realClock);
   const versions = { firedrill: host.version, node: process.versions.node };
   const approved = input.approved === undefined ? undefined : prepared.plan;

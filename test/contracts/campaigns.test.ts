@@ -254,6 +254,15 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
       assert.match(says, /SIGKILL|exit code 137/);
     });
 
+    it("stops for a human when a run that fails with exit code 2 after its start leaves the platform unhealthy", async () => {
+      platform.first = () => {
+        platform.problems = [deadMember];
+        return { exitCode: 2, judged: null, failedAfterStart: true, error: "its journal is gone" };
+      };
+      await expect(6, 1, /left the environment unhealthy|not healthy after the last run/);
+      assert.equal(platform.notified.length, 1);
+    });
+
     it("passes on the reason that a refused run reports", async () => {
       platform.first = () => ({ exitCode: 3, judged: null, error: "2 zones would be lost" });
       const { exitCode, says } = await platform.run(kind);

@@ -38,6 +38,8 @@ export interface RunReport {
   readonly killedBy?: string;
   /** Null when it left no journal that could be judged: it was refused, or crashed during start-up. */
   readonly judged: JudgedRun | null;
+  /** It ended with an error after it had started, so it may have changed the platform even if `judged` is null. */
+  readonly failedAfterStart?: boolean;
   /** Why it was refused or failed, in one line; empty if its verdict says it all. */
   readonly error: string;
 }

@@ -24,9 +24,11 @@ import { healthMonitor } from "./health-monitor.ts";
 /** How long a resumed campaign waits for a healthy platform before it has a plan, which knows better. */
 const resumeWithinMs = 60_000;
 
-/** Whether a run has touched nothing, going by its exit code. */
-export const isUntouched = (exitCode: number): boolean =>
-  exitCode === exitCodes.refused || exitCode === exitCodes.badInput;
+/** Whether a run was refused, or given bad input, before it touched anything. An exit code alone can't prove that. */
+export function wasRefused({ exitCode, judged, failedAfterStart }: RunReport): boolean {
+  if (failedAfterStart || judged?.faults.length) return false;
+  return exitCode === exitCodes.refused || exitCode === exitCodes.badInput;
+}
 
 /** What a drill has left unhealthy: to be recorded, and given to the campaign that follows as `unresolved`. */
 export function leftUnhealthy(stop: Stop | null): { unhealthy?: string[] } {
@@ -107,13 +109,14 @@ export async function runSource<Item>(
     }
   }
 
-  async function checkAfter(request: RunRequest, { run, exitCode }: RunResult): Promise<void> {
+  async function checkAfter(request: RunRequest, ended: RunResult): Promise<void> {
+    const { run, exitCode } = ended;
     const { environment = null, label, healthyWithinMs } = request;
     if (exitCode === exitCodes.notUndone) return stop({ code: "not-undone", run, exitCode });
     const left = await monitors.get(environment)!.leftovers();
     unhealthy.push(...left);
     if (left.length > 0) return stop({ code: "left-broken", run, exitCode: exitCodes.notUndone });
-    if (isUntouched(exitCode)) return;
+    if (wasRefused(ended)) return;
     const found = await settle(environment, healthyWithinMs);
     if (found.length === 0) return;
     const why: Stop = { code: "unhealthy", after: label, found, exitCode: exitCodes.notUndone };

@@ -248,8 +248,10 @@ function drillsOf(entries: readonly DayEntry[], steps: readonly PlannedStep[]): 
       answers,
     };
     if (skipped) return { ...base, state: "skipped", because: momentOf(skipped, steps, entries) };
-    // Refused because the targets had changed since people said go.
-    const isRefused = ended?.run === null && (ended.code === exitCodes.refused || ended.code === exitCodes.badInput);
+    const hasInjected = own.slice(begun + 1).some((entry) => entry.type === "drill.broke");
+    // A run is refused if the targets have changed since people said go.
+    const isRefused =
+      ended?.run === null && !hasInjected && (ended.code === exitCodes.refused || ended.code === exitCodes.badInput);
     if (isRefused)
       return { ...base, state: "skipped", skippedFor: "refused", because: momentOf(ended, steps, entries) };
     if (ended)

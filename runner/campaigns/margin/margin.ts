@@ -1,7 +1,7 @@
 import { exitCodes, mostSevere, seedFor, type ExitCode } from "../../core/index.ts";
 import type { Campaign } from "../engine/campaign.ts";
 import type { DrillCall, Launcher, Reporter, RunRequest, RunResult, Stop } from "../engine/contract.ts";
-import { isUntouched } from "../engine/run-source.ts";
+import { wasRefused } from "../engine/run-source.ts";
 import type { Unhealthy } from "../health.ts";
 import type { Proposal } from "./propose.ts";
 import type { Range } from "./range.ts";
@@ -88,17 +88,18 @@ export async function runMargin(campaign: Campaign, input: MarginInput): Promise
     if (trial.isStuck) end = { code: number === 1 && trial.after === null ? "inconclusive" : "stuck", run };
   }
 
-  const { stopped } = await campaign.run({ withinMs, isResumed: earlier.length > 0, launch, runs }, [
+  const { runs: ended, stopped } = await campaign.run({ withinMs, isResumed: earlier.length > 0, launch, runs }, [
     { onBegin: ({ run, value }) => save({ running: { run, value } }), onEnd: record },
     input.reporter,
   ]);
 
   /** The search's own reason to end may say more than the engine's. */
   function stopOf(stop: Stop | null): MarginStop {
-    if (!stop || (end?.code === "no-run" && isUntouched(end.exitCode))) return end!;
+    if (!stop || (end?.code === "no-run" && wasRefused(ended.at(-1)!))) return end!;
     if (stop.code === "not-undone" || stop.code === "left-broken") return { code: "not-undone", run: stop.run };
     if (end?.code === "stuck") return end;
-    if (stop.code === "unhealthy") return { code: "unhealthy", isOurs: trials.length > 0, found: stop.found };
+    const isOurs = trials.length > 0 || ended.some((run) => run.failedAfterStart);
+    if (stop.code === "unhealthy") return { code: "unhealthy", isOurs, found: stop.found };
     if (stop.code === "unapproved")
       return { code: "no-run", value: search.next()!, why: stop.why, exitCode: exitCodes.refused };
     return { code: stop.code === "out-of-time" ? "out-of-time" : "interrupted" };

@@ -4,7 +4,7 @@ import type { RunStore } from "../../history/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
 import type { Campaign } from "../engine/campaign.ts";
 import type { Reporter, Source, Stop } from "../engine/contract.ts";
-import { isUntouched, leftUnhealthy, whyRefused } from "../engine/run-source.ts";
+import { leftUnhealthy, wasRefused, whyRefused } from "../engine/run-source.ts";
 import { groupOf, hitsOfRun, recentHits, tooSoon } from "./hits.ts";
 import type { SlotEnd } from "./scheduler.ts";
 import type { Slot, SlotDrill } from "./slots.ts";
@@ -65,9 +65,9 @@ export async function runSlot(campaign: Campaign, slot: Slot, input: SlotInput):
     },
   };
   const firstRefusal: Reporter<SlotRun> = {
-    onEnd({ drill, error, judged, exitCode }, done) {
-      if (done === 1 && isUntouched(exitCode))
-        obstacle = { why: words.refused(drill, whyRefused({ judged, error }), exitCode), exit: exitCode };
+    onEnd(run, done) {
+      if (done === 1 && wasRefused(run))
+        obstacle = { why: words.refused(run.drill, whyRefused(run), run.exitCode), exit: run.exitCode };
     },
   };
   const { runs, stopped } = await campaign.run<SlotRun>(source, [recorder(slot, input), firstRefusal, input.reporter]);
@@ -75,7 +75,7 @@ export async function runSlot(campaign: Campaign, slot: Slot, input: SlotInput):
   // A scheduler that is told to exit between two drills has done nothing wrong.
   const stop = stopped?.code === "fail-fast" || (stopped?.code === "interrupted" && !stopped.why) ? null : stopped;
   if (stop) obstacle = { why: words.stopped(stop), exit: stop.exitCode };
-  if (runs.every(({ exitCode }) => isUntouched(exitCode))) {
+  if (runs.every(wasRefused)) {
     const { why, exit } = obstacle ?? { why: words.notBegun };
     return { skipped: why, ...(exit !== undefined && { exit }) };
   }

@@ -2,16 +2,15 @@
 import { exitCodeOfCell, exitCodes, mostSevere, type Bar } from "../../core/index.ts";
 import { probesOfEntryUrl } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
-import type { Policy } from "../engine/contract.ts";
-import type { EndedRun } from "../gate/result.ts";
+import type { Policy, RunReport, RunResult } from "../engine/contract.ts";
 import { isSameResource, mayBeIntentional, workloadResource, type Resource } from "../health.ts";
 import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
 import { firstToExit } from "./causes/helper-containers.ts";
 import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
-import { whyRefused } from "../engine/run-source.ts";
+import { wasRefused, whyRefused } from "../engine/run-source.ts";
 
-export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "error" | "cutShortAfterMs">;
+export type CellRun = RunReport & Pick<RunResult, "run" | "tookMs" | "cutShortAfterMs">;
 
 export function skippedCell(cell: PlannedCell, skipped: SkipReason): SurveyCell {
   return { ...cell, skipped, state: stateOfSkipped(skipped), causes: [] };
@@ -67,13 +66,13 @@ function earlyExitBehindErrors(run: JudgedRun): string | undefined {
   return timeline && firstToExit(timeline);
 }
 
-function skipReasonOf({ exitCode, cutShortAfterMs, error, judged }: CellRun): SkipReason | undefined {
+function skipReasonOf(run: CellRun): SkipReason | undefined {
+  const { exitCode, cutShortAfterMs, judged } = run;
   // A limit that was missed stays missed, however the run ended.
   if (judged?.verdict.value === "broken") return undefined;
   if (cutShortAfterMs !== undefined) return { code: "out-of-time" };
   if (exitCode === exitCodes.interrupted) return { code: "interrupted" };
-  if (exitCode !== exitCodes.refused && exitCode !== exitCodes.badInput) return undefined;
-  return { code: "refused", detail: whyRefused({ judged, error }) };
+  return wasRefused(run) ? { code: "refused", detail: whyRefused(run) } : undefined;
 }
 
 /** Held takes both the process and its report: either alone may be that of a run that crashed. */

@@ -1,7 +1,7 @@
 /** From the runs that each took one zone away to a cell for each service. */
 import { exitCodes, mostSevere } from "../../core/index.ts";
 import type { JudgedRun, RunPart } from "../../judging/index.ts";
-import { isUntouched } from "../engine/run-source.ts";
+import { wasRefused } from "../engine/run-source.ts";
 import type { GateOutcome } from "../gate/gate.ts";
 import { cellOfRun, skippedCell, type CellRun } from "./outcome.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan, SurveyService } from "./result.ts";
@@ -20,7 +20,7 @@ export const zoneRunId = (zone: string): string => `zone-outage/${zone}`;
 /** A zone's run that is refused only shows that the platform doesn't allow it, which fails no survey. */
 export function exitCodeOfRuns({ zoneOutage }: SurveyPlan, { runs, stopped, exitCode }: GateOutcome): number {
   const ids = zoneOutage?.zones.map(zoneRunId) ?? [];
-  const counted = runs.filter((run) => !ids.includes(run.drill.id) || !isUntouched(run.exitCode));
+  const counted = runs.filter((run) => !ids.includes(run.drill.id) || !wasRefused(run));
   return counted.length === runs.length
     ? exitCode
     : mostSevere([...counted, ...(stopped ? [stopped] : [])].map((one) => one.exitCode));
@@ -77,7 +77,7 @@ export class ZoneCells {
       const results = this.#results.get(planned.id)!;
       const isSpared = cell.state === "held" && own.judged!.faults.every(({ targets }) => targets.length === 0);
       // A retry finds the zone empty, and says nothing about the replicas that the first attempt hit.
-      if (results.get(zone) && (isSpared || isUntouched(ended.exitCode))) continue;
+      if (results.get(zone) && (isSpared || wasRefused(ended))) continue;
       if (isSpared) results.set(zone, null);
       else if (cell.skipped?.code === "refused")
         results.set(zone, { ...cell, skipped: { code: "not-applicable", detail: cell.skipped.detail } });

@@ -66,6 +66,10 @@ describe("a campaign's run, in its own process", () => {
     assert.deepEqual(readdirSync(logs), [`${id}.log`]);
   });
 
+  it("reports that it had started when it failed", async () => {
+    assert.partialDeepStrictEqual(await launch("loses-journal"), { exitCode: 2, judged: null, failedAfterStart: true });
+  });
+
   it("names its log if it ends without a word", async () => {
     assert.equal((await launch("crashes")).error, `its output is in ${logs}/${id}.log`);
   });

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { writeErrorFile } from "../../../cli/terminal/error-file.ts";
-import { ErrorWithHints, ExpectedError, Refused } from "../../../runner/core/errors.ts";
+import { ErrorWithHints, ExpectedError, FailedAfterStart, Refused } from "../../../runner/core/errors.ts";
 import { answers, JournalBuilder } from "../../runner/journal-builder.ts";
 
 const [command, drill, ...options] = process.argv.slice(2);
@@ -53,6 +53,8 @@ if (drill === "interrupted") {
 } else if (drill === "refused") {
   const cause = new Refused(["another run holds the lock", "to allow it, run:\nkubectl apply"]);
   fail(new ErrorWithHints(cause, ["what this platform can run: pod-kill"]));
+} else if (drill === "loses-journal") {
+  fail(new FailedAfterStart("there is no journal"));
 } else if (drill === "crashes") {
   process.exit(4);
 } else {
