@@ -9,6 +9,7 @@ import {
   privateFolder,
   randomSeed,
   realClock,
+  refusalText,
   Refused,
   signWithSsh,
   writeNamedFile,
@@ -83,7 +84,7 @@ export async function approveCommand(
   if (ofPlan === undefined)
     process.stdout.write(
       visibleLines(
-        `${prepared.refusals.map((reason) => `now refused    ${reason}\n`).join("")}\n${ofAllPlans(environment)}\n`,
+        `${prepared.refusals.map((one) => `now refused    ${refusalText(one)}\n`).join("")}\n${ofAllPlans(environment)}\n`,
       ),
     );
   else process.stdout.write(`\n${asOftenAs(environment)}\n`);

@@ -6,6 +6,7 @@ import {
   privateFolder,
   randomSeed,
   realClock,
+  refusalText,
   replaceFile,
 } from "../../runner/core/index.ts";
 import { withCampaign } from "../../runner/campaigns/index.ts";
@@ -113,7 +114,7 @@ async function withinPolicy(
     const { scenario } = await chooseDrill(drill, kinds, { set: settingTexts(set), variantFor: environment });
     const refusals = await lookOnly(
       { scenario, kinds, environment, seed: randomSeed(), allowProtected },
-      async (prepared) => prepared.refusals,
+      async (prepared) => prepared.refusals.map(refusalText),
     );
     if (refusals.length === 0) allowed.push(claim);
     else warn(`left out: ${claim.says}: ${refusals.join("; ")}`);

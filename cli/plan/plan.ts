@@ -3,7 +3,14 @@ import { sparedByZone, zonesInWords } from "../../reports/words/spared.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/endings.ts";
 import { markFindingInWords } from "../../reports/words/marks.ts";
 import { reachOf } from "../../reports/words/verdicts.ts";
-import { exitCodes, randomSeed, realClock, type PlannedFault } from "../../runner/core/index.ts";
+import {
+  asRefusals,
+  exitCodes,
+  randomSeed,
+  realClock,
+  refusalText,
+  type PlannedFault,
+} from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import type { ProbeTrial } from "../../runner/execution/index.ts";
 import { requireSigning } from "../../runner/journal/index.ts";
@@ -86,11 +93,11 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
             inWords: markFindingInWords,
           });
       const leftHere = (await leftRuns(options.out, environment)).map(howToRecover);
-      const reasons = [
+      const ofOtherRuns = [
         ...(standing.onHold === undefined ? [] : [standing.onHold]),
         ...(leftHere.length > 0 ? leftHere : standing.left.map(obstacleInWords)),
-        ...checked.refusals,
       ];
+      const refusals = [...asRefusals("other-run", ofOtherRuns), ...checked.refusals];
       const state = await approvalState({
         scenario,
         environment,
@@ -107,7 +114,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
           : import("../../runner/execution/index.ts").then(({ tryProbes }) =>
               tryProbes({
                 ...seen,
-                refusals: reasons,
+                refusals,
                 isApproved: state.by !== undefined,
                 world,
                 kinds,
@@ -118,7 +125,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
       return {
         prepared: {
           ...checked,
-          refusals: reasons,
+          refusals,
           expects: await expects(seen),
           addresses,
           probes: world.mask.data(probes),
@@ -145,7 +152,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
       ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
       : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, environment, file) : ""}`,
   );
-  for (const reason of refusals) warn(`refused: ${reason}`);
+  for (const refusal of refusals) warn(`refused: ${refusalText(refusal)}`);
   for (const line of await howToGrant(prepared.deniedBy, environment, rights)) warn(line);
   const instead = canRun(scenario, environment, kinds)
     ? undefined
@@ -187,7 +194,7 @@ async function planForLab(
       ? planJson(scenario, environment, prepared, seed)
       : `${planText(scenario, environment, prepared, { seed, columns })}${next.join("\n")}\n`,
   );
-  for (const reason of prepared.refusals) warn(`refused: ${reason}`);
+  for (const refusal of prepared.refusals) warn(`refused: ${refusalText(refusal)}`);
   return prepared.refusals.length === 0 ? exitCodes.held : exitCodes.refused;
 }
 
@@ -205,7 +212,7 @@ function planJson(
   const { planHash: hash, plan, expects, untried, refusals, powers, bounds, lagMs, addresses, routes } = prepared;
   const warnings = warningsOf(prepared);
   const probes = withRemedies(prepared.probes ?? []);
-  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals, warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, probes }, null, 2)}\n`;
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals: refusals.map(refusalText), warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, probes }, null, 2)}\n`;
 }
 
 export function powersFor(
@@ -282,7 +289,6 @@ export function planText(
   }: Pick<
     Prepared,
     | "plan"
-    | "refusals"
     | "expects"
     | "untried"
     | "observing"
@@ -294,6 +300,8 @@ export function planText(
     | "lagMs"
     | "failovers"
   > & {
+    /** Only whether there are any is shown. */
+    readonly refusals: readonly unknown[];
     readonly addresses?: readonly ResolvedName[];
     readonly probes?: readonly ProbeTrial[];
     readonly scenario?: Scenario;

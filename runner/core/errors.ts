@@ -41,14 +41,52 @@ export class NothingSelected extends ExpectedError {}
 
 export type Grantor = "aws" | "kubernetes";
 
+/** The part of a drill that a message is about. */
+export interface Subject {
+  readonly kind: "fault" | "response" | "probe";
+  readonly id: string;
+}
+
+/** One reason why a drill must not run. */
+export interface Refusal {
+  /**
+   * - `environment`: protection, identity, permissions, approval or hours, whatever the targets are.
+   * - `target`: what the faults would hit, or for how long.
+   * - `objection`: a reason that a fault or a response gives itself.
+   * - `probe`: what the probes, their observers or a load would do.
+   * - `other-run`: a hold, or a fault that another run has in force.
+   */
+  readonly code: "environment" | "target" | "objection" | "probe" | "other-run" | "other";
+  readonly subject?: Subject;
+  /** The reason and its remedy, without the subject. */
+  readonly message: string;
+}
+
+export function asRefusals(code: Refusal["code"], messages: readonly string[], subject?: Subject): Refusal[] {
+  return messages.map((message) => ({ code, ...(subject && { subject }), message }));
+}
+
+export function refusalText({ subject, message }: Refusal): string {
+  return subject ? `${subject.kind} ${subject.id}: ${message}` : message;
+}
+
+/** Faults and probes word their own errors, and most begin with their subject. This is the only place that parses it. */
+export function withoutSubject(message: string, { kind, id }: Subject): string {
+  return message.replace(`${kind} ${id}: `, "");
+}
+
 /** The guard said no. Nothing was touched. */
 export class Refused extends ExpectedError {
   override readonly name = "Refused";
+  readonly refusals: readonly Refusal[];
+  /** The refusals in words. */
   readonly reasons: readonly string[];
   readonly deniedBy: readonly Grantor[];
-  constructor(reasons: readonly string[], deniedBy: readonly Grantor[] = []) {
-    super(reasons.map((reason) => `refused: ${reason}`).join("\n"), exitCodes.refused);
-    this.reasons = reasons;
+  constructor(given: readonly (Refusal | string)[], deniedBy: readonly Grantor[] = []) {
+    const refusals = given.flatMap((one) => (typeof one === "string" ? asRefusals("other", [one]) : one));
+    super(refusals.map((refusal) => `refused: ${refusalText(refusal)}`).join("\n"), exitCodes.refused);
+    this.refusals = refusals;
+    this.reasons = refusals.map(refusalText);
     this.deniedBy = deniedBy;
   }
 }

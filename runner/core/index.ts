@@ -77,6 +77,7 @@ export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar 
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,
+  asRefusals,
   BadSetting,
   exitCodes,
   ErrorWithHints,
@@ -88,9 +89,12 @@ export {
   mostSevere,
   NothingSelected,
   reasonsOf,
+  refusalText,
   Refused,
+  withoutSubject,
   type ExitCode,
   type Grantor,
+  type Refusal,
 } from "./errors.ts";
 export {
   dataVolumes,

@@ -1,5 +1,6 @@
 import { actsOf, isResponse, type FaultSpec } from "../../scenarios/schema.ts";
 import {
+  asRefusals,
   formatStepId,
   messageOf,
   Refused,
@@ -351,7 +352,8 @@ export class Injector {
         },
         world,
       );
-      refusals.push(...droppedSincePlan(spec, planned?.targets ?? [], [...this.hit(), ...fault.targets], inventory));
+      const dropped = droppedSincePlan(spec, planned?.targets ?? [], [...this.hit(), ...fault.targets], inventory);
+      refusals.push(...asRefusals("target", dropped));
       if (reduced && refusals.length === 0)
         noteFact(this.#input, { code: "reduced", fault: spec.id, says: fault.says });
       if (refusals.length === 0) {
@@ -359,9 +361,8 @@ export class Injector {
         if (attempt >= replan.tries) throw new StalePlan(spec.id);
       }
       if (attempt >= replan.tries) {
-        // The fault's own objections already name it.
-        const prefix = `fault ${spec.id}: `;
-        throw new Refused(refusals.map((reason) => (reason.startsWith(prefix) ? reason : prefix + reason)));
+        const subject = { kind: "fault", id: spec.id } as const;
+        throw new Refused(refusals.map((refusal) => ({ subject, ...refusal })));
       }
       await clock.sleep(replan.everyMs, signal);
     }

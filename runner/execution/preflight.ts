@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { messageOf, Refused, withDeadline, type Plan, type PlannedFault } from "../core/index.ts";
+import { asRefusals, messageOf, Refused, withDeadline, type Plan, type PlannedFault } from "../core/index.ts";
 import { actFor } from "../platform/index.ts";
 import { machinesAmong } from "../undoing/index.ts";
 import type { InjectionInput } from "./injection.ts";
@@ -58,6 +58,8 @@ export async function preflightFault(
     (signal) => actFor({ fault: fault.id, during: "plan" }, () => kind.preflight!(fault, { ...context, signal })),
     stop,
   ).catch((error: unknown) => {
-    throw error instanceof Refused ? new Refused(error.reasons.map((reason) => `fault ${fault.id}: ${reason}`)) : error;
+    throw error instanceof Refused
+      ? new Refused(asRefusals("objection", error.reasons, { kind: "fault", id: fault.id }))
+      : error;
   });
 }

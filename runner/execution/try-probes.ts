@@ -7,10 +7,12 @@ import {
   observersOf,
   timedOut,
   withDeadline,
+  withoutSubject,
   type Answer,
   type Clock,
   type Inventory,
   type Plan,
+  type Refusal,
 } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import type { Kinds, OpenProbe, Probe, ProbeContext, ProbeStream } from "../kinds/index.ts";
@@ -51,7 +53,7 @@ interface TrialInput {
   /** What the plan was made from. Without it, the whole region is read. */
   readonly inventory?: Inventory;
   /** If the guard has any, nothing is sent. */
-  readonly refusals: readonly string[];
+  readonly refusals: readonly Refusal[];
   /** A second person has approved the drill. Where that is required, no login is used without it. */
   readonly isApproved?: boolean;
   readonly world: World;
@@ -172,7 +174,7 @@ async function checkOnce(
     // It may still open later.
     opening.then(close).catch(ignore);
     const why = error instanceof DeadlineExceeded ? timedOut(maxWaitMs) : messageOf(error);
-    return [{ stream: name, value: "unknown", why: why.replace(`probe ${name}: `, "") }];
+    return [{ stream: name, value: "unknown", why: withoutSubject(why, { kind: "probe", id: name }) }];
   }
   const requests = (probe.requests ?? []).map((one): ProbeStream => ({
     name: one.name,

@@ -1,17 +1,20 @@
 import { ScenarioError } from "../../scenarios/problem.ts";
 import { writtenIn } from "../../scenarios/schema.ts";
-import { ExpectedError } from "../core/index.ts";
+import { asRefusals, ExpectedError, type Refusal } from "../core/index.ts";
 import { editedEnvironment, invocationsOf, replacedInputs, snapshotOf } from "../environment/index.ts";
 import type { World } from "../platform/index.ts";
-import { refusalsFor, type GuardInput } from "./guard.ts";
+import { guardRefusals, refusalsFor, type GuardInput } from "./guard.ts";
 
 /**
  * The guard's refusals for a run that is about to inject faults. A run uses its snapshot of the environment file, so an
  * edit can't allow anything. It can forbid something, though: the faults must also pass the file as it is now.
  */
-export async function currentRefusals(input: GuardInput, world: Pick<World, "variables" | "mask">): Promise<string[]> {
-  const refusals = refusalsFor(input);
-  if (refusals.length > 0) return refusals;
+export async function currentRefusals(input: GuardInput, world: Pick<World, "variables" | "mask">): Promise<Refusal[]> {
+  const refusals = guardRefusals(input);
+  return refusals.length > 0 ? refusals : asRefusals("other", await forbiddenByEdits(input, world));
+}
+
+async function forbiddenByEdits(input: GuardInput, world: Pick<World, "variables" | "mask">): Promise<string[]> {
   const { environment } = input;
   // A script may read such a file by any path, so it can't be made to use the recorded version.
   for (const command of invocationsOf(environment)) {

@@ -1,5 +1,5 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import { fewAtOnce, messageOf, type Clock, type Inventory, type Plan } from "../core/index.ts";
+import { fewAtOnce, messageOf, refusalText, type Clock, type Inventory, type Plan } from "../core/index.ts";
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Identity, World } from "../platform/index.ts";
@@ -124,7 +124,7 @@ async function planned(
     seed,
   };
   const { scenario, plan, refusals: ofProbes } = await planDrill({ ...input, clock, isHurried: true });
-  if (ofProbes.length > 0) return { reason: ofProbes[0] };
+  if (ofProbes.length > 0) return { reason: refusalText(ofProbes[0]!) };
   await preflightProbes({ scenario, world, kinds, clock }, plan, inventory);
   // Who may run it, and when, has nothing to do with whether it fits the platform.
   const { requireApproval: _approval, windows: _windows, blackouts: _blackouts, ...always } = environment;

@@ -10,6 +10,7 @@ import {
   type Plan,
   type PlannedFault,
   type Target,
+  type Refusal,
 } from "../core/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import { replacingProcesses } from "../platform/index.ts";
@@ -64,14 +65,14 @@ export function replacementWarnings({ scenario, faults, kinds }: Planned, invent
 }
 
 /** A protection can only end once the machines are known to be healthy. */
-export function unreadableHealthChecks({ faults }: Plan, { groups }: Inventory, kinds: Kinds): string[] {
+export function unreadableHealthChecks({ faults }: Plan, { groups }: Inventory, kinds: Kinds): Refusal[] {
   const hit = new Set(faults.flatMap(({ targets }) => targets.map(({ group }) => group)));
   return faults.flatMap((fault) =>
     protectedBy(fault, kinds).flatMap(({ name }) => {
       const check = hit.has(name) && groups.find((one) => one.name === name)?.otherHealthCheck;
-      return check
-        ? `fault ${fault.id}: its undo couldn't tell when the machines of group ${shortName(name)} are healthy again, as firedrill doesn't read the health checks of ${check}; select other groups, or let this one replace its machines`
-        : [];
+      if (!check) return [];
+      const message = `its undo couldn't tell when the machines of group ${shortName(name)} are healthy again, as firedrill doesn't read the health checks of ${check}; select other groups, or let this one replace its machines`;
+      return { code: "other", subject: { kind: "fault", id: fault.id }, message };
     }),
   );
 }

@@ -3,15 +3,18 @@ import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
   advice,
+  asRefusals,
   count,
   idInDrill,
   listed,
   managedKinds,
+  refusalText,
   type BlastRadius,
   type Inventory,
   type ManagedKind,
   type Plan,
   type PlannedFault,
+  type Refusal,
   type Target,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
@@ -85,10 +88,9 @@ export interface GuardInput {
   readonly span?: Span | undefined;
 }
 
-type Refusal = (input: GuardInput) => string | readonly string[] | undefined;
+type Check = (input: GuardInput) => string | readonly string[] | undefined;
 
-/** Every reason to refuse. Anything that can't be determined is a reason too. */
-const refusals: readonly Refusal[] = [
+const environmentChecks: readonly Check[] = [
   protectedEnvironment,
   tlsNotVerified,
   otherAccountOrRegion,
@@ -99,7 +101,9 @@ const refusals: readonly Refusal[] = [
   notAsApproved,
   approvedByNobodyElse,
   outOfHours,
-  objectionsOfFaults,
+];
+
+const targetChecks: readonly Check[] = [
   lastsTooLong,
   outlastsTolerance,
   bystandersHit,
@@ -122,17 +126,24 @@ const refusals: readonly Refusal[] = [
   ...managedKinds.map(tooMany),
   tooManyTasksOfService,
   (input) => tooManyExternal(input, blastRadius(input)),
-  trafficNotAllowed,
-  etcdAskedTooOften,
 ];
 
 const selectFewer = "select fewer members";
 const lookAgain = (): string => `look again: ${advice("plan")}`;
 
-/** Why these faults must not be injected now; empty if they may. */
-export function refusalsFor(input: GuardInput): string[] {
-  return refusals.flatMap((refusal) => refusal(input) ?? []);
+/** Why these faults must not be injected now; empty if they may. Anything that can't be determined is a reason too. */
+export function guardRefusals(input: GuardInput): Refusal[] {
+  const failures = (checks: readonly Check[]): string[] => checks.flatMap((check) => check(input) ?? []);
+  return [
+    ...asRefusals("environment", failures(environmentChecks)),
+    ...input.faults.flatMap(({ id, objections }) => asRefusals("objection", objections, { kind: "fault", id })),
+    ...asRefusals("target", failures(targetChecks)),
+    ...asRefusals("probe", failures([trafficNotAllowed, etcdAskedTooOften])),
+  ];
 }
+
+/** The guard's refusals in words. */
+export const refusalsFor = (input: GuardInput): string[] => guardRefusals(input).map(refusalText);
 
 /**
  * Drops refusals that don't apply to a drill that only measures, and names the probes if they alone are why it does
@@ -240,10 +251,6 @@ function approvedByNobodyElse(input: GuardInput): string[] {
   );
 }
 
-function objectionsOfFaults({ faults }: GuardInput): readonly string[] {
-  return faults.flatMap((fault) => fault.objections.map((objection) => `fault ${fault.id}: ${objection}`));
-}
-
 /** Only faults with an undo have a duration. */
 function lastsTooLong({ scenario, environment, faults }: GuardInput): string[] {
   const { maxFaultMinutes } = environment;
@@ -309,7 +316,7 @@ function tooManyZones(input: GuardInput): string | undefined {
   return passed && `${count(zonesLost.length, "zone")} would be lost (${zonesLost.join(", ")}), ${passed}`;
 }
 
-function tooMany(what: "instance" | "pod" | "node" | ManagedKind): Refusal {
+function tooMany(what: "instance" | "pod" | "node" | ManagedKind): Check {
   return (input) => {
     const hit = blastRadius(input)[`${what}s`] ?? 0;
     const passed = passedLimits(input, `${what}s`, (limit) => hit > limit);

@@ -18,7 +18,7 @@ export { focusOf } from "./focus.ts";
 export { needsWholeRegion } from "./scope.ts";
 export { fitsOf, type Fit, type FitsInput, type Variant } from "./fits.ts";
 export { askedServices, predict } from "./predict.ts";
-export { changesByProbes, onlyLooks, protectionRefusals, refusalsFor } from "./guard.ts";
+export { changesByProbes, guardRefusals, onlyLooks, protectionRefusals, refusalsFor } from "./guard.ts";
 export { inPolicies, policyFor, statementsFor, unusedNarrowing, type Policy } from "./iam/policy.ts";
 export { storeStatements } from "./iam/store.ts";
 export { limitsInForce, openLimits } from "./limits.ts";

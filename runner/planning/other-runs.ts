@@ -1,5 +1,5 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import { exitCodes, ExpectedError, Refused, type Clock } from "../core/index.ts";
+import { asRefusals, exitCodes, ExpectedError, Refused, type Clock } from "../core/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import { otherPlatform, type World } from "../platform/index.ts";
 import { checkMarks, type MarkFinding } from "../recovery/index.ts";
@@ -36,7 +36,7 @@ export async function withOtherRuns(preparing: Promise<Prepared>, input: OtherRu
   const { refusals, warnings } = await checkMarks({ ...input, usesReach });
   return {
     ...prepared,
-    refusals: [...refusals.map(inWords), ...prepared.refusals],
+    refusals: [...asRefusals("other-run", refusals.map(inWords)), ...prepared.refusals],
     ...(warnings.length > 0 && { warnings: [...(prepared.warnings ?? []), ...warnings.map(inWords)] }),
   };
 }

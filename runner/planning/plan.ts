@@ -7,6 +7,7 @@ import {
   NothingSelected,
   seeded,
   seedFor,
+  withoutSubject,
   type BlastRadius,
   type Clock,
   type FaultPlan,
@@ -103,7 +104,7 @@ async function planAll(input: PlanInput): Promise<Plan> {
       });
     const fault = await planOn(spec.overlaps ? inventory : left).catch(async (error: unknown) => {
       if (spec.optional && error instanceof NothingSelected)
-        return { id: spec.id, why: error.message.replace(`fault ${spec.id}: `, "") };
+        return { id: spec.id, why: withoutSubject(error.message, { kind: "fault", id: spec.id }) };
       if (!(error instanceof NothingSelected) || spec.overlaps || faults.length === 0) throw error;
       // If the selection matches nothing on the whole platform either, `planOn` throws its own error.
       throw hitAlready(spec, await planOn(inventory), faults);

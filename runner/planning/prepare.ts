@@ -4,6 +4,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { isWall } from "../../scenarios/values.ts";
 import {
   advice,
+  asRefusals,
   exitCodes,
   ExpectedError,
   messageOf,
@@ -15,6 +16,7 @@ import {
   type Inventory,
   type Plan,
   type PlannedFault,
+  type Refusal,
 } from "../core/index.ts";
 import { wallsOf, type Environment } from "../environment/index.ts";
 import { actionsFor, needsOf, type Kinds } from "../kinds/index.ts";
@@ -94,7 +96,7 @@ export interface Prepared extends Unmeasured {
   readonly plan: Plan;
   readonly planHash: string;
   /** Why it must not run; empty when it may. */
-  readonly refusals: readonly string[];
+  readonly refusals: readonly Refusal[];
   /** Who would have to grant something; left out where nothing is missing. */
   readonly deniedBy?: Lacks["deniedBy"];
   /** The expected outcome of the drill's SLOs; omitted unless requested. */
@@ -235,13 +237,14 @@ export async function prepare(input: {
     ...ofResponses,
     ...claimRefusals(scenario, plan, kinds),
     ...unreadableHealthChecks(plan, inventory, kinds),
-    ...allowRefusals(scenario, kinds, world.environment),
-    ...observerRefusals(scenario, plan, world.environment, inventory, kinds),
+    ...asRefusals("probe", allowRefusals(scenario, kinds, world.environment)),
+    ...asRefusals("probe", observerRefusals(scenario, plan, world.environment, inventory, kinds)),
   ];
-  if (refusals.length === 0 && !input.described) refusals.push(...(await logIn(scenario, plan, kinds, world)));
+  if (refusals.length === 0 && !input.described)
+    refusals.push(...asRefusals("probe", await logIn(scenario, plan, kinds, world)));
   const allowed = refusals.length > 0 || input.described ? [] : plan.faults;
   const lookups = await preflightLookups(allowed, inventory, input);
-  refusals.push(...lookups.refusals);
+  refusals.push(...asRefusals("other", lookups.refusals));
   caveats.push(...plan.faults.flatMap((fault) => fault.caveats ?? []));
   caveats.push(...lookups.caveats, ...(await brokerCaveats(allowed, inventory, { ...input, scenario })));
   const warnings = [
@@ -431,20 +434,17 @@ export function responseRefusals({
   responses,
   inventory,
   approved,
-}: ResponseGuardInput): string[] {
+}: ResponseGuardInput): Refusal[] {
   return responses.flatMap((response) => {
     const { id, says, objections } = response;
     const was = approved?.responses?.find((one) => one.id === id);
     const isApproved = approved === undefined || (was !== undefined && isSameFault(was, response));
+    const changed = `response ${id} no longer matches what was approved: it would now ${says}; approved: ${was?.says ?? "no such response"}; look again: ${advice("plan")}`;
     return [
-      ...(isApproved
-        ? []
-        : [
-            `response ${id} no longer matches what was approved: it would now ${says}; approved: ${was?.says ?? "no such response"}; look again: ${advice("plan")}`,
-          ]),
-      ...objections.map((objection) => `response ${id}: ${objection}`),
-      ...tooLong(id, scenario, environment),
-      ...targetPolicyRefusals(response, environment, inventory, `response ${id} would change`),
+      ...asRefusals("environment", isApproved ? [] : [changed]),
+      ...asRefusals("objection", objections, { kind: "response", id }),
+      ...asRefusals("target", tooLong(id, scenario, environment)),
+      ...asRefusals("target", targetPolicyRefusals(response, environment, inventory, `response ${id} would change`)),
     ];
   });
 }

@@ -2,6 +2,7 @@
 import { howToSet } from "../../scenarios/given-by.ts";
 import type { ProbeSpec, Scenario } from "../../scenarios/schema.ts";
 import {
+  asRefusals,
   exitCodes,
   ExpectedError,
   listed,
@@ -9,8 +10,10 @@ import {
   observersOf,
   reasonsOf,
   Refused,
+  withoutSubject,
   type Clock,
   type Plan,
+  type Refusal,
 } from "../core/index.ts";
 import { probesOfEntryUrl } from "../environment/index.ts";
 import {
@@ -69,7 +72,7 @@ export interface ResolvedDrill {
   readonly caveats: string[];
   readonly unmeasured: Unmeasured;
   /** Why probes that the drill needs can't run, or would test nothing. */
-  readonly refusals: string[];
+  readonly refusals: Refusal[];
 }
 
 /** Plans the faults of a drill, for {@link resolveProbes}. No optional probe can make this fail. */
@@ -123,7 +126,8 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
       found.caveats.push(...caveats.map((phrase) => `probe ${name} ${phrase}`));
     } catch (error) {
       if (!isLasting(error)) throw error;
-      const why = reasonsOf(error)[0]!.replace(`probe ${name}: `, "");
+      const subject = { kind: "probe", id: name } as const;
+      const why = withoutSubject(reasonsOf(error)[0]!, subject);
       // A verdict proves no less for not watching what doesn't exist.
       if (spec.optional && hasNothingToWatch(spec, error, input)) absent.push(`probe ${name} is left out: ${why}`);
       // With mesh: true and no path, a drill asks for whatever the Service speaks.
@@ -131,8 +135,8 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
         leftOut.push({ name, why });
       else if (error instanceof Refused || isForbidden(error)) {
         // A manifest that admits two probes is printed once.
-        if (!why.includes("\n") || !found.refusals.some((one) => one.endsWith(why)))
-          found.refusals.push(`probe ${name}: ${why}`);
+        if (!why.includes("\n") || !found.refusals.some(({ message }) => message === why))
+          found.refusals.push({ code: "probe", subject, message: why });
         probes[name] = spec;
       } else throw Object.assign(error, { message: `probe ${name}: ${why}` });
     }
@@ -162,12 +166,14 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
     entries.every(([name, spec]) => !spec.optional && probes[name]?.select === spec.select) &&
     found.routes.length + leftOut.length === 0;
   const plan = isAsPlanned ? planned : await withProbes(planned, { ...input, scenario });
-  found.refusals.push(...missRefusals(scenario, plan), ...undecidableAsWritten(scenario, kinds));
+  found.refusals.push(
+    ...asRefusals("probe", [...missRefusals(scenario, plan), ...undecidableAsWritten(scenario, kinds)]),
+  );
   const { requireRequests: isAsked = false, isSurvey = false } = given;
   const { refusal, ...required } = isMeasured
     ? {}
     : await requireRequests({ why: whyNoRequests, plan, isAsked, isSurvey }, context);
-  if (refusal !== undefined) found.refusals.push(refusal);
+  if (refusal !== undefined) found.refusals.push({ code: "probe", message: refusal });
   found.warnings.push(...(refusal === undefined ? blind : []), ...absent);
   return {
     ...found,

@@ -43,8 +43,7 @@ export async function mentioningScope<T>(
     return await work();
   } catch (error) {
     const isOnAws = kind?.selects?.includes("tags") && !selectsPods(select);
-    if (isOnAws && error instanceof NothingSelected && !error.message.includes("aws.scope"))
-      error.message += scopeHint(inventory);
-    throw error;
+    if (!isOnAws || !(error instanceof NothingSelected)) throw error;
+    throw new NothingSelected(error.message + scopeHint(inventory), error.exitCode, { cause: error });
   }
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHook } from "node:async_hooks";
 import { prepareForLab } from "../../cli/plan/described-lab.ts";
 import { chooseDrill } from "../../cli/drills/drill.ts";
+import { refusalText } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 
@@ -37,7 +38,7 @@ describe("a plan without an environment", () => {
 
   it("is refused where the guard would refuse the run", async () => {
     const faults = [{ id: "all", kind: "instance-terminate", select: { role: "etcd", pick: 5 } }];
-    assert.match((await plan("etcd-member-loss", { faults })).refusals.join("\n"), /quorum/);
+    assert.match((await plan("etcd-member-loss", { faults })).refusals.map(refusalText).join("\n"), /quorum/);
   });
 
   it("names the checks that need a running lab", async () => {

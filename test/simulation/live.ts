@@ -1,5 +1,6 @@
 import { basename } from "node:path";
 import { journalWords, recoveryWords } from "../../reports/words/endings.ts";
+import { refusalText } from "../../runner/core/index.ts";
 import type { Inventory } from "../../runner/core/inventory.ts";
 import { seeded, seedFor } from "../../runner/core/rng.ts";
 import { Teardown } from "../../runner/core/teardown.ts";
@@ -211,7 +212,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     unseen = unseenBy(prepared.inventory, atFirst, platform);
     if (prepared.refusals.length > 0) {
       await lock.release();
-      return { how: "refused", why: prepared.refusals.join("; ") };
+      return { how: "refused", why: prepared.refusals.map(refusalText).join("; ") };
     }
     const journal = await openJournal({
       folder,

@@ -1,6 +1,6 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { downtimeLimitMs } from "../../../scenarios/slo-forms.ts";
-import { Refused, type Expectation } from "../../core/index.ts";
+import { refusalText, Refused, type Expectation } from "../../core/index.ts";
 import type { Prepared } from "../../planning/index.ts";
 import type { Interval } from "./search.ts";
 
@@ -33,7 +33,7 @@ export async function allowedOf(
   values: readonly number[],
   planAt: PlanAt,
 ): Promise<{ values: readonly number[]; refusals: readonly string[] }> {
-  const refusalsAt = async (value: number) => (await planAt(value)).prepared.refusals;
+  const refusalsAt = async (value: number) => (await planAt(value)).prepared.refusals.map(refusalText);
   const isRefused = async (value: number): Promise<boolean> => (await refusalsAt(value)).length > 0;
   if (!(await isRefused(values.at(-1)!))) return { values, refusals: [] };
   const first = (await isRefused(values[0]!)) ? 0 : await firstThat(values, isRefused);

@@ -104,9 +104,14 @@ export function withManifest({ reason, objects }: Denial, environment: Pick<Envi
 }
 
 /** Gathers the commands of several refusals at the end, each once. */
-export function withOneManifest(refusals: readonly string[]): string[] {
-  const parts = refusals.map((one) => one.split(opening)).sort((a, b) => a.length - b.length);
-  const commands = new Set(parts.flatMap(([, lines = ""]) => messageParts(lines)[0]!.commands));
+export function withOneManifest<T extends { readonly message: string }>(refusals: readonly T[]): T[] {
+  const split = refusals
+    .map((refusal) => ({ refusal, parts: refusal.message.split(opening) }))
+    .sort((a, b) => a.parts.length - b.parts.length);
+  const commands = new Set(split.flatMap(({ parts: [, lines = ""] }) => messageParts(lines)[0]!.commands));
   const ending = commands.size > 0 ? opening + commandLines(...commands) : "";
-  return parts.map(([reason], index) => reason! + (index === parts.length - 1 ? ending : ""));
+  return split.map(({ refusal, parts: [reason] }, index) => ({
+    ...refusal,
+    message: reason! + (index === split.length - 1 ? ending : ""),
+  }));
 }

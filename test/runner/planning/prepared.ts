@@ -1,3 +1,4 @@
+import { refusalText } from "../../../runner/core/index.ts";
 import { loadKinds, type Fault } from "../../../runner/kinds/index.ts";
 import { prepare } from "../../../runner/planning/index.ts";
 import type { World } from "../../../runner/platform/world.ts";
@@ -29,9 +30,13 @@ export function awsWorld(clients: object = {}, aws = new FakeAws()): World {
   return { ...aws.world(), etcd: async () => fakeEtcd(aws), ...clients };
 }
 
-/** Prepares a drill that stops a service, unless `more` says otherwise. */
-export function prepared(world: World, more: Partial<Parameters<typeof prepare>[0]> = {}, clock = simulatedClock()) {
-  return clock.until(
+/** Prepares a drill that stops a service, unless `more` says otherwise. Its refusals are in words. */
+export async function prepared(
+  world: World,
+  more: Partial<Parameters<typeof prepare>[0]> = {},
+  clock = simulatedClock(),
+) {
+  const result = await clock.until(
     prepare({
       scenario: drillOf(stopping),
       world,
@@ -41,6 +46,7 @@ export function prepared(world: World, more: Partial<Parameters<typeof prepare>[
       ...more,
     }),
   );
+  return { ...result, refusals: result.refusals.map(refusalText) };
 }
 
 /** The kinds, with changes to the fault `stop`. */

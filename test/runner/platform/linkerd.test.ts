@@ -52,7 +52,7 @@ function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = rou
     });
   }
   const of = (other: AnyFault) => underTest(other, one.aws);
-  const refusal = async () => withOneManifest((await one.plan(spec)).objections).join("\n");
+  const refusal = async () => gathered((await one.plan(spec)).objections).join("\n");
   const paste = async () => apply(objectsIn(await refusal()));
   apply(objects);
   return { ...one, of, pods, mesh, apply, answersOf, refusal, paste };
@@ -62,6 +62,9 @@ function onLinkerd(objects: Raw[], defaultPolicy = "deny", fault: AnyFault = rou
 function objectsIn(refusal: string): Raw[] {
   return commandsIn(refusal).map((command) => JSON.parse(/^printf %s '(.*)' \| kubectl /.exec(command)![1]!));
 }
+
+const gathered = (objections: readonly string[]): string[] =>
+  withOneManifest(objections.map((message) => ({ message }))).map(({ message }) => message);
 
 describe("Linkerd's policies", () => {
   for (const [name, answers, objects, defaultPolicy] of policyCases("shop"))
@@ -140,7 +143,7 @@ describe("Linkerd's retries", () => {
         [routeError, routeDelay],
       ]) {
         const one = onLinkerd(objects, defaultPolicy);
-        const objections = async (fault: AnyFault) => withOneManifest((await one.of(fault).plan(spec)).objections);
+        const objections = async (fault: AnyFault) => gathered((await one.of(fault).plan(spec)).objections);
         one.kubernetes.get("services", "web").metadata.annotations = {
           "retry.linkerd.io/http": "5xx",
           "retry.linkerd.io/timeout": "300ms",

@@ -11,7 +11,7 @@ export const teamMutants: readonly Mutant[] = [
   {
     name: "another run's marks refuse nothing",
     file: "runner/planning/other-runs.ts",
-    code: "[...refusals.map(inWords), ...prepared.refusals]",
+    code: '[...asRefusals("other-run", refusals.map(inWords)), ...prepared.refusals]',
     instead: "prepared.refusals",
   },
   {
@@ -77,9 +77,9 @@ export const teamMutants: readonly Mutant[] = [
   {
     name: "today's file takes the place of the snapshot in the guard",
     file: "runner/planning/edited-policy.ts",
-    code: "const refusals = refusalsFor(input);",
+    code: "const refusals = guardRefusals(input);",
     instead:
-      "const refusals = (await editedEnvironment(input.environment, world).catch(() => undefined)) ? [] : refusalsFor(input);",
+      "const refusals = (await editedEnvironment(input.environment, world).catch(() => undefined)) ? [] : guardRefusals(input);",
   },
   {
     name: "a run ignores its owner's death",

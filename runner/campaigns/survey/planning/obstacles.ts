@@ -1,10 +1,19 @@
 /** What would keep a cell from running, according to the checks that its run makes. Changes nothing. */
 import type { Scenario } from "../../../../scenarios/schema.ts";
-import { reasonsOf, type Clock, type Plan } from "../../../core/index.ts";
+import {
+  asRefusals,
+  messageOf,
+  reasonsOf,
+  refusalText,
+  Refused,
+  type Clock,
+  type Plan,
+  type Refusal,
+} from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { preflightFault } from "../../../execution/index.ts";
 import type { Kinds } from "../../../kinds/index.ts";
-import { notGranted, patiently, planFaults, prepare, refusalsFor } from "../../../planning/index.ts";
+import { guardRefusals, notGranted, patiently, planFaults, prepare } from "../../../planning/index.ts";
 import { otherPlatform, snapshotWorld, type UnverifiedLink, type World } from "../../../platform/index.ts";
 import type { SkipReason, SuiteEntry } from "../result.ts";
 
@@ -106,14 +115,8 @@ export async function checkRun(
     unverified,
     approval: "later",
   });
-  if (otherPlatform(environment, identity).length > 0) return { refusals };
-  const guard = (scenario: Scenario, faults: Plan["faults"]): string[] =>
-    refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity, ownPlace, ownHost });
-  const anyway = guard(written, []);
-  const ofTargets = (scenario: Scenario, { faults }: Plan) =>
-    guard(scenario, faults).filter((one) => !anyway.includes(one));
-  const own = ofTargets(written, plan);
-  const shared = refusals.filter((one) => !own.includes(one));
+  if (otherPlatform(environment, identity).length > 0) return { refusals: refusals.map(refusalText) };
+  const shared = refusals.filter(({ code }) => code === "environment");
   const inCluster = inventory.kubernetes?.pods.filter(({ namespace }) => namespace === set["namespace"]) ?? [];
   // A mesh has policies for each Service, and some faults need permissions only for some pods.
   const meshed = new Set<unknown>(inCluster.flatMap(({ mesh, workload }) => (mesh ? workload : [])));
@@ -123,7 +126,7 @@ export async function checkRun(
     written.faults.every(
       ({ kind, select }) => select?.owner === set["workload"] && !kinds.faults[kind]!.conditionalPermissions,
     ) &&
-    shared.every((one) => names.every((key) => !set[key] || !one.includes(String(set[key]))));
+    refusals.every((refusal) => refusal.code === "environment" || isAboutTargets(refusal));
   const forAlike = async (other: SuiteEntry): Promise<Found> => {
     const faults = written.faults.map((fault) => ({
       ...fault,
@@ -132,7 +135,9 @@ export async function checkRun(
     }));
     const scenario = { ...written, faults, probes: {} };
     const planned = await patiently(world, clock, () => planFaults({ ...planning, scenario, inventory }));
-    return withPreflights([...shared, ...ofTargets(scenario, planned)], planned, written.name, planning);
+    const live = { environment, inventory, before: inventory, identity, ownPlace, ownHost };
+    const own = guardRefusals({ ...live, scenario, faults: planned.faults, hit: [] }).filter(isAboutTargets);
+    return withPreflights([...shared, ...own], planned, written.name, planning);
   };
   return {
     ...(await withPreflights(refusals, plan, written.name, planning)),
@@ -140,8 +145,10 @@ export async function checkRun(
   };
 }
 
+const isAboutTargets = ({ code }: Refusal): boolean => code === "target" || code === "objection";
+
 async function withPreflights(
-  ofGuard: readonly string[],
+  ofGuard: readonly Refusal[],
   plan: Plan,
   drill: string,
   context: Pick<RunChecks, "kinds" | "clock"> & { readonly world: World },
@@ -150,23 +157,29 @@ async function withPreflights(
   // AWS has no dry run for some calls, so their preflight makes real ones that change nothing. Only a run may do that.
   for (const fault of plan.faults.filter(({ targets }) => targets.every(({ kind }) => clusterTargets.includes(kind))))
     await preflightFault(fault, { ...context, plan, run: { id: "plan", drill } }).catch((error: unknown) =>
-      refusals.push(...reasonsOf(error)),
+      refusals.push(...(error instanceof Refused ? error.refusals : asRefusals("other", [messageOf(error)]))),
     );
-  const general = (text: string): string => withoutNames(text, plan);
+  const general = (text: string): string => withoutPodNames(text, plan);
   return {
-    refusals: refusals.map(general),
+    refusals: refusals.map((refusal) => general(hasObviousSubject(refusal) ? refusal.message : refusalText(refusal))),
     warnings: plan.faults.flatMap(({ warnings = [] }) => warnings.map(general)),
   };
 }
 
 const clusterTargets: readonly string[] = ["pod", "workload", "node"];
 
-/** So that the cells with the same obstacle can be listed together. The run picks its own pods anyway. */
-function withoutNames(text: string, { faults }: Plan): string {
+/** A cell already stands for its fault and for the requests to its service. */
+function hasObviousSubject({ subject }: Refusal): boolean {
+  return subject?.kind === "fault" || (subject?.kind === "probe" && ["requests", "kept"].includes(subject.id));
+}
+
+/**
+ * Redacts the names of the planned pods, which faults and the API server quote in their own messages. Cells with the
+ * same obstacle can then be listed together, and a run picks its own pods anyway.
+ */
+function withoutPodNames(text: string, { faults }: Plan): string {
   const pods = faults.flatMap(({ targets }) => targets.filter(({ kind }) => kind === "pod"));
   const replacements = [
-    ...faults.map(({ id }) => [`fault ${id}: `, ""] as const),
-    ...["requests", "kept"].map((probe) => [`probe ${probe}: `, ""] as const),
     ...pods.flatMap(({ name, container }) => (container ? [[`container ${container} of ${name}`, name] as const] : [])),
     ...pods
       .toSorted((a, b) => b.name.length - a.name.length)

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { refusalText } from "../../../../runner/core/index.ts";
 import { prepare } from "../../../../runner/planning/prepare.ts";
 import http from "../../../../runner/probes/services/http/http.ts";
 import type { JudgedSlo } from "../../../../runner/judging/judged-run.ts";
@@ -223,7 +224,7 @@ describe("a drill with a probe that sends requests", () => {
       seed: 1,
       clock: simulatedClock(),
     });
-    assert.deepEqual(refusals, [
+    assert.deepEqual(refusals.map(refusalText), [
       "load shop would send requests to shop:80, but environment staging allows no requests; list the allowed hosts in its traffic.hosts, with traffic.maxRate and traffic.maxRequests",
     ]);
   });
