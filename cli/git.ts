@@ -17,11 +17,8 @@ const settings = [
   ...["-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "-c", "safe.bareRepository=explicit"],
 ];
 
-/** Git's last line; for a checkout of another user, the lines before it too, as the last is only the remedy. */
-function reasonIn(stderr: string): string {
-  const lines = stderr.trim().split(/\s*\n\s*/);
-  return stderr.includes("safe.directory") ? lines.join(" ") : (lines.at(-1) ?? "");
-}
+/** Git refuses a checkout that belongs to another user. The message includes git's own remedy. */
+export class UnsafeRepository extends ExpectedError {}
 
 /** @throws ExpectedError with git's reason */
 async function git(
@@ -39,7 +36,10 @@ async function git(
     return stdout;
   } catch (error) {
     const { code, stderr = "" } = error as { code?: unknown; stderr?: string };
-    const why = code === "ENOENT" ? "git is not installed" : reasonIn(stderr);
+    const lines = stderr.trim().split(/\s*\n\s*/);
+    if (stderr.includes("safe.directory"))
+      throw new UnsafeRepository(`${what}: ${lines.join(" ")}`, undefined, { cause: error });
+    const why = code === "ENOENT" ? "git is not installed" : lines.at(-1);
     throw new ExpectedError(`${what}: ${why || "git failed"}`, undefined, { cause: error });
   }
 }

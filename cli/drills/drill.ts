@@ -180,18 +180,22 @@ export type KindsFor = (source: string) => Promise<Kinds>;
 export function pluginsOnDemand(builtIn: Kinds, platform: NamedPlatform, by?: string): KindsFor {
   let all: Promise<Kinds> | undefined;
   return async (source) =>
-    needsPlugins((await findDrill(source)).text, builtIn)
+    unknownKinds((await findDrill(source)).text, builtIn).length > 0
       ? (all ??= import("./known-kinds.ts").then(({ kindsIn }) => kindsIn(platform, by)))
       : builtIn;
 }
 
-function needsPlugins(text: string, { probes, faults }: Kinds): boolean {
+/** The kinds in a drill that aren't among these, each with the known kinds that it could stand for. */
+export function unknownKinds(text: string, kinds: Kinds): { name: string; known: string[] }[] {
   const { value } = readYaml(text, { quiet: true });
-  const hasUnknown = (specs: unknown, known: object): boolean =>
-    Object.values(specs ?? {}).some(
-      (spec) => isMapping(spec) && typeof spec["kind"] === "string" && !Object.hasOwn(known, spec["kind"]),
+  return (["probes", "faults"] as const).flatMap((section) => {
+    const known = Object.keys(kinds[section]);
+    return Object.values((isMapping(value) && value[section]) || {}).flatMap((spec) =>
+      isMapping(spec) && typeof spec["kind"] === "string" && !known.includes(spec["kind"])
+        ? { name: spec["kind"], known }
+        : [],
     );
-  return isMapping(value) && (hasUnknown(value["probes"], probes) || hasUnknown(value["faults"], faults));
+  });
 }
 
 export function drillIn(

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, utimesSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { ExpectedError, messageOf, ownFolder, privateFolder, realClock } from "../../runner/core/index.ts";
-import { commitOfBranch, copyCommit, requireRepository } from "../git.ts";
+import { commitOfBranch, copyCommit, requireRepository, UnsafeRepository } from "../git.ts";
 import { removeOld } from "./agreements.ts";
 
 const asItIs = "to use the file as it is in the checkout, give --env-from none";
@@ -15,7 +15,7 @@ export async function fromBranch(branch: string, file: string): Promise<string> 
   const needs = `--env-from ${branch} needs git, and a working folder in a repository`;
   const top = await requireRepository(".", needs).catch((error: unknown) => {
     // Git has named the remedy, which keeps the protection.
-    throw messageOf(error).includes("safe.directory") ? error : new ExpectedError(`${messageOf(error)}; ${asItIs}`);
+    throw error instanceof UnsafeRepository ? error : new ExpectedError(`${messageOf(error)}; ${asItIs}`);
   });
   const path = pathWithin(realpathSync(top), file);
   if (path === undefined) return file;

@@ -4,9 +4,10 @@ import { exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts"
 import { environmentLimitBytes, environmentSchema } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
+import { meant } from "../../scenarios/nearest.ts";
 import { isMapping, readYaml } from "../../scenarios/yaml-tree.ts";
 import { FileRefused, readText, refuseWayOut } from "../../scenarios/read-file.ts";
-import { drillIn, findVariant, pluginsOnDemand, type KindsFor } from "../drills/drill.ts";
+import { drillIn, findVariant, pluginsOnDemand, unknownKinds, type KindsFor } from "../drills/drill.ts";
 import { kindOf, type Kind } from "../drills/file-kind.ts";
 import { print, warn } from "../terminal/output.ts";
 import { isFolder } from "../terminal/arguments.ts";
@@ -69,7 +70,7 @@ async function check(
       options.env === undefined &&
       Object.keys(withPlugins.probes).length === Object.keys(kinds.probes).length &&
       Object.keys(withPlugins.faults).length === Object.keys(kinds.faults).length &&
-      !messageOf(error).includes("did you mean")
+      !unknownKinds(text, kinds).some(({ name, known }) => meant(name, known))
     )
       throw new ExpectedError(`${messageOf(error)}\nIf that kind is a plugin, name its environment with --env`);
     return { kind, title: drillIn(read, one, withPlugins, options).scenario.title };
