@@ -29,11 +29,16 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   }));
   assert.deepEqual(
     files.map(({ path }) => path),
-    ["runner/platform/vault.ts", "runner/probes/security/vault-unsealed/vault-unsealed.ts", "reports/tap.ts"],
+    [
+      "runner/platform/vault.ts",
+      "runner/probes/security/vault-unsealed/vault-unsealed.ts",
+      "reports/tap.ts",
+      "runner/judging/slo/max-outages.ts",
+    ],
   );
   for (const { path, code } of files) put(checkout, path, code);
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
-    insert(join(checkout, path!), lines!.trimEnd().split("\n"));
+    if (parts.some((part) => path!.startsWith(`${part}/`))) insert(join(checkout, path!), lines!.trimEnd().split("\n"));
   const fault = "runner/faults/aws/brand-new/brand-new.ts";
   put(checkout, fault, textAt(root, "runner/faults/aws/instance-reboot/instance-reboot.ts"));
   return { checkout, added: [...files.map(({ path }) => path), fault] };
