@@ -2,6 +2,7 @@
 // [folder]`.
 import { globSync, readFileSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { checkIdParsing } from "./id-parsing.ts";
 import { checkImports } from "./import-rules.ts";
 import { checkKindNames } from "./kind-names.ts";
 import { readImports } from "./read-imports.ts";
@@ -27,7 +28,7 @@ const files = globSync(
     return { path, source, imports: readImports(source), sentences: readSentences(source) };
   });
 
-const violations = [...checkImports(files, dependencies, tools), ...checkKindNames(files)];
+const violations = [...checkImports(files, dependencies, tools), ...checkKindNames(files), ...checkIdParsing(files)];
 for (const { file, line, message } of violations) console.error(`${file}:${line} ${message}`);
 if (files.length === 0) console.error(`no source files in ${root}`);
 

@@ -267,8 +267,8 @@ function judge(path: string, found: Import, dependencies: string[], tools: strin
   if (from === "reports" && target === "runner/core/recorded-traits.ts") return undefined;
   // The exit code of a survey and its reports must agree on which cells pass.
   if (from === "reports" && target === "runner/core/survey-cells.ts") return undefined;
-  // There is one way to name a step of a rolling fault.
-  if (from === "reports" && target === "runner/core/fault-step.ts") return undefined;
+  // The ids of fault steps and of workloads have one format.
+  if (from === "reports" && /^runner\/core\/(?:fault-step|workload-ref)\.ts$/.test(target)) return undefined;
   const wordless = WORDLESS.find((folder) => path.startsWith(folder));
   const unit =
     wordless && (roomOf(target) === "core" || to === "scenarios")

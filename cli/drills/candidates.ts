@@ -1,5 +1,5 @@
 /** What a drill's parameters could be on a platform, for suggestions. A run never uses these. */
-import { matchesPatterns, type Inventory } from "../../runner/core/index.ts";
+import { formatWorkloadId, hasKind, matchesPatterns, parseRef, type Inventory } from "../../runner/core/index.ts";
 import { parameterFor, workloadTypes, type Declarations } from "../../scenarios/parameters.ts";
 import type { Lookup, Values } from "./parameters.ts";
 import { runsOnEveryNode, shortestName, type NamedWorkload } from "./workload-names.ts";
@@ -21,7 +21,7 @@ export async function candidateWorkloads(lookup: Lookup, { kubernetes }: Invento
   const labelsOf = new Map([
     ...(kubernetes?.namespaces ?? []).map(({ name, labels }) => [name, labels] as const),
     ...[...(kubernetes?.workloads ?? []), ...(kubernetes?.customResources ?? [])].map(
-      ({ namespace, ref, labels }) => [`${namespace}/${ref}`, labels] as const,
+      ({ namespace, ref, labels }) => [formatWorkloadId(namespace, ref), labels] as const,
     ),
   ]);
   const scored = searched
@@ -31,11 +31,11 @@ export async function candidateWorkloads(lookup: Lookup, { kubernetes }: Invento
     )
     .map((workload) => {
       const { namespace, ref, pods } = workload;
-      const labels = [labelsOf.get(namespace), labelsOf.get(`${namespace}/${ref}`), pods[0]!.labels];
+      const labels = [labelsOf.get(namespace), labelsOf.get(formatWorkloadId(namespace, ref)), pods[0]!.labels];
       const isOptedIn = labels.some((own = {}) => matchesPatterns(own, optIn?.labels ?? {}));
       const hasSpare = pods.length > 1 && pods.every(({ ready }) => ready);
       // A database is nobody's first choice.
-      const isStateless = /^(deployment|rollout)\//.test(ref);
+      const isStateless = hasKind(ref, "deployment", "rollout");
       return {
         workload,
         score: 16 * Number(isOptedIn) + 8 * Number(hasSpare) + 2 * Number(isStateless) + Number(!!pods[0]!.mesh),
@@ -56,7 +56,7 @@ export async function candidateWorkloads(lookup: Lookup, { kubernetes }: Invento
   return [others.sort((a, b) => b.score - a.score), daemons].flatMap((some) => {
     const shapes = Map.groupBy(
       some,
-      ({ workload: { ref, pods }, score }) => `${score} ${ref.split("/")[0]} ${pods[0]!.mesh?.kind}`,
+      ({ workload: { ref, pods }, score }) => `${score} ${parseRef(ref).kind} ${pods[0]!.mesh?.kind}`,
     );
     const varied = new Set([...[...shapes.values()].map(([first]) => first!), ...some]);
     return [...varied].slice(0, maxTried).map(({ workload }) => ({ workload, name: shortestName(workload, searched) }));

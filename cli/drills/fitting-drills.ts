@@ -1,4 +1,4 @@
-import { ExpectedError, nameInRef, randomSeed, realClock } from "../../runner/core/index.ts";
+import { ExpectedError, parseRef, randomSeed, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
@@ -92,7 +92,7 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
 function needsNodeProxy({ probes }: Scenario, { workloads }: Lookup): boolean {
   return Object.values(probes).some(({ via, url }) => {
     const host = URL.parse(String(url))?.hostname;
-    return via === "node-local" && !workloads.some(({ ref }) => nameInRef(ref) === host);
+    return via === "node-local" && !workloads.some(({ ref }) => parseRef(ref).name === host);
   });
 }
 

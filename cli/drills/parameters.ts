@@ -3,7 +3,7 @@ import { howToSet } from "../../scenarios/given-by.ts";
 import {
   ExpectedError,
   listed,
-  nameInRef,
+  parseRef,
   realClock,
   Refused,
   type Cluster,
@@ -212,7 +212,7 @@ async function routeTo(
         pods: lookup.pods.filter(({ namespace }) => namespace === workload.namespace),
         slices,
       })
-    : [nameInRef(workload.ref)];
+    : [parseRef(workload.ref).name];
   const name = service.given ?? own.find((one) => one === service.default) ?? own[0] ?? "";
   if (name === "" && (url || !service.optional))
     throw new ExpectedError(
@@ -233,7 +233,7 @@ function leadsHere(
   const host = URL.parse(url)?.hostname;
   return (
     namespace === named(declared, {}, "namespace")?.default &&
-    workloads.some((one) => one.namespace === namespace && nameInRef(one.ref) === host)
+    workloads.some((one) => one.namespace === namespace && parseRef(one.ref).name === host)
   );
 }
 

@@ -1,10 +1,11 @@
 /** Finds a workload by any name that a person would type. */
 import {
   ExpectedError,
+  formatWorkloadId,
   isDaemon,
   listed,
-  nameInRef,
   ownerRefsOf,
+  parseRef,
   topOwnerOf,
   type Cluster,
   type Pod,
@@ -28,7 +29,7 @@ export function namedWorkloads({ pods, workloads }: Pick<Cluster, "pods" | "work
   const found = new Map<string, NamedWorkload & { pods: Pod[] }>();
   for (const one of [...workloads, ...pods.filter((pod) => !pod.terminating && !isOwnPod(pod))]) {
     for (const ref of ownerRefsOf(one)) {
-      const key = `${one.namespace}/${ref}`;
+      const key = formatWorkloadId(one.namespace, ref);
       const entry = found.get(key) ?? { namespace: one.namespace, ref, pods: [], isTop: ref === topOwnerOf(one) };
       found.set(key, entry);
       if ("phase" in one) entry.pods.push(one);
@@ -45,7 +46,7 @@ export function runsOnEveryNode(workload: NamedWorkload): boolean {
 function workloadsCalled(text: string, all: readonly NamedWorkload[]): NamedWorkload[] {
   const [name, second, third, ...rest] = text.split("/").reverse();
   const matching = all.filter(({ namespace, ref }) => {
-    if (nameInRef(ref) !== name || rest.length > 0) return false;
+    if (parseRef(ref).name !== name || rest.length > 0) return false;
     if (second === undefined) return true;
     const isKind = ref === `${workloadKindOf(second)}/${name}`;
     return third === undefined ? isKind || namespace === second : isKind && namespace === third;
@@ -70,7 +71,7 @@ export function shortestName(workload: NamedWorkload, all: readonly NamedWorkloa
     const [first, ...others] = workloadsCalled(text, all);
     return first === workload && others.length === 0;
   };
-  return [nameInRef(ref), `${namespace}/${nameInRef(ref)}`].find(isClear) ?? `${namespace}/${ref}`;
+  return [parseRef(ref).name, `${namespace}/${parseRef(ref).name}`].find(isClear) ?? formatWorkloadId(namespace, ref);
 }
 
 export function candidatesText(all: readonly NamedWorkload[]): string {
@@ -98,7 +99,7 @@ export function requireWorkload(
     throw new ExpectedError(`${parameter}=${text} is ambiguous; give one of ${listed(names(found), maxListed)}`);
   const near = nearest(
     text.split("/").at(-1)!,
-    all.map(({ ref }) => nameInRef(ref)),
+    all.map(({ ref }) => parseRef(ref).name),
   );
   const hint =
     near === undefined

@@ -1,3 +1,4 @@
+import { hasKind } from "../../runner/core/index.ts";
 import {
   identifierOf,
   labelsIn,
@@ -133,7 +134,7 @@ const faults: Readonly<Record<string, Fault>> = {
     seconds: 60,
     onPods: true,
     make({ value }, select) {
-      if (!String(select["owner"]).startsWith("deployment/")) return "deployment-scale only works on Deployments";
+      if (!hasKind(String(select["owner"]), "deployment")) return "deployment-scale only works on Deployments";
       return {
         kind: "deployment-scale",
         to: Number(value("REPLICA_COUNT") ?? 5),

@@ -1,3 +1,4 @@
+import { parseRef, parseWorkloadId } from "../../runner/core/workload-ref.ts";
 import { advice } from "../../runner/core/advice.ts";
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { inMinutes } from "../../runner/core/durations.ts";
@@ -52,8 +53,8 @@ export function footnotes({ controlPlane, mesh, meshes = [], withoutPreStop, unj
 
 /** @param id `bank/deployment/web` */
 function drillOn(drill: string, id: string): string {
-  const [namespace, ...workload] = id.split("/");
-  return advice("run", drill, "--set", `namespace=${namespace}`, "--set", `workload=${workload.join("/")}`);
+  const { namespace, ref } = parseWorkloadId(id);
+  return advice("run", drill, "--set", `namespace=${namespace}`, "--set", `workload=${ref}`);
 }
 
 function installationText({
@@ -63,7 +64,7 @@ function installationText({
   anchor,
   issuer,
 }: NonNullable<Forecast["meshes"]>[number]): string {
-  const own = workloads.filter((id) => !id.startsWith(`${namespace}/`));
+  const own = workloads.filter((id) => parseWorkloadId(id).namespace !== namespace);
   const dates = Object.entries({ "trust anchor": anchor, issuer }).flatMap(([name, validity]) =>
     validity ? [`; its ${name} is valid until ${validity.until.slice(0, 10)}`] : [],
   );
@@ -71,7 +72,7 @@ function installationText({
 }
 
 function preStopText(ids: readonly string[]): string {
-  const names = ids.map((id) => id.replace(/\/.*\//, "/"));
+  const names = ids.map(parseWorkloadId).map(({ namespace, name }) => `${namespace}/${name}`);
   return `No preStop hook in ${listed(names, 3)}: a rollout drops requests, unless the program keeps serving for some seconds after SIGTERM. To test it: ${drillOn("rollout-under-load", ids[0]!)}`;
 }
 
@@ -83,7 +84,7 @@ export function withoutMeshText(cell: ServiceForecast["withoutMesh"], wants: num
   return cell?.cutOff ? "cut off" : cell ? cellText(cell, wants) : "?";
 }
 
-export const daemonName = ({ daemon }: NonNullable<Forecast["mesh"]>): string => daemon.slice(daemon.indexOf("/") + 1);
+export const daemonName = ({ daemon }: NonNullable<Forecast["mesh"]>): string => parseRef(daemon).name;
 
 function meshText(mesh: NonNullable<Forecast["mesh"]>): string {
   const { namespace, daemon, missingOn, enrolled } = mesh;
@@ -172,7 +173,7 @@ function kindOf(names: readonly string[], places: Forecast["places"]): string {
 /** Shortens a group's name to its first label, where that is unique. */
 export function shortServiceNames({ services }: Pick<Forecast, "services">): (service: ServiceForecast) => string {
   const short = ({ id, name, kind }: ServiceForecast): string =>
-    kind === "group" ? `group ${firstLabel(id.slice(id.indexOf("/") + 1))}` : name;
+    kind === "group" ? `group ${firstLabel(parseRef(id).name)}` : name;
   const alike = Map.groupBy(services, short);
   return (service) => (alike.get(short(service))?.length === 1 ? short(service) : service.name);
 }

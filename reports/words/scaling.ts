@@ -1,4 +1,5 @@
 /** What an autoscaler did, and what stopped it. */
+import { parseRef } from "../../runner/core/workload-ref.ts";
 import type { ScalingObstacle } from "../../runner/core/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
@@ -53,7 +54,7 @@ const remedies: Readonly<Record<ScalingObstacle["code"], (scaling: ScalingFacts)
 export const unitOf = ({ namespace }: ScalingFacts): string => (namespace === undefined ? "machine" : "pod");
 
 function nameOf({ namespace, target }: ScalingFacts): string {
-  return namespace === undefined ? target : target.slice(target.indexOf("/") + 1);
+  return namespace === undefined ? target : parseRef(target).name;
 }
 
 export function metricValue(value: number, unit = ""): string {

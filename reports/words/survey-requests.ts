@@ -1,4 +1,5 @@
 /** What a survey's rows asked, what they were answered, and how much that proves. */
+import { parseNamespacedName } from "../../runner/core/workload-ref.ts";
 import type {
   EndpointRoute,
   PlannedCell,
@@ -81,7 +82,7 @@ function ownRequest(service: SurveyService): string {
   const { protocol, method = "GET", headers, path, isHealthCheck, route } = endpoint;
   if (protocol === "grpc") return "gRPC health check";
   const sources = [
-    ...(route && !route.unused ? [`${route.kind} ${route.name.split("/")[1]}`] : []),
+    ...(route && !route.unused ? [`${route.kind} ${parseNamespacedName(route.name).name}`] : []),
     ...(isHealthCheck ? ["health check"] : []),
   ];
   return `${method} ${headers?.["host"] ?? ""}${path}${sources.length > 0 ? ` (${sources.join(", ")})` : ""}`;

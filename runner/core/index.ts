@@ -185,6 +185,15 @@ export {
 } from "./plan.ts";
 export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
 export { exitCodeOfCell, isAboutDependency, type DependencyFailure } from "./survey-cells.ts";
+export {
+  formatRef,
+  formatWorkloadId,
+  hasKind,
+  parseNamespacedName,
+  parseRef,
+  parseWorkloadId,
+  type WorkloadRef,
+} from "./workload-ref.ts";
 export { formatStepId, idInDrill, parseFaultId, type FaultRef, type FaultStep } from "./fault-step.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
@@ -256,7 +265,7 @@ export {
   type ProbeTraits,
   type ProbeWording,
 } from "./traits.ts";
-export { isDaemon, isOwnedBy, nameInRef, ownerLabelsOf, ownerRefsOf, topOwnerOf } from "./owners.ts";
+export { isDaemon, isOwnedBy, ownerLabelsOf, ownerRefsOf, topOwnerOf } from "./owners.ts";
 export { isBalanced, maxWeightOf, totalCapacity, zoneSkew, zoneSpread, type ZoneSpread } from "./zone-spread.ts";
 export * from "./services.ts";
 export { remedySchema, type Remedy } from "./remedy.ts";

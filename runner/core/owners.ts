@@ -1,3 +1,4 @@
+import { formatWorkloadId, hasKind } from "./workload-ref.ts";
 import { matchesPattern, type Cluster, type Labels } from "./inventory.ts";
 
 /** A pod, a workload, or a target that is one of them. */
@@ -20,16 +21,11 @@ export function isOwnedBy(owned: Owned, owner: string | undefined): boolean {
 /** The name that its user knows it by: that of the custom resource behind it, if there is one. */
 export function topOwnerOf(owned: Owned): string | undefined {
   const refs = ownerRefsOf(owned);
-  return refs.findLast((ref) => !ref.startsWith("replicaset/")) ?? refs[0];
-}
-
-/** `web` for `deployment/web`. */
-export function nameInRef(ref: string): string {
-  return ref.slice(ref.indexOf("/") + 1);
+  return refs.findLast((ref) => !hasKind(ref, "replicaset")) ?? refs[0];
 }
 
 export function isDaemon({ workload, ref = workload }: Owned): boolean {
-  return ref?.startsWith("daemonset/") ?? false;
+  return hasKind(ref, "daemonset");
 }
 
 /** A zone's pods and their workloads may both number thousands. */
@@ -39,7 +35,9 @@ const ownerIndexes = new WeakMap<Cluster, Map<string, { readonly labels: Labels 
 export function ownerLabelsOf(namespace: string | undefined, refs: readonly string[], cluster: Cluster): Labels[] {
   const index =
     ownerIndexes.get(cluster) ??
-    Map.groupBy([...cluster.workloads, ...(cluster.customResources ?? [])], (one) => `${one.namespace}/${one.ref}`);
+    Map.groupBy([...cluster.workloads, ...(cluster.customResources ?? [])], (one) =>
+      formatWorkloadId(one.namespace, one.ref),
+    );
   ownerIndexes.set(cluster, index);
-  return refs.flatMap((ref) => index.get(`${namespace}/${ref}`)?.map(({ labels }) => labels) ?? []);
+  return refs.flatMap((ref) => index.get(formatWorkloadId(namespace, ref))?.map(({ labels }) => labels) ?? []);
 }

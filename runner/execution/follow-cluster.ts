@@ -1,6 +1,7 @@
 import {
   keptByFinalizer,
   messageOf,
+  parseRef,
   type Change,
   type Clock,
   type ClusterWatch,
@@ -160,7 +161,7 @@ async function podLabelsOf(
   workload: string,
 ): Promise<Readonly<Record<string, string>> | undefined> {
   const collection = (["deployments", "statefulsets", "daemonsets", "replicasets"] as const).find(
-    (one) => one === `${workload.split("/")[0]}s`,
+    (one) => one === `${parseRef(workload).kind}s`,
   );
   if (collection === undefined) return undefined;
   return (await cluster.list({ collection, namespace })).find(({ ref }) => ref === workload)?.podLabels;

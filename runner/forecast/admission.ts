@@ -1,3 +1,4 @@
+import { formatWorkloadId } from "../core/index.ts";
 import { isLost, unknownPlace, type Place, type Thing } from "./places.ts";
 import type { Room } from "./room.ts";
 import type { SeenPod, SeenWebhook } from "./snapshot.ts";
@@ -11,7 +12,7 @@ export interface Webhook extends Omit<SeenWebhook, "covers"> {
   readonly replicas: readonly Place[] | undefined;
 }
 
-const idOf = ({ namespace, workload }: SeenPod): string => `${namespace}/${workload}`;
+const idOf = ({ namespace, workload }: SeenPod): string => formatWorkloadId(namespace, workload);
 
 export function webhooksIn({ snapshot: { webhooks = [], services, pods }, byName }: Room): Webhook[] {
   const podsOf = Map.groupBy(webhooks.length > 0 ? pods : [], idOf);
@@ -19,7 +20,7 @@ export function webhooksIn({ snapshot: { webhooks = [], services, pods }, byName
     .filter(({ service }) => service !== undefined)
     .map((webhook) => {
       const service = services.find(({ namespace, name }) => `${namespace}/${name}` === webhook.service);
-      const servedBy = service?.workloads.map((ref) => `${service.namespace}/${ref}`) ?? [];
+      const servedBy = service?.workloads.map((ref) => formatWorkloadId(service.namespace, ref)) ?? [];
       const replicas = servedBy
         .flatMap((id) => podsOf.get(id) ?? [])
         .filter(({ ready, name }) => ready && (service?.only?.includes(name) ?? true))

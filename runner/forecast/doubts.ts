@@ -1,3 +1,4 @@
+import { formatWorkloadId, hasKind } from "../core/index.ts";
 import { isLost, placeAsThing, type Place, type Thing } from "./places.ts";
 import { lossOf, type Returns } from "./effect.ts";
 import { movedBy, surelyFits, type Room } from "./room.ts";
@@ -21,7 +22,9 @@ export function nameServersAmong(services: readonly Service[], snapshot: Pick<Sn
   const behind = snapshot.services.find(
     ({ namespace, name }) => namespace === nameServer.namespace && name === nameServer.name,
   );
-  return services.filter(({ id }) => behind?.workloads.some((ref) => id === `${nameServer.namespace}/${ref}`));
+  return services.filter(({ id }) =>
+    behind?.workloads.some((ref) => id === formatWorkloadId(nameServer.namespace, ref)),
+  );
 }
 
 export function doubtsOn(snapshot: Snapshot, services: readonly Service[], room: Room, returns: Returns): Doubts {
@@ -62,7 +65,7 @@ function evictions(snapshot: Snapshot, room: Room, returns: Returns): (things: r
       : Map.groupBy(
           snapshot.pods.filter(
             ({ workload, needs }) =>
-              workload !== undefined && !workload.startsWith("daemonset/") && snapshot.needs[needs]!.priority > least,
+              workload !== undefined && !hasKind(workload, "daemonset") && snapshot.needs[needs]!.priority > least,
           ),
           ({ node }) => node,
         );

@@ -1,3 +1,4 @@
+import { hasKind } from "../core/index.ts";
 import { staysOnLostNodeMs } from "../kubernetes-model/index.ts";
 import { admissionOf, webhooksIn } from "./admission.ts";
 import { isLost, placeAsThing, zoneOf, type Place, type Thing } from "./places.ts";
@@ -145,7 +146,7 @@ const noticedAfterMs = 45_000;
 function doubtAbout(pod: SeenPod, snapshot: Snapshot): string | undefined {
   const unclear = snapshot.needs[pod.needs]!.unclear;
   if (unclear !== undefined) return `its ${unclear} may keep it off the remaining nodes`;
-  if (pod.workload?.startsWith("statefulset/"))
+  if (hasKind(pod.workload, "statefulset"))
     return "a StatefulSet creates no new pod until the lost node is removed from the cluster";
   if (pod.claims !== undefined && snapshot.unread.volumes !== undefined) return unreadOf(snapshot, "volumes");
   return snapshot.namespaces === undefined

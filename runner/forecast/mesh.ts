@@ -1,7 +1,7 @@
 import { lossOf, type Effect } from "./effect.ts";
 import type { Service } from "./services.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { isDaemon } from "../core/index.ts";
+import { formatWorkloadId, isDaemon, parseRef, parseWorkloadId } from "../core/index.ts";
 
 /** The port that linkerd listens on at each node, and that `via: node-local` uses. */
 export const usualProxyPort = 4140;
@@ -27,15 +27,13 @@ export interface WithoutMesh extends Effect {
   readonly cutOff?: true;
 }
 
-const keyOf = ({ namespace }: { readonly namespace: string }, ref: string | undefined): string => `${namespace}/${ref}`;
-
 type Daemon = Omit<Mesh, "missingOn">;
 
 function ztunnelOf({ meshes = [] }: Pick<Snapshot, "meshes">): Daemon | undefined {
   const ambient = meshes.find(({ nodeProxy }) => nodeProxy !== undefined);
   if (!ambient) return undefined;
-  const [namespace, ...daemon] = ambient.nodeProxy!.split("/") as [string, ...string[]];
-  return { namespace, daemon: daemon.join("/"), enrolled: ambient.workloads };
+  const { namespace, ref } = parseWorkloadId(ambient.nodeProxy!);
+  return { namespace, daemon: ref, enrolled: ambient.workloads };
 }
 
 function forwardProxyOf({ workloads }: Pick<Snapshot, "workloads">): Daemon | undefined {
@@ -59,13 +57,15 @@ export function meshOf(snapshot: Pick<Snapshot, "workloads" | "pods" | "nodes" |
   if (!found) return undefined;
   const { workloads, pods, nodes } = snapshot;
   const { namespace, daemon, port, enrolled } = found;
-  const users = enrolled ?? workloads.filter(({ proxyPort }) => proxyPort === port).map((one) => keyOf(one, one.ref));
+  const users =
+    enrolled ??
+    workloads.filter(({ proxyPort }) => proxyPort === port).map((one) => formatWorkloadId(one.namespace, one.ref));
   const ready = Map.groupBy(
     pods.filter((pod) => pod.ready),
-    (pod) => keyOf(pod, pod.workload),
+    (pod) => formatWorkloadId(pod.namespace, pod.workload),
   );
   const nodesOf = (key: string): (string | undefined)[] => (ready.get(key) ?? []).map(({ node }) => node);
-  const works = new Set(nodesOf(keyOf({ namespace }, daemon)));
+  const works = new Set(nodesOf(formatWorkloadId(namespace, daemon)));
   const needed = new Set(users.flatMap(nodesOf));
   return {
     ...found,
@@ -77,12 +77,12 @@ export function lossWithoutMesh(
   mesh: Mesh,
   { workloads }: Pick<Snapshot, "workloads">,
 ): (service: Service) => WithoutMesh {
-  const byKey = new Map(workloads.map((one) => [keyOf(one, one.ref), one]));
-  const bringsIn = byKey.get(keyOf(mesh, mesh.daemon))?.bringsIn === true;
+  const byKey = new Map(workloads.map((one) => [formatWorkloadId(one.namespace, one.ref), one]));
+  const bringsIn = byKey.get(formatWorkloadId(mesh.namespace, mesh.daemon))?.bringsIn === true;
   const isTold = workloads.some(({ proxyPort }) => proxyPort === mesh.port);
   const enrolled = mesh.enrolled && new Set(mesh.enrolled);
   const missing = new Set(mesh.missingOn);
-  const name = mesh.daemon.slice(mesh.daemon.indexOf("/") + 1);
+  const name = parseRef(mesh.daemon).name;
 
   /** Whether a service sends through it, or why that is unknown. */
   const sends = ({ pod, kind, replicas }: Service): boolean | string => {
@@ -90,8 +90,8 @@ export function lossWithoutMesh(
       return kind === "etcd" || replicas.every((place) => place.kind === "machine")
         ? false
         : `it is not known whether it needs ${name}`;
-    if (enrolled) return enrolled.has(keyOf(pod, pod.workload));
-    const workload = byKey.get(keyOf(pod, pod.workload));
+    if (enrolled) return enrolled.has(formatWorkloadId(pod.namespace, pod.workload));
+    const workload = byKey.get(formatWorkloadId(pod.namespace, pod.workload));
     if (!workload) return `it is not known whether it sends through ${name}`;
     if (workload.proxyPort === mesh.port) return true;
     if (workload.asksItsNode) return `it knows the address of its node, and may send through ${name} there`;

@@ -1,3 +1,4 @@
+import { formatWorkloadId } from "../core/index.ts";
 import { claimsOf, settle, type Claim, type ProvingRun } from "./claims.ts";
 import { outlookOf, type Outlook, type ServiceForecast } from "./forecast.ts";
 import type { Mesh } from "./mesh.ts";
@@ -78,10 +79,10 @@ function unjudgedIn({ machines, etcd, targetGroups = [], brokers = [] }: Snapsho
 /** No risk by itself: a program may keep serving for a while after SIGTERM, as those of the platform do. */
 function withoutPreStopIn({ services, workloads, meshes = [] }: Snapshot): string[] {
   const platform = new Set(["kube-system", ...meshes.map(({ namespace }) => namespace)]);
-  const served = new Set(services.flatMap((one) => one.workloads.map((ref) => `${one.namespace}/${ref}`)));
+  const served = new Set(services.flatMap((one) => one.workloads.map((ref) => formatWorkloadId(one.namespace, ref))));
   return workloads
     .filter(({ namespace, preStop }) => preStop === false && !platform.has(namespace))
-    .map(({ namespace, ref }) => `${namespace}/${ref}`)
+    .map(({ namespace, ref }) => formatWorkloadId(namespace, ref))
     .filter((id) => served.has(id));
 }
 

@@ -1,3 +1,4 @@
+import { hasKind } from "../core/index.ts";
 import {
   addAmounts,
   capacityOf,
@@ -62,7 +63,7 @@ export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): 
 
 /** DaemonSet pods belong to their node, and bare pods are not recreated. */
 function isMadeAgainElsewhere({ workload }: SeenPod): boolean {
-  return workload !== undefined && !workload.startsWith("daemonset/");
+  return workload !== undefined && !hasKind(workload, "daemonset");
 }
 
 /** A node on which a pod could run now, if it were the only one moving. */

@@ -1,6 +1,7 @@
+import { formatWorkloadId, hasKind, parseRef } from "../core/index.ts";
+import { workloadIdOf } from "../kubernetes-model/index.ts";
 import { unknownPlace, type Place, type Places } from "./places.ts";
 import type { Part, SeenPod, SeenTargetGroup, SeenTopic, Snapshot } from "./snapshot.ts";
-import { nameInRef } from "../core/index.ts";
 
 /** Something that others depend on, and that stays up while enough of its replicas work. */
 export interface Service {
@@ -58,38 +59,35 @@ function etcdOf({ etcd, unread }: Snapshot, { byKey }: Places): Service[] {
   ];
 }
 
-/** DaemonSet pods are part of their node, and Job pods are meant to finish. */
-const noService = /^(daemonset|job|node)\//;
-
 function workloadsOf({ workloads, pods, unread }: Snapshot, { byKey }: Places): Service[] {
-  const keyOf = (namespace: string, ref: string): string => `${namespace}/${ref}`;
-  const podsOf = Map.groupBy(pods, ({ namespace, workload, name }) => keyOf(namespace, workload ?? `pod/${name}`));
-  const wanted = new Map(workloads.map(({ namespace, ref, wants }) => [keyOf(namespace, ref), wants]));
+  const podsOf = Map.groupBy(pods, workloadIdOf);
+  const wanted = new Map(workloads.map(({ namespace, ref, wants }) => [formatWorkloadId(namespace, ref), wants]));
   // The only workload of a custom resource goes by that resource's name.
   const byOwner = Map.groupBy(
     workloads.filter(({ owner, wants }) => owner && wants > 0),
-    ({ namespace, owner }) => keyOf(namespace, owner!),
+    ({ namespace, owner }) => formatWorkloadId(namespace, owner),
   );
   const owners = new Map(
     [...byOwner.values()]
       .filter(({ length }) => length === 1)
       .flat()
-      .map((one) => [keyOf(one.namespace, one.ref), one.owner]),
+      .map((one) => [formatWorkloadId(one.namespace, one.ref), one.owner]),
   );
   const refs = new Map(
     [...workloads, ...pods.map(({ namespace, workload, name }) => ({ namespace, ref: workload ?? `pod/${name}` }))].map(
-      ({ namespace, ref }) => [keyOf(namespace, ref), { namespace, ref }],
+      ({ namespace, ref }) => [formatWorkloadId(namespace, ref), { namespace, ref }],
     ),
   );
   const services = [...refs].flatMap(([id, { namespace, ref }]): Service[] => {
     const own = podsOf.get(id) ?? [];
     const wants = wanted.get(id) ?? own.length;
-    if (wants === 0 || noService.test(ref)) return [];
+    // DaemonSet pods are part of their node, and Job pods are meant to finish.
+    if (wants === 0 || hasKind(ref, "daemonset", "job", "node")) return [];
     const replicas = placesOfReady(own, byKey);
     return [
       {
         id,
-        name: `${namespace}/${nameInRef(owners.get(id) ?? ref)}`,
+        name: `${namespace}/${parseRef(owners.get(id) ?? ref).name}`,
         kind: "workload",
         wants,
         needs: 1,
@@ -158,7 +156,7 @@ function targetGroupsOf({ targetGroups = [], pods, unread }: Snapshot, { byKey }
     const [workload] = workloads;
     const pod =
       workloads.size === 1 && workload !== undefined
-        ? pods.find((one) => `${one.namespace}/${one.workload}` === workload)
+        ? pods.find((one) => formatWorkloadId(one.namespace, one.workload) === workload)
         : undefined;
     const vague =
       healthy.length > 1 && healthy.some(({ on }) => on === undefined)

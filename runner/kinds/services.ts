@@ -8,6 +8,7 @@ import {
   listed,
   NothingSelected,
   ownerRefsOf,
+  parseRef,
   type ClusterWatch,
   type Labels,
   type PodMesh,
@@ -103,7 +104,7 @@ export function servicesOfWorkload(
     const pods = podsBehind(name, backends);
     const own = pods.filter((pod) => isOwnedBy(pod, workload));
     if (own.length === 0) return [];
-    const isNamesake = ownerRefsOf(own[0]!).some((ref) => ref.endsWith(`/${name}`));
+    const isNamesake = ownerRefsOf(own[0]!).some((ref) => parseRef(ref).name === name);
     const isHeadless = "service.kubernetes.io/headless" in slice!.labels;
     const rank = [!isNamesake && isAuxiliaryName(name), -own.length, pods.length, isHeadless, !isNamesake].map(Number);
     return [{ name, rank }];
@@ -117,7 +118,7 @@ export function servicesOfWorkload(
 export function requireServicesOf(workload: string, backends: Backends<Backend>): string[] {
   const names = servicesOfWorkload(workload, backends);
   if (names.length > 0) return names;
-  const namesake = backends.slices.find(({ service }) => workload.endsWith(`/${service}`))?.service;
+  const namesake = backends.slices.find(({ service }) => service === parseRef(workload).name)?.service;
   const hasPods = backends.pods.some((pod) => isOwnedBy(pod, workload) && !pod.terminating);
   const hint = !hasPods
     ? ": it has none; if it is scaled to zero, scale it up first"

@@ -1,5 +1,5 @@
 /** The ways in which users reach a Kubernetes Service besides its name, as they follow from its spec. */
-import type { Endpoint } from "../core/index.ts";
+import { hasKind, type Endpoint } from "../core/index.ts";
 import type { PodAddress, ServicePort, V1Pod, V1Service } from "../platform/index.ts";
 
 /** What a Service's spec says about how its clients get to its pods. */
@@ -55,7 +55,7 @@ export function waysInto(
     .flatMap((container) => container.ports ?? [])
     .find((one) => isTcp(one) && one.containerPort === targetPort)?.hostPort;
   const daemon = served.find(({ pod }) => pod === sample?.metadata?.name)?.workload;
-  const daemons = served.filter(({ workload }) => workload === daemon && daemon?.startsWith("daemonset/"));
+  const daemons = served.filter(({ workload }) => workload === daemon && hasKind(daemon, "daemonset"));
   const pinning = pinningOf(service).flatMap(({ kind, setting }): WayIn[] => {
     // A single pod gets all clients anyway, unless those on other nodes get none.
     if (served.length < 2 && setting !== "internalTrafficPolicy") return [];

@@ -1,6 +1,6 @@
 /** What the disruption controller makes of a PodDisruptionBudget. */
 import type { V1LabelSelector, V1PodDisruptionBudget } from "@kubernetes/client-node";
-import type { Labels } from "../core/index.ts";
+import { hasKind, type Labels } from "../core/index.ts";
 import { labelsOf, type Cluster } from "./cluster.ts";
 import { podCount } from "./quantities.ts";
 import { labelSelector, type SeenBudget, type SeenPod } from "./schemas.ts";
@@ -72,7 +72,7 @@ function expectedPods(
   let sum = 0;
   for (const [ref, own] of Map.groupBy(pods, ({ workload }) => workload)) {
     if (ref === undefined) continue;
-    if (/^(daemonset|job)\//.test(ref)) return undefined;
+    if (hasKind(ref, "daemonset", "job")) return undefined;
     // The scale of a custom resource isn't read.
     sum += workloads.find((one) => one.ref === ref && one.namespace === namespace)?.wants ?? own.length;
   }

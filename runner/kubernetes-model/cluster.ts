@@ -1,4 +1,4 @@
-import type { Labels } from "../core/index.ts";
+import { formatWorkloadId, type Labels } from "../core/index.ts";
 import type { NodeTerm, PlacementRule, PodNeeds, SeenNode, SeenPod } from "./schemas.ts";
 
 /** What ties a pod's place to those of other pods. */
@@ -35,7 +35,7 @@ export interface Cluster {
 
 /** `shop/deployment/web` */
 export function workloadIdOf({ namespace, workload, name }: SeenPod): string {
-  return `${namespace}/${workload ?? `pod/${name}`}`;
+  return formatWorkloadId(namespace, workload ?? `pod/${name}`);
 }
 
 export function labelsOf({ labels }: SeenPod, { podLabels }: Cluster): Labels {

@@ -1,4 +1,5 @@
 /** What the controllers do to a workload's pods. Each function changes the pods in the scheduler. */
+import { formatWorkloadId } from "../core/index.ts";
 import type { ClusterWorkload, Constraints } from "./cluster.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SeenNode, SeenPod, Strategy } from "./schemas.ts";
@@ -24,7 +25,7 @@ export interface Rollout {
 
 const ordinalOf = ({ name }: SeenPod): number => Number(name.split("-").at(-1));
 const podsOf = ({ scheduler, workload: { namespace, ref } }: Rollout): SeenPod[] =>
-  scheduler.podsOf(`${namespace}/${ref}`);
+  scheduler.podsOf(formatWorkloadId(namespace, ref));
 const isPlaced = ({ node }: SeenPod): boolean => node !== undefined;
 
 /** Adds a pod on the best node, or as Pending. */

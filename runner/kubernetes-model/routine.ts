@@ -12,7 +12,7 @@ import type {
   V1StatefulSet,
   V2HorizontalPodAutoscaler,
 } from "@kubernetes/client-node";
-import type { ScaledObjectState } from "../core/index.ts";
+import { formatRef, type ScaledObjectState } from "../core/index.ts";
 import { replicaCountsOf } from "./readiness.ts";
 
 /** Those of Cluster Autoscaler, and of Karpenter since and before its version 1. A mere candidate has another one. */
@@ -221,7 +221,7 @@ export function scaledObjectStateOf({ metadata, spec, status }: ScaledObject): S
   const { kind = "Deployment", name = "" } = spec?.scaleTargetRef ?? {};
   return {
     ref: `scaledobject/${metadata?.name ?? ""}`,
-    workload: `${kind.toLowerCase()}/${name}`,
+    workload: formatRef({ kind, name }),
     isPaused: is("Paused"),
     isFallingBack: is("Fallback"),
   };

@@ -1,3 +1,4 @@
+import { formatWorkloadId, parseWorkloadId } from "../core/index.ts";
 import { capacityOf, isEnough, nodesWithRoom, occupy, type NodeCapacity } from "./capacity.ts";
 import { labelsOf, workloadIdOf, type Cluster, type ClusterVolume, type Constraints } from "./cluster.ts";
 import { selectsNode, toleratesNode } from "./nodes.ts";
@@ -26,7 +27,9 @@ export class Scheduler {
     this.#cluster = cluster;
     this.#nodes = new Map(cluster.nodes.map((node) => [node.name, capacityOf(node)]));
     this.#volumes = new Map(cluster.volumes.map((volume) => [`${volume.namespace}/${volume.claim}`, volume]));
-    this.#specs = new Map(cluster.workloads.map(({ namespace, ref, spec }) => [`${namespace}/${ref}`, spec]));
+    this.#specs = new Map(
+      cluster.workloads.map(({ namespace, ref, spec }) => [formatWorkloadId(namespace, ref), spec]),
+    );
     for (const pod of cluster.pods) this.add(pod);
   }
 
@@ -117,9 +120,7 @@ export class Scheduler {
   /** The node of each pod that matches all of these rules. */
   #nodesOfMatches(rules: readonly PlacementRule[], owner: SeenPod): SeenNode[] {
     return [...this.#pods]
-      .flatMap(([id, own]) =>
-        rules[0]!.namespaces.some((namespace) => id.startsWith(`${namespace}/`)) ? [...own] : [],
-      )
+      .flatMap(([id, own]) => (rules[0]!.namespaces.includes(parseWorkloadId(id).namespace) ? [...own] : []))
       .filter((other) => rules.every((rule) => this.#matches(rule, owner, other)))
       .flatMap((other) => this.nodeOf(other) ?? []);
   }

@@ -1,4 +1,4 @@
-import type { Labels } from "../core/index.ts";
+import { hasKind, type Labels } from "../core/index.ts";
 import type { ClusterWorkload, Constraints } from "./cluster.ts";
 import { isMetByNewNode, mayRunOn, scalesNodes } from "./nodes.ts";
 import { repels } from "./scheduler.ts";
@@ -24,7 +24,7 @@ export function whatBlocksSurge(
   cluster: { readonly nodes: readonly SeenNode[]; readonly workloads: readonly ClusterWorkload[] },
 ): "podAntiAffinity" | "hostPort" | undefined {
   // With another number of pods it is already rolling, or scaling.
-  if (!spec || !ref.startsWith("deployment/") || pods.length !== wants) return undefined;
+  if (!spec || !hasKind(ref, "deployment") || pods.length !== wants) return undefined;
   const { unavailable, surge } = rolloutLimits(ref, spec.strategy, wants);
   const rules = spec.rules
     .filter((rule) => repels(rule) && rule.unclear === undefined && !rule.sameLabels.includes("pod-template-hash"))

@@ -1,8 +1,8 @@
 import {
   machineOfNode,
-  nameInRef,
   ownerLabelsOf,
   ownerRefsOf,
+  parseRef,
   runsNode,
   shortName,
   unknownOwner,
@@ -292,7 +292,7 @@ export function podThing(
   return {
     kind: "pod",
     says: `pod ${name} in ${namespace ?? "(unknown)"}`,
-    names: [name, pod?.uid ?? target?.id ?? "", ...refs.flatMap((ref) => [ref, nameInRef(ref)])],
+    names: [name, pod?.uid ?? target?.id ?? "", ...refs.flatMap((ref) => [ref, parseRef(ref).name])],
     marks: pod?.labels,
     ...(cluster && { ownerLabels: ownerLabelsOf(namespace, refs, cluster) }),
     ...placeOf(namespace, cluster),

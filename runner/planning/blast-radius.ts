@@ -1,4 +1,5 @@
 import {
+  hasKind,
   listed,
   maxWeightOf,
   type Cluster,
@@ -252,7 +253,7 @@ function isKnown({ kind, id, namespace }: Target, cluster: Cluster | undefined):
   const pod = indexPods(cluster).byUid.get(id);
   if (!pod) return false;
   // Jobs and custom resources aren't listed; they are assumed to have all their pods.
-  const isListed = !pod.customKinds && /^(deployment|statefulset|daemonset)\//.test(pod.workload ?? "");
+  const isListed = !pod.customKinds && hasKind(pod.workload, "deployment", "statefulset", "daemonset");
   return (
     !isListed ||
     cluster.workloads.some((workload) => workload.namespace === pod.namespace && workload.ref === pod.workload)

@@ -1,6 +1,6 @@
 import { howToSet } from "../../scenarios/given-by.ts";
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
-import { count, type BlastRadius, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
+import { count, hasKind, type BlastRadius, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { matchPods } from "../kinds/index.ts";
 import { ownerKey, ownerKeyOf, type Unproven } from "../targets/index.ts";
@@ -73,7 +73,7 @@ export function tooManyPodsOfWorkload(
   return workloadSums(targets, cluster, unproven).flatMap(({ namespace, ref, desired, down, taken }) => {
     if (taken === 0) return [];
     const total = down + taken;
-    const [isJob, isNamed] = [ref.startsWith("job/"), named.has(ownerKey({ namespace, name: ref }))];
+    const [isJob, isNamed] = [hasKind(ref, "job"), named.has(ownerKey({ namespace, name: ref }))];
     const isLifted = scenario.limits.podsOfOtherWorkloads !== undefined && (isJob || !isNamed);
     const limits = isLifted ? { ...scenario.limits, podsOfWorkload: "all" as const } : scenario.limits;
     // A drill decides what it names, so that alone must not lift the environment's limit.

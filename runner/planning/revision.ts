@@ -2,6 +2,7 @@
 import {
   fewAtOnce,
   hashOf,
+  parseRef,
   serviceKey,
   servicesHit,
   withDeadline,
@@ -144,7 +145,7 @@ export async function workloadRevision(
   signal?: AbortSignal,
 ): Promise<{ revision: Revision; restartedAt: string | undefined } | undefined> {
   const client = await world.kubernetes();
-  const [kind = "", name = ""] = workload.split("/");
+  const { kind, name } = parseRef(workload);
   const resource = resourceOf.get(kind);
   if (!resource) return undefined;
   // Every drill may list workloads, but not every one may get them.

@@ -7,7 +7,7 @@ import {
   listed,
   matchesPattern,
   matchesPatterns,
-  nameInRef,
+  parseRef,
   workOfCommand,
   type Cluster,
   type FaultPlan,
@@ -391,7 +391,7 @@ function objectsToLabel(
     one.namespace === namespace && names.includes(one.ref);
   // An operator would remove the label from what it has created.
   const custom = customResources.find(isOwner);
-  if (custom) return [`${custom.resource}/${nameInRef(custom.ref)}`];
+  if (custom) return [`${custom.resource}/${parseRef(custom.ref).name}`];
   const workload = workloads.find(isOwner);
   if (workload && workload.kind !== "rollout") return [`${workload.kind}/${workload.name}`];
   return pods

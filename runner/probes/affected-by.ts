@@ -1,6 +1,6 @@
 /** Implementations of `Probe.affectedBy` that several kinds share. */
 import type { Select } from "../../scenarios/select.ts";
-import type { Target } from "../core/index.ts";
+import { parseRef, type Target } from "../core/index.ts";
 import {
   cannotTell,
   matchGroups,
@@ -43,7 +43,7 @@ export function selectedPods({ select = {} }: Spec, { inventory }: AffectsContex
   if (!inventory.kubernetes) return cannotTell;
   const { names, ...ofPods } = select;
   const pods = matchPods(inventory.kubernetes, ofPods).filter(
-    ({ workload = "" }) => names?.some((name) => workload.endsWith(`/${name}`)) ?? true,
+    ({ workload = "" }) => names?.includes(parseRef(workload).name) ?? true,
   );
   return throughPods(pods, inventory);
 }

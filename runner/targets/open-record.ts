@@ -1,5 +1,6 @@
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
+  hasKind,
   isDaemon,
   poolOf,
   shortName,
@@ -246,5 +247,5 @@ class Workloads {
 }
 
 function isJob(workload: string): boolean {
-  return workload.startsWith("job/");
+  return hasKind(workload, "job");
 }

@@ -1,4 +1,12 @@
-import { poolOf, type Cluster, type EtcdMember, type Instance, type Inventory, type Pod } from "../core/index.ts";
+import {
+  hasKind,
+  poolOf,
+  type Cluster,
+  type EtcdMember,
+  type Instance,
+  type Inventory,
+  type Pod,
+} from "../core/index.ts";
 import { leaderOf } from "../kinds/index.ts";
 
 // What counts as serving. The counts before a fault and after it come from the same functions.
@@ -28,7 +36,7 @@ export function isReady({ ready, terminating }: Pod): boolean {
  * named after a hash in the pod's labels: those count as one owner.
  */
 export function ownerOfPod({ name, workload, labels }: Pod): string {
-  if (!workload?.startsWith("replicaset/")) return workload ?? `pod/${name}`;
+  if (workload === undefined || !hasKind(workload, "replicaset")) return workload ?? `pod/${name}`;
   const [, hash] = Object.entries(labels).find(([key]) => key.endsWith("pod-template-hash")) ?? [];
   return hash && workload.endsWith(`-${hash}`) ? `${workload.slice(0, -hash.length)}*` : workload;
 }

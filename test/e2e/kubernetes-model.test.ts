@@ -7,7 +7,7 @@ import { json } from "node:stream/consumers";
 import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { planSurvey } from "../../runner/campaigns/index.ts";
-import { nameInRef, realClock, seeded } from "../../runner/core/index.ts";
+import { parseRef, realClock, seeded } from "../../runner/core/index.ts";
 import { forecast, readPlatform } from "../../runner/forecast/index.ts";
 import {
   constraintsOf,
@@ -180,7 +180,7 @@ describe(`the model of Kubernetes, beside a real control plane (seed ${seed})`, 
         const podsOf = await podsIn("rolling");
         const live = (await Promise.all(kinds.map((kind) => list<V1Deployment>("rolling", kind)))).flat();
         return seen.map(({ ref, wants, spec }) => {
-          const name = nameInRef(ref);
+          const name = parseRef(ref).name;
           const { unavailable, surge } = rolloutLimits(ref, spec!.strategy, wants);
           const { available } = replicaCountsOf(
             ref.split("/")[0]!,

@@ -1,4 +1,5 @@
 // The field Fault: what was done to which targets, when, and for how long.
+import { parseRef } from "../../../runner/core/workload-ref.ts";
 import { idInDrill } from "../../../runner/core/fault-step.ts";
 import { count, listedInProse, truncated } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
@@ -204,11 +205,8 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
       ),
     ),
   ];
-  const workload =
-    first.kind === "pod" &&
-    shared((target) => target.workload)
-      ?.split("/")
-      .at(-1);
+  const ref = first.kind === "pod" && shared((target) => target.workload);
+  const workload = ref && parseRef(ref).name;
   const zone = (n > 2 || (n > 1 && first.kind !== "pod")) && shared((target) => target.zone);
   const role = shared(({ holds }) => holds) ?? (n === 1 && wasLeader(first, fault, run) ? "leader" : undefined);
   const container = shared((target) => target.container);

@@ -1,5 +1,5 @@
 /** The survey's table, filled from the summaries of any runs. Pure. `Coverage` is also what `--json` prints. */
-import { exitCodes, nameInRef, serviceKey, type Revision, type ServiceRef } from "../../core/index.ts";
+import { exitCodes, parseRef, serviceKey, type Revision, type ServiceRef } from "../../core/index.ts";
 import { luckyRuns, subjectKey, subjectLabels, type Hit, type RunSummary } from "../../history/index.ts";
 import type { VerdictValue } from "../../judging/index.ts";
 import type { Kinds } from "../../kinds/index.ts";
@@ -101,7 +101,7 @@ function counts({ running, hits, campaign = "", responses, verdict, exitCode }: 
 }
 
 function idOf({ kind, name, namespace }: ServiceRef): string {
-  return kind === "workload" ? `${nameInRef(name)}.${namespace}` : name;
+  return kind === "workload" ? `${parseRef(name).name}.${namespace}` : name;
 }
 
 /** A run has one verdict, so it only fills a standard cell if it had one fault, against one service. */

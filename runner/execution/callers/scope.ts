@@ -1,6 +1,14 @@
 /** Which Services' callers matter to a run. */
 import type { Scenario } from "../../../scenarios/schema.ts";
-import { breaksNothing, type Clock, type Inventory, type Plan, type Pod, type Target } from "../../core/index.ts";
+import {
+  breaksNothing,
+  parseNamespacedName,
+  type Clock,
+  type Inventory,
+  type Plan,
+  type Pod,
+  type Target,
+} from "../../core/index.ts";
 import { askedService } from "../../judging/index.ts";
 import { destinationOf, nodeOfTarget } from "../../kinds/index.ts";
 import { unlessForbidden, watchCluster, type World } from "../../platform/index.ts";
@@ -26,7 +34,7 @@ export interface Scope {
 }
 
 const componentLabel = "linkerd.io/control-plane-component";
-const namespaceOf = (service: string): string => service.split("/")[0]!;
+const namespaceOf = (service: string): string => parseNamespacedName(service).namespace;
 
 /** Undefined if the run neither hits nor probes anything in a mesh. */
 export async function scopeOf({ scenario, plan, inventory, world, clock }: ScopeInput): Promise<Scope | undefined> {

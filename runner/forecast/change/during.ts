@@ -1,3 +1,4 @@
+import { formatWorkloadId, parseWorkloadId } from "../../core/index.ts";
 import { worstFirst } from "../effect.ts";
 import type { Outlook } from "../forecast.ts";
 import { placeAsThing, type Place } from "../places.ts";
@@ -39,7 +40,7 @@ export function impactsOf(disruptions: readonly Disruption[], snapshot: Snapshot
     .filter(({ id, replicas, needs }) => replicas.length >= needs && !byResource.has(id))
     .flatMap((service) => {
       const { id, pod, replicas, besides = [] } = service;
-      const rollouts = byWorkload.get(pod?.workload ? `${pod.namespace}/${pod.workload}` : id) ?? [];
+      const rollouts = byWorkload.get(pod?.workload ? formatWorkloadId(pod.namespace, pod.workload) : id) ?? [];
       return [replicas, ...besides]
         .flatMap((places) => impactOn({ ...service, replicas: places, besides: [] }, byPlace, rollouts, outlook) ?? [])
         .sort((a, b) => worstFirst[a.state] - worstFirst[b.state])
@@ -63,13 +64,14 @@ function otherServices(
   rolling: ReadonlyMap<string, unknown>,
 ): Service[] {
   const known = new Set(services.map(({ id }) => id));
-  const podsOf = Map.groupBy(pods, ({ namespace, workload }) => `${namespace}/${workload}`);
+  const podsOf = Map.groupBy(pods, ({ namespace, workload }) => formatWorkloadId(namespace, workload));
   const daemons = [...rolling.keys()]
     .filter((id) => !known.has(id))
     .map((id): Service => {
       const own = podsOf.get(id) ?? [];
       const replicas = own.flatMap(({ ready, node = "" }) => (ready ? (places.byKey.get(node) ?? []) : []));
-      return { id, name: id.replace(/\/.*\//, "/"), kind: "workload", wants: own.length, needs: 1, replicas };
+      const { namespace, name } = parseWorkloadId(id);
+      return { id, name: `${namespace}/${name}`, kind: "workload", wants: own.length, needs: 1, replicas };
     });
   if (!control) return daemons;
   const { wants, needs, places: replicas } = control;

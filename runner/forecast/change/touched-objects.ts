@@ -1,5 +1,6 @@
 /** Follows the links from each changed manifest to the workloads and Services that drills can name. */
 import { isDeepStrictEqual } from "node:util";
+import { formatRef } from "../../core/index.ts";
 import {
   apiGroupOf,
   budgetSelects,
@@ -30,7 +31,6 @@ type Scope = PodScope | { readonly type: "anything" };
 
 const anyNamespace = "*";
 const shown = (address: string): string => address.replace(` ${anyNamespace}/`, " ");
-const refOf = ({ kind, name }: LinkedObject): string => `${kind.toLowerCase()}/${name}`;
 
 /** By API group and kind. Any other kind, such as a DaemonSet or a webhook, may affect anything. */
 const reach = {
@@ -77,7 +77,7 @@ export function touchedObjects(
     const namespace = node.namespace === anyNamespace ? undefined : node.namespace;
     const whole = { type: "pods", namespace, known: knownIn.get(node.namespace)!, mayLink } as const;
     if (reach.itself.includes(node.groupKind))
-      return [{ ...whole, ref: refOf(node), ...(address !== changed && { linked: shown(address) }) }];
+      return [{ ...whole, ref: formatRef(node), ...(address !== changed && { linked: shown(address) }) }];
     if (reach.links.includes(node.groupKind)) return affectedBy(address).length > 0 ? [] : [whole];
     return [reach.namespace.includes(node.groupKind) ? whole : { type: "anything" }];
   }
@@ -126,8 +126,8 @@ function budgetEdges({ spec }: V1PodDisruptionBudget, budget: Node, nodes: reado
 
 /** A Service that selects none of these workloads leads to unknown pods. `service/deployment/web` is that workload's. */
 function knownRefs(node: Node, affected: readonly string[]): string[] {
-  if (node.pods) return affected.length > 0 ? [refOf(node), `service/${refOf(node)}`] : [refOf(node)];
-  return node.service && affected.length > 0 ? [refOf(node)] : [];
+  if (node.pods) return affected.length > 0 ? [formatRef(node), `service/${formatRef(node)}`] : [formatRef(node)];
+  return node.service && affected.length > 0 ? [formatRef(node)] : [];
 }
 
 /** Any workload may use a ConfigMap, and any Service may select pods with new labels. */

@@ -1,4 +1,4 @@
-import type { Labels } from "../../core/index.ts";
+import { formatRef, formatWorkloadId, type Labels } from "../../core/index.ts";
 import {
   amountOf,
   budgetOf,
@@ -241,7 +241,7 @@ function podReader(podAt: Map<string, SeenPod> | undefined): {
         labels: indexOfLabels(metadata?.labels ?? {}),
         ...(claims.length === 0 ? {} : { claims }),
       };
-      const id = `${pod.namespace}/${workload}`;
+      const id = formatWorkloadId(pod.namespace, workload);
       if (workload !== undefined && !isMirror && !samples.get(id)?.pod.ready)
         samples.set(id, { id, pod, labels: metadata?.labels ?? {}, mesh: podMeshOf(raw) });
       // A pod on the host network has its node's address.
@@ -257,7 +257,7 @@ export function autoscalerOf({
 }: Pick<Partial<V1HorizontalPodAutoscaler>, "metadata" | "spec">): SeenAutoscaler {
   const { scaleTargetRef: target, minReplicas: min = 1, maxReplicas: max } = spec!;
   const { namespace = "", name = "" } = metadata ?? {};
-  return { namespace, name, workload: `${target.kind.toLowerCase()}/${target.name}`, min, max };
+  return { namespace, name, workload: formatRef(target), min, max };
 }
 
 function liveAutoscalerOf(raw: Parameters<typeof autoscalerStateOf>[0]) {

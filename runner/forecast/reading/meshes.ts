@@ -1,4 +1,4 @@
-import { ExpectedError, type Labels, type PodMesh, type WorkloadKind } from "../../core/index.ts";
+import { ExpectedError, parseWorkloadId, type Labels, type PodMesh } from "../../core/index.ts";
 import {
   meshesOf,
   meshesServing,
@@ -34,12 +34,7 @@ const configMaps = { base: "/api/v1", name: "configmaps" };
 
 /** The meshes that pods are in, with their certificates. No Secret is read: the issuer's holds its key too. */
 export async function readMeshes(samples: readonly Sample[], input: MeshesInput): Promise<SeenMesh[]> {
-  const installed = meshesOf(
-    samples.map((sample) => {
-      const [namespace, kind, name] = sample.id.split("/") as [string, WorkloadKind, string];
-      return { ...sample, namespace, kind, name };
-    }),
-  );
+  const installed = meshesOf(samples.map((sample) => ({ ...sample, ...parseWorkloadId(sample.id) })));
   const members = Map.groupBy(
     samples.filter(({ mesh }) => mesh !== undefined),
     ({ mesh }) => JSON.stringify(mesh),

@@ -1,3 +1,4 @@
+import { formatWorkloadId } from "../../core/index.ts";
 import { isServingEndpoint } from "../../kubernetes-model/index.ts";
 import type { V1EndpointSlice, V1Service } from "../../platform/index.ts";
 import type { SeenPod, Snapshot } from "../snapshot.ts";
@@ -30,7 +31,7 @@ export function servicesOf(
   found: readonly SeenPod[],
 ): Snapshot["services"] {
   const workloadOfPod = new Map(found.map(({ namespace, name, workload }) => [`${namespace}/${name}`, workload]));
-  const podsOf = Map.groupBy(found, ({ namespace, workload }) => `${namespace}/${workload}`);
+  const podsOf = Map.groupBy(found, ({ namespace, workload }) => formatWorkloadId(namespace, workload));
   const byService = Map.groupBy(
     slices,
     ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.["kubernetes.io/service-name"]}`,
@@ -46,7 +47,9 @@ export function servicesOf(
     const own = new Set(ends.flatMap(({ targetRef }) => targetRef?.name ?? []));
     const leavesOut =
       !(podNameLabel in spec.selector) &&
-      [...workloads].some((ref) => podsOf.get(`${namespace}/${ref}`)!.some((pod) => pod.ready && !own.has(pod.name)));
+      [...workloads].some((ref) =>
+        podsOf.get(formatWorkloadId(namespace, ref))!.some((pod) => pod.ready && !own.has(pod.name)),
+      );
     return {
       namespace,
       name,

@@ -1,4 +1,4 @@
-import type { Labels } from "../../core/index.ts";
+import { parseWorkloadId, type Labels } from "../../core/index.ts";
 import { schemas } from "../../kubernetes-model/index.ts";
 import {
   intercepts,
@@ -83,7 +83,7 @@ export function webhooksFor(
     .flatMap(({ objectSelector, namespaceSelector, digests: _digests, ...webhook }) => {
       const covers = workloads
         .filter(({ id, labels }) =>
-          webhookSelects({ objectSelector, namespaceSelector }, labels, labelsOf(id.split("/")[0]!)),
+          webhookSelects({ objectSelector, namespaceSelector }, labels, labelsOf(parseWorkloadId(id).namespace)),
         )
         .map(({ id }) => id);
       return covers.length === 0 ? [] : [{ ...webhook, covers }];

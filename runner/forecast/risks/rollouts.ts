@@ -1,4 +1,4 @@
-import { count, nameInRef } from "../../core/index.ts";
+import { count, formatWorkloadId, parseRef } from "../../core/index.ts";
 import { whatBlocksSurge, workloadIdOf } from "../../kubernetes-model/index.ts";
 import type { Finding, Seen } from "../risk.ts";
 
@@ -6,10 +6,10 @@ export function rolloutsThatGetStuck({ snapshot }: Seen): Finding[] {
   const podsOf = Map.groupBy(snapshot.pods, workloadIdOf);
   return snapshot.workloads.flatMap((workload): Finding[] => {
     const { namespace, ref, wants, spec } = workload;
-    const pods = podsOf.get(`${namespace}/${ref}`) ?? [];
+    const pods = podsOf.get(formatWorkloadId(namespace, ref)) ?? [];
     const field = whatBlocksSurge(workload, pods, snapshot);
     if (field === undefined) return [];
-    const name = `${namespace}/${nameInRef(ref)}`;
+    const name = `${namespace}/${parseRef(ref).name}`;
     const object = `Deployment ${name}`;
     return [
       {

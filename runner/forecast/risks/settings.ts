@@ -1,7 +1,7 @@
 import { blocksEvictions, lacksScale, stopsAllPods, strategyOf } from "../../kubernetes-model/index.ts";
 import type { Finding, Seen } from "../risk.ts";
 import { objectOf } from "./workloads.ts";
-import { isDaemon } from "../../core/index.ts";
+import { formatWorkloadId, isDaemon, parseRef } from "../../core/index.ts";
 
 export function budgets({ snapshot }: Seen): Finding[] {
   return snapshot.budgets.flatMap((budget): Finding[] => {
@@ -57,10 +57,10 @@ export function budgets({ snapshot }: Seen): Finding[] {
 
 export function withoutReadinessCheck({ snapshot, forecasts }: Seen): Finding[] {
   const served = new Set(
-    snapshot.services.flatMap(({ namespace, workloads }) => workloads.map((ref) => `${namespace}/${ref}`)),
+    snapshot.services.flatMap(({ namespace, workloads }) => workloads.map((ref) => formatWorkloadId(namespace, ref))),
   );
   const unchecked = new Set(
-    snapshot.workloads.flatMap(({ namespace, ref, checked }) => (checked ? [] : [`${namespace}/${ref}`])),
+    snapshot.workloads.flatMap(({ namespace, ref, checked }) => (checked ? [] : [formatWorkloadId(namespace, ref)])),
   );
   return forecasts
     .filter(({ service: { id } }) => served.has(id) && unchecked.has(id))
@@ -96,7 +96,7 @@ export function daemonsAllAtOnce({ snapshot: { workloads } }: Seen): Finding[] {
       return wants > 1 && stopsAllPods(ref, strategy, wants);
     })
     .map(({ namespace, ref, wants, maxUnavailable = "" }) => {
-      const name = `${namespace}/${ref.slice("daemonset/".length)}`;
+      const name = `${namespace}/${parseRef(ref).name}`;
       return {
         id: `daemon-at-once ${name}`,
         severity: "medium",
@@ -120,7 +120,7 @@ export function daemonsThatOthersNeed({ snapshot: { workloads }, outlook: { mesh
   return workloads
     .filter((workload) => workload.hostPort && isDaemon(workload))
     .flatMap(({ namespace, ref }): Finding[] => {
-      const name = `${namespace}/${ref.slice("daemonset/".length)}`;
+      const name = `${namespace}/${parseRef(ref).name}`;
       const sending =
         mesh?.daemon === ref && mesh.namespace === namespace && mesh.port !== undefined
           ? others.filter(({ proxyPort }) => proxyPort === mesh.port)
@@ -130,7 +130,7 @@ export function daemonsThatOthersNeed({ snapshot: { workloads }, outlook: { mesh
       const needing = (
         isSure ? sending : others.filter(({ asksItsNode, proxyPort }) => asksItsNode && proxyPort === undefined)
       )
-        .map((one) => `${one.namespace}/${one.ref.slice(one.ref.indexOf("/") + 1)}`)
+        .map((one) => `${one.namespace}/${parseRef(one.ref).name}`)
         .sort();
       if (needing.length === 0) return [];
       const evidence = isSure

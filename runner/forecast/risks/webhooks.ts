@@ -1,4 +1,4 @@
-import { count } from "../../core/index.ts";
+import { count, parseNamespacedName, parseWorkloadId } from "../../core/index.ts";
 import { deadlocked, isDownWith, webhooksIn, type Webhook } from "../admission.ts";
 import { placeAsThing, zoneOf, type Thing } from "../places.ts";
 import type { Finding, Seen } from "../risk.ts";
@@ -45,7 +45,7 @@ export function webhooksThatBlock({ outlook: { room } }: Seen): Finding[] {
           severity: isClose ? "high" : "medium",
           says: `the admission webhook ${name} ${own || !other ? "blocks its own replacement" : `can't be replaced without ${other.name}, which can get stuck`}`,
           leads: `If ${lost} lost, no pod of ${workloads} can be created until somebody removes the webhook.`,
-          fix: `Exclude the namespace ${service.split("/")[0]} in the namespaceSelector of ${own || !other ? "the webhook" : other.name}.${failure ? ` ${spread}` : ""}`,
+          fix: `Exclude the namespace ${parseNamespacedName(service).namespace} in the namespaceSelector of ${own || !other ? "the webhook" : other.name}.${failure ? ` ${spread}` : ""}`,
         },
       ];
     }
@@ -69,7 +69,7 @@ export function injectorsThatFailOpen({ snapshot: { meshes = [] }, outlook: { ro
     const webhook = open.find(({ servedBy }) => servedBy.includes(injector));
     const example = workloads.find((id) => webhook?.covers.has(id) && id !== injector);
     if (!webhook || example === undefined) return [];
-    const [namespace, ...workload] = example.split("/") as [string, ...string[]];
+    const { namespace, ref } = parseWorkloadId(example);
     return [
       {
         id: `injector-fails-open ${webhook.service}`,
@@ -79,7 +79,7 @@ export function injectorsThatFailOpen({ snapshot: { meshes = [] }, outlook: { ro
         evidence: [{ object: webhook.configuration, field: "failurePolicy", value: "Ignore" }],
         leads: "They look healthy, and run without mTLS and the mesh's policies until somebody replaces them.",
         fix: "Set failurePolicy to Fail, with replicas of the injector in several zones.",
-        proof: { drill: "mesh-injector-down", set: { namespace, workload: workload.join("/") } },
+        proof: { drill: "mesh-injector-down", set: { namespace, workload: ref } },
       },
     ];
   });

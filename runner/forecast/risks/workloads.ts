@@ -1,14 +1,14 @@
-import { inMinutes, nameInRef } from "../../core/index.ts";
+import { inMinutes, parseWorkloadId } from "../../core/index.ts";
 import type { Cell } from "../effect.ts";
 import type { ServiceForecast } from "../forecast.ts";
 import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { Snapshot } from "../snapshot.ts";
 
-/** `Deployment bank/payments` */
+/** Names the workload of a service: `Deployment bank/payments`. */
 export function objectOf({ pod, name, id }: Pick<Service, "pod" | "name" | "id">): string {
-  const kind = pod?.workload?.split("/")[0] ?? id.split("/")[1] ?? "pod";
-  return `${kindNames[kind] ?? kind} ${pod?.workload && id.endsWith(pod.workload) ? `${pod.namespace}/${nameInRef(pod.workload)}` : name}`;
+  const workload = parseWorkloadId(id);
+  return `${kindNames[workload.kind] ?? workload.kind} ${pod ? `${workload.namespace}/${workload.name}` : name}`;
 }
 
 const kindNames: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** Which failures of a Service's callers a drill asks for, and how many others it tolerates. */
 import type { Slo } from "../../../scenarios/schema.ts";
 import { toleranceOf } from "../../../scenarios/slo-forms.ts";
-import { faultTraits } from "../../core/index.ts";
+import { faultTraits, parseNamespacedName } from "../../core/index.ts";
 import { faultBar, injectionsOf, planOf } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
 import { isMeasured, type History, type ProbeHistory } from "../run-history.ts";
@@ -26,7 +26,7 @@ export function askedService({ service, internalHost = "" }: ProbeHistory["desti
 
 /** Whether the drill hits or probes it. Others are only watched because the whole mesh may be affected. */
 export function isSubject(service: string, { callers, probes }: History): boolean {
-  const isHit = callers.hit.some((one) => one === service || one === service.replace(/\/.*/, "/*"));
+  const isHit = callers.hit.some((one) => one === service || one === `${parseNamespacedName(service).namespace}/*`);
   return isHit || probes.some(({ destination }) => askedService(destination) === service);
 }
 

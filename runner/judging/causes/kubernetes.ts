@@ -1,5 +1,5 @@
 /** Of all that Kubernetes said about the pods that a recovery waited for, the statement that fits the trouble. */
-import { keptByFinalizer } from "../../core/index.ts";
+import { hasKind, keptByFinalizer } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
 import { withoutPreamble } from "../../kubernetes-model/index.ts";
 import { waitIn } from "../run-history.ts";
@@ -68,7 +68,7 @@ export const podWaits: FindCause = (trouble) => {
   );
   // Only a StatefulSet waits for a pod to be gone before replacing it.
   const inTheWay = kept.filter(
-    ({ milestone }) => waitsForDeletion || String(milestone.detail?.["workload"]).startsWith("statefulset/"),
+    ({ milestone }) => waitsForDeletion || hasKind(String(milestone.detail?.["workload"]), "statefulset"),
   );
   if (inTheWay.length > 0)
     return {

@@ -1,4 +1,4 @@
-import { isDaemon, shortName, type Bar, type Target } from "../../core/index.ts";
+import { hasKind, isDaemon, shortName, type Bar, type Target } from "../../core/index.ts";
 import type { Milestone } from "../../journal/index.ts";
 import { hitBar, recoveryEndMs } from "../fault-times.ts";
 import { outagesBetween } from "../outages.ts";
@@ -150,7 +150,7 @@ function fits(
   const node = nodes.get(detail?.["uid"]);
   if (isDaemon(target))
     return node !== undefined && (node === target.node || node === lost.get(target.node ?? "")?.heir);
-  return !target.workload?.startsWith("statefulset/") || subject === target.name;
+  return !hasKind(target.workload, "statefulset") || subject === target.name;
 }
 
 /** The machine is gone, the cluster notices, another machine runs, and its node registers and becomes ready. */

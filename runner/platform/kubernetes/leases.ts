@@ -1,6 +1,6 @@
 /** Leader elections through Leases, as client-go and its ports hold them. */
 import type { V1Lease } from "@kubernetes/client-node";
-import type { Pod } from "../../core/index.ts";
+import { hasKind, type Pod } from "../../core/index.ts";
 import { mayWe, resources } from "./api.ts";
 import type { KubernetesClient } from "./client.ts";
 import type { CallOptions } from "./connection.ts";
@@ -70,6 +70,8 @@ export async function leadersAmong(
     namespace !== access.namespace && mayWe(access, client.connection, options),
   ]);
   // Names such as db-0 repeat across namespaces; generated ones don't.
-  const generated = pods.filter(({ workload = "" }) => /^(deployment|replicaset|rollout|daemonset)\//.test(workload));
+  const generated = pods.filter(({ workload }) =>
+    hasKind(workload, "deployment", "replicaset", "rollout", "daemonset"),
+  );
   return seesSystem ? [...own, ...(await leadersIn(access.namespace, generated))] : own;
 }

@@ -1,6 +1,14 @@
 /** The one place that knows the names, labels and ports of Linkerd 2 and Istio. */
 import type { V1Container, V1Pod, V1Probe } from "@kubernetes/client-node";
-import { jsonOf, type Labels, type MeshKind, type Pod, type PodMesh, type Workload } from "../../core/index.ts";
+import {
+  jsonOf,
+  type Labels,
+  type MeshKind,
+  type Pod,
+  type PodMesh,
+  type Workload,
+  type WorkloadRef,
+} from "../../core/index.ts";
 
 type RawPod = { readonly [Key in "metadata" | "spec"]?: V1Pod[Key] | undefined };
 
@@ -202,7 +210,7 @@ export function asksForMesh(
 }
 
 /** As much of a workload as it takes to recognise it. */
-type Labelled = Pick<Workload, "kind" | "namespace" | "name" | "labels"> & { readonly annotations?: Labels };
+type Labelled = WorkloadRef & Pick<Workload, "namespace" | "labels"> & { readonly annotations?: Labels };
 
 /** One installation of a mesh. A part is undefined if the mesh has none, or it isn't among the given workloads. */
 export interface Mesh<W = Workload> {

@@ -12,7 +12,7 @@ import type {
   V1StatefulSet,
 } from "@kubernetes/client-node";
 import {
-  nameInRef,
+  parseRef,
   type HealthCheck,
   type Labels,
   type Namespace,
@@ -96,7 +96,7 @@ export function replicaSetOf(raw: V1ReplicaSet): Workload | undefined {
   return {
     ...workloadOf("replicaset", raw),
     ...identity,
-    ...(uid !== undefined && { kind: "rollout", name: nameInRef(identity.ref), uid, labels: {}, annotations: {} }),
+    ...(uid !== undefined && { kind: "rollout", name: parseRef(identity.ref).name, uid, labels: {}, annotations: {} }),
   };
 }
 

@@ -1,6 +1,14 @@
 /** Who owns a pod. It follows from the metadata of pods and built-in workloads, so it needs no right to custom resources. */
 import type { V1ObjectMeta, V1OwnerReference, V1ReplicaSet } from "@kubernetes/client-node";
-import type { ClusterWatch, Ownership, Pod, WatchedWorkload, Workload } from "../../core/index.ts";
+import {
+  formatRef,
+  hasKind,
+  type ClusterWatch,
+  type Ownership,
+  type Pod,
+  type WatchedWorkload,
+  type Workload,
+} from "../../core/index.ts";
 import { unlessForbidden } from "./failure.ts";
 
 /** These name each ReplicaSet after themselves and a hash, which its pods have as a label. */
@@ -13,10 +21,6 @@ function controllerOf(metadata: V1ObjectMeta | undefined): V1OwnerReference | un
   return metadata?.ownerReferences?.find(({ controller, kind }) => controller === true || kind === "StrimziPodSet");
 }
 
-function refOf({ kind, name }: V1OwnerReference): string {
-  return `${kind.toLowerCase()}/${name}`;
-}
-
 /** The API group of a custom resource has a dot. */
 function isCustom({ apiVersion }: Partial<V1OwnerReference>): boolean {
   return apiVersion?.includes(".") ?? false;
@@ -26,7 +30,7 @@ function isCustom({ apiVersion }: Partial<V1OwnerReference>): boolean {
 export function ownerOf(metadata: V1ObjectMeta | undefined): string | undefined {
   const owner = controllerOf(metadata);
   if (!owner || owner.kind === "Node") return undefined;
-  return owner.kind === "ReplicaSet" ? acrossReleases(owner.name, metadata?.labels) : refOf(owner);
+  return owner.kind === "ReplicaSet" ? acrossReleases(owner.name, metadata?.labels) : formatRef(owner);
 }
 
 function acrossReleases(replicaSet: string, podLabels: V1ObjectMeta["labels"]): string {
@@ -61,7 +65,7 @@ export function ownershipOf(
   aliases: readonly string[] = [],
 ): Ownership {
   const custom = (metadata?.ownerReferences ?? []).filter(isCustom);
-  const owners = [...aliases, ...custom.map(refOf)].filter((one) => one !== ref);
+  const owners = [...aliases, ...custom.map(formatRef)].filter((one) => one !== ref);
   return {
     ...(owners.length > 0 && { owners }),
     ...(custom.length > 0 && { customKinds: custom.map(({ apiVersion, kind }) => `${apiVersion}/${kind}`) }),
@@ -75,8 +79,8 @@ export function podOwnershipOf(metadata: V1ObjectMeta | undefined): Ownership & 
   // Strimzi labels each pod with the resource that its user wrote.
   const { "strimzi.io/kind": kind, "strimzi.io/cluster": cluster } = metadata?.labels ?? {};
   const aliases = [
-    ...(workload.startsWith("rollout/") ? [refOf(controllerOf(metadata)!)] : []),
-    ...(workload.startsWith("strimzipodset/") && kind && cluster ? [`${kind.toLowerCase()}/${cluster}`] : []),
+    ...(hasKind(workload, "rollout") ? [formatRef(controllerOf(metadata)!)] : []),
+    ...(hasKind(workload, "strimzipodset") && kind && cluster ? [formatRef({ kind, name: cluster })] : []),
   ];
   return { workload, ...ownershipOf(metadata, workload, aliases) };
 }
@@ -87,7 +91,7 @@ export function replicaSetIdentity(raw: V1ReplicaSet): Ownership & Pick<Workload
   return {
     ref,
     ...ownershipOf(raw.metadata, ref, owner ? [] : [`replicaset/${raw.metadata?.name}`]),
-    ...(owner?.kind === "Rollout" && refOf(owner) === ref && { rolloutUid: owner.uid }),
+    ...(owner?.kind === "Rollout" && formatRef(owner) === ref && { rolloutUid: owner.uid }),
   };
 }
 

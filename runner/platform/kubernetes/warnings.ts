@@ -1,6 +1,6 @@
 /** What Kubernetes says is wrong with the pods of a namespace, and with the workloads that should create them. */
 import type { V1ReplicaSet } from "@kubernetes/client-node";
-import type { ClusterWarning, ReadWarnings } from "../../core/index.ts";
+import { formatRef, type ClusterWarning, type ReadWarnings } from "../../core/index.ts";
 import { resources, type Resource, type Scope } from "./api.ts";
 import { inFewWords, isForbidden } from "./failure.ts";
 import { listAll } from "./list.ts";
@@ -53,7 +53,7 @@ export function warningReader({ api, clock, note }: Omit<WatchesInput, "namespac
 function ofEvent(event: RawEvent, nowMs: number): ClusterWarning[] {
   const { involvedObject, reason = "", message = "", series, lastTimestamp, eventTime } = event;
   const { kind = "", name = "", uid = "" } = involvedObject;
-  const object = `${kind.toLowerCase()}/${name}`;
+  const object = formatRef({ kind, name });
   const ageMs = nowMs - Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? "");
   return Number.isNaN(ageMs) ? [] : [{ object, about: kind === "Pod" ? uid : object, reason, message, ageMs }];
 }

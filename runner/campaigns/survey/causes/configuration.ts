@@ -1,5 +1,5 @@
 /** Reads the objects that a workload's causes and fixes follow from. */
-import { nameInRef, type Node } from "../../../core/index.ts";
+import { formatRef, parseRef, type Node } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { labelSelectorOf } from "../../../kinds/index.ts";
 import { budgetSelects, isReady } from "../../../kubernetes-model/index.ts";
@@ -115,9 +115,10 @@ export async function readConfiguration(world: World, cell: FailedCell): Promise
       unlessForbidden(client.all(resource, { namespace, ...scope }, (one: T) => (isWanted(one) ? one : undefined))),
     )) ?? [];
 
-  const resource = builtIn.find(({ name }) => name === `${ref.split("/")[0]}s`);
+  const workload = parseRef(ref);
+  const resource = builtIn.find(({ name }) => name === `${workload.kind}s`);
   const object =
-    resource && (await unlessForbidden(client.find<WorkloadObject>({ resource, namespace, name: nameInRef(ref) })));
+    resource && (await unlessForbidden(client.find<WorkloadObject>({ resource, namespace, name: workload.name })));
   const pods = await list<V1Pod>(
     { ...resources.pods, unread: [] },
     ({ metadata }) => ownerOf(metadata) === ref && !metadata?.deletionTimestamp,
@@ -130,14 +131,11 @@ export async function readConfiguration(world: World, cell: FailedCell): Promise
     readServer(world, cell, template, pods),
     unlessForbidden(client.all(resources.nodes, {}, placeOf)),
     list<V1PodDisruptionBudget>(resources.poddisruptionbudgets, ({ spec }) => budgetSelects(spec, labels)),
-    list<Autoscaler>(
-      resources.horizontalpodautoscalers,
-      ({ spec: { scaleTargetRef: to } }) => `${to.kind.toLowerCase()}/${to.name}` === ref,
-    ),
+    list<Autoscaler>(resources.horizontalpodautoscalers, ({ spec: { scaleTargetRef: to } }) => formatRef(to) === ref),
     run
       ? list<PodEvent>(
           resources.events,
-          ({ involvedObject: { name = "" } }) => name.startsWith(nameInRef(ref).slice(0, 50)),
+          ({ involvedObject: { name = "" } }) => name.startsWith(workload.name.slice(0, 50)),
           { fieldSelector: "involvedObject.kind=Pod" },
         )
       : [],

@@ -1,5 +1,6 @@
 /** Builds the kubectl commands of a fix, and the same changes as lines for a manifest. */
 import { Document, visit } from "yaml";
+import { parseRef } from "../../../core/index.ts";
 import { heldBack, strategyOf } from "../../../kubernetes-model/index.ts";
 import {
   kubectl,
@@ -57,7 +58,7 @@ function yamlOf({ spec }: Patch): string {
 export function workloadFix(configuration: Configuration, ...steps: Step[]): Fix {
   const { object, ref } = configuration;
   if (!object?.spec) return noFix;
-  const isManual = heldBack(strategyOf(ref.split("/")[0]!, object.spec)) > 0;
+  const isManual = heldBack(strategyOf(parseRef(ref).kind, object.spec)) > 0;
   return isManual
     ? { ...fixOf(configuration, steps), needs: ["pod-restart"], ...managerOf(object) }
     : { ...fixOf(configuration, [...steps, command(configuration, "rollout", "status", ref)]), ...managerOf(object) };

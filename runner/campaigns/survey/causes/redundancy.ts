@@ -1,5 +1,5 @@
 /** Settings that leave no pod to serve, or let none go. They show in the cluster's state, so they need no run. */
-import { isDaemon } from "../../../core/index.ts";
+import { hasKind, isDaemon } from "../../../core/index.ts";
 import { blocksEvictions, budgetOf, isReady, stopsAllPods, strategyOf } from "../../../kubernetes-model/index.ts";
 import type { V1PodDisruptionBudget } from "../../../platform/index.ts";
 import type { Cause, Fix } from "./cause.ts";
@@ -19,7 +19,7 @@ export function redundancyCauses(
   if (stuck) return [stuck];
   if (timeline?.failures.length === 0) return blocking;
   // A Deployment can start a second pod for a rollout.
-  if (failure === "rollout" && configuration.ref.startsWith("deployment/")) return stopsAll(configuration, timeline);
+  if (failure === "rollout" && hasKind(configuration.ref, "deployment")) return stopsAll(configuration, timeline);
   if (configuration.replicas === 1 && !isDaemon(configuration)) return [...blocking, oneReplica(configuration)];
   // If a run left some pods alone, they were not all in one zone then, wherever they are now.
   const hitAll = !timeline || timeline.hit.length >= configuration.replicas;
@@ -104,7 +104,7 @@ function stuckRollout(configuration: Configuration): Cause | undefined {
       .filter(({ reason }) => reason === "Unschedulable")
       .map(({ message = "" }) => ({ pod: metadata!.name!, why: message.split(". ")[0]! })),
   );
-  if (!waiting || !ref.startsWith("deployment/")) return undefined;
+  if (!waiting || !hasKind(ref, "deployment")) return undefined;
   // An old pod that leaves a cordoned node makes no room, and the only pod must not leave at all.
   const makesRoom = /anti-affinity|free ports|Insufficient/.test(waiting.why) && !/unschedulable/.test(waiting.why);
   const strategy = { rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } };

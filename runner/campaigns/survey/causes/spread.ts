@@ -1,5 +1,6 @@
 /** What keeps a workload's pods in one zone, and the command that spreads them. */
 import { isDeepStrictEqual } from "node:util";
+import { hasKind } from "../../../core/index.ts";
 import { matchesSelector, selectsNode, termsOf } from "../../../kubernetes-model/index.ts";
 import type { V1NodeSelector } from "../../../platform/index.ts";
 import { zoneLabel, type Configuration } from "./configuration.ts";
@@ -83,7 +84,7 @@ export function spreadStep(configuration: Configuration, also?: object): Step | 
     // Otherwise the nodes of a lost zone still count, and its pods can't be replaced elsewhere.
     ...(minorVersion >= 26 && { nodeTaintsPolicy: "Honor" }),
     // Otherwise the old pods count during a rollout, and the new ones may all end up in one zone.
-    ...(minorVersion >= 27 && ref.startsWith("deployment/") && { matchLabelKeys: ["pod-template-hash"] }),
+    ...(minorVersion >= 27 && hasKind(ref, "deployment") && { matchLabelKeys: ["pod-template-hash"] }),
   };
   const { topologySpreadConstraints: before = [] } = template;
   const after = [...before.filter(({ topologyKey }) => topologyKey !== zoneLabel), constraint];

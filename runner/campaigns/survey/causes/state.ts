@@ -1,5 +1,5 @@
 /** Whether a workload may hold state. No manifest proves that it doesn't, so any doubt counts. */
-import { nameInRef } from "../../../core/index.ts";
+import { hasKind, parseRef } from "../../../core/index.ts";
 import { rolloutLimits, strategyOf } from "../../../kubernetes-model/index.ts";
 import { containersOf, type V1Container, type V1PodSpec } from "../../../platform/index.ts";
 import type { StateSign } from "./cause.ts";
@@ -72,12 +72,12 @@ const scratch = /(^|\/)\.?(te?mp|run|logs?|cache|shm)(\/|$)/;
 export function stateSignOf(configuration: Configuration): StateSign | undefined {
   const { object, ref, template, replicas, server } = configuration;
   const containers = containersOf(template);
-  const names = [nameInRef(ref), ...containers.flatMap(namesOf)];
+  const names = [parseRef(ref).name, ...containers.flatMap(namesOf)];
   if (!object || managerOf(object).overwrittenBy?.kind === "operator") return "operator";
   if (names.some((name) => datastores.test(name)) || containers.some(embedsDatabase)) return "datastore";
   if (template.volumes?.some((volume) => mayHoldData(volume, containers)) || object.spec?.volumeClaimTemplates?.length)
     return "volume";
-  if (ref.startsWith("statefulset/")) return "statefulset";
+  if (hasKind(ref, "statefulset")) return "statefulset";
   if (replicas > 1) return undefined;
 
   // Nobody has seen two of its pods at once, and its strategy may be there to prevent that.

@@ -1,5 +1,5 @@
 /** What a service may depend on, from all sources. Only reads. */
-import { messageOf } from "../../../core/index.ts";
+import { messageOf, parseNamespacedName } from "../../../core/index.ts";
 import { serviceSelects } from "../../../kubernetes-model/index.ts";
 import {
   resources,
@@ -77,7 +77,8 @@ export function leadsTo(
 ): boolean {
   if (host !== undefined) return host === status?.podIP;
   return (
-    service.startsWith(`${metadata?.namespace}/`) && serviceSelects(services.get(service)?.spec, metadata?.labels ?? {})
+    parseNamespacedName(service).namespace === metadata?.namespace &&
+    serviceSelects(services.get(service)?.spec, metadata?.labels ?? {})
   );
 }
 
@@ -113,7 +114,7 @@ function placeOf({ service, host, cidr }: Destination): string {
 
 /** As the user would list it. */
 function nameOf(to: Destination, ownNamespace: string): string {
-  const [namespace, name] = to.service?.split("/") ?? [];
+  const { namespace, name } = to.service === undefined ? {} : parseNamespacedName(to.service);
   const host = to.host?.includes(":") ? `[${to.host}]` : placeOf(to);
   const place = name === undefined ? host : namespace === ownNamespace ? name : `${name}.${namespace}`;
   return to.port === undefined ? place : `${place}:${to.port}`;

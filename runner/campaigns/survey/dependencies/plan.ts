@@ -1,6 +1,13 @@
 /** Adds the cells of `--dependencies` to a survey's rows. */
 import { suggest } from "../../../../scenarios/nearest.ts";
-import { fewAtOnce, isAboutDependency, realClock, type Clock } from "../../../core/index.ts";
+import {
+  fewAtOnce,
+  formatWorkloadId,
+  isAboutDependency,
+  parseNamespacedName,
+  realClock,
+  type Clock,
+} from "../../../core/index.ts";
 import { resources, type V1Pod, type World } from "../../../platform/index.ts";
 import type { Platform } from "../planning/read.ts";
 import type { DraftCell, Row } from "../planning/row.ts";
@@ -28,7 +35,8 @@ export async function withDependencies<R extends Row>(
       ? await readDirectory(await world.kubernetes(), environment.kubernetes?.namespaces ?? platform.namespaces)
       : undefined;
   const providerOf = ({ to }: Found): string | undefined =>
-    workloads.find((one) => leadsTo(to, samples.get(`${one.namespace}/${one.workload}`) ?? {}, directory!))?.id;
+    workloads.find((one) => leadsTo(to, samples.get(formatWorkloadId(one.namespace, one.workload)) ?? {}, directory!))
+      ?.id;
   const all = rows.map((row) => ({
     row,
     cells: [] as DraftCell[],
@@ -103,10 +111,10 @@ async function podsOf(
 
 function ifMissing({ to: { service } }: Found, directory: Directory | undefined): SkipReason | undefined {
   if (service === undefined || !directory || directory.services.has(service)) return undefined;
-  const [namespace, name = ""] = service.split("/");
-  const known = [...directory.services.keys()].flatMap((key) =>
-    key.startsWith(`${namespace}/`) ? key.split("/")[1]! : [],
-  );
+  const { namespace, name } = parseNamespacedName(service);
+  const known = [...directory.services.keys()]
+    .map(parseNamespacedName)
+    .flatMap((one) => (one.namespace === namespace ? one.name : []));
   return {
     code: "refused",
     // Not about a run: a mistake in a setting.

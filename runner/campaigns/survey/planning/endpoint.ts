@@ -1,7 +1,7 @@
 /** What can honestly be measured of a workload, decided by the code that aims the probe of each run. */
 import { valueOf } from "../../../../scenarios/parameters.ts";
 import { parseHeaders } from "../../../../scenarios/traffic.ts";
-import { ExpectedError, nameInRef, type Pod } from "../../../core/index.ts";
+import { ExpectedError, formatWorkloadId, parseRef, type Pod } from "../../../core/index.ts";
 import { findService, httpService, servicesOfWorkload, type Backends } from "../../../kinds/index.ts";
 import { matchesHost } from "../../../planning/index.ts";
 import { isAuxiliaryName, resources, type ObjectRef } from "../../../platform/index.ts";
@@ -48,13 +48,15 @@ export async function measurementOf(
     return { ...without("no-service"), problem: `no Service ${name} selects the pods of ${workload}` };
 
   const find = async <T>({ resource }: ObjectRef) =>
-    (resource === resources.pods ? samples.get(`${namespace}/${workload}`) : services.get(`${namespace}/${name}`)) as T;
+    (resource === resources.pods
+      ? samples.get(formatWorkloadId(namespace, workload))
+      : services.get(`${namespace}/${name}`)) as T;
   try {
     const ref = { namespace, name, port: port === undefined ? routedPort(name) : (valueOf(port) as string | number) };
     const found = await findService(ref, backends, { find }, httpService.prefers);
     if ((settings.service ?? port) === undefined) {
       // A failed scrape is no outage.
-      if ((found.isAuxiliary || isAuxiliaryName(name)) && !isAuxiliaryName(nameInRef(workload)))
+      if ((found.isAuxiliary || isAuxiliaryName(name)) && !isAuxiliaryName(parseRef(workload).name))
         return without("no-service");
       // Its clients choose pods themselves, so requests would only measure a DNS cache.
       if (found.isHeadless) return without("headless");

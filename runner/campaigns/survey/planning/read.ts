@@ -2,6 +2,7 @@
 import { suggest } from "../../../../scenarios/nearest.ts";
 import {
   ExpectedError,
+  formatWorkloadId,
   messageOf,
   Refused,
   type AutoscalerState,
@@ -134,7 +135,7 @@ export async function readSurveyed(
 
 function autoscalerEntry(raw: Parameters<typeof autoscalerStateOf>[0]): [string, AutoscalerState] {
   const state = autoscalerStateOf(raw);
-  return [`${raw.metadata?.namespace}/${state.workload}`, state];
+  return [formatWorkloadId(raw.metadata?.namespace, state.workload), state];
 }
 
 function requireAllowed(named: readonly string[], { environment: { name, kubernetes } }: World): void {

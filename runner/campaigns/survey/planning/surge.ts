@@ -1,4 +1,5 @@
 /** A workload's autoscaler, and the cell that tests it. */
+import { formatWorkloadId, parseWorkloadId } from "../../../core/index.ts";
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import { whyCannotScale } from "../../../platform/index.ts";
 import type { SkipReason, SurveyPlan, WorkloadService } from "../result.ts";
@@ -17,7 +18,7 @@ const steadyMs = 40_000;
 const overtimeMs = 60_000;
 
 export function autoscalerOf(namespace: string, ref: string, platform: Platform): Pick<WorkloadService, "autoscaler"> {
-  const state = platform.autoscalers?.get(`${namespace}/${ref}`);
+  const state = platform.autoscalers?.get(formatWorkloadId(namespace, ref));
   if (!state) return {};
   const obstacle = whyCannotScale(state);
   return { autoscaler: { ref: state.ref, min: state.min, max: state.max, ...(obstacle && { obstacle }) } };
@@ -29,7 +30,7 @@ export function orphanedAutoscalersOf({
   samples,
 }: Platform): Pick<SurveyPlan, "orphanedAutoscalers"> {
   const found = [...(autoscalers ?? [])].flatMap(([target, { ref, obstacle }]) =>
-    obstacle?.code === "no-target" && !samples.has(target) && namespaces.includes(target.split("/")[0]!)
+    obstacle?.code === "no-target" && !samples.has(target) && namespaces.includes(parseWorkloadId(target).namespace)
       ? { ref, target }
       : [],
   );

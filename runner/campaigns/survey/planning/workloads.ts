@@ -2,9 +2,11 @@
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import {
   count,
+  formatWorkloadId,
   isDaemon,
-  nameInRef,
   ownerRefsOf,
+  parseRef,
+  parseWorkloadId,
   type CustomResource,
   type Labels,
   type Pod,
@@ -62,21 +64,21 @@ export function findWorkloads(platform: Platform): Candidate[] {
   const live = all.filter(isActivePod);
   const podsOf = Map.groupBy(
     live.filter(({ workload, apart }) => workload !== undefined && !apart),
-    ({ namespace, workload }) => `${namespace}/${workload}`,
+    ({ namespace, workload }) => formatWorkloadId(namespace, workload),
   );
-  const byKey = new Map(workloads.map((one) => [`${one.namespace}/${one.ref}`, one]));
-  const customByKey = Map.groupBy(customResources, (one) => `${one.namespace}/${one.ref}`);
+  const byKey = new Map(workloads.map((one) => [formatWorkloadId(one.namespace, one.ref), one]));
+  const customByKey = Map.groupBy(customResources, (one) => formatWorkloadId(one.namespace, one.ref));
   const backendsOf = backendsIndex(live, platform);
   return [...new Set([...byKey.keys(), ...podsOf.keys()])].flatMap((key): Candidate[] => {
-    const [namespace = "", kind, name = ""] = key.split("/");
+    const { namespace, ref, kind, name } = parseWorkloadId(key);
     const [workload, pods = [], sample] = [byKey.get(key), podsOf.get(key), platform.samples.get(key)];
     if (!platform.namespaces.includes(namespace) || isOwnPod(pods[0] ?? {})) return [];
     const object = platform.objects.get(workload?.uid ?? "");
     const podSpec = object?.spec?.template.spec ?? sample?.spec;
     const desired = workload?.desired ?? pods.length;
-    const found = { namespace, ref: `${kind}/${name}`, workload, object, podSpec, pods, desired };
+    const found = { namespace, ref, workload, object, podSpec, pods, desired };
     const refs = new Set([...ownerRefsOf(workload ?? {}), ...pods.flatMap(ownerRefsOf)]);
-    const owners = [...refs].flatMap((ref) => customByKey.get(`${namespace}/${ref}`) ?? []);
+    const owners = [...refs].flatMap((owner) => customByKey.get(formatWorkloadId(namespace, owner)) ?? []);
     // One resource may own several services, which other settings, such as a port, wouldn't all fit.
     const inherited = Object.fromEntries(owners.flatMap(({ annotations }) => exemptionsAmong(annotations)));
     return [
@@ -85,7 +87,7 @@ export function findWorkloads(platform: Platform): Candidate[] {
         marks: { ...sample?.metadata?.annotations, ...inherited, ...workload?.annotations },
         nearby: placesNear(found, owners, backendsOf(found), platform),
         plan: async (id, settings) =>
-          rowOf(id, found, await measurementOf(found.ref, backendsOf(found), settings, platform), settings, platform),
+          rowOf(id, found, await measurementOf(ref, backendsOf(found), settings, platform), settings, platform),
       },
     ];
   });
@@ -119,11 +121,15 @@ function backendsIndex(all: readonly Pod[], platform: Platform): (found: Found) 
   const services = [...Map.groupBy(platform.slices, ({ namespace, service }) => `${namespace}/${service}`).values()];
   const links = services.flatMap((slices) => {
     const pods = slices.flatMap(({ endpoints }) => endpoints.flatMap(({ podUid }) => byUid.get(podUid) ?? []));
-    return [...new Set(pods.map((pod) => `${pod.namespace}/${pod.workload}`))].map((key) => ({ key, slices, pods }));
+    return [...new Set(pods.map((pod) => formatWorkloadId(pod.namespace, pod.workload)))].map((key) => ({
+      key,
+      slices,
+      pods,
+    }));
   });
   const byWorkload = Map.groupBy(links, ({ key }) => key);
   return ({ namespace, ref, pods }) => {
-    const own = byWorkload.get(`${namespace}/${ref}`) ?? [];
+    const own = byWorkload.get(formatWorkloadId(namespace, ref)) ?? [];
     return {
       namespace,
       slices: own.flatMap(({ slices }) => slices),
@@ -193,7 +199,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   const service: WorkloadService = {
     id,
     kind: "workload",
-    name: nameInRef(ref),
+    name: parseRef(ref).name,
     namespace,
     workload: ref,
     replicas: desired,

@@ -1,6 +1,6 @@
 /** Which zones can be taken away, and from which services. Only reads. */
 import { loadScenario } from "../../../../scenarios/load.ts";
-import { reasonsOf, count, type Clock, type Inventory, type Pod } from "../../../core/index.ts";
+import { formatWorkloadId, reasonsOf, count, type Clock, type Inventory, type Pod } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
 import { discover, mostDown } from "../../../planning/index.ts";
@@ -152,7 +152,7 @@ async function planIn(
   for (const members of kinds.length > 1 ? [kinds.flat(), ...kinds] : kinds) {
     const cells = members.map(({ cell }) => cell);
     const workloads = members.flatMap(({ service: one }) =>
-      one.kind === "workload" ? `${one.namespace}/${one.workload}` : [],
+      one.kind === "workload" ? formatWorkloadId(one.namespace, one.workload) : [],
     );
     const instances = members.flatMap(({ service, there }) => (service.kind === "group" ? there : []));
     const nodes = workloads.length > 0 ? inventory.kubernetes!.nodes.filter((node) => node.zone === zone).length : 0;

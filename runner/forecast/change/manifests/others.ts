@@ -1,5 +1,5 @@
 /** The kinds that a forecast doesn't model. They are judged by what is done to them, besides by their links. */
-import { count } from "../../../core/index.ts";
+import { count, formatRef } from "../../../core/index.ts";
 import { apiGroupOf, objectAddress } from "../../../kubernetes-model/index.ts";
 import type { Change } from "./changes.ts";
 import { noteDefects } from "./defects.ts";
@@ -14,7 +14,7 @@ import { valueAt } from "./values.ts";
 
 export function applyOther(change: Change, draft: Draft): void {
   const { kind, namespace, name, previous, next } = change;
-  const ref = `${kind.toLowerCase()}/${name}`;
+  const ref = formatRef({ kind, name });
   const owned = draft.before.workloads.filter((one) => one.owner === ref).map((one) => one.ref);
   const pods = draft.before.pods.filter(
     (pod) => pod.namespace === namespace && [ref, ...owned].includes(pod.workload!),

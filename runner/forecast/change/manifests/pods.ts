@@ -1,5 +1,5 @@
 /** The pods that a workload's controller makes from a template, once admission has added to them. */
-import { hashOf, isDaemon, nameInRef, type Labels } from "../../../core/index.ts";
+import { formatWorkloadId, hashOf, hasKind, isDaemon, parseRef, type Labels } from "../../../core/index.ts";
 import { defaultTolerations, labelsOf, workloadIdOf, type PodMaker } from "../../../kubernetes-model/index.ts";
 import { podNameLabel } from "../../reading/services.ts";
 import type { PodNeeds, SeenPod, SeenWorkload, Snapshot, WorkloadSpec } from "../../snapshot.ts";
@@ -7,8 +7,9 @@ import type { Draft } from "./draft.ts";
 
 export type Workload = SeenWorkload & { readonly spec: WorkloadSpec };
 
-export const idOf = ({ namespace, ref }: Pick<SeenWorkload, "namespace" | "ref">): string => `${namespace}/${ref}`;
-export const isStateful = ({ ref }: SeenWorkload): boolean => ref.startsWith("statefulset/");
+export const idOf = ({ namespace, ref }: Pick<SeenWorkload, "namespace" | "ref">): string =>
+  formatWorkloadId(namespace, ref);
+export const isStateful = ({ ref }: SeenWorkload): boolean => hasKind(ref, "statefulset");
 
 function sampleOf(workload: SeenWorkload | undefined, { pods }: Snapshot): SeenPod | undefined {
   const own = pods.filter((pod) => pod.workload === workload?.ref && pod.namespace === workload?.namespace);
@@ -70,10 +71,11 @@ export function podMaker(
   const { namespace, ref, spec } = next;
   const needs = after.needs.push(admittedNeeds(next, live, before)) - 1;
   const sample = sampleOf(live, before);
-  const revisionLabel = ref.startsWith("deployment/") ? "pod-template-hash" : "controller-revision-hash";
+  const revisionLabel = hasKind(ref, "deployment") ? "pod-template-hash" : "controller-revision-hash";
   const revision = (!rolls && sample && labelsOf(sample, before)[revisionLabel]) || hashOf(spec).slice(0, 10);
   return (slot) => {
-    const name = typeof slot === "number" ? `${nameInRef(ref)}-${isStateful(next) ? "" : "new-"}${slot}` : slot.name;
+    const name =
+      typeof slot === "number" ? `${parseRef(ref).name}-${isStateful(next) ? "" : "new-"}${slot}` : slot.name;
     const labels = {
       // Such as the role that a database's members give themselves.
       ...(typeof slot !== "number" && without(labelsOf(slot, before), live?.spec.labels)),

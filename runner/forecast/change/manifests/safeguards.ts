@@ -1,5 +1,5 @@
 /** Risks that only a change reveals: many workloads have no budget, but losing one is a step back. */
-import { count, isDaemon, nameInRef } from "../../../core/index.ts";
+import { count, formatWorkloadId, isDaemon, parseRef } from "../../../core/index.ts";
 import {
   budgetSelects,
   labelsOf,
@@ -130,7 +130,9 @@ const checks: Readonly<Record<string, Check>> = {
 function statesOf(snapshot: Snapshot): Map<string, State> {
   const podsOf = Map.groupBy(snapshot.pods, workloadIdOf);
   const budgetsIn = Map.groupBy(snapshot.budgets, ({ namespace }) => namespace);
-  const minOf = new Map(snapshot.autoscalers?.map(({ namespace, workload, min }) => [`${namespace}/${workload}`, min]));
+  const minOf = new Map(
+    snapshot.autoscalers?.map(({ namespace, workload, min }) => [formatWorkloadId(namespace, workload), min]),
+  );
   return new Map(
     snapshot.workloads
       .filter((workload): workload is Workload => workload.spec !== undefined)
@@ -160,7 +162,7 @@ export function lostSafeguards(before: Snapshot, after: Snapshot, links?: Graphs
       const loss = check(old.get(id), state);
       if (!loss) return [];
       const { says, leads, fix, field, value } = loss;
-      const object = `${state.workload.namespace}/${nameInRef(state.workload.ref)}`;
+      const object = `${state.workload.namespace}/${parseRef(state.workload.ref).name}`;
       return [
         {
           id: `${kind} ${id}`,

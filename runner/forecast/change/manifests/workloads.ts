@@ -1,4 +1,4 @@
-import { count, hashOf, isDaemon } from "../../../core/index.ts";
+import { count, formatWorkloadId, hashOf, hasKind, isDaemon, parseWorkloadId } from "../../../core/index.ts";
 import { heldBack, objectAddress, podsUnder, rolloutLimits, type Scheduler } from "../../../kubernetes-model/index.ts";
 import type { V1Deployment } from "../../../platform/index.ts";
 import { workloadOf } from "../../reading/workload.ts";
@@ -114,7 +114,7 @@ function daemonPods(
 export function enforceRange(change: Change<unknown>, draft: Draft, scheduler: Scheduler): void {
   const autoscaler = findIn(draft.after.autoscalers ?? [], change);
   if (!autoscaler || draft.before.autoscalers?.includes(autoscaler)) return;
-  const id = `${autoscaler.namespace}/${autoscaler.workload}`;
+  const id = formatWorkloadId(autoscaler.namespace, autoscaler.workload);
   const notes = draft.notesOn(change, [id]);
   const live = draft.after.workloads.find((one) => idOf(one) === id) as Workload | undefined;
   if (!live) return notes.unknown("not-on-platform", ["spec.scaleTargetRef"]);
@@ -131,7 +131,7 @@ function settle(update: Update, draft: Draft, scheduler: Scheduler, notes: Notes
   const blocking = webhooks.find(
     ({ failurePolicy, covers, service }) =>
       failurePolicy === "Fail" &&
-      covers.some((id) => (live ? id === idOf(next) : id.startsWith(`${next.namespace}/`))) &&
+      covers.some((id) => (live ? id === idOf(next) : parseWorkloadId(id).namespace === next.namespace)) &&
       services.some(({ namespace, name, ready }) => ready === 0 && `${namespace}/${name}` === service),
   );
   if (hasNewPods && blocking)
@@ -198,7 +198,7 @@ function rolloutFix(workload: Workload): string {
 }
 
 const strategyPath = ({ ref }: Workload): string =>
-  ref.startsWith("deployment/") ? "spec.strategy" : "spec.updateStrategy";
+  hasKind(ref, "deployment") ? "spec.strategy" : "spec.updateStrategy";
 
 function strategyText({ spec }: Workload): string {
   const { type, maxUnavailable, maxSurge, partition } = spec.strategy;

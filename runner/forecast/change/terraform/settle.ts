@@ -1,4 +1,5 @@
 /** What follows for pods, members and targets once all machines are where the plan puts them. */
+import { formatWorkloadId, hasKind } from "../../../core/index.ts";
 import { schedulePending } from "../../../kubernetes-model/index.ts";
 import type { SeenPod, SeenTargetGroup, Snapshot } from "../../snapshot.ts";
 import type { Draft } from "./draft.ts";
@@ -58,7 +59,7 @@ function podsOf(draft: Draft, isGone: (node: string) => boolean, hasMoved: (node
   for (const pod of draft.before.pods) {
     const { node, workload } = pod;
     if (node === undefined) pods.push(pod);
-    else if (/^(?:daemonset|node)\//.test(workload ?? "")) {
+    else if (hasKind(workload, "daemonset", "node")) {
       if (!isGone(node)) pods.push(pod);
       for (const copy of copies.get(node) ?? []) pods.push({ ...pod, name: `${pod.name} on ${copy}`, node: copy });
     } else if (isGone(node) || hasMoved(node) || (workload === undefined && replaced.has(node))) {
@@ -89,7 +90,7 @@ function targetGroupsOf(
     );
     const followed: typeof targets = (workloads.size > 0 ? after.pods : []).flatMap(
       ({ namespace, name, node, ready, workload: ref }) => {
-        const workload = `${namespace}/${ref}`;
+        const workload = formatWorkloadId(namespace, ref);
         return workloads.has(workload)
           ? [{ id: name, on: node, workload, state: ready ? "healthy" : "unhealthy" }]
           : [];

@@ -1,6 +1,6 @@
 // Reads what `pod-starts` is to start, and refuses what isn't safe.
 import type { ProbeSpec } from "../../../../scenarios/schema.ts";
-import { exitCodes, ExpectedError, type Pod, type PodMesh } from "../../../core/index.ts";
+import { exitCodes, ExpectedError, parseRef, type Pod, type PodMesh } from "../../../core/index.ts";
 import { matchPods, podTarget, type ProbeContext } from "../../../kinds/index.ts";
 import { matchesSelector, policyIsolates, serviceSelects } from "../../../kubernetes-model/index.ts";
 import { targetPolicyRefusals } from "../../../planning/index.ts";
@@ -117,8 +117,10 @@ const withTemplates = ["deployments", "statefulsets", "daemonsets", "replicasets
 async function templateSource(client: KubernetesClient, { namespace, name, workload = "" }: Pod) {
   const pod = await client.find<V1Pod>({ resource: resources.pods, namespace, name });
   const controller = pod?.metadata?.ownerReferences?.find((one) => one.controller);
-  const [ref] = [workload.split("/"), [controller?.kind.toLowerCase(), controller?.name]].flatMap(([kind, own = ""]) =>
-    withTemplates.flatMap((one) => (one === `${kind}s` ? { resource: resources[one], namespace, name: own } : [])),
+  const [ref] = [parseRef(workload), ...(controller ? [controller] : [])].flatMap(({ kind, name: own }) =>
+    withTemplates.flatMap((one) =>
+      one === `${kind.toLowerCase()}s` ? { resource: resources[one], namespace, name: own } : [],
+    ),
   );
   return {
     isReplica: ref?.resource === resources.deployments || ref?.resource === resources.replicasets,

@@ -1,6 +1,6 @@
 /** Workloads of any kind, as their ReplicaSets and pods show them. The custom resources themselves are never read. */
 import type { Select } from "../../../../scenarios/select.ts";
-import { isOwnedBy, nameInRef, type ClusterWatch, type WatchedPod, type WatchedWorkload } from "../../../core/index.ts";
+import { isOwnedBy, parseRef, type ClusterWatch, type WatchedPod, type WatchedWorkload } from "../../../core/index.ts";
 import { isOwnPod, workloadKey } from "../../../kinds/index.ts";
 import { isActivePod } from "../../../kubernetes-model/index.ts";
 import { listWorkloads } from "../../../platform/index.ts";
@@ -9,8 +9,8 @@ import { isOfJob } from "./finished-pods.ts";
 const builtIn = ["deployments", "statefulsets", "daemonsets"] as const;
 
 /** Where the owner's workloads are. A custom resource may own any of them. */
-export function collectionsOf({ owner }: Select): readonly (typeof builtIn)[number][] {
-  const own = builtIn.filter((one) => one === `${owner?.split("/")[0]}s`);
+export function collectionsOf({ owner = "" }: Select): readonly (typeof builtIn)[number][] {
+  const own = builtIn.filter((one) => one === `${parseRef(owner).kind}s`);
   return own.length > 0 ? own : builtIn;
 }
 
@@ -34,7 +34,7 @@ export async function ownerMatcher(
 export function podsOfOthers(
   pods: Iterable<WatchedPod>,
   workloads: readonly WatchedWorkload[],
-  { owner }: Select,
+  { owner = "" }: Select,
 ): WatchedPod[] {
   const known = new Set(workloads.map(keyOfWorkload));
   return [...pods].filter(
@@ -63,7 +63,7 @@ export function inferWorkloads(pods: readonly WatchedPod[], replicaSets: Iterabl
     const sum = active.reduce((total, { desired }) => total + desired, 0);
     const desired = stated.length > 0 ? Math.max(...stated) : active.length === 1 ? sum : own.length;
     return {
-      ...{ namespace, ref, name: nameInRef(ref), uid: sets[0]?.rolloutUid ?? key, version: "" },
+      ...{ namespace, ref, name: parseRef(ref).name, uid: sets[0]?.rolloutUid ?? key, version: "" },
       ...{ desired, updated: desired, all: desired, ready: Infinity, available: Infinity, observed: true },
       owners: [...new Set([...own, ...sets].flatMap(({ owners = [] }) => owners))],
       labels,

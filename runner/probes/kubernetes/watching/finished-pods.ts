@@ -1,8 +1,8 @@
-import type { WatchedPod } from "../../../core/index.ts";
+import { hasKind, type WatchedPod } from "../../../core/index.ts";
 import type { Count } from "../../lost-zones.ts";
 
 export function isOfJob({ workload }: Pick<WatchedPod, "workload">): boolean {
-  return workload?.startsWith("job/") ?? false;
+  return hasKind(workload, "job");
 }
 
 /** A Job's pod that has done its work leaves no gap, whether or not the Job starts another. */

@@ -2,9 +2,11 @@
 import type { Select } from "../../../../scenarios/select.ts";
 import {
   ExpectedError,
+  formatRef,
+  hasKind,
   isOwnedBy,
   listed,
-  nameInRef,
+  parseRef,
   type Answer,
   type AutoscalerState,
   type ClusterWatch,
@@ -69,7 +71,7 @@ export async function followWorkloadScaling(select: Select, context: ProbeContex
   const autoscalers = await cluster.open({ collection: "horizontalpodautoscalers", namespace: select.namespace });
   const first = selectedAutoscaler([...autoscalers.items.values()], select, name);
   const { namespace, workload, ref } = first;
-  const isKeda = ref.startsWith("scaledobject/");
+  const isKeda = hasKind(ref, "scaledobject");
   const [collection, ...others] = collectionsOf({ owner: workload });
   const [client, pods, nodes, isOwned, workloads, scaledObjects] = await Promise.all([
     context.world.kubernetes(),
@@ -234,10 +236,10 @@ interface FailedCreate extends KubernetesObject {
 function refusalFinder(client: KubernetesClient, namespace: string, workload: string) {
   let shortPolls = 0;
   const isOwn = ({ involvedObject: { kind, name } }: FailedCreate): boolean =>
-    `${kind.toLowerCase()}/${name}` === workload ||
-    (kind === "ReplicaSet" && name.replace(/-\w+$/, "") === nameInRef(workload));
+    formatRef({ kind, name }) === workload ||
+    (kind === "ReplicaSet" && name.replace(/-\w+$/, "") === parseRef(workload).name);
   return async (pods: readonly WatchedPod[], desired: number, signal: AbortSignal): Promise<string | undefined> => {
-    const waitsForTurn = workload.startsWith("statefulset/") && pods.some(({ ready }) => !ready);
+    const waitsForTurn = hasKind(workload, "statefulset") && pods.some(({ ready }) => !ready);
     shortPolls = pods.filter(isActivePod).length < desired && !waitsForTurn ? shortPolls + 1 : 0;
     if (shortPolls < 3) return undefined;
     const scope = { namespace, fieldSelector: "reason=FailedCreate" };

@@ -1,5 +1,5 @@
 /** The links between all known objects, before and after a change. */
-import { nameInRef } from "../../../../core/index.ts";
+import { formatRef, formatWorkloadId, hasKind, parseRef } from "../../../../core/index.ts";
 import {
   linkedObjectOf,
   linksAmong,
@@ -29,7 +29,7 @@ export interface Graphs {
 
 /** `shop/deployment/web` */
 export const serviceIdOf = ({ kind, namespace, name }: Pick<LinkedObject, "kind" | "namespace" | "name">): string =>
-  `${namespace}/${kind.toLowerCase()}/${name}`;
+  formatWorkloadId(namespace, formatRef({ kind, name }));
 
 const byAddress = (objects: readonly LinkedObject[]) => new Map(objects.map((one) => [objectAddress(one), one]));
 
@@ -88,13 +88,15 @@ const workloadKinds = ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "
 /** What the rest of a snapshot says about links. For one that an older version saved, that is all. */
 function outlinesIn({ workloads, services, volumes, admission }: Snapshot): LinkedObject[] {
   const ofWorkloads = workloads.flatMap(({ namespace, ref, spec }): LinkedObject[] => {
-    const kind = workloadKinds.find((one) => ref.startsWith(`${one.toLowerCase()}/`));
+    const kind = workloadKinds.find((one) => hasKind(ref, one.toLowerCase()));
     if (!spec || kind === undefined) return [];
     const ports = spec.ports
       .map((port) => port.split(":"))
       .map(([name, number]) => ({ name, containerPort: Number(number), protocol: "TCP" }));
     const stores = spec.claims.map((claim) => ({ name: `claim ${claim}`, mounts: [] }));
-    return [{ kind, namespace, name: nameInRef(ref), pods: { labels: spec.labels, ports, containers: [], stores } }];
+    return [
+      { kind, namespace, name: parseRef(ref).name, pods: { labels: spec.labels, ports, containers: [], stores } },
+    ];
   });
   return [
     ...ofWorkloads,
