@@ -2,6 +2,7 @@ import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
   hasKind,
   isDaemon,
+  parseRef,
   poolOf,
   shortName,
   type FaultPlan,
@@ -242,7 +243,7 @@ class Workloads {
     const found = counted.find(({ serving }) => serving > 0) ?? counted[0]!;
     if (!isJob(name)) return [found];
     const { serving, containers } = found;
-    return [{ code: "job", namespace, name: name.slice("job/".length), serving: Math.max(1, serving), containers }];
+    return [{ code: "job", namespace, name: parseRef(name).name, serving: Math.max(1, serving), containers }];
   }
 }
 
