@@ -10,11 +10,9 @@ import {
 } from "../core/index.ts";
 import {
   absenceSchema,
-  endingSchema,
   entryOrder,
   journalVersion,
   timeOf,
-  type Ending,
   type Entry,
   type EntryBodies,
   type Milestone,
@@ -25,6 +23,7 @@ import { addEvents, withLateDeliveries } from "./events.ts";
 import type { JudgedChange, Note } from "./judged-run.ts";
 import { undelivered } from "./notifications.ts";
 import {
+  endingIn,
   measuresCommand,
   factOfNote,
   whySpared,
@@ -382,12 +381,6 @@ export function readHistory(entries: Iterable<Entry>): History {
     silent,
   };
   return rules < 5 ? history : withPartialOutages(history);
-}
-
-/** Omitted if the journal has only the text, or an unknown code. */
-function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
-  const because = endingSchema.safeParse(entry.because).data;
-  return because ? { because } : {};
 }
 
 /** Reads a run up to its first fault. `all` streams the remaining entries, which may not fit into memory. */

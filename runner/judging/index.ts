@@ -26,7 +26,6 @@ export {
   type JudgedFault,
   type JudgedFinding,
   type JudgedLoad,
-  type JudgedObservation,
   type JudgedProbe,
   type JudgedResponse,
   type JudgedResponses,
@@ -47,6 +46,7 @@ export {
   type SloFacts,
   type VerdictValue,
 } from "./judged-run.ts";
+export type { JudgedObservation } from "./observations.ts";
 export { workOfOthers } from "./run-history.ts";
 export { areaScores, type AreaScore } from "./score.ts";
 export { isCertain, longestLateMs, toleratedMs } from "./slo/finding.ts";

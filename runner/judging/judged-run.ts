@@ -17,7 +17,6 @@ import {
   wellAgainSchema,
   type FaultRef,
   type KindTraits,
-  type Value,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import {
@@ -73,6 +72,7 @@ export type {
   Outage,
   RequestSlice,
 } from "./facts/run.ts";
+import type { JudgedObservation } from "./observations.ts";
 
 // The report's types, JSON Schema, validation and docs page are all derived from this file.
 
@@ -374,17 +374,6 @@ export const reportSchema = whole.extend({
   notes: list(note.report).describe("What the reader should know: stalls, throttling, an early end"),
   consistency: list(consistency).optional().describe("What the checks of recorded histories found"),
 });
-
-/** One answer of a probe, or one window of its requests. */
-export interface JudgedObservation {
-  readonly probe: string;
-  readonly stream: string;
-  readonly fromMs: number;
-  readonly toMs: number;
-  readonly value: Value;
-  readonly why: string;
-  readonly requests?: { readonly ok: number; readonly failed: number; readonly unknown: number };
-}
 
 interface Observed {
   /** Every answer, in chronological order. Only on request, as there are many; not in `report.json`. */

@@ -3,8 +3,8 @@ import { mostObserversApart, quantilesInPlace, rounded, type Bar } from "../core
 import type { Milestone } from "../journal/index.ts";
 import { failedIn, failingAddress, sumByAddress, whyFailed } from "../platform/index.ts";
 import { errorsOf } from "./errors.ts";
-import type { JudgedObservation, JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
-import { ObservationColumns, type Observation } from "./observations.ts";
+import type { JudgedProbe, JudgedStream, RunFacts } from "./judged-run.ts";
+import { ObservationColumns, type JudgedObservation, type Observation } from "./observations.ts";
 import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { badness, segmentsOf } from "./segments.ts";

@@ -1,5 +1,16 @@
 import { ascending, firstFrom, firstWhere, type Value } from "../core/index.ts";
 
+/** One answer of a probe, or one window of its requests. */
+export interface JudgedObservation {
+  readonly probe: string;
+  readonly stream: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly value: Value;
+  readonly why: string;
+  readonly requests?: { readonly ok: number; readonly failed: number; readonly unknown: number };
+}
+
 const values = ["good", "bad", "unknown"] as const satisfies readonly Value[];
 
 /**

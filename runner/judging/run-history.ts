@@ -14,9 +14,11 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import {
+  endingSchema,
   runNoteSchema,
   type Blocker,
   type Detail,
+  type Ending,
   type EntryBodies,
   type Milestone,
   type PhaseName,
@@ -254,6 +256,12 @@ export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | 
     toMs: injectedMs ?? failedMs,
     ...(exitCode === undefined ? {} : { exitCode }),
   };
+}
+
+/** Omitted if the journal has only the text, or an unknown code. */
+export function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
+  const because = endingSchema.safeParse(entry.because).data;
+  return because ? { because } : {};
 }
 
 // Journals of earlier versions have some texts in place of facts. Only the functions below parse them.

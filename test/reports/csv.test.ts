@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import csv from "../../reports/csv.ts";
-import type { JudgedObservation } from "../../runner/judging/judged-run.ts";
+import type { JudgedObservation } from "../../runner/judging/observations.ts";
 import { judge, savedEntries } from "../judged.ts";
 import { answers, JournalBuilder } from "../runner/journal-builder.ts";
 import { hostileTexts } from "./any-run.ts";
