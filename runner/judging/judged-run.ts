@@ -41,7 +41,6 @@ import {
   costSchema,
   doubtSchema,
   qualificationSchema,
-  endless,
   instant,
   lifeSchema,
   loadSchema,
@@ -54,7 +53,7 @@ import {
   stretch,
   verdictBasisSchema,
 } from "./facts/run.ts";
-import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
+import { causeSchema, measuredTime, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
 import { scalingSchema, sentSurgeSchema } from "./facts/scaling.ts";
@@ -78,11 +77,6 @@ import type { JudgedObservation } from "./observations.ts";
 
 /** Broken outranks inconclusive, which outranks held. */
 const verdictValue = z.enum(["held", "broken", "inconclusive"]);
-const measuredTime = z.object({
-  of: text.describe("recovery, longest outage, or a percentile: p50, p99, p99.9, max"),
-  length: bar,
-  bestMs: endless.describe("The best single figure"),
-});
 
 const slo = part({
   keys: {

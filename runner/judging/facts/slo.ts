@@ -18,6 +18,12 @@ const gap = z.object({
 /** The stream is named if the probe has several. */
 const whose = text.optional();
 
+export const measuredTime = z.object({
+  of: text.describe("recovery, longest outage, or a percentile: p50, p99, p99.9, max"),
+  length: bar,
+  bestMs: endless.describe("The best single figure"),
+});
+
 export const measureSchema = oneOf("measure", "What an SLO measured", [
   fact("nothing", "Nothing could be measured"),
   fact("answers", "How many answers were the wrong kind: bad for `always`, good for `never`", {
