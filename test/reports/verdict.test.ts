@@ -35,7 +35,7 @@ describe("verdicts", () => {
 
   it("name what is still down, and why", () => {
     const { summary, fields } = judge(verdictJournals["broken: no recovery"]).verdict;
-    assert.equal(summary, "Members were still down 3 min after the fault (limit 2 min).");
+    assert.equal(summary, "Not every etcd member had rejoined 3 min after the fault (limit 2 min).");
     assert.match(fields!.recovery![0]!, /^not recovered when the run ended: /);
     assert.match(fields!.cause!.join(), /no replacement .*peer-4, peer-7, peer-8 and peer-9/);
   });
