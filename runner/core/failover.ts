@@ -1,5 +1,6 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import { definitionOf, downtimeLimitMs, toleranceOf } from "../../scenarios/slo-forms.ts";
+import { idInDrill, type FaultRef } from "./fault-step.ts";
 import type { Plan } from "./plan.ts";
 
 /** Whether an outage can break this form of SLO. */
@@ -18,11 +19,11 @@ export function outageLimitMs(slo: Slo): number | undefined {
  */
 export function needsFailover(
   slo: Slo,
-  faultId: string,
+  ref: FaultRef,
   { limits }: Pick<Scenario, "limits">,
   plan: Pick<Plan, "faults" | "targetProbes"> | null,
 ): boolean {
-  const fault = plan?.faults.find(({ id }) => id === faultId);
+  const fault = plan?.faults.find(({ id }) => id === ref.id);
   const isAboutReturn =
     slo.outageUntilUndo === "expected" ||
     slo.during === "recovery" ||
@@ -31,6 +32,7 @@ export function needsFailover(
     (fault?.hitsWholeService === true && slo.recoversWithin !== undefined);
   // Blocking a group's launches prolongs an outage, but fails no request by itself.
   const onlyBlocksLaunches = fault?.groups !== undefined && fault.targets.length === 0;
-  const isAboutOtherFault = (slo.from ?? faultId) !== faultId || (onlyBlocksLaunches && slo.availability !== undefined);
+  const isAboutOtherFault =
+    (slo.from !== undefined && slo.from !== idInDrill(ref)) || (onlyBlocksLaunches && slo.availability !== undefined);
   return limitsOutages(slo) && !isAboutReturn && !isAboutOtherFault && !fault?.undoOnlyCleansUp;
 }

@@ -120,7 +120,7 @@ export function shortfallOf(
   if (isKill(fault) || fault.movesTargets) return undefined;
   const slos = scenario.slos.filter((slo) =>
     limitsOutages(slo)
-      ? needsFailover(slo, fault.id, scenario, plan)
+      ? needsFailover(slo, fault, scenario, plan)
       : slo.during !== "recovery" && slo.firesWithin === undefined,
   );
   if (hasNoDuration(fault, scenario)) return slos[0] && { slo: slos[0].name, reason: "no-duration" };

@@ -1,5 +1,5 @@
 import { toleranceOf } from "../../scenarios/slo-forms.ts";
-import { limitsOutages, needsFailover } from "../core/index.ts";
+import { limitsOutages, needsFailover, type FaultStep } from "../core/index.ts";
 import { faultBar, planOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory, StreamHistory } from "./run-history.ts";
@@ -19,6 +19,7 @@ export function undoBeganMs(
 /** A probe was still failing when firedrill began to undo a fault. */
 interface FailureAtUndo {
   readonly fault: string;
+  readonly step: FaultStep | undefined;
   readonly inForce: Window;
   /** The share of its streams that had no good answer at all; zero if only some checks failed. */
   readonly downShare: number;
@@ -52,7 +53,9 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
     const downShare = down.filter(({ partial }) => !partial).length / probe.streams.length;
     const lastLookMs = inForce.toMs - 2 * (probe.everyMs + probe.timeoutMs);
     const isSeen = down.length === 0 || down.some(({ end }) => !end || end.min >= lastLookMs);
-    return isFailing ? [{ fault: fault.id, inForce, downShare, isOutage: down.length > 0, isSeen }] : [];
+    return isFailing
+      ? [{ fault: fault.id, step: fault.step, inForce, downShare, isOutage: down.length > 0, isSeen }]
+      : [];
   });
 }
 
@@ -107,7 +110,10 @@ export function adjustForOutageUntilUndo(
     return toleranceOf(slo).recoveryMs !== undefined && !hasShare;
   };
   const failures = failuresAtUndo(probe, history).filter(wouldBreak);
-  const unproven = failures.find(({ fault }) => needsFailover(slo, fault, started.scenario, plan));
+  // Older rules took a step of a rolling fault for a fault of its own.
+  const unproven = failures.find(({ fault: id, step }) =>
+    needsFailover(slo, { id, ...(rules >= 5 && step && { step }) }, started.scenario, plan),
+  );
   const failure = unproven ?? failures[0];
   if (!failure) return facts;
   // The undo did not end an outage that went on to the end.

@@ -25,7 +25,7 @@ export function failoverLimits(faultId: string, scenario: Scenario, plan: Planne
   return scenario.slos
     .flatMap((slo) => {
       const limitMs = outageLimitMs(slo);
-      return limitMs !== undefined && needsFailover(slo, faultId, scenario, plan)
+      return limitMs !== undefined && needsFailover(slo, { id: faultId }, scenario, plan)
         ? [{ slo: slo.name, probe: slo.probe, limitMs: Math.round(limitMs) }]
         : [];
     })

@@ -1,7 +1,17 @@
-import { actsOf, isResponse } from "../../scenarios/schema.ts";
+import { actsOf, isResponse, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import { readdir, readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { exitCodes, ExpectedError, hasCode, messageOf, Refused, type Clock, type UndoRecord } from "../core/index.ts";
+import {
+  idInDrill,
+  parseFaultId,
+  exitCodes,
+  ExpectedError,
+  hasCode,
+  messageOf,
+  Refused,
+  type Clock,
+  type UndoRecord,
+} from "../core/index.ts";
 import { maxFaultDurationMs, platformKey, type Environment } from "../environment/index.ts";
 import {
   journalFileName,
@@ -137,8 +147,7 @@ export function openFaults(
   for (const entry of entries) {
     if (entry.type === "fault.intent" && entry.undo) {
       const { fault: id, kind, says, undo: record } = entry;
-      const spec = actsOf(scenario).find((one) => one.id === id);
-      const endsAtMs = entry.t + maxFaultDurationMs(spec, scenario, environment);
+      const endsAtMs = entry.t + maxFaultDurationMs(specOf(id, scenario), scenario, environment);
       open.set(id, { id, kind, says, record, since: entry.at, endsAtMs, isCutShort: true });
     }
     const injected = entry.type === "fault.injected" ? open.get(entry.fault) : undefined;
@@ -356,7 +365,7 @@ async function goingOn(
   const { started, folder, last } = run;
   if ((left.faults ?? Object.values(left.probes ?? {})).length === 0) return;
   await requireAccount(world);
-  const faults = (left.faults ?? []).map((fault) => started.scenario.faults.find(({ id }) => id === fault.id) ?? fault);
+  const faults = (left.faults ?? []).map((fault) => specOf(fault.id, started.scenario) ?? fault);
   if (needsOf({ ...left, faults }, kinds).kubernetes) await requireCluster(world, clock);
   const journal = await openJournal({ folder, clock, mask: world.mask, after: last, ...(openSink && { openSink }) });
   recordChanges(world, journal);
@@ -437,4 +446,9 @@ export async function checkCluster(world: World): Promise<void> {
 
 class WrongCluster extends ExpectedError {
   override readonly name = "WrongCluster";
+}
+
+/** What the drill says about a fault in its journal, which may be a step of a rolling one. */
+function specOf(id: string, scenario: Scenario): FaultSpec | undefined {
+  return actsOf(scenario).find((spec) => spec.id === idInDrill(parseFaultId(id)));
 }

@@ -13,7 +13,11 @@ const everyThird = answers(-2_000, 20_000).map(([start, end], index): RawObserva
 ]);
 
 /** A fault of 10 s. */
-function verdictOn(slo: object, rows: readonly RawObservation[], { rules = 3, limits = {}, planned = {} } = {}) {
+function verdictOn(
+  slo: object,
+  rows: readonly RawObservation[],
+  { rules = 3, limits = {}, planned = {}, id = "cut" } = {},
+) {
   const scenario = drill({
     probes: { writes: { kind: "etcd-write", every: "20ms", timeout: "1s" } },
     faults: [{ id: "cut", kind: "network-cut", for: "10s" }],
@@ -31,9 +35,9 @@ function verdictOn(slo: object, rows: readonly RawObservation[], { rules = 3, li
         zones: {},
       },
     })
-    .fault(0, "cut", [], {}, "network-cut")
+    .fault(0, id, [], {}, "network-cut")
     .observe("writes", rows)
-    .undone(10_100, "cut", "restored")
+    .undone(10_100, id, "restored")
     .end(10_100, 20_000);
   return judge(journal.entries).verdict;
 }
@@ -69,6 +73,12 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
       assert.equal(value, "held", verdictText(told));
       assert.match(verdictText(told), /^Recovery: the outage lasted until firedrill undid the fault$/m);
     }
+  });
+
+  it("counts in a step of the rolling fault that the SLO is measured from", () => {
+    const { value, ...told } = verdictOn({ recoversWithin: "1m", from: "cut" }, untilUndo, { rules: 5, id: "cut/m1" });
+    assert.equal(value, "inconclusive");
+    assert.match(verdictText(told), /outage lasted until firedrill undid/);
   });
 
   it("is broken if it was over the limit", () => {
