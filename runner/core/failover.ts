@@ -1,14 +1,16 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
+import { definitionOf, downtimeLimitMs, toleranceOf } from "../../scenarios/slo-forms.ts";
+import { idInDrill, type FaultRef } from "./fault-step.ts";
 import type { Plan } from "./plan.ts";
 
 /** Whether an outage can break this form of SLO. */
 export function limitsOutages(slo: Slo): boolean {
-  return (outageLimitMs(slo) ?? slo.availability ?? slo.always ?? slo.latency) !== undefined;
+  return definitionOf(slo).tolerates !== undefined;
 }
 
 /** The longest outage that an SLO allows; undefined for the forms that name no such time. */
-export function outageLimitMs({ longestOutage, recoversWithin, errorBudget: budget }: Slo): number | undefined {
-  return longestOutage ?? recoversWithin ?? (budget && budget.spend * (1 - budget.slo) * budget.window);
+export function outageLimitMs(slo: Slo): number | undefined {
+  return downtimeLimitMs(slo) ?? toleranceOf(slo).totalOutageMs;
 }
 
 /**
@@ -17,11 +19,11 @@ export function outageLimitMs({ longestOutage, recoversWithin, errorBudget: budg
  */
 export function needsFailover(
   slo: Slo,
-  faultId: string,
+  ref: FaultRef,
   { limits }: Pick<Scenario, "limits">,
   plan: Pick<Plan, "faults" | "targetProbes"> | null,
 ): boolean {
-  const fault = plan?.faults.find(({ id }) => id === faultId);
+  const fault = plan?.faults.find(({ id }) => id === ref.id);
   const isAboutReturn =
     slo.outageUntilUndo === "expected" ||
     slo.during === "recovery" ||
@@ -30,6 +32,7 @@ export function needsFailover(
     (fault?.hitsWholeService === true && slo.recoversWithin !== undefined);
   // Blocking a group's launches prolongs an outage, but fails no request by itself.
   const onlyBlocksLaunches = fault?.groups !== undefined && fault.targets.length === 0;
-  const isAboutOtherFault = (slo.from ?? faultId) !== faultId || (onlyBlocksLaunches && slo.availability !== undefined);
+  const isAboutOtherFault =
+    (slo.from !== undefined && slo.from !== idInDrill(ref)) || (onlyBlocksLaunches && slo.availability !== undefined);
   return limitsOutages(slo) && !isAboutReturn && !isAboutOtherFault && !fault?.undoOnlyCleansUp;
 }

@@ -77,19 +77,24 @@ export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar 
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,
+  asRefusals,
   BadSetting,
   exitCodes,
   ErrorWithHints,
   ExpectedError,
+  FailedAfterStart,
   hasCode,
   jsonOf,
   messageOf,
   mostSevere,
   NothingSelected,
   reasonsOf,
+  refusalText,
   Refused,
+  withoutSubject,
   type ExitCode,
   type Grantor,
+  type Refusal,
 } from "./errors.ts";
 export {
   dataVolumes,
@@ -157,7 +162,6 @@ export {
 export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {
   breaksNothing,
-  idInDrill,
   mostObserversApart,
   observersOf,
   rollingSteps,
@@ -181,6 +185,16 @@ export {
 } from "./plan.ts";
 export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
 export { exitCodeOfCell, isAboutDependency, type DependencyFailure } from "./survey-cells.ts";
+export {
+  formatRef,
+  formatWorkloadId,
+  hasKind,
+  parseNamespacedName,
+  parseRef,
+  parseWorkloadId,
+  type WorkloadRef,
+} from "./workload-ref.ts";
+export { formatStepId, idInDrill, parseFaultId, type FaultRef, type FaultStep } from "./fault-step.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,
@@ -251,7 +265,7 @@ export {
   type ProbeTraits,
   type ProbeWording,
 } from "./traits.ts";
-export { isDaemon, isOwnedBy, nameInRef, ownerLabelsOf, ownerRefsOf, topOwnerOf } from "./owners.ts";
+export { isDaemon, isOwnedBy, ownerLabelsOf, ownerRefsOf, topOwnerOf } from "./owners.ts";
 export { isBalanced, maxWeightOf, totalCapacity, zoneSkew, zoneSpread, type ZoneSpread } from "./zone-spread.ts";
 export * from "./services.ts";
 export { remedySchema, type Remedy } from "./remedy.ts";

@@ -1,4 +1,5 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
+import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { idInDrill, type Clock, type Plan } from "../core/index.ts";
 import { statedShare } from "../judging/index.ts";
 import { failoverLimits } from "../planning/index.ts";
@@ -34,7 +35,7 @@ export async function holdFaults(
   const settling = streams.filter(
     ({ probe }) =>
       !plan.targetProbes?.includes(probe) &&
-      !scenario.slos.some((slo) => slo.probe === probe && (slo.never ?? slo.firesWithin)),
+      !scenario.slos.some((slo) => slo.probe === probe && definitionOf(slo).expectsBadAnswers),
   );
   for (;;) {
     const nowMs = clock.now();
@@ -75,7 +76,7 @@ export function awaitedAlerts(
 ): Slo[] {
   return scenario.slos.filter(({ probe, firesWithin, from }) => {
     if (firesWithin === undefined) return false;
-    const fromMs = injections.find(({ spec }) => from === undefined || idInDrill(spec.id) === from)?.inForce?.fromMs;
+    const fromMs = injections.find(({ plan }) => from === undefined || idInDrill(plan) === from)?.inForce?.fromMs;
     const stream = streams.find((one) => one.probe === probe);
     if (fromMs === undefined || !stream || stream.lastBadMs >= fromMs) return false;
     // The whole error bar has to be over the limit.

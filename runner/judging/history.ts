@@ -1,12 +1,18 @@
 import { actsOf } from "../../scenarios/schema.ts";
-import { ExpectedError, surgeSchema, type Bar, type Counterpart, type Expectation, type Plan } from "../core/index.ts";
+import {
+  ExpectedError,
+  parseFaultId,
+  surgeSchema,
+  type Bar,
+  type Counterpart,
+  type Expectation,
+  type Plan,
+} from "../core/index.ts";
 import {
   absenceSchema,
-  endingSchema,
   entryOrder,
   journalVersion,
   timeOf,
-  type Ending,
   type Entry,
   type EntryBodies,
   type Milestone,
@@ -17,6 +23,7 @@ import { addEvents, withLateDeliveries } from "./events.ts";
 import type { JudgedChange, Note } from "./judged-run.ts";
 import { undelivered } from "./notifications.ts";
 import {
+  endingIn,
   measuresCommand,
   factOfNote,
   whySpared,
@@ -116,7 +123,7 @@ export function readHistory(entries: Iterable<Entry>): History {
       }
       case "fault.intent":
         faults.set(entry.fault, {
-          id: entry.fault,
+          ...parseFaultId(entry.fault),
           kind: entry.kind,
           says: entry.says,
           sum: entry.sum,
@@ -374,12 +381,6 @@ export function readHistory(entries: Iterable<Entry>): History {
     silent,
   };
   return rules < 5 ? history : withPartialOutages(history);
-}
-
-/** Omitted if the journal has only the text, or an unknown code. */
-function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
-  const because = endingSchema.safeParse(entry.because).data;
-  return because ? { because } : {};
 }
 
 /** Reads a run up to its first fault. `all` streams the remaining entries, which may not fit into memory. */

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { sloForms, type Slo } from "../../scenarios/schema.ts";
+import type { Slo } from "../../scenarios/schema.ts";
+import { sloForms } from "../../scenarios/slo-forms.ts";
 import { counterexampleSchema, findingSchema, type JudgedConsistency } from "../consistency/index.ts";
 import {
   counterpartSchema,
@@ -14,8 +15,8 @@ import {
   targetSchema,
   text,
   wellAgainSchema,
+  type FaultRef,
   type KindTraits,
-  type Value,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import {
@@ -40,7 +41,6 @@ import {
   costSchema,
   doubtSchema,
   qualificationSchema,
-  endless,
   instant,
   lifeSchema,
   loadSchema,
@@ -53,7 +53,7 @@ import {
   stretch,
   verdictBasisSchema,
 } from "./facts/run.ts";
-import { causeSchema, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
+import { causeSchema, measuredTime, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
 import { scalingSchema, sentSurgeSchema } from "./facts/scaling.ts";
@@ -71,16 +71,12 @@ export type {
   Outage,
   RequestSlice,
 } from "./facts/run.ts";
+import type { JudgedObservation } from "./observations.ts";
 
 // The report's types, JSON Schema, validation and docs page are all derived from this file.
 
 /** Broken outranks inconclusive, which outranks held. */
 const verdictValue = z.enum(["held", "broken", "inconclusive"]);
-const measuredTime = z.object({
-  of: text.describe("recovery, longest outage, or a percentile: p50, p99, p99.9, max"),
-  length: bar,
-  bestMs: endless.describe("The best single figure"),
-});
 
 const slo = part({
   keys: {
@@ -373,17 +369,6 @@ export const reportSchema = whole.extend({
   consistency: list(consistency).optional().describe("What the checks of recorded histories found"),
 });
 
-/** One answer of a probe, or one window of its requests. */
-export interface JudgedObservation {
-  readonly probe: string;
-  readonly stream: string;
-  readonly fromMs: number;
-  readonly toMs: number;
-  readonly value: Value;
-  readonly why: string;
-  readonly requests?: { readonly ok: number; readonly failed: number; readonly unknown: number };
-}
-
 interface Observed {
   /** Every answer, in chronological order. Only on request, as there are many; not in `report.json`. */
   readonly observations?: Iterable<JudgedObservation>;
@@ -404,21 +389,23 @@ export interface RunFacts extends z.output<typeof whole>, Observed {
 export type VerdictFacts = z.output<typeof verdict.facts>;
 export type ScoreFacts = z.output<typeof score.facts>;
 export type SloFacts = z.output<typeof slo.facts>;
-export type FaultFacts = z.output<typeof faultFacts>;
+export type FaultFacts = z.output<typeof faultFacts> & FaultRef;
 export type EffectFacts = NonNullable<FaultFacts["effect"]>;
 export type ResponsesFacts = z.output<typeof responsesFacts>;
 export type RecoveryFacts = z.output<typeof recoveryFacts>;
 export type StepFacts = z.output<typeof step.facts>;
 export type Note = z.output<typeof note.facts>;
 
-export interface JudgedRun extends z.output<typeof reportSchema>, Observed {}
+export interface JudgedRun extends z.output<typeof reportSchema>, Observed {
+  readonly faults: readonly JudgedFault[];
+}
 export type VerdictValue = z.output<typeof verdictValue>;
 export type JudgedFinding = z.output<typeof finding>;
 export type JudgedCounterexample = z.output<typeof counterexample>;
 export type Score = JudgedRun["score"];
 export type JudgedSlo = JudgedRun["slos"][number];
 export type MeasuredTime = z.output<typeof measuredTime>;
-export type JudgedFault = JudgedRun["faults"][number];
+export type JudgedFault = z.output<typeof faultReport> & FaultRef;
 export type JudgedResponses = NonNullable<JudgedRun["responses"]>;
 export type JudgedResponse = JudgedResponses["given"][number];
 export type Recovery = JudgedRun["waterfall"][number];

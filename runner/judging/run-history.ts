@@ -6,6 +6,7 @@ import {
   type ConnectionFailure,
   type Counterpart,
   type Expectation,
+  type FaultRef,
   type Plan,
   type ProbeTraits,
   type Target,
@@ -13,9 +14,11 @@ import {
   type UndoRecord,
 } from "../core/index.ts";
 import {
+  endingSchema,
   runNoteSchema,
   type Blocker,
   type Detail,
+  type Ending,
   type EntryBodies,
   type Milestone,
   type PhaseName,
@@ -107,8 +110,7 @@ export interface ProbeHistory {
   readonly streams: readonly StreamHistory[];
 }
 
-export interface FaultHistory {
-  readonly id: string;
+export interface FaultHistory extends FaultRef {
   readonly kind: string;
   readonly says: string;
   readonly sum: string;
@@ -254,6 +256,12 @@ export function measuredIn({ faults }: Pick<History, "faults">): MeasuredWork | 
     toMs: injectedMs ?? failedMs,
     ...(exitCode === undefined ? {} : { exitCode }),
   };
+}
+
+/** Omitted if the journal has only the text, or an unknown code. */
+export function endingIn(entry: EntryBodies["abort"]): { because?: Ending } {
+  const because = endingSchema.safeParse(entry.because).data;
+  return because ? { because } : {};
 }
 
 // Journals of earlier versions have some texts in place of facts. Only the functions below parse them.

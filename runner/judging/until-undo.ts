@@ -1,5 +1,6 @@
-import { limitsOutages, needsFailover } from "../core/index.ts";
-import { faultBar, plannedAs } from "./fault-times.ts";
+import { toleranceOf } from "../../scenarios/slo-forms.ts";
+import { limitsOutages, needsFailover, type FaultStep } from "../core/index.ts";
+import { faultBar, planOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { windowOf, type Window } from "./slo/finding.ts";
@@ -18,6 +19,7 @@ export function undoBeganMs(
 /** A probe was still failing when firedrill began to undo a fault. */
 interface FailureAtUndo {
   readonly fault: string;
+  readonly step: FaultStep | undefined;
   readonly inForce: Window;
   /** The share of its streams that had no good answer at all; zero if only some checks failed. */
   readonly downShare: number;
@@ -36,7 +38,7 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
   return history.faults.flatMap((fault) => {
     const inForce = { fromMs: faultBar(fault).min, toMs: undoBeganMs(fault, history) };
     if (!fault.undone || inForce.toMs === Infinity) return [];
-    if (plannedAs(fault.id, history)?.undoOnlyCleansUp) return [];
+    if (planOf(fault, history)?.undoOnlyCleansUp) return [];
     const minMs = Math.min(Math.max(minFailureMs, probe.timeoutMs), (inForce.toMs - faultBar(fault).max) / 2);
     const beganByMs = inForce.toMs - minMs;
     const down = probe.streams.flatMap(
@@ -51,7 +53,9 @@ export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAt
     const downShare = down.filter(({ partial }) => !partial).length / probe.streams.length;
     const lastLookMs = inForce.toMs - 2 * (probe.everyMs + probe.timeoutMs);
     const isSeen = down.length === 0 || down.some(({ end }) => !end || end.min >= lastLookMs);
-    return isFailing ? [{ fault: fault.id, inForce, downShare, isOutage: down.length > 0, isSeen }] : [];
+    return isFailing
+      ? [{ fault: fault.id, step: fault.step, inForce, downShare, isOutage: down.length > 0, isSeen }]
+      : [];
   });
 }
 
@@ -85,7 +89,7 @@ function failingSinceMs({ observations }: StreamHistory, { fromMs, toMs }: Windo
  *
  * @param judgeIn judges the same SLO in another part of the run
  */
-export function allowingForUndo(
+export function adjustForOutageUntilUndo(
   facts: SloFacts,
   probe: ProbeHistory,
   history: History,
@@ -100,13 +104,16 @@ export function allowingForUndo(
   const wouldBreak = ({ downShare, isOutage, inForce }: FailureAtUndo): boolean => {
     if (slo.availability !== undefined)
       return 1 - downShare < slo.availability || judgeIn(inForce).verdict === "broken";
-    if (isOutage || slo.errorBudget) return true;
+    if (isOutage || toleranceOf(slo).totalOutageMs !== undefined) return true;
     // Where the drill says which share of the checks may fail, that SLO decides.
     const hasShare = started.scenario.slos.some((one) => one.probe === slo.probe && one.availability !== undefined);
-    return slo.recoversWithin !== undefined && !hasShare;
+    return toleranceOf(slo).recoveryMs !== undefined && !hasShare;
   };
   const failures = failuresAtUndo(probe, history).filter(wouldBreak);
-  const unproven = failures.find(({ fault }) => needsFailover(slo, fault, started.scenario, plan));
+  // Older rules took a step of a rolling fault for a fault of its own.
+  const unproven = failures.find(({ fault: id, step }) =>
+    needsFailover(slo, { id, ...(rules >= 5 && step && { step }) }, started.scenario, plan),
+  );
   const failure = unproven ?? failures[0];
   if (!failure) return facts;
   // The undo did not end an outage that went on to the end.

@@ -1,6 +1,8 @@
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
+  hasKind,
   isDaemon,
+  parseRef,
   poolOf,
   shortName,
   type FaultPlan,
@@ -241,10 +243,10 @@ class Workloads {
     const found = counted.find(({ serving }) => serving > 0) ?? counted[0]!;
     if (!isJob(name)) return [found];
     const { serving, containers } = found;
-    return [{ code: "job", namespace, name: name.slice("job/".length), serving: Math.max(1, serving), containers }];
+    return [{ code: "job", namespace, name: parseRef(name).name, serving: Math.max(1, serving), containers }];
   }
 }
 
 function isJob(workload: string): boolean {
-  return workload.startsWith("job/");
+  return hasKind(workload, "job");
 }

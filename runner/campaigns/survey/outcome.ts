@@ -2,15 +2,15 @@
 import { exitCodeOfCell, exitCodes, mostSevere, type Bar } from "../../core/index.ts";
 import { probesOfEntryUrl } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
-import type { EndedRun } from "../gate/result.ts";
-import { groupSubject, workloadSubject, type Lack } from "../health.ts";
+import type { Policy, RunReport, RunResult } from "../engine/contract.ts";
+import { isSameResource, mayBeIntentional, workloadResource, type Resource } from "../health.ts";
 import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
 import { firstToExit } from "./causes/helper-containers.ts";
 import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
-import { whyRefused } from "../engine/run-source.ts";
+import { wasRefused, whyRefused } from "../engine/run-source.ts";
 
-export type CellRun = Pick<EndedRun, "run" | "exitCode" | "tookMs" | "judged" | "error" | "cutShortAfterMs">;
+export type CellRun = RunReport & Pick<RunResult, "run" | "tookMs" | "cutShortAfterMs">;
 
 export function skippedCell(cell: PlannedCell, skipped: SkipReason): SurveyCell {
   return { ...cell, skipped, state: stateOfSkipped(skipped), causes: [] };
@@ -66,13 +66,13 @@ function earlyExitBehindErrors(run: JudgedRun): string | undefined {
   return timeline && firstToExit(timeline);
 }
 
-function skipReasonOf({ exitCode, cutShortAfterMs, error, judged }: CellRun): SkipReason | undefined {
+function skipReasonOf(run: CellRun): SkipReason | undefined {
+  const { exitCode, cutShortAfterMs, judged } = run;
   // A limit that was missed stays missed, however the run ended.
   if (judged?.verdict.value === "broken") return undefined;
   if (cutShortAfterMs !== undefined) return { code: "out-of-time" };
   if (exitCode === exitCodes.interrupted) return { code: "interrupted" };
-  if (exitCode !== exitCodes.refused && exitCode !== exitCodes.badInput) return undefined;
-  return { code: "refused", detail: whyRefused({ judged, error }) };
+  return wasRefused(run) ? { code: "refused", detail: whyRefused(run) } : undefined;
 }
 
 /** Held takes both the process and its report: either alone may be that of a run that crashed. */
@@ -139,20 +139,19 @@ export function surveyExitCode({ services, cells, unread }: SurveyPlan<SurveyCel
  * A workload or group that was unhealthy before the survey may stay so, or flap, as long as no cell hits it. Nodes and
  * etcd carry the others, and have to be healthy.
  */
-export function toleratedLacks({ services, cells }: SurveyPlan): (lack: Lack, atStart: readonly Lack[]) => boolean {
-  const subjects = (has: (cell: PlannedCell) => boolean): Set<string> => {
+export function toleratedProblems({ services, cells }: SurveyPlan): NonNullable<Policy["tolerates"]> {
+  const resourcesOf = (has: (cell: PlannedCell) => boolean): Resource[] => {
     const ids = new Set(cells.filter(has).map(({ service }) => service));
-    return new Set(
-      services.flatMap((one) => {
-        if (!ids.has(one.id) || one.kind === "etcd") return [];
-        return one.kind === "group" ? groupSubject(one.name) : workloadSubject(one.workload, one.namespace);
-      }),
-    );
+    return services.flatMap((one) => {
+      if (!ids.has(one.id) || one.kind === "etcd") return [];
+      return one.kind === "group" ? { kind: "group", name: one.name } : workloadResource({ ...one, ref: one.workload });
+    });
   };
-  const hit = subjects(({ entry }) => entry !== undefined);
-  const unhealthy = subjects(({ skipped }) => skipped?.code === "unhealthy");
-  return ({ what, mayBeMeant, isGroup = false }, atStart) => {
-    if (hit.has(what)) return false;
-    return unhealthy.has(what) || ((mayBeMeant || isGroup) && atStart.some((before) => before.what === what));
+  const hit = resourcesOf(({ entry }) => entry !== undefined);
+  const unhealthy = resourcesOf(({ skipped }) => skipped?.code === "unhealthy");
+  return (problem, atStart) => {
+    const isSame = (other: Resource): boolean => isSameResource(problem.resource, other);
+    const mayStay = mayBeIntentional(problem) || problem.resource.kind === "group";
+    return !hit.some(isSame) && (unhealthy.some(isSame) || (mayStay && atStart.some((one) => isSame(one.resource))));
   };
 }

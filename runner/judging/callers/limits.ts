@@ -1,7 +1,8 @@
 /** Which failures of a Service's callers a drill asks for, and how many others it tolerates. */
 import type { Slo } from "../../../scenarios/schema.ts";
-import { faultTraits } from "../../core/index.ts";
-import { faultBar, partsOf, plannedAs } from "../fault-times.ts";
+import { toleranceOf } from "../../../scenarios/slo-forms.ts";
+import { faultTraits, parseNamespacedName } from "../../core/index.ts";
+import { faultBar, injectionsOf, planOf } from "../fault-times.ts";
 import type { SloFacts } from "../judged-run.ts";
 import { isMeasured, type History, type ProbeHistory } from "../run-history.ts";
 import type { Window } from "../slo/finding.ts";
@@ -25,7 +26,7 @@ export function askedService({ service, internalHost = "" }: ProbeHistory["desti
 
 /** Whether the drill hits or probes it. Others are only watched because the whole mesh may be affected. */
 export function isSubject(service: string, { callers, probes }: History): boolean {
-  const isHit = callers.hit.some((one) => one === service || one === service.replace(/\/.*/, "/*"));
+  const isHit = callers.hit.some((one) => one === service || one === `${parseNamespacedName(service).namespace}/*`);
   return isHit || probes.some(({ destination }) => askedService(destination) === service);
 }
 
@@ -34,7 +35,7 @@ export function injectedInto(service: string, { faults, started, plan, rules }: 
     const kinds = faultTraits(fault.kind, started).failsRequests;
     const { namespace, service: name, percent } = fault.undoRecord ?? {};
     if (!kinds || [namespace, name].join("/") !== service) return [];
-    const more = plannedAs(fault.id, { plan, rules })?.alsoFailsRequests ?? [];
+    const more = planOf(fault, { plan, rules })?.alsoFailsRequests ?? [];
     return {
       kinds: [...new Set([...kinds, ...more])],
       share: Number(percent) / 100,
@@ -62,7 +63,7 @@ export function limitsFor(service: string, history: History, slos: readonly SloF
   if (own.length > 0) return own;
   if (isSubject(service, history)) {
     // The drill says nothing about these requests, so they may fail for as long as anything may take to recover.
-    const deadlines = slos.flatMap(({ slo }) => (slo.recoversWithin ? limitOf(slo, wholeRun, history)! : []));
+    const deadlines = slos.flatMap(({ slo }) => (toleranceOf(slo).recoveryMs ? limitOf(slo, wholeRun, history)! : []));
     return deadlines.sort((a, b) => b.fromMs - a.fromMs).slice(0, 1);
   }
   // A bystander may fare no worse than what the drill is about.
@@ -72,17 +73,15 @@ export function limitsFor(service: string, history: History, slos: readonly SloF
 
 function limitOf(slo: Slo, window: Window | undefined, { faults, endMs }: History): Limit | undefined {
   if (!window) return undefined;
-  const { always, availability, longestOutage, recoversWithin, errorBudget: budget, from } = slo;
+  const { failedShare, outageMs, totalOutageMs, recoveryMs } = toleranceOf(slo);
   const named = { ...window, slo: slo.name };
-  if (always) return { ...named, share: 0 };
-  if (availability !== undefined) return { ...named, share: 1 - availability };
-  if (longestOutage !== undefined) return { ...named, outageMs: longestOutage };
-  if (budget) {
-    const lengthMs = Math.max(1, Math.min(endMs, window.toMs) - window.fromMs);
-    return { ...named, share: (budget.spend * (1 - budget.slo) * budget.window) / lengthMs };
-  }
-  if (recoversWithin === undefined) return undefined;
-  const lastMs = Math.max(0, ...(from === undefined ? faults : partsOf(from, faults)).map((one) => faultBar(one).max));
+  if (failedShare !== undefined) return { ...named, share: failedShare };
+  if (outageMs !== undefined) return { ...named, outageMs };
+  if (totalOutageMs !== undefined)
+    return { ...named, share: totalOutageMs / Math.max(1, Math.min(endMs, window.toMs) - window.fromMs) };
+  if (recoveryMs === undefined) return undefined;
+  const timed = slo.from === undefined ? faults : injectionsOf(slo.from, faults);
+  const lastMs = Math.max(0, ...timed.map((one) => faultBar(one).max));
   const nextMs = Math.min(...faults.map(({ intentMs }) => intentMs).filter((ms) => ms > lastMs));
-  return { ...named, share: 0, fromMs: lastMs + recoversWithin, toMs: nextMs };
+  return { ...named, share: 0, fromMs: lastMs + recoveryMs, toMs: nextMs };
 }
