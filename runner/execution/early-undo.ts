@@ -120,7 +120,7 @@ function maxPartMs({ during }: Pick<Slo, "during">, soFarMs: number, input: Earl
   const { undoTimeout } = drill.recovery;
   const recoveryMs = maxRecoveryMs(drill.recovery);
   const faultsMs = longestDrillMs(drill, plan.faults) - drill.baseline.within - recoveryMs;
-  const undosMs = plan.faults.map(({ kind, undo }) => (undo ? (undoTimeout ?? undoMs(kinds.faults[kind]!, undo)) : 0));
+  const undosMs = plan.faults.map(({ kind, undo }) => (undo ? (undoTimeout ?? undoMs(kinds.faults[kind], undo)) : 0));
   // A kill lasts until its targets are back.
   const endsWithUndo = during === "fault" && plan.faults.every(({ undo }) => undo);
   return Math.max(soFarMs, faultsMs) + Math.max(0, ...undosMs) + (endsWithUndo ? 0 : recoveryMs);

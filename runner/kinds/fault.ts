@@ -123,8 +123,6 @@ export interface Declarations<Settings> extends Involving<FaultSpec & Settings> 
   readonly sparesZone?: true;
   /** It hits the zones of its targets as a whole, so firedrill must not run in them, and plans it on the whole region. */
   readonly hitsZone?: true;
-  /** The keys that may hold secrets. Only `pick` and `prepare` get them, because a plan is written to the journal. */
-  readonly secretSettings?: readonly string[];
   readonly kubernetes?: KubernetesCapability;
   readonly etcd?: EtcdCapability<EtcdFaultRight>;
   readonly events?: EventsCapability<FaultSpec & Settings>;

@@ -2,8 +2,7 @@
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { byName, ExpectedError, matchesPatterns, type Target } from "../core/index.ts";
 import type { PlanContext, Selection } from "./fault-context.ts";
-import type { Fault, Requirements } from "./fault.ts";
-import type { FaultTarget } from "./plugin.ts";
+import type { FaultPlugin, FaultTarget, z } from "./plugin.ts";
 import { pickPods, podTarget, selectsPods } from "./pod-selection.ts";
 import { machineSelects, machinesIn, matchMachines, pickFrom, requireTargets, targetOf } from "./select.ts";
 import { inventoryRules } from "./rbac.ts";
@@ -11,9 +10,9 @@ import { inventoryRules } from "./rbac.ts";
 /** Selects pods if the selection uses pod keys, otherwise machines. */
 export const machinesOrPods = {
   selects: [...machineSelects, "namespace", "labels", "owner", "node"],
-  requirements: (select: NonNullable<FaultSpec["select"]>): Requirements =>
+  requirements: (select: NonNullable<FaultSpec["select"]>) =>
     selectsPods(select) || select.node !== undefined
-      ? { needs: ["kubernetes"], permissions: { iam: [], rbac: inventoryRules } }
+      ? { needs: ["kubernetes"] as const, permissions: { iam: [], rbac: inventoryRules } }
       : { permissions: { iam: [] } },
   pick({ id, select }: Pick<FaultSpec, "id" | "select">, context: PlanContext): Selection {
     if (!select) throw new ExpectedError(`fault ${id} needs targets; choose machines or pods with select`);
@@ -38,7 +37,7 @@ type ListContext = Pick<PlanContext, "world" | "signal">;
 export function ownTargets({
   targets: list,
   noun,
-}: Pick<Fault, "targets" | "noun">): Pick<Fault, "selects" | "pick" | "candidateZones"> {
+}: Pick<FaultPlugin<z.ZodObject, unknown, boolean, ListContext>, "targets" | "noun">) {
   // Faults with the same noun mean the same things, and no id is mistaken for a machine's.
   const idOf = ({ kind }: FaultSpec, id: string): string => `${noun ?? kind}/${id}`;
   const hasName = (spec: FaultSpec, { name, id }: FaultTarget, wanted: string): boolean =>
@@ -65,8 +64,9 @@ export function ownTargets({
   }
   return {
     selects: ["names", "labels", "zone", "notZone", "optedIn", "pick"],
-    candidateZones: async (spec, context) => (await find(spec, context)).matching.flatMap(({ zone }) => zone || []),
-    async pick(spec, context) {
+    candidateZones: async (spec: FaultSpec, context: ListContext) =>
+      (await find(spec, context)).matching.flatMap(({ zone }) => zone || []),
+    async pick(spec: FaultSpec, context: PlanContext): Promise<Selection> {
       const { names = [], zone, notZone, optedIn, pick = "all" } = spec.select ?? {};
       const { all, asTarget, matching } = await find(spec, context);
       const inZone = matching.filter((one) => (zone === undefined || one.zone === zone) && one.zone !== notZone);

@@ -27,7 +27,7 @@ export function withLongestTimes(
     const same = slots.filter((other) => other.fault.tolerance?.why === tolerance.why);
     const earlierMs = slot.startMs - Math.min(...same.map(({ startMs }) => startMs));
     const inForceMs = slot.spec.for! + maxExtensionMs(id, slots);
-    const undoingMs = takeoverMs + (scenario.recovery.undoTimeout ?? undoMs(kinds.faults[kind]!, undo));
+    const undoingMs = takeoverMs + (scenario.recovery.undoTimeout ?? undoMs(kinds.faults[kind], undo));
     return {
       ...fault,
       longestMs: earlierMs + injectDeadlineMs + waitsMs + inForceMs + undoingMs + tolerance.resumesMs,

@@ -1,7 +1,7 @@
 import { fewAtOnce, type FaultPlan, type UndoRecord } from "../../core/index.ts";
 import type { JournalingContext } from "../fault-context.ts";
 import type { Fault } from "../fault.ts";
-import { asJson, faultState, keyOf, readPlan, recordWith, savedStates, type Step, type Work } from "./steps.ts";
+import { asJson, faultState, keyOf, readPlan, recordWith, inMemory, type Step, type Work } from "./steps.ts";
 
 /** It is thrown through `strike`, which then doesn't count the call as a hit. */
 class Spared extends Error {}
@@ -11,7 +11,7 @@ class Spared extends Error {}
  * is running. If it throws, part of the fault may be in place, so the undo still has to run.
  */
 export function injectFault(kind: Fault, plan: FaultPlan, context: JournalingContext): Promise<void> {
-  savedStates.delete(plan.before!);
+  inMemory.get(plan.before!)!.saved.clear();
   const work = readPlan(kind, plan);
   const next = (changed: JournalingContext): Promise<void> => injectSteps(kind, plan, work, changed);
   return kind.host?.inject?.(work.fault, context, next) ?? next(context);
@@ -45,7 +45,7 @@ async function injectSteps(kind: Fault, plan: FaultPlan, work: Work, journaling:
       async save(given) {
         const state = asJson(given, `what ${kind.name} saved`);
         begun.set(step, state);
-        savedStates.set(plan.before!, { ...savedStates.get(plan.before!), [keyOf(kind, step)]: state });
+        inMemory.get(plan.before!)!.saved.set(keyOf(kind, step), state);
         await journal();
       },
     });

@@ -7,6 +7,7 @@ import { checkStep, on, where } from "./check.ts";
 import {
   asJson,
   configuredFor,
+  inMemory,
   keyOf,
   plannedRecord,
   splitState,
@@ -29,9 +30,7 @@ export function prepareFault(kind: Fault, spec: FaultSpec, context: PlanContext)
 async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext): Promise<FaultPlan> {
   const { signal = new AbortController().signal } = planContext;
   const context = { ...planContext, signal, run: { id: "plan", drill: "" }, fault: spec.id };
-  const own = Object.entries(spec).filter(
-    ([key]) => Object.hasOwn(kind.schema.shape, key) && !kind.secretSettings?.includes(key),
-  );
+  const own = Object.entries(spec).filter(([key]) => Object.hasOwn(kind.schema.shape, key));
   const settings = asJson(Object.fromEntries(own), `a setting of fault ${spec.id}`) as Settings;
 
   const { details, found, ...selected }: Selection = (await kind.pick?.(spec, planContext)) ?? { targets: [] };
@@ -68,6 +67,12 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
   const undo = kind.undo && !isIrreversible ? plannedRecord(kind, work) : null;
   const liveState = (state: unknown): unknown => (undo ? splitState(kind, state).live : state);
   const withState = steps.filter(({ state }) => state !== undefined);
+  const before: Prepared = {
+    fault: spec.id,
+    states: Object.fromEntries(withState.map((step) => [keyOf(kind, step), liveState(step.state)])),
+    ...(details && { details }),
+  };
+  inMemory.set(before, { settings, saved: new Map() });
   return {
     ...(injectMs !== undefined && { waitsMs: injectMs }),
     ...(effectMs !== undefined && { effectWithinMs: effectMs }),
@@ -78,12 +83,7 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
       planned.says ?? (await kind.describe?.(settings, { ...context, targets: all, states })) ?? describe(kind, work),
     undo,
     objections,
-    before: {
-      fault: spec.id,
-      settings,
-      states: Object.fromEntries(withState.map((step) => [keyOf(kind, step), liveState(step.state)])),
-      ...(details && { details }),
-    } satisfies Prepared,
+    before,
     ...(approved && { settings: approved }),
   };
 }

@@ -28,7 +28,6 @@ export interface Work {
 /** A plan's `before`. It isn't part of the approval, so a state may have what changes all the time. */
 export type Prepared = {
   readonly fault: string;
-  readonly settings: Settings;
   readonly details?: Selection["details"];
   /** By {@link keyOf}, without the keys that the undo record has. */
   readonly states: Readonly<Record<string, unknown>>;
@@ -57,14 +56,17 @@ export function stepsFor({ together }: Fault, targets: readonly Target[], detail
   }));
 }
 
-/** The states that `inject` has saved, by the plan's `before`: the engine checks a fault by its plan, which never changes. */
-export const savedStates = new WeakMap<object, Prepared["states"]>();
+/**
+ * What a plan doesn't hold, by its `before`. The settings may have secrets, and a plan is written to the journal. The
+ * states that `inject` saves can't be added, because a plan never changes.
+ */
+export const inMemory = new WeakMap<object, { readonly settings: Settings; readonly saved: Map<string, unknown> }>();
 
 export function readPlan(kind: Fault, plan: FaultPlan): Work {
-  const { fault, settings, details, states } = plan.before as Prepared;
-  const saved = savedStates.get(plan.before!) ?? {};
+  const { fault, details, states } = plan.before as Prepared;
+  const { settings, saved } = inMemory.get(plan.before!)!;
   const stateOf = (key: string): unknown => {
-    if (Object.hasOwn(saved, key)) return saved[key];
+    if (saved.has(key)) return saved.get(key);
     return kind.record && plan.undo ? { ...(states[key] as object), ...storedState(kind, plan.undo) } : states[key];
   };
   const steps = stepsFor(kind, plan.targets, details).map((step) => ({ ...step, state: stateOf(keyOf(kind, step)) }));

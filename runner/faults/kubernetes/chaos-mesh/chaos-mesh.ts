@@ -107,7 +107,6 @@ export default defineFault({
       .optional()
       .describe("For `NetworkChaos`: only between the selected pods and these; `target` in Chaos Mesh"),
   }),
-  secretSettings: ["spec"],
   involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
   selects: podSelects,
   needs: ["kubernetes"],
