@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { createMask, seeded, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
+import { createMask, type FaultPlan, type UndoRecord } from "../../../runner/core/index.ts";
 import { readEnvironment } from "../../../runner/environment/index.ts";
 import {
   defineFault as defineBuiltIn,
   loadKinds,
-  prepareFault,
+  releasedLayoutOf,
   undoOf,
   type Fault,
 } from "../../../runner/kinds/index.ts";
@@ -12,9 +12,7 @@ import { defineFault, z, type FaultPlugin } from "../../../runner/kinds/plugin.t
 import { defineRemoteFault } from "../../../runner/kinds/plugins/faults/definition.ts";
 import { isSameFault } from "../../../runner/planning/approval.ts";
 import { undoFault } from "../../../runner/undoing/index.ts";
-import { afterTest, put, tempFolder } from "../../scratch.ts";
-import { worldFor } from "../../world.ts";
-import { FakeAws } from "../faults/aws/fake-aws.ts";
+import { put, tempFolder } from "../../scratch.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";
 
 const schema = z.strictObject({ to: z.int().default(0) });
@@ -92,6 +90,12 @@ describe("a fault that is written with the public defineFault", () => {
   it("is refused where it is active already", async () => {
     const { objections } = await (await setUp()).one.plan({ ...spec, to: 2 });
     assert.deepEqual(objections, ["dial is already in effect on peer-2: the drill would prove nothing"]);
+  });
+
+  it("is told while it is being planned that the run is `plan`", async () => {
+    const runs: unknown[] = [];
+    await setUp(() => ({ prepare: (_settings, context) => runs.push("run" in context && context.run) }));
+    assert.deepEqual(runs[0], { id: "plan", drill: "" });
   });
 
   it("needs a selection", async () => {
@@ -299,13 +303,6 @@ export default defineFault({
     return faults[name]!;
   }
 
-  async function planOf(fault: Fault): Promise<FaultPlan> {
-    const world = worldFor({});
-    afterTest(() => world.close());
-    const context = { world, inventory: new FakeAws().inventory(), rng: seeded(1), lastsMs: 60_000 };
-    return prepareFault(fault, { id: "f", kind: fault.name, ...spec, ...schema.parse({}) }, context);
-  }
-
   for (const key of Object.keys(internal))
     it(`is rejected if it sets ${key}`, () =>
       assert.rejects(loaded("mine", `${key}: true`), new RegExp(`${key} is not known here`)));
@@ -319,12 +316,7 @@ export default defineFault({
     );
   });
 
-  it("has its settings approved, even if it has the name of firedrill's own `during`", async () => {
-    assert.deepEqual((await planOf(await loaded("during"))).settings, { to: 0 });
-  });
-
-  it("is told while it is being planned that the run is `plan`", async () => {
-    const fault = await loaded("mine", "prepare: (_, { run }) => run.id, describe: (_, { states }) => states.join()");
-    assert.equal((await planOf(fault)).says, "plan,plan,plan");
+  it("doesn't get the plan layout of firedrill's own `during` by taking its name", async () => {
+    assert.equal(releasedLayoutOf(await loaded("during")), undefined);
   });
 });
