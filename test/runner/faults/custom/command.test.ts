@@ -45,9 +45,8 @@ describe("command", () => {
 
   it("marks each target, so that another fault can run it on others meanwhile", async () => {
     const marked: string[] = [];
-    const inject: typeof command.inject = (plan, context) =>
-      command.inject(plan, { ...context, amend: async (record) => void marked.push(...markedIn(record)) });
-    await injected({ ...command, inject }, power);
+    const [one, plan] = await planned(command, power);
+    await one.inject(plan, "run-1", { amend: async (record) => void marked.push(...markedIn(record)) });
     assert.deepEqual(marked, ["i-2 by command power-off", "i-3 by command power-off"]);
   });
 
