@@ -2,7 +2,7 @@
 import "../test/isolation/script.ts";
 import { runChecks } from "../cli/survey/obstacles.ts";
 import { cellCheck, planSurvey } from "../runner/campaigns/index.ts";
-import { fewAtOnce } from "../runner/core/index.ts";
+import { forEachConcurrently } from "../runner/core/index.ts";
 import { resources, type V1Pod } from "../runner/platform/index.ts";
 import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { worldFor } from "../test/world.ts";
@@ -45,7 +45,7 @@ try {
   const checked = await byTurns(1, {
     dryRuns: timed(async () => {
       const cells = Array.from({ length: 4 * size.deployments }, (_, index) => pods[index % pods.length]!);
-      const failures = await fewAtOnce(cells, 16, (pod) => client.deletePod(pod, { dryRun: true }));
+      const failures = await forEachConcurrently(cells, 16, (pod) => client.deletePod(pod, { dryRun: true }));
       if (failures.length > 0) throw failures[0];
     }),
     plan: timed(async () => {

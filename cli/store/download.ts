@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { lostWords } from "../../reports/words/cleanup.ts";
-import { ExpectedError, fewAtOnce, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, forEachConcurrently, privateFolder, replaceFile } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { linesIn, type Manifest, type RunStore, type StoredRuns } from "../../runner/history/index.ts";
 import { fileHash, isRunId } from "../../runner/journal/index.ts";
@@ -101,7 +101,7 @@ export async function listMissing(
 async function downloadAll(store: RunStore, wanted: StoredRuns, out: string): Promise<StoredRuns> {
   const manifests: Manifest[] = [];
   const unreadable = [...wanted.unreadable];
-  const failures = await fewAtOnce(wanted.manifests, maxConcurrentDownloads, async (manifest) => {
+  const failures = await forEachConcurrently(wanted.manifests, maxConcurrentDownloads, async (manifest) => {
     try {
       await download(store, manifest, join(downloadsIn(out), manifest.name));
       manifests.push(manifest);

@@ -170,7 +170,7 @@ export const slackMs = 1000;
  *
  * @returns the failures: there may be several if others were in progress
  */
-export async function fewAtOnce<T extends object>(
+export async function forEachConcurrently<T extends object>(
   all: readonly T[],
   most: number,
   act: (one: T) => Promise<void>,

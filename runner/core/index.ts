@@ -22,7 +22,7 @@ export {
 } from "./answer.ts";
 export {
   DeadlineExceeded,
-  fewAtOnce,
+  forEachConcurrently,
   momentOf,
   offsetAt,
   pauseMs,

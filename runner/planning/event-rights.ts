@@ -1,6 +1,6 @@
 /** The ACLs that drills need in Kafka, and whether the brokers grant them. */
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
-import { fewAtOnce, messageOf } from "../core/index.ts";
+import { forEachConcurrently, messageOf } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { EventRight, Kinds } from "../kinds/index.ts";
 import type { EventLog, World } from "../platform/index.ts";
@@ -49,7 +49,7 @@ export async function examineEvents(rights: readonly EventRight[], world: World)
         exact.push(...names.map((name) => ({ ...right, name })));
       }
     }
-    const errors = await fewAtOnce(exact, maxAtOnce, (right) => requireRight(right, log));
+    const errors = await forEachConcurrently(exact, maxAtOnce, (right) => requireRight(right, log));
     const quorum = await log.quorum();
     if ("unknown" in quorum) warnings.add(`drills can't check the controllers, or select one: ${quorum.unknown}`);
     if (events.nats && rights.length > 0)

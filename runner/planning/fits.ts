@@ -1,5 +1,5 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import { fewAtOnce, messageOf, refusalText, type Clock, type Inventory, type Plan } from "../core/index.ts";
+import { forEachConcurrently, messageOf, refusalText, type Clock, type Inventory, type Plan } from "../core/index.ts";
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Identity, World } from "../platform/index.ts";
@@ -58,7 +58,7 @@ export async function fitsOf(
   variantsOf = (scenario: Scenario): readonly Variant[] => [async () => scenario],
 ): Promise<Fit[]> {
   const found = new Map<Scenario, Planned>();
-  await fewAtOnce(
+  await forEachConcurrently(
     scenarios,
     atOnce,
     async (scenario) => void found.set(scenario, await bestOf(scenario, variantsOf, input).catch(unfit)),

@@ -1,6 +1,6 @@
 /** Tells whether a service is still the one that a run tested. firedrill's own faults don't change the answer. */
 import {
-  fewAtOnce,
+  forEachConcurrently,
   hashOf,
   parseRef,
   serviceKey,
@@ -56,7 +56,7 @@ export async function readRevisions(
     return kind === "etcd" ? etcdRevision(inventory) : undefined;
   };
   const readAll = (signal: AbortSignal) =>
-    fewAtOnce(
+    forEachConcurrently(
       [...new Map(services.map((one) => [serviceKey(one), one]))],
       maxConcurrentReads,
       async ([key, service]) => {

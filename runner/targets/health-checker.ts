@@ -1,4 +1,4 @@
-import { fewAtOnce, type HealthCheck, type Pod, type WatchedPod, type WayToPods } from "../core/index.ts";
+import { forEachConcurrently, type HealthCheck, type Pod, type WatchedPod, type WayToPods } from "../core/index.ts";
 import { workloadKey } from "../kinds/index.ts";
 import { worstSaid, type PodSays, type World } from "../platform/index.ts";
 import { isReady, ownerKeyOf } from "./serving.ts";
@@ -57,10 +57,10 @@ export class HealthChecker {
    * @returns what went wrong, other than that something didn't answer
    */
   preflight(pods: readonly Pod[], signal: AbortSignal): Promise<unknown[]> {
-    return fewAtOnce([...Map.groupBy(pods, ownerKeyOf).values()], maxAtOnce, async (owned) => {
+    return forEachConcurrently([...Map.groupBy(pods, ownerKeyOf).values()], maxAtOnce, async (owned) => {
       const all = samplesOf(owned).flatMap((pod) => pod.healthChecks!.map((check) => ({ pod, check })));
       const byContainer = Map.groupBy(all, ({ pod, check }) => ofOwner(pod, check));
-      const failures = await fewAtOnce([...byContainer], maxAtOnce, async ([key, samples]) => {
+      const failures = await forEachConcurrently([...byContainer], maxAtOnce, async ([key, samples]) => {
         const way = await this.#findWay(samples, signal);
         this.#sampled.set(key, way);
         if (way) for (const { pod, check } of samples) this.#learnWay(pod, check, way);
@@ -76,7 +76,7 @@ export class HealthChecker {
    */
   async askPods(pods: readonly Pod[], signal: AbortSignal): Promise<ReadonlyMap<string, boolean>> {
     const answers = new Map<string, boolean>();
-    const failures = await fewAtOnce(pods, maxAtOnce, async (pod) => {
+    const failures = await forEachConcurrently(pods, maxAtOnce, async (pod) => {
       signal.throwIfAborted();
       const asked = (pod.healthChecks ?? []).flatMap((check) => {
         const way = this.#wayToAnyPod(pod, check);

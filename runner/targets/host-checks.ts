@@ -1,4 +1,11 @@
-import { fewAtOnce, messageOf, withDeadline, type Clock, type FaultPlan, type Inventory } from "../core/index.ts";
+import {
+  forEachConcurrently,
+  messageOf,
+  withDeadline,
+  type Clock,
+  type FaultPlan,
+  type Inventory,
+} from "../core/index.ts";
 import { hasOwnHealthCheck, type Requirement, type TargetRecord } from "../journal/index.ts";
 import type { MachineRef, World } from "../platform/index.ts";
 import { peerRequirements } from "./peer-connections.ts";
@@ -24,7 +31,7 @@ export class HostChecks {
    * @returns what went wrong, other than that something didn't answer
    */
   preflight(hosts: readonly MachineRef[], signal: AbortSignal): Promise<unknown[]> {
-    return fewAtOnce(hosts, maxAtOnce, async (host) => {
+    return forEachConcurrently(hosts, maxAtOnce, async (host) => {
       if ((await this.whyHostIsSilent(host, signal)) === undefined) this.#hosts.add(host.id);
     });
   }
@@ -40,7 +47,7 @@ export class HostChecks {
       return (survives ?? maySurvive) && !notReplaced && !hasOwnHealthCheck(requires);
     });
     const context = { world: this.#world, clock: this.#clock, signal };
-    return fewAtOnce(unchecked, maxAtOnce, async (target) => {
+    return forEachConcurrently(unchecked, maxAtOnce, async (target) => {
       const ports = target.kind === "process" ? (plan.ports?.[target.id] ?? []) : undefined;
       this.#peers.set(target.id, await peerRequirements(target, ports, inventory, context));
     });

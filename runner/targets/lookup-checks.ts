@@ -1,5 +1,5 @@
 /** Asks the environment's role lookups and health checks whether a cluster has come to rest. */
-import { fewAtOnce, type Clock, type Inventory, type Target } from "../core/index.ts";
+import { forEachConcurrently, type Clock, type Inventory, type Target } from "../core/index.ts";
 import type { Absence, Requirement } from "../journal/index.ts";
 import { askAll, candidateName, candidatesIn, wasHit } from "../kinds/index.ts";
 import type { Candidate, RoleAnswer, World } from "../platform/index.ts";
@@ -29,7 +29,7 @@ export class LookupChecks {
   /** Finds out who holds these roles before anything is broken. @returns what went wrong */
   preflight(requirements: readonly Requirement[], inventory: Inventory, signal: AbortSignal): Promise<unknown[]> {
     const roles = new Map(requirements.filter((one) => one.code === "role").map((one) => [one.name, one]));
-    return fewAtOnce([...roles.values()], 1, async (role) => {
+    return forEachConcurrently([...roles.values()], 1, async (role) => {
       const holder = (await this.#ask(role, inventory, signal)).find(({ holds }) => holds);
       if (holder) this.#firstHolders.set(role.name, identityOf(holder.candidate));
     });

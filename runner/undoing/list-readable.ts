@@ -1,4 +1,4 @@
-import { fewAtOnce } from "../core/index.ts";
+import { forEachConcurrently } from "../core/index.ts";
 import {
   isForbidden,
   resources,
@@ -65,7 +65,7 @@ export async function listReadable<T extends KubernetesObject, Kept>(
   }
   const places = known.get(key) ?? (await allNamespaces(namespaces(), environment.kubernetes?.namespaces, refusal));
   const lists = new Map<string, readonly Kept[]>();
-  const failures = await fewAtOnce(
+  const failures = await forEachConcurrently(
     places.map((namespace) => ({ namespace })),
     atOnce,
     async ({ namespace }) => {

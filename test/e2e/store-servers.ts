@@ -7,7 +7,7 @@ import { createServer, request, type IncomingMessage, type ServerResponse } from
 import { connect } from "node:net";
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import { fewAtOnce } from "../../runner/core/index.ts";
+import { forEachConcurrently } from "../../runner/core/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, freePort, listen, put, root, tempFolder, freePorts } from "../scratch.ts";
 import { makeSshKeys, sshServer } from "./ssh-keys.ts";
@@ -84,7 +84,7 @@ export async function createLockedBucket(url: string): Promise<void> {
 /** Writes objects below an address, without firedrill. */
 export async function putObjects(url: string, objects: readonly { name: string; body: string }[]): Promise<void> {
   // SeaweedFS answers some of the first concurrent writes with 500.
-  const failures = await fewAtOnce(objects, 8, async ({ name, body }) => {
+  const failures = await forEachConcurrently(objects, 8, async ({ name, body }) => {
     await eventually(name, async () => (await fetch(`${url}/${name}`, { method: "PUT", body })).ok);
   });
   if (failures.length > 0) throw failures[0];

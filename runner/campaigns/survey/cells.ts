@@ -1,5 +1,5 @@
 /** The cells of a survey while it runs. */
-import { exitCodes, fewAtOnce, hashOf, messageOf, type Clock } from "../../core/index.ts";
+import { exitCodes, forEachConcurrently, hashOf, messageOf, type Clock } from "../../core/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { Reporter, Stop } from "../engine/contract.ts";
 import type { EndedRun, PlannedRun } from "../gate/result.ts";
@@ -196,6 +196,6 @@ export async function settledPlan(
 }
 
 async function forEach<T extends object>(all: readonly T[], act: (one: T) => Promise<void>): Promise<void> {
-  const failures = await fewAtOnce(all, maxConcurrentReads, act);
+  const failures = await forEachConcurrently(all, maxConcurrentReads, act);
   if (failures.length > 0) throw failures[0];
 }

@@ -1,4 +1,4 @@
-import { fewAtOnce, messageOf, type Clock, type MeshKind } from "../../core/index.ts";
+import { forEachConcurrently, messageOf, type Clock, type MeshKind } from "../../core/index.ts";
 import type { EntryBodies, UnreadCallers } from "../../journal/index.ts";
 import { isOwnPod } from "../../kinds/index.ts";
 import {
@@ -157,7 +157,7 @@ export class Proxies {
   /** The calls since each pod's last reading. A proxy that doesn't answer now still has its counts next time. */
   async read(which: "all" | "callers", signal: AbortSignal): Promise<Row[]> {
     const rows: Row[] = [];
-    await fewAtOnce(this.#pods, maxAtOnce, async (pod) => {
+    await forEachConcurrently(this.#pods, maxAtOnce, async (pod) => {
       const state = this.#followed.get(pod.uid)!;
       const { last, isCaller, error } = state;
       if (error instanceof MetricsForbidden || (which === "callers" && !isCaller)) return;

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import {
   cleanupTimeoutMs,
-  fewAtOnce,
+  forEachConcurrently,
   messageOf,
   observersOf,
   type Clock,
@@ -165,7 +165,7 @@ export async function startObservers(input: ObserversInput): Promise<StreamState
       lastsMs,
     );
     const started: [ObserverGroup, readonly OpenedProbe[], readonly ObserverLine[]][] = [];
-    const [failure] = await fewAtOnce(groups, 16, async (group) => {
+    const [failure] = await forEachConcurrently(groups, 16, async (group) => {
       const probes = opened.filter(({ name }) => group.probes.includes(name));
       const files = await filesFor(probes, { run, token, key, lastsMs }, input);
       started.push([

@@ -1,4 +1,4 @@
-import { fewAtOnce, type Instance } from "../../core/index.ts";
+import { forEachConcurrently, type Instance } from "../../core/index.ts";
 import {
   isAmong,
   type EventLog,
@@ -63,7 +63,7 @@ async function ofEach<T extends object, Answer>(
   ask: (one: T) => Promise<Answer>,
 ): Promise<Map<T, Answer>> {
   const answers = new Map<T, Answer>();
-  const [failure] = await fewAtOnce(all, askedAtOnce, async (one) => void answers.set(one, await ask(one)));
+  const [failure] = await forEachConcurrently(all, askedAtOnce, async (one) => void answers.set(one, await ask(one)));
   if (failure !== undefined) throw failure instanceof Error ? failure : new Error(String(failure));
   return answers;
 }

@@ -8,7 +8,16 @@
 import { hash } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { z } from "zod";
-import { advice, ExpectedError, fewAtOnce, hasCode, jsonOf, list, text, type Clock } from "../../core/index.ts";
+import {
+  advice,
+  ExpectedError,
+  forEachConcurrently,
+  hasCode,
+  jsonOf,
+  list,
+  text,
+  type Clock,
+} from "../../core/index.ts";
 import { Objects, runsPrefix, type SharedStore, type StoredObject } from "../../platform/index.ts";
 import { manifestName, parseManifest, parseManifestName, type Manifest, type StoredFile } from "./manifest.ts";
 
@@ -68,7 +77,7 @@ export class RunStore {
     const cachedBefore = bodies.size;
     const manifests: Manifest[] = [];
     const unreadable: { folder: string; why: string }[] = [];
-    const failures = await fewAtOnce(wanted, maxConcurrentReads, async ({ name, object }) => {
+    const failures = await forEachConcurrently(wanted, maxConcurrentReads, async ({ name, object }) => {
       const cached = bodies.has(object) && parseManifest(object, bodies.get(object)!);
       if (cached && !(cached instanceof Error)) return void manifests.push(cached);
       const body = (await this.#objects.get(`index/${object}`))?.body.toString();

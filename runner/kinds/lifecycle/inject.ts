@@ -1,4 +1,4 @@
-import { fewAtOnce, type FaultPlan, type UndoRecord } from "../../core/index.ts";
+import { forEachConcurrently, type FaultPlan, type UndoRecord } from "../../core/index.ts";
 import type { JournalingContext } from "../fault-context.ts";
 import type { Fault } from "../fault.ts";
 import { asJson, faultState, keyOf, readPlan, recordWith, inMemory, type Step, type Work } from "./steps.ts";
@@ -60,7 +60,7 @@ async function injectSteps(kind: Fault, plan: FaultPlan, work: Work, journaling:
   if (concurrency === Infinity) await begin(steps);
   if (plan.undo) context.allMarked?.();
   const waiting = new Set(steps);
-  const failures = await fewAtOnce(steps, Math.min(concurrency, steps.length), async (step) => {
+  const failures = await forEachConcurrently(steps, Math.min(concurrency, steps.length), async (step) => {
     if (!begun.has(step)) {
       if (context.stopping?.aborted || context.signal.aborted) return;
       await begin([step]);

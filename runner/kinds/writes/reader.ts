@@ -1,5 +1,5 @@
 import { formatDuration } from "../../../scenarios/duration.ts";
-import { fewAtOnce, withDeadline } from "../../core/index.ts";
+import { forEachConcurrently, withDeadline } from "../../core/index.ts";
 import type { ProbeContext } from "../probe.ts";
 import type { SettledWrite } from "../write-record.ts";
 import { minReadTimeoutMs, type WriteStore } from "./store.ts";
@@ -124,7 +124,7 @@ async function read(ids: readonly string[], input: ReaderInput, copies: Copies =
   const size = reads === "one" ? 1 : reads === "all" ? ids.length : batchSize;
   const batches: string[][] = [];
   for (let at = 0; at < ids.length; at += size) batches.push(ids.slice(at, at + size));
-  const failures = await fewAtOnce(batches, reads === "one" ? maxConcurrentReads : 1, async (batch) => {
+  const failures = await forEachConcurrently(batches, reads === "one" ? maxConcurrentReads : 1, async (batch) => {
     const counts = new Map(batch.map((id) => [id, 0]));
     for (const id of await readBatch(batch, input)) if (counts.has(id)) counts.set(id, counts.get(id)! + 1);
     for (const [id, count] of counts) if (count > 0) copies.set(id, count);

@@ -1,7 +1,7 @@
 import type { Scenario } from "../../../scenarios/schema.ts";
 import {
   exitCodes,
-  fewAtOnce,
+  forEachConcurrently,
   managedOptIn,
   matchesPatterns,
   messageOf,
@@ -153,7 +153,7 @@ export async function dryRuns(
   const turns = Map.groupBy(asked, ({ call }) => turnOf(call));
   for (const [, turn] of [...turns].sort(([a], [b]) => a - b)) {
     if ([...answers.values()].includes("ignored")) break;
-    const failures = await fewAtOnce(
+    const failures = await forEachConcurrently(
       turn,
       atOnce,
       async ({ action, call, instances }) =>

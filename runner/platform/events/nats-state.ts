@@ -1,6 +1,6 @@
 import type { ClusterInfo, JetStreamManager, StreamInfo } from "@nats-io/jetstream";
 import { NoRespondersError, PermissionViolationError, type NatsConnection } from "@nats-io/transport-node";
-import { ExpectedError, fewAtOnce, matchesPattern, messageOf, shortName } from "../../core/index.ts";
+import { ExpectedError, forEachConcurrently, matchesPattern, messageOf, shortName } from "../../core/index.ts";
 import type { ClusterState, EventLog, KeptTopic, KeptTopics, PartitionState, TopicState } from "./event-log.ts";
 import { causesOf } from "./refusals.ts";
 
@@ -94,7 +94,7 @@ function hostsOf(server: string, addresses: readonly string[]): string[] {
 /** Each is queried separately, since a list omits those that have lost their majority. */
 async function streamsOf({ manager, connectedTo, patterns }: StreamsInput): Promise<Stream[]> {
   const streams: Stream[] = [];
-  await fewAtOnce(await namesOf(manager), askedAtOnce, async ({ name }) => {
+  await forEachConcurrently(await namesOf(manager), askedAtOnce, async ({ name }) => {
     try {
       const info = await manager.streams.info(name);
       const subjects = subjectsOf(info);

@@ -1,4 +1,4 @@
-import { fewAtOnce } from "../../core/index.ts";
+import { forEachConcurrently } from "../../core/index.ts";
 import { groupOf, mayWe, resources } from "./api.ts";
 import type { KubernetesClient } from "./client.ts";
 import type { CallOptions } from "./connection.ts";
@@ -28,7 +28,7 @@ export async function readableNamespaces(
   const allowed = limit ?? connection.environment?.namespaces;
   const candidates = allowed?.length ? allowed.map((name) => ({ name })) : await client.namespaces(options);
   const readable: string[] = [];
-  const failures = await fewAtOnce(candidates, maxReviewsAtOnce, async ({ name }) => {
+  const failures = await forEachConcurrently(candidates, maxReviewsAtOnce, async ({ name }) => {
     if (await mayRead(name)) readable.push(name);
   });
   if (failures.length > 0) throw failures[0];

@@ -1,5 +1,5 @@
 /** Observer pods that last for a whole campaign. Its runs take turns under the lock, so one at a time uses them. */
-import { fewAtOnce, hashOf, withDeadline } from "../../core/index.ts";
+import { forEachConcurrently, hashOf, withDeadline } from "../../core/index.ts";
 import type { ObserversSettings } from "../../environment/index.ts";
 import { resources, type V1Job, type V1Pod } from "../kubernetes/index.ts";
 import { mayHaveQuota } from "./admission.ts";
@@ -63,7 +63,7 @@ export function connectPool(pool: ObserverPool, settings: ObserversSettings, lin
   const tellOrRemove = async (one: Borrowed, step: "open" | "close"): Promise<boolean> => {
     const { job, cluster, sessions } = one;
     const tell = (session: Session) => withDeadline(cluster.clock, answerWithinMs, "the call", session[step]);
-    if (sessions && (await fewAtOnce(sessions, callsAtOnce, tell)).length === 0) return true;
+    if (sessions && (await forEachConcurrently(sessions, callsAtOnce, tell)).length === 0) return true;
     await remove(job, cluster);
     borrowed.delete(one);
     return false;

@@ -1,7 +1,7 @@
 /** Adds the cells of `--dependencies` to a survey's rows. */
 import { suggest } from "../../../../scenarios/nearest.ts";
 import {
-  fewAtOnce,
+  forEachConcurrently,
   formatWorkloadId,
   isAboutDependency,
   parseNamespacedName,
@@ -44,7 +44,7 @@ export async function withDependencies<R extends Row>(
     unread: [] as UnreadSource[],
   }));
 
-  const failures = await fewAtOnce(all, maxConcurrentServices, async ({ row, cells, candidates, unread }) => {
+  const failures = await forEachConcurrently(all, maxConcurrentServices, async ({ row, cells, candidates, unread }) => {
     const { service } = row;
     const { id, settings, replicas } = service;
     if (service.kind === "etcd" || replicas === 0 || isExempt(settings, "dependencies") || !isWanted(id, only)) return;

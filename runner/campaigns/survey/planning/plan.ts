@@ -1,6 +1,6 @@
 /** From a platform to the cells of its survey, and from those to a suite. Only reads. */
 import { suggest, suggestOne } from "../../../../scenarios/nearest.ts";
-import { ExpectedError, fewAtOnce, isAboutDependency, realClock, type Clock } from "../../../core/index.ts";
+import { ExpectedError, forEachConcurrently, isAboutDependency, realClock, type Clock } from "../../../core/index.ts";
 import type { World } from "../../../platform/index.ts";
 import { withDependencies } from "../dependencies/plan.ts";
 import type { FailureId, PlannedCell, SkipReason, SuiteEntry, SurveyOptions, SurveyPlan } from "../result.ts";
@@ -86,7 +86,7 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
   });
   const { check, signal } = options;
   const toCheck = check ? planned.filter(({ entry, obstacles }) => entry && obstacles.every(canBeLifted)) : [];
-  const errors = await fewAtOnce(toCheck, maxConcurrentChecks, async (cell) => {
+  const errors = await forEachConcurrently(toCheck, maxConcurrentChecks, async (cell) => {
     signal?.throwIfAborted();
     const { obstacles, warnings } = await check!(cell.entry!, cell.obstacles);
     Object.assign(cell, { obstacles: [...cell.obstacles, ...obstacles], warnings: [...cell.warnings, ...warnings] });

@@ -1,7 +1,7 @@
 import {
   commandLines,
   dataVolumes,
-  fewAtOnce,
+  forEachConcurrently,
   messageOf,
   poolOf,
   shortName,
@@ -172,7 +172,7 @@ async function protectionsOf<T extends { readonly id: string }>(
   const ec2 = await world.ec2();
   const found: { readonly instance: T; readonly protection: Protection }[] = [];
   const questions = instances.flatMap((instance) => by.map((protection) => ({ instance, protection })));
-  const failures = await fewAtOnce(questions, atOnce, async (question) => {
+  const failures = await forEachConcurrently(questions, atOnce, async (question) => {
     try {
       if (await ec2.isProtected(question.instance.id, question.protection)) found.push(question);
     } catch (error) {

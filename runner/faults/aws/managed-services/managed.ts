@@ -2,7 +2,7 @@ import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import type { Select } from "../../../../scenarios/select.ts";
 import {
   byName,
-  fewAtOnce,
+  forEachConcurrently,
   listed,
   managedOptIn,
   managedTarget,
@@ -168,7 +168,7 @@ export async function strikeEach(
   call: (target: Target) => Promise<void>,
 ): Promise<void> {
   const waiting = new Set(targets.map(({ id }) => id));
-  const failures = await fewAtOnce(targets, callsAtOnce, async (target) => {
+  const failures = await forEachConcurrently(targets, callsAtOnce, async (target) => {
     if (stopping?.aborted) return;
     waiting.delete(target.id);
     await strike([target.id], () => call(target));

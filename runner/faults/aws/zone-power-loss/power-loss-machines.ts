@@ -2,7 +2,7 @@
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import {
   byName,
-  fewAtOnce,
+  forEachConcurrently,
   listed,
   nodePoolKey,
   poolOf,
@@ -68,7 +68,7 @@ export async function planMachines(
   requireInstances(matching, spec, inventory);
   const all = matching.map((instance) => fateOf(instance, how, zone, inventory));
   const obstacles = new Map<Fate, string[]>();
-  const failures = await fewAtOnce(all, concurrentChecks, async (fate) => {
+  const failures = await forEachConcurrently(all, concurrentChecks, async (fate) => {
     const ofGroup = select.optedIn ? groupObstacles(fate.instance, inventory) : [];
     obstacles.set(fate, [...ofGroup, ...(await obstaclesTo(fate, context))]);
   });

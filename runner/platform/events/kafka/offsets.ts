@@ -7,7 +7,7 @@ import {
   ListOffsetTimestamps,
   offsetFetchV5,
 } from "@platformatic/kafka";
-import { ExpectedError, fewAtOnce } from "../../../core/index.ts";
+import { ExpectedError, forEachConcurrently } from "../../../core/index.ts";
 import type { Backlog, EventLog } from "../event-log.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Address } from "./connections.ts";
@@ -74,7 +74,7 @@ export async function listGroups(cluster: Cluster): ReturnType<EventLog["groups"
   await Promise.allSettled(
     [...cluster.brokers.values()].map(async (broker) => {
       const { groups } = await cluster.connections.send(broker, [listGroupsV2.api], [], []);
-      await fewAtOnce(groups, maxConcurrentRequests, async ({ groupId }) => {
+      await forEachConcurrently(groups, maxConcurrentRequests, async ({ groupId }) => {
         // Whoever may describe the cluster is also told of groups that they may not describe.
         const topics = await committedBy(groupId, broker, cluster).catch(() => []);
         if (topics.length > 0) found.set(groupId, topics.map(({ name }) => name).sort());
