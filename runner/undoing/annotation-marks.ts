@@ -198,9 +198,18 @@ export function annotationMarks<Stored extends Readonly<Record<List, readonly Li
       return marked;
     },
 
-    /** Removes the marks from an object, even if it has changed since it was read. */
-    async remove({ ref }: Pick<MarkedObject<unknown, Entry>, "ref">, { world, signal }: FaultContext): Promise<void> {
-      await (await world.kubernetes()).merge(ref, removal({ uid: ref.uid }), { signal });
+    /**
+     * Removes the marks from an object, even if it has changed since it was read.
+     *
+     * @param changes restore the object in the same patch, which completes its step of the undo
+     */
+    async remove(
+      { ref }: Pick<MarkedObject<unknown, Entry>, "ref">,
+      { world, signal, progress }: FaultContext,
+      changes?: Omit<Changes, "annotations">,
+    ): Promise<void> {
+      await (await world.kubernetes()).merge(ref, removal({ uid: ref.uid }, changes), { signal });
+      if (changes) progress?.done(ref.uid);
     },
   };
 }

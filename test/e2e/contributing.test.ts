@@ -5,7 +5,7 @@ import { checkoutWithExamples } from "../project/guide-examples.ts";
 import { root } from "./firedrill.ts";
 
 describe("the contributors' guide", () => {
-  it("has complete examples: they type-check and pass the contract tests, as does a new fault", function () {
+  it("has complete examples: they type-check and pass the contract tests", function () {
     this.timeout(300_000);
     const { checkout } = checkoutWithExamples([
       "scenarios",
@@ -26,7 +26,7 @@ describe("the contributors' guide", () => {
       "mocha",
       "test/contracts/*.test.ts",
       "--grep",
-      String.raw`\b(brand-new|vault-unsealed|tap)\b`,
+      String.raw`\b(deployment-pause|vault-unsealed|tap)\b`,
       "--reporter",
       "dot",
     );

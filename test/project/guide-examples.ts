@@ -12,7 +12,7 @@ export const guide = ["CONTRIBUTING.md", ...globSync("docs/contributing/*.md", {
   .join("\n");
 
 /**
- * Copies parts of this checkout and adds what the guide shows: its examples, and a new fault.
+ * Copies parts of this checkout and adds the examples that the guide shows.
  *
  * @returns the copy's folder, and the files that are new in it
  */
@@ -30,6 +30,7 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   assert.deepEqual(
     files.map(({ path }) => path),
     [
+      "runner/faults/kubernetes/deployment-pause/deployment-pause.ts",
       "runner/platform/vault.ts",
       "runner/probes/security/vault-unsealed/vault-unsealed.ts",
       "reports/tap.ts",
@@ -39,9 +40,7 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
   for (const { path, code } of files) put(checkout, path, code);
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
     if (parts.some((part) => path!.startsWith(`${part}/`))) insert(join(checkout, path!), lines!.trimEnd().split("\n"));
-  const fault = "runner/faults/aws/brand-new/brand-new.ts";
-  put(checkout, fault, textAt(root, "runner/faults/aws/instance-reboot/instance-reboot.ts"));
-  return { checkout, added: [...files.map(({ path }) => path), fault] };
+  return { checkout, added: files.map(({ path }) => path) };
 }
 
 /** Applies a diff: inserts the lines with a plus after those without. */

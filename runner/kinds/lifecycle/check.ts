@@ -59,8 +59,10 @@ export async function checkStep(
   const given = await kind.isActive(work.settings, { ...faultState(kind, work, step), ...context, isUndoing });
   if (kind.isSelfVerifying)
     return (given as readonly ActiveCheck[]).map(({ id, active, ...rest }) => ({ id, took: active, ...rest }));
-  const ids = step.ids.length > 0 ? step.ids : [name];
-  const answers: unknown[] = kind.together && Array.isArray(given) ? given : ids.map(() => given);
+  const list: readonly unknown[] | undefined = kind.together && Array.isArray(given) ? given : undefined;
+  // A fault may have no targets, and an undo record need not list them.
+  const ids = step.ids.length > 0 ? step.ids : Array.from({ length: list?.length || 1 }, () => name);
+  const answers = list ?? ids.map(() => given);
   if (answers.length !== ids.length)
     throw new ExpectedError(`isActive of ${name} has to answer for ${ids.length} targets, not for ${answers.length}`);
   return ids.map((id, index) => {
