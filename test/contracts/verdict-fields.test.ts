@@ -163,7 +163,7 @@ describe("a verdict's fields", () => {
     const refused = {
       ...gateOf(run).runs[0]!,
       exitCode: 3,
-      judged: { ...run, verdict: { ...run.verdict, value: "inconclusive", exitCode: 3 } },
+      judged: { ...run, faults: [], verdict: { ...run.verdict, value: "inconclusive", exitCode: 3 } },
     } as const;
     const detail = "first of cause; second of cause";
     assert.deepEqual(cellOfRun(row("web").cells[0]!, refused).skipped, { code: "refused", detail });
