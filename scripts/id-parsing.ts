@@ -2,7 +2,7 @@
 import type { Violation } from "./import-rules.ts";
 
 /** Where in the product these ids may be taken apart; nowhere else. */
-const PARSES_IDS = [/^runner\/core\/(?:fault-step|workload-ref)\.ts$/, /^runner\/(?:faults|undoing)\//];
+const PARSES_IDS = /^runner\/core\/(?:fault-step|workload-ref)\.ts$/;
 
 const SPLITS = [
   /\b(?:id|fault|ref|workload|owner|service)[?!]?\.(?:split|indexOf|includes)\("\/"\)/,
@@ -13,7 +13,7 @@ const SPLITS = [
 export function checkIdParsing(files: readonly { path: string; source: string }[]): Violation[] {
   const message = "don't take an id apart here; use runner/core/workload-ref.ts, or the `step` of a fault";
   return files
-    .filter(({ path }) => /^(?:runner|reports|cli)\//.test(path) && !PARSES_IDS.some((place) => place.test(path)))
+    .filter(({ path }) => /^(?:runner|reports|cli)\//.test(path) && !PARSES_IDS.test(path))
     .flatMap(({ path, source }) =>
       source
         .split("\n")

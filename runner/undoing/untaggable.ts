@@ -77,8 +77,8 @@ interface SeenRule {
 
 const ruleId = ({ name, id }: WebAcl, rule: string): string => [name, id, rule].join("/");
 
-export function ruleAt(id: string): { readonly acl: WebAcl; readonly rule: string } {
-  const [name = "", acl = "", rule = ""] = id.split("/");
+export function ruleAt(path: string): { readonly acl: WebAcl; readonly rule: string } {
+  const [name = "", acl = "", rule = ""] = path.split("/");
   return { acl: { name, id: acl }, rule };
 }
 

@@ -251,7 +251,7 @@ export default defineFault({
           id,
           active: live?.metadata?.uid === id && isSeen && pods === to && !untested,
           inForce: live?.spec?.replicas === to,
-          says: `${kind}/${name} has ${pods} ${pods === 1 ? "pod" : "pods"}${untested && pods === to ? `, but ${untested}` : ""}`,
+          says: `${kind}/${name} has ${count(pods, "pod")}${untested && pods === to ? `, but ${untested}` : ""}`,
         };
       }),
     );

@@ -1,7 +1,16 @@
 import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
-import { count, isDaemon, listed, type Cluster, type Node, type Pod } from "../../../core/index.ts";
+import {
+  count,
+  formatWorkloadId,
+  isDaemon,
+  listed,
+  parseWorkloadId,
+  type Cluster,
+  type Node,
+  type Pod,
+} from "../../../core/index.ts";
 import {
   clusterOf,
   defineFault,
@@ -68,7 +77,7 @@ export default defineFault({
   }),
   involves: ({ select = {}, workloads = [] }) => [
     select,
-    ...workloads.map((id) => ({ namespace: id.split("/")[0], owner: id.slice(id.indexOf("/") + 1) })),
+    ...workloads.map(parseWorkloadId).map(({ namespace, ref }) => ({ namespace, owner: ref })),
   ],
   selects: ["node", "labels", "zone", "notZone", "names", "pick"],
   needs: ["kubernetes"],
@@ -185,7 +194,7 @@ export default defineFault({
   /** A cordon keeps out no pod that tolerates it, and doesn't cover a node that joins later. */
   async finalCheck({ workloads }, { targets, state, world, signal }) {
     if (!workloads) return [];
-    const namespaces = [...new Set(workloads.map((one) => one.split("/")[0]!))];
+    const namespaces = [...new Set(workloads.map((id) => parseWorkloadId(id).namespace))];
     const cluster = await (await world.kubernetes()).cluster({ signal, namespaces });
     const nodes = new Set<string | undefined>(matchNodes(cluster, state.drained).map(({ name }) => name));
     const back = matchPods(cluster, {}).filter(
@@ -241,7 +250,7 @@ function keepsShares(pods: readonly Pod[], cluster: Cluster, { environment: { li
 }
 
 function isAmong({ namespace, workload }: Pod, workloads: readonly string[] | undefined): boolean {
-  return workloads?.includes(`${namespace}/${workload}`) ?? true;
+  return workloads?.includes(formatWorkloadId(namespace, workload)) ?? true;
 }
 
 /** The pods that use an emptyDir. The inventory has no pod volumes, so the pods of their nodes are read again. */

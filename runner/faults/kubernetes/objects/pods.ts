@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import {
   ExpectedError,
+  hasKind,
   isDaemon,
   listed,
   machineOfNode,
@@ -164,7 +165,7 @@ export function replacedBy(pods: readonly NamedPod[]): string {
           `${listed(refs)} ${refs.length === 1 ? "creates" : "create"} ${pods.length - alone.length === 1 ? "a new one" : "new ones"}`,
         ]
       : []),
-    ...(refs.some((ref) => ref.startsWith("job/")) ? ["a Job fails permanently once it exceeds its backoffLimit"] : []),
+    ...(refs.some((ref) => hasKind(ref, "job")) ? ["a Job fails permanently once it exceeds its backoffLimit"] : []),
     ...(alone.length > 0 ? [`nothing replaces ${alone.join(", ")}`] : []),
   ].join("; ");
 }

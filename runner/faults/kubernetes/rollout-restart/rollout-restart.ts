@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, type Target, type Workload } from "../../../core/index.ts";
+import { count, parseRef, type Target, type Workload } from "../../../core/index.ts";
 import {
   defineFault,
   inNamespaces,
@@ -117,7 +117,7 @@ export default defineFault({
           id,
           active: pods > 0,
           says: isOurs
-            ? `${workload} has ${pods} ${pods === 1 ? "pod" : "pods"} with the new template`
+            ? `${workload} has ${count(pods, "pod")} with the new template`
             : `${workload} now has a different template`,
         };
       }),
@@ -147,7 +147,7 @@ function placeOf({ kind, namespace, name }: Workload) {
 }
 
 function kindOf({ workload = "" }: Target): Restartable {
-  return workload.split("/")[0] as Restartable;
+  return parseRef(workload).kind as Restartable;
 }
 
 /** No ownership marks: the pods would inherit them, and there is nothing to restore. */

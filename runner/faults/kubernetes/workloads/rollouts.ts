@@ -1,7 +1,15 @@
 /** Argo Rollouts: the custom workloads that can be restarted and scaled without knowing more about them. */
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import type { Select } from "../../../../scenarios/select.ts";
-import { ExpectedError, isOwnedBy, listed, matchesPattern, type Target, type Workload } from "../../../core/index.ts";
+import {
+  ExpectedError,
+  hasKind,
+  isOwnedBy,
+  listed,
+  matchesPattern,
+  type Target,
+  type Workload,
+} from "../../../core/index.ts";
 import { inNamespaces, pickWorkloads, type PlanContext, type RbacRule } from "../../../kinds/index.ts";
 import {
   ownerOf,
@@ -20,7 +28,7 @@ export interface Rollout extends KubernetesObject {
 }
 
 export function isRollout(ref: string | undefined): boolean {
-  return ref?.startsWith("rollout/") ?? false;
+  return hasKind(ref, "rollout");
 }
 
 export function rolloutRules({ owner, mesh }: Select): RbacRule[] {

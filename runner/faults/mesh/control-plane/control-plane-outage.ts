@@ -2,6 +2,7 @@
 import { z } from "zod";
 import {
   advice,
+  formatRef,
   listed,
   matchesPatterns,
   time,
@@ -238,7 +239,7 @@ async function attemptsOf(
         ? metadata?.uid
         : undefined;
     const ofEvent = ({ involvedObject: { kind, name }, metadata, count, ...event }: CreationEvent) =>
-      isOwn(`${kind.toLowerCase()}/${name}`) && byWebhook(event) ? `${metadata?.uid} ${count}` : undefined;
+      isOwn(formatRef({ kind, name })) && byWebhook(event) ? `${metadata?.uid} ${count}` : undefined;
     return [
       client.all(resources.pods, { namespace }, ofPod, { signal }),
       client.all(resources.replicasets, { namespace }, ofSet, { signal }),

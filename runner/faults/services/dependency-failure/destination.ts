@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { z } from "zod";
-import { ExpectedError } from "../../../core/index.ts";
+import { ExpectedError, parseNamespacedName } from "../../../core/index.ts";
 import { resources, type V1EndpointSlice, type V1Service, type World } from "../../../platform/index.ts";
 import { cidrSchema, hostSchema, type Dependency } from "./settings.ts";
 
@@ -36,7 +36,8 @@ export async function findDestination(
   { world, signal }: { readonly world: World; readonly signal?: AbortSignal | undefined },
 ): Promise<Destination> {
   if (to.service === undefined) return directDestination(to);
-  const [name = "", namespace = ownNamespace] = to.service.split("/").reverse();
+  const { name, namespace: given } = parseNamespacedName(to.service);
+  const namespace = given || ownNamespace;
   const client = await world.kubernetes();
   const service = await client.find<V1Service>({ resource: resources.services, namespace, name }, { signal });
   if (!service) throw new ExpectedError(`there is no Service ${name} in ${namespace}; check to.service`);
