@@ -164,3 +164,16 @@ export const asBadFile =
     if (!(error instanceof FileRefused)) throw error;
     throw new ExpectedError(`${what} ${error.message}${remedy}`, undefined, { cause: error });
   };
+
+/** Resolves to undefined if the call fails with an error that `isExpected` accepts. Any other error is rethrown. */
+export async function ignoreError<T>(
+  isExpected: (error: unknown) => boolean,
+  call: Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (isExpected(error)) return undefined;
+    throw error;
+  }
+}

@@ -21,6 +21,7 @@ export {
   type Value,
 } from "./answer.ts";
 export {
+  allFinished,
   DeadlineExceeded,
   forEachConcurrently,
   momentOf,
@@ -79,11 +80,12 @@ export {
   asBadFile,
   asRefusals,
   BadSetting,
-  exitCodes,
   ErrorWithHints,
+  exitCodes,
   ExpectedError,
   FailedAfterStart,
   hasCode,
+  ignoreError,
   jsonOf,
   messageOf,
   mostSevere,
@@ -149,6 +151,7 @@ export {
   branchCopyAround,
   copiesFolder,
   copyPathOf,
+  isWritable,
   notOurs,
   privateFile,
   privateFolder,
@@ -211,11 +214,12 @@ export {
 } from "./fault-timing.ts";
 export { keepHeapSmall } from "./heap.js";
 export { whileOwned } from "./owner-process.ts";
-export { isProcessAlive, seesProcesses, startTimeOf, thisMachine } from "./process.ts";
+export { isProcessAlive, killGroup, seesProcesses, startTimeOf, thisMachine } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
 export {
   counterpartSchema,
   counts,
+  dependencyUseSchema,
   ecsServiceSchema,
   expectationSchema,
   fact,
@@ -224,10 +228,10 @@ export {
   number,
   oneOf,
   passedOn,
+  portNumber,
   targetSchema,
   text,
   wellAgainSchema,
-  dependencyUseSchema,
   type Counterpart,
   type DependencyUse,
   type Expectation,

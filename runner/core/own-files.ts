@@ -1,4 +1,5 @@
 import {
+  accessSync,
   closeSync,
   constants,
   existsSync,
@@ -142,4 +143,14 @@ export function copiesFolder(variables: NodeJS.ProcessEnv): string | undefined {
 export function copyPathOf(original: string, variables: NodeJS.ProcessEnv): string | undefined {
   const copies = copiesFolder(variables);
   return copies && join(copies, `${hashOf(dirname(resolve(original))).slice(0, 12)}-${basename(original)}`);
+}
+
+export function isWritable(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK);
+    return true;
+  } catch {
+    // It is gone, read-only or somebody else's.
+    return false;
+  }
 }

@@ -68,3 +68,12 @@ export function seesProcesses(): boolean {
     return false;
   }
 }
+
+export function killGroup(leader: number | undefined): void {
+  try {
+    if (leader) process.kill(-leader, "SIGKILL");
+  } catch (error) {
+    // The group is empty, or has only zombies (for which macOS says EPERM) or another user's processes.
+    if (!hasCode(error, "ESRCH", "EPERM")) throw error;
+  }
+}

@@ -184,3 +184,5 @@ export const dependencyUseSchema = z
   })
   .meta({ id: "dependencyUse" });
 export type DependencyUse = z.output<typeof dependencyUseSchema>;
+
+export const portNumber = z.int().min(1).max(65_535);

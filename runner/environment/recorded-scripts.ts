@@ -1,13 +1,13 @@
 // Commands run the scripts of their snapshot. A script runs in place while it is unchanged. Scripts often find other
 // files by their own location, so the recorded version of one that has changed is put beside it while it runs.
 import { hash, randomUUID } from "node:crypto";
-import { accessSync, constants, existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { readWhole, textOf } from "../../scenarios/read-file.ts";
 import { writtenIn } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { hashOf, privateScript } from "../core/index.ts";
+import { hashOf, isWritable, privateScript } from "../core/index.ts";
 import {
   contentInGit,
   fileTools,
@@ -101,16 +101,6 @@ async function placeFor(
       return "snapshot";
   if (await isUnchanged(script)) return "original";
   return isWritable(dirname(script)) ? "beside" : "snapshot";
-}
-
-function isWritable(folder: string): boolean {
-  try {
-    accessSync(folder, constants.W_OK);
-    return true;
-  } catch {
-    // It is gone, read-only or somebody else's.
-    return false;
-  }
 }
 
 /** Calls `run` with the command's words, in which each script or input that has changed is replaced by its recorded version. */

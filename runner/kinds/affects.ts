@@ -1,6 +1,6 @@
 /** Which targets can affect a probe. Probe kinds declare it, and the planner connects faults and SLOs with it. */
 import type { Inventory, Pod, Reach, Target } from "../core/index.ts";
-import { isForbidden, type World } from "../platform/index.ts";
+import { unlessForbidden, type World } from "../platform/index.ts";
 import { isNodeOf, workloadKey } from "./pod-selection.ts";
 import { podsBehind, type Backends } from "./services.ts";
 
@@ -60,11 +60,8 @@ export async function throughServices(
   // The inventory has the namespaces that faults hit. Elsewhere, the drill may have no right to list pods.
   const pods = inventory.kubernetes?.pods.filter((pod) => pod.namespace === namespace) ?? [];
   if (pods.length === 0 || !backends) return cannotTell;
-  const read = await backends(namespace).catch((error: unknown) => {
-    // The check of permissions reports that.
-    if (isForbidden(error)) return undefined;
-    throw error;
-  });
+  // The check of permissions reports that.
+  const read = await unlessForbidden(backends(namespace));
   if (!read) return cannotTell;
   return throughPods(
     services.flatMap((service) => podsBehind(service, { pods, slices: read.slices })),

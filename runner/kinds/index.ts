@@ -5,13 +5,9 @@ export {
   conditionalFor,
   requirementsOf,
   defineFault,
-  type Declarations,
   type Fault,
   type FaultDefinition,
   type FaultHost,
-  type Recovery,
-  type Requirements,
-  type Targeting,
 } from "./fault.ts";
 export type { ConditionalPermissions, Permissions } from "./permissions.ts";
 export type {
@@ -88,7 +84,6 @@ export {
   type OpenProbe,
   type Probe,
   type ProbeContext,
-  type ProbeDefinition,
   type AwsCalls,
   type Polled,
   type ProbeLimits,
@@ -124,10 +119,11 @@ export {
   leaderOf,
   machineSelects,
   machinesIn,
+  matchesInstance,
   matchesLeadership,
   matchesNode,
+  matchesZone,
   matchGroups,
-  matchesInstance,
   matchInstances,
   matchMachines,
   matchMembers,
@@ -179,7 +175,7 @@ export {
 } from "./services.ts";
 export { clientsOf, type PlannedWays, type WayIn } from "./ways-in.ts";
 export { httpService, UnknownProtocol } from "./service-requests.ts";
-export { recordWrites, type ReadBack, type SettledWrite, type WriteRecord, type WriteSink } from "./write-record.ts";
+export type { WriteSink } from "./write-record.ts";
 export { requireRequests } from "./request-rate.ts";
 export { defineWritesProbe, type WritesSettings } from "./writes/define.ts";
 export { minReadTimeoutMs, type Attempt, type Throttle, type WriteStore } from "./writes/store.ts";

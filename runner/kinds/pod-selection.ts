@@ -19,7 +19,7 @@ import {
 import { isActivePod } from "../kubernetes-model/index.ts";
 import { observerLabels, routeHelperLabels, trialPodLabels, wayLabels } from "../platform/index.ts";
 import type { PlanContext } from "./fault-context.ts";
-import { isNamedNode, pickFrom, requireTargets } from "./select.ts";
+import { isNamedNode, matchesZone, pickFrom, requireTargets } from "./select.ts";
 
 /** The keys that select pods; `zone` is their node's. */
 export const podSelects = [
@@ -128,8 +128,7 @@ function matches(pod: Pod, select: Select): boolean {
   if (select.labels !== undefined && !matchesPatterns(pod.labels, select.labels)) return false;
   if (!isOwnedBy(pod, select.owner)) return false;
   if (select.node !== undefined && !isNamedNode(pod.node, select.node)) return false;
-  if (select.zone !== undefined && pod.zone !== select.zone) return false;
-  if (select.notZone !== undefined && pod.zone === select.notZone) return false;
+  if (!matchesZone(pod.zone, select)) return false;
   return select.names === undefined || select.names.some((name) => name === pod.name || name === pod.uid);
 }
 
@@ -139,8 +138,7 @@ export function matchNodes({ nodes }: Cluster, select: Select): Node[] {
     .filter((node) => {
       if (select.node !== undefined && !isNamedNode(node.name, select.node)) return false;
       if (select.labels !== undefined && !matchesPatterns(node.labels, select.labels)) return false;
-      if (select.zone !== undefined && node.zone !== select.zone) return false;
-      if (select.notZone !== undefined && node.zone === select.notZone) return false;
+      if (!matchesZone(node.zone, select)) return false;
       return (
         select.names === undefined || select.names.some((name) => [node.name, node.uid, node.instanceId].includes(name))
       );

@@ -95,12 +95,15 @@ export function isOutOfService(
   );
 }
 
+export function matchesZone(actual: string | undefined, { zone, notZone }: Select): boolean {
+  return (zone === undefined || actual === zone) && (notZone === undefined || actual !== notZone);
+}
+
 /** Whether an instance matches a selection, whatever its state. */
 export function matchesInstance(instance: Instance, select: Select): boolean {
   if (instance.isOutOfScope) return false;
   if (select.role !== undefined && !instance.roles.includes(select.role)) return false;
-  if (select.zone !== undefined && instance.zone !== select.zone) return false;
-  if (select.notZone !== undefined && instance.zone === select.notZone) return false;
+  if (!matchesZone(instance.zone, select)) return false;
   if (select.tags !== undefined && !matchesPatterns(instance.tags, select.tags)) return false;
   const names = [instance.name, shortName(instance.name), instance.id];
   return select.names === undefined || select.names.some((name) => names.includes(name));
@@ -263,12 +266,11 @@ export function matchesNode(
     readonly zone: string;
     readonly labels: Readonly<Record<string, string>>;
   },
-  { names, labels = {}, zone, notZone }: Select,
+  select: Select,
 ): boolean {
+  const { names, labels = {} } = select;
   if (names !== undefined && !names.some((one) => one === node.name || one === node.instanceId)) return false;
-  if (zone !== undefined && node.zone !== zone) return false;
-  if (notZone !== undefined && node.zone === notZone) return false;
-  return matchesPatterns(node.labels, labels);
+  return matchesZone(node.zone, select) && matchesPatterns(node.labels, labels);
 }
 
 /** The Auto Scaling Groups that match a selection, sorted by name, before `pick`. Zones must already be resolved. */

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
 import { lstat, mkdir, readdir, rename, rm, rmdir, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ExpectedError, hasCode, privateFile, privateFolder, type Clock } from "../core/index.ts";
+import { ExpectedError, hasCode, ignoreError, privateFile, privateFolder, type Clock } from "../core/index.ts";
 
 /** A writer that keeps its turn for this long loses it. That is safe even if it was only slow. */
 const maxTurnMs = 3_000;
@@ -83,11 +83,6 @@ export async function moved(from: string, to: string, refusals: readonly string[
 }
 
 /** The result of a call; undefined if it fails with one of these codes. */
-export async function unless<T>(codes: readonly string[], call: Promise<T>): Promise<T | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (hasCode(error, ...codes)) return undefined;
-    throw error;
-  }
+export function unless<T>(codes: readonly string[], call: Promise<T>): Promise<T | undefined> {
+  return ignoreError((error) => hasCode(error, ...codes), call);
 }

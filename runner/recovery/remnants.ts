@@ -15,9 +15,9 @@ import {
   type World,
 } from "../platform/index.ts";
 import { annotationOf, environmentKey, listReadable, ownershipTagKeys, type Found } from "../undoing/index.ts";
-import { environmentIn, secretPrefix, type SecretName } from "./watchdog/secret.ts";
+import { environmentIn, secretPrefix } from "./watchdog/secret.ts";
 
-interface LeftLease {
+interface LeftObject {
   readonly name: string;
   readonly namespace: string;
   readonly run: string;
@@ -26,13 +26,20 @@ interface LeftLease {
 }
 
 export interface LeftLeases {
-  readonly leases: readonly LeftLease[];
+  readonly leases: readonly LeftObject[];
   /** The namespaces that were searched; omitted if all were. */
   readonly only?: readonly string[];
 }
 
 interface Lease extends KubernetesObject {
   readonly spec?: { readonly renewTime?: string };
+}
+
+function withOutcome(left: LeftObject, deletion: Promise<unknown>): Promise<LeftObject> {
+  return deletion.then(
+    () => left,
+    (error: unknown) => ({ ...left, failure: messageOf(error) }),
+  );
 }
 
 /** How long a Lease that doesn't name its environment must go unrenewed to count as abandoned. */
@@ -49,31 +56,25 @@ export async function deleteLeftLeases(world: World, nowMs: number): Promise<Lef
   const { kubernetes, name: environment } = world.environment;
   if (!kubernetes) return { leases: [] };
   const client = await world.kubernetes();
-  const keep = ({ metadata = {}, spec }: Lease): LeftLease | undefined => {
+  const keep = ({ metadata = {}, spec }: Lease): LeftObject | undefined => {
     const { name = "", namespace = "", annotations = {} } = metadata;
     const run = annotations[annotationOf(ownershipTagKeys.run)];
     const its = annotations[environmentKey];
     const isLeft = its === undefined ? nowMs - Date.parse(spec?.renewTime ?? "") > abandonedMs : its === environment;
     return run !== undefined && name.startsWith("firedrill-") && isLeft ? { name, namespace, run } : undefined;
   };
-  let look: Found<LeftLease>;
+  let look: Found<LeftObject>;
   try {
     look = await listReadable(world, resources.leases, keep);
   } catch (error) {
     return messageOf(error);
   }
-  const leases = await Promise.all(
-    look.found.map(async (lease) => {
-      try {
-        const ref = { resource: resources.leases, namespace: lease.namespace, name: lease.name };
-        const object = await client.find<Lease>(ref);
-        if (object) await client.remove(ref, object.metadata?.uid ?? "");
-        return lease;
-      } catch (error) {
-        return { ...lease, failure: messageOf(error) };
-      }
-    }),
-  );
+  const remove = async ({ namespace, name }: LeftObject): Promise<void> => {
+    const ref = { resource: resources.leases, namespace, name };
+    const object = await client.find<Lease>(ref);
+    if (object) await client.remove(ref, object.metadata?.uid ?? "");
+  };
+  const leases = await Promise.all(look.found.map((lease) => withOutcome(lease, remove(lease))));
   return { leases, ...(look.only && { only: look.only }) };
 }
 
@@ -82,7 +83,7 @@ export async function deleteLeftLeases(world: World, nowMs: number): Promise<Lef
  *
  * @returns the reason, if they can't be listed
  */
-export async function deleteLeftJobs(world: World): Promise<readonly LeftLease[] | string> {
+export async function deleteLeftJobs(world: World): Promise<readonly LeftObject[] | string> {
   if (!world.environment.kubernetes) return [];
   const keep = ({ metadata: { name = "", namespace = "", annotations = {} } = {} }: KubernetesObject) => {
     const run = annotations[annotationOf(ownershipTagKeys.run)];
@@ -92,14 +93,7 @@ export async function deleteLeftJobs(world: World): Promise<readonly LeftLease[]
   try {
     const client = await world.kubernetes();
     const { found } = await listReadable(world, resources.jobs, keep);
-    return await Promise.all(
-      found.map((job) =>
-        deleteJob(client, job).then(
-          () => job,
-          (error: unknown) => ({ ...job, failure: messageOf(error) }),
-        ),
-      ),
-    );
+    return await Promise.all(found.map((job) => withOutcome(job, deleteJob(client, job))));
   } catch (error) {
     return isForbidden(error) ? [] : messageOf(error);
   }
@@ -111,7 +105,7 @@ export async function deleteLeftJobs(world: World): Promise<readonly LeftLease[]
  *
  * @param sweep the id of this sweep, whose own pods are still in use
  */
-export async function deleteLeftPods(world: World, sweep: string): Promise<readonly LeftLease[] | string> {
+export async function deleteLeftPods(world: World, sweep: string): Promise<readonly LeftObject[] | string> {
   const { reach, name: environment } = world.environment;
   if (!reach?.kubernetes) return [];
   const { namespace } = reach.kubernetes;
@@ -124,21 +118,12 @@ export async function deleteLeftPods(world: World, sweep: string): Promise<reado
     const client = await world.kubernetes();
     return await Promise.all(
       (await client.all(resources.pods, { namespace }, keep)).map(({ uid, ...pod }) =>
-        unlessGone(client.deletePod({ ...pod, uid }, { graceSeconds: 0 })).then(
-          () => pod,
-          (error: unknown) => ({ ...pod, failure: messageOf(error) }),
-        ),
+        withOutcome(pod, unlessGone(client.deletePod({ ...pod, uid }, { graceSeconds: 0 }))),
       ),
     );
   } catch (error) {
     return messageOf(error);
   }
-}
-
-interface LeftSecret extends SecretName {
-  readonly run: string;
-  /** Why it could not be deleted; undefined when it was. */
-  readonly failure?: string;
 }
 
 interface Secret extends KubernetesObject {
@@ -156,7 +141,7 @@ const sharedSchema = z.object({
  *
  * @returns the reason, if these credentials may not list them
  */
-export async function deleteLeftSecrets(world: World): Promise<readonly LeftSecret[] | string> {
+export async function deleteLeftSecrets(world: World): Promise<readonly LeftObject[] | string> {
   const { environment } = world;
   const { namespace } = environment.watchdog?.job ?? {};
   if (namespace === undefined) return [];
@@ -164,27 +149,22 @@ export async function deleteLeftSecrets(world: World): Promise<readonly LeftSecr
   const keep = ({
     metadata: { name = "", uid = "", annotations = {} } = {},
     data = {},
-  }: Secret): (LeftSecret & { readonly uid: string }) | undefined => {
+  }: Secret): (LeftObject & { readonly uid: string }) | undefined => {
     const run = annotations[annotationOf(ownershipTagKeys.run)];
     return run !== undefined && name.startsWith(secretPrefix) && isOfOurs(environmentIn(data), environment)
       ? { namespace, name, run, uid }
       : undefined;
   };
-  let found: readonly (LeftSecret & { readonly uid: string })[];
+  let found: readonly (LeftObject & { readonly uid: string })[];
   try {
     found = await client.all(resources.secrets, { namespace }, keep);
   } catch (error) {
     return messageOf(error);
   }
   return Promise.all(
-    found.map(async ({ uid, ...left }) => {
-      try {
-        await client.remove({ resource: resources.secrets, namespace, name: left.name }, uid);
-        return left;
-      } catch (error) {
-        return { ...left, failure: messageOf(error) };
-      }
-    }),
+    found.map(({ uid, ...left }) =>
+      withOutcome(left, client.remove({ resource: resources.secrets, namespace, name: left.name }, uid)),
+    ),
   );
 }
 

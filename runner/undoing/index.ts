@@ -74,7 +74,6 @@ export {
   etcdAlarm,
   isShiftOf,
   removeRuleByHand,
-  ruleAt,
   shiftComment,
   shiftedResource,
   webAclRule,

@@ -8,6 +8,7 @@ import {
   realClock,
   shortName,
   type Instance,
+  type Labels,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { openMarkers, type TaggedResource, type Permissions } from "../kinds/index.ts";
@@ -123,9 +124,9 @@ export async function findTaggedResources(
       ? [
           part("EC2", () => seenInEc2(world)).then(asMainApi),
           part("Auto Scaling Groups", () => seenInAutoScaling(world)).then(asMainApi),
-          part("web ACLs", () => seenInWebAcls(world)),
-          part("zonal shifts", () => seenShifts(world)),
-          ...(aws.fis ? [part("AWS FIS", () => seenExperiments(world))] : []),
+          part("web ACLs", () => seenAmong(webAclRule, rulesOfWebAcls(world))),
+          part("zonal shifts", () => seenAmong(zonalShift, activeShifts(world))),
+          ...(aws.fis ? [part("AWS FIS", () => seenAmong(experimentType, activeExperiments(world)))] : []),
         ].map((look) => look.then(asOnAws))
       : []),
     ...(kubernetes ? [seenInKubernetes(world, sameCluster).then(asMainApi)] : []),
@@ -226,8 +227,11 @@ async function seenInAutoScaling(world: World): Promise<SeenThing[]> {
   return groups.flatMap(({ name, tags }) => seenAs({ type: autoScalingGroup, id: name, name }, tags));
 }
 
-async function seenInWebAcls(world: World): Promise<SeenThing[]> {
-  return (await rulesOfWebAcls(world)).flatMap(({ id, name, tags }) => seenAs({ type: webAclRule, id, name }, tags));
+async function seenAmong(
+  type: string,
+  listing: Promise<readonly { id: string; name?: string; tags: Labels }[]>,
+): Promise<SeenThing[]> {
+  return (await listing).flatMap(({ id, name = id, tags }) => seenAs({ type, id, name }, tags));
 }
 
 /** An alarm that has lost its ownership tags is still recognized by its id, and a human needs to know about it. */
@@ -238,16 +242,6 @@ async function seenInEtcd(world: World): Promise<SeenThing[]> {
     const marked = seenAs(thing, tags);
     return marked.length > 0 ? marked : [{ ...thing, ...unmarked }];
   });
-}
-
-async function seenShifts(world: World): Promise<SeenThing[]> {
-  return (await activeShifts(world)).flatMap(({ id, name, tags }) => seenAs({ type: zonalShift, id, name }, tags));
-}
-
-async function seenExperiments(world: World): Promise<SeenThing[]> {
-  return (await activeExperiments(world)).flatMap(({ id, tags }) =>
-    seenAs({ type: experimentType, id, name: id }, tags),
-  );
 }
 
 const machine = "machine";

@@ -1,4 +1,4 @@
-import { jsonOf, outputOf, type Word } from "../core/index.ts";
+import { jsonOf, outputOf, type Labels, type Word } from "../core/index.ts";
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import type { Environment } from "../environment/index.ts";
@@ -17,21 +17,21 @@ import {
 } from "../platform/index.ts";
 import { ownershipTagKeys } from "./ownership-tags.ts";
 
+/** A resource that can't carry tags, with the ownership tags that are stored for it in another way. */
+interface Untaggable {
+  readonly id: string;
+  readonly name: string;
+  readonly tags: Labels;
+}
+
 export const etcdAlarm = "etcd-alarm";
 
 const answersWithinMs = 3_000;
 const tagsSchema = z.record(z.string(), z.string());
 
-/** An alarm can't carry ownership tags, so they are stored in a separate key. */
-interface SeenAlarm {
-  /** The member id it was raised for, in hexadecimal. */
-  readonly id: string;
-  readonly tags: Readonly<Record<string, string>>;
-}
-
 const folderOf = ({ etcd }: Pick<Environment, "etcd">): string => `${etcd?.prefix ?? ""}alarms/`;
 
-/** The key with the ownership tags of an alarm. */
+/** An alarm can't carry ownership tags, so they are stored in this key. Its id is that of a member, in hexadecimal. */
 export function alarmKey(environment: Pick<Environment, "etcd">, id: string): string {
   return `${folderOf(environment)}${id}`;
 }
@@ -40,7 +40,7 @@ export function alarmKey(environment: Pick<Environment, "etcd">, id: string): st
  * Alarms that faults raised and didn't clear: every tagged one, active or not, and every active one that looks like
  * ours, without tags if those are gone. A user who can't read keys can't have tagged any.
  */
-export async function alarmsLeft(world: World): Promise<SeenAlarm[]> {
+export async function alarmsLeft(world: World): Promise<Omit<Untaggable, "name">[]> {
   const { environment } = world;
   const fleet = await world.etcd();
   const folder = folderOf(environment);
@@ -62,19 +62,13 @@ export async function alarmsLeft(world: World): Promise<SeenAlarm[]> {
   }
 }
 
-function tagsIn(value: string): SeenAlarm["tags"] {
+function tagsIn(value: string): Labels {
   return tagsSchema.safeParse(jsonOf(value)).data ?? {};
 }
 
 export const webAclRule = "web-acl-rule";
 
-/** A rule and its tags. `id` joins its web ACL's name and id with the rule's name. */
-interface SeenRule {
-  readonly id: string;
-  readonly name: string;
-  readonly tags: Readonly<Record<string, string>>;
-}
-
+/** The id of a rule joins its web ACL's name and id with the rule's name. */
 const ruleId = ({ name, id }: WebAcl, rule: string): string => [name, id, rule].join("/");
 
 export function ruleAt(path: string): { readonly acl: WebAcl; readonly rule: string } {
@@ -83,7 +77,7 @@ export function ruleAt(path: string): { readonly acl: WebAcl; readonly rule: str
 }
 
 /** All rules of all web ACLs. Credentials that can't list them can't have added any. */
-export async function rulesOfWebAcls(world: World): Promise<SeenRule[]> {
+export async function rulesOfWebAcls(world: World): Promise<Untaggable[]> {
   try {
     const waf = await world.waf();
     const acls = await waf.acls();
@@ -136,12 +130,6 @@ export function removeRuleByHand(environment: Environment, { name, id }: WebAcl,
 // Not a kind: the type of the resource.
 export const zonalShift = "zonal-shift";
 
-interface SeenShift {
-  readonly id: string;
-  readonly name: string;
-  readonly tags: Readonly<Record<string, string>>;
-}
-
 /** AWS's limit for a comment, in characters. */
 const longestComment = 128;
 
@@ -190,7 +178,7 @@ export function tagsOfShift({ comment, startedAt, endsAt, resource }: ZonalShift
 }
 
 /** All active shifts. Credentials that can't list them can't have started any. */
-export async function activeShifts(world: World): Promise<SeenShift[]> {
+export async function activeShifts(world: World): Promise<Untaggable[]> {
   try {
     const shifts = await (await world.zonalShift()).active();
     return shifts.map((shift) => ({

@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import type { Readable } from "node:stream";
 import { text as readAll } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { ExpectedError, hasCode, jsonOf, messageOf, scheduleOnceRead, time } from "../../core/index.ts";
+import { ExpectedError, hasCode, jsonOf, killGroup, messageOf, scheduleOnceRead, time } from "../../core/index.ts";
 import type { ProbeContext } from "../probe.ts";
 import { onlyOwnWords } from "./own-words.ts";
 import {
@@ -73,15 +73,6 @@ export async function describePlugin(plugin: PluginFile, signal: AbortSignal): P
   const reply = jsonOf(await readAll(child.stdio[replyFd] as Readable)) as Reply | undefined;
   if (reply?.value !== undefined) return reply.value as Description | FaultDescription;
   throw new ExpectedError(`plugin ${plugin.file}: ${reply?.error ?? "it did not load"}`);
-}
-
-export function killGroup(pid: number | undefined): void {
-  try {
-    if (pid) process.kill(-pid, "SIGKILL");
-  } catch (error) {
-    // macOS says EPERM of a group of zombies.
-    if (!hasCode(error, "ESRCH", "EPERM")) throw error;
-  }
 }
 
 /** What a plugin may call during a request. */

@@ -1,5 +1,5 @@
 /** AWS services, actions, error codes and rules: everything that doesn't need the SDK. */
-import { ExpectedError, messageOf } from "../../core/index.ts";
+import { ExpectedError, ignoreError, messageOf } from "../../core/index.ts";
 import type { ChangedService } from "../changes.ts";
 
 /**
@@ -61,6 +61,11 @@ export const denied = new Set(["UnauthorizedOperation", "AccessDenied", "AccessD
 
 export function isDenied(error: unknown): boolean {
   return denied.has(codeOf(error)) || (error instanceof ExpectedError && denied.has(codeOf(error.cause)));
+}
+
+/** Resolves to undefined if IAM denies the call. */
+export function unlessDenied<T>(call: Promise<T>): Promise<T | undefined> {
+  return ignoreError(isDenied, call);
 }
 
 const throttling = new Set([

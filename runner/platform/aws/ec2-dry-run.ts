@@ -1,6 +1,6 @@
 import type { Instance } from "@aws-sdk/client-ec2";
 import { exitCodes, messageOf } from "../../core/index.ts";
-import { changesNothing, codeOf, DryRunIgnored, isDenied, isLook, missingRight } from "./api.ts";
+import { changesNothing, codeOf, DryRunIgnored, isDenied, isLook, missingRight, unlessDenied } from "./api.ts";
 import type { Ec2Connection, FilterMap } from "./ec2-connection.ts";
 import { questionsAbout, takeBack, unmarkedQuestion, type Examples, type Launch } from "./ec2-dry-run-questions.ts";
 
@@ -124,15 +124,6 @@ export function dryRunCalls({ sdk, client, send, describe }: Ec2Connection): Ec2
       };
     },
   };
-}
-
-async function unlessDenied<T>(lookup: Promise<T>): Promise<T | undefined> {
-  try {
-    return await lookup;
-  } catch (error) {
-    if (isDenied(error)) return undefined;
-    throw error;
-  }
 }
 
 function isRefused(answer: DryRun): boolean {

@@ -6,6 +6,7 @@ import {
   commandLines,
   exitCodes,
   ExpectedError,
+  ignoreError,
   jsonOf,
   messageOf,
   type Clock,
@@ -121,13 +122,8 @@ export async function allPages<T>(
 }
 
 /** The result of a call; undefined if it fails with this error code. */
-export async function ignoring<T>(code: string, call: Promise<T>): Promise<T | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (codeOf(error).startsWith(code)) return undefined;
-    throw error;
-  }
+export function ignoring<T>(code: string, call: Promise<T>): Promise<T | undefined> {
+  return ignoreError((error) => codeOf(error).startsWith(code), call);
 }
 
 export function tagsOf(

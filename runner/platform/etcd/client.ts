@@ -1,4 +1,4 @@
-import { ExpectedError, shortName, type Clock, type EtcdAlarm, type Mask } from "../../core/index.ts";
+import { ExpectedError, shortName, type Clock, type EtcdAlarm, type EtcdMember, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { DnsClient } from "../network.ts";
 import { etcdDialler } from "./connection.ts";
@@ -11,14 +11,7 @@ import { storeBelow, type EtcdStore } from "./store.ts";
 
 const lookEveryMs = 25;
 
-export interface EtcdListed {
-  /** Hexadecimal. */
-  readonly id: string;
-  readonly name: string;
-  readonly learner: boolean;
-  readonly clientUrls: readonly string[];
-  readonly peerUrls?: readonly string[];
-}
+export type EtcdListed = Pick<EtcdMember, "id" | "name" | "learner" | "clientUrls" | "peerUrls">;
 
 /** What a member's store holds up to a revision, as one number. */
 export interface EtcdHash {

@@ -8,10 +8,9 @@ import {
   type Interceptor,
 } from "@grpc/grpc-js";
 import { Etcd3, type IDuplexStream, type IOptions, type IWatchRequest, type IWatchResponse } from "etcd3";
-import type { Clock } from "../../core/index.ts";
 import { nameOf, portOf } from "../network.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
-import type { TlsFiles } from "./session.ts";
+import type { GrpcSessionInput, TlsFiles } from "./session.ts";
 
 /** The library's raw calls, without those that only session.ts makes. */
 interface LibraryClient extends Pick<Etcd3, "auth" | "cluster" | "leaseClient"> {
@@ -85,23 +84,15 @@ let dials = 0;
 const noName = "etcd";
 
 /** The library has no option to check a certificate against an IP address, which is needed if the endpoint is one. */
-function channelCredentials({ endpoint, address, tls }: LibraryInput): ChannelCredentials {
+function channelCredentials({ endpoint, address, tls }: Omit<GrpcSessionInput, "port">): ChannelCredentials {
   if (endpoint.protocol !== "https:") return credentials.createInsecure();
   return credentials.createSsl(tls?.ca, tls?.key, tls?.cert, {
     checkServerIdentity: (_name, certificate) => checkServerIdentity(nameOf(endpoint) ?? address, certificate),
   });
 }
 
-interface LibraryInput {
-  readonly endpoint: URL;
-  readonly address: string;
-  readonly tls: TlsFiles | undefined;
-  readonly clock: Clock;
-  readonly userAgent: string;
-}
-
 /** All clients that are made from the same result share one connection. */
-function clientOptions(input: LibraryInput): IOptions {
+function clientOptions(input: Omit<GrpcSessionInput, "port">): IOptions {
   const { endpoint, address, tls, userAgent } = input;
   const host = address.includes(":") ? `[${address}]` : address;
   const checked = channelCredentials(input);
@@ -124,7 +115,7 @@ function clientOptions(input: LibraryInput): IOptions {
 }
 
 /** Connects on the first call. */
-export function libraryAt(input: LibraryInput): Library {
+export function libraryAt(input: Omit<GrpcSessionInput, "port">): Library {
   const { clock } = input;
   const clients = new Set<Etcd3>();
   let made: LibraryClient | undefined;

@@ -12,7 +12,7 @@ export interface TlsFiles {
   readonly key: Buffer | undefined;
 }
 
-interface GrpcSessionInput {
+export interface GrpcSessionInput {
   readonly endpoint: URL;
   /** Where to dial: one of the endpoint's addresses. */
   readonly address: string;

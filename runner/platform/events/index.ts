@@ -2,7 +2,6 @@
 export type {
   Backlog,
   BrokerState,
-  ClusterState,
   ControllerQuorum,
   EventLog,
   KeptTopics,

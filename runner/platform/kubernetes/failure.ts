@@ -4,6 +4,7 @@ import {
   DeadlineExceeded,
   exitCodes,
   ExpectedError,
+  ignoreError,
   jsonOf,
   messageOf,
   type ExitCode,
@@ -100,10 +101,7 @@ export function isForbidden(error: unknown): boolean {
 
 /** Undefined if these credentials may not read it. */
 export function unlessForbidden<T>(reading: Promise<T>): Promise<T | undefined> {
-  return reading.catch((error: unknown) => {
-    if (isForbidden(error)) return undefined;
-    throw error;
-  });
+  return ignoreError(isForbidden, reading);
 }
 
 /**
@@ -283,11 +281,6 @@ export function skewInWords(aheadMs: number): string | undefined {
 }
 
 /** The result of a call; undefined if its object doesn't exist. */
-export async function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (isGone(error)) return undefined;
-    throw error;
-  }
+export function unlessGone<T>(call: Promise<T>): Promise<T | undefined> {
+  return ignoreError(isGone, call);
 }

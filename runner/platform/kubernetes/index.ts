@@ -56,7 +56,7 @@ export { shrinkers } from "./watched.ts";
 export { deleteJob, jobProgress } from "./jobs.ts";
 export { answersFunction } from "./far-end.ts";
 export { containersOf, healthChecksOf } from "./objects.ts";
-export { worstSaid, type PodSays, type PodsClient } from "./pod-probing.ts";
+export { worstSaid, type PodSays } from "./pod-probing.ts";
 /** The API's own types, for code that changes single objects or needs more of them than drills do. */
 export type {
   V1Container,
@@ -79,7 +79,6 @@ export type {
   V1Service,
   V1StatefulSet,
   V1ValidatingWebhookConfiguration,
-  V2HorizontalPodAutoscaler,
 } from "@kubernetes/client-node";
 
 // Loaded on first use: most commands need none of it.

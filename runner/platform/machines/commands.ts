@@ -12,6 +12,7 @@ import {
   ExpectedError,
   hasCode,
   isProcessAlive,
+  killGroup,
   maskForProgram,
   messageOf,
   ownFolder,
@@ -305,15 +306,6 @@ export function connectCommands({
 
     unmark: (key) => rm(fileOf(key), { force: true }),
   };
-}
-
-function killGroup(leader: number): void {
-  try {
-    process.kill(-leader, "SIGKILL");
-  } catch (error) {
-    // It is empty, or has only zombies or another user's processes.
-    if (!hasCode(error, "ESRCH") && !hasCode(error, "EPERM")) throw error;
-  }
 }
 
 async function isRunnable(path: string): Promise<boolean> {

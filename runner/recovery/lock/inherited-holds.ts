@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writtenIn } from "../../../scenarios/schema.ts";
-import { hasCode, ownFolder, privateFolder, type Clock } from "../../core/index.ts";
+import { hasCode, ignoreError, ownFolder, privateFolder, type Clock } from "../../core/index.ts";
 import { platformKey, type Environment } from "../../environment/index.ts";
 import { StoreUnavailable, type World } from "../../platform/index.ts";
 import { holdFile } from "./file-store.ts";
@@ -80,10 +80,7 @@ function whileHeld(place: HoldPlace): HoldPlace {
   let mayBeHeld = true;
   const read = async (): Promise<Hold | undefined> => {
     if (!mayBeHeld) return undefined;
-    const hold = await place.read().catch((error: unknown) => {
-      if (!(error instanceof StoreUnavailable)) throw error;
-      return undefined;
-    });
+    const hold = await ignoreError((error) => error instanceof StoreUnavailable, place.read());
     mayBeHeld = hold !== undefined;
     return hold;
   };

@@ -1,8 +1,9 @@
 import { hash } from "node:crypto";
-import { accessSync, constants, existsSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import {
   ExpectedError,
+  isWritable,
   messageOf,
   notOurs,
   ownFolder,
@@ -95,15 +96,6 @@ function lockFolder(variables: NodeJS.ProcessEnv): string {
   const locks = join(folder, ".locks");
   mkdirSync(locks, privateFolder);
   return locks;
-}
-
-function isWritable(folder: string): boolean {
-  try {
-    accessSync(folder, constants.W_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function namesIn(folder: string): string[] {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { shortName } from "../../../core/index.ts";
+import { allFinished, shortName } from "../../../core/index.ts";
 import { defineFault, pickGroupNames, type ObserveContext, type TaggedResource } from "../../../kinds/index.ts";
 import { awsCommand, unitsOf, type Activity, type AutoScalingClient } from "../../../platform/index.ts";
 import {
@@ -211,8 +211,7 @@ export default defineFault({
       ...(exclusion ? [restoreZone({ ...exclusion, marks }, context)] : []),
       ...(groups.length > 0 || !exclusion ? [restoreTemplates(context.state, context)] : []),
     ];
-    await Promise.allSettled(parts);
-    return (await Promise.all(parts)).join("; ");
+    return (await allFinished(parts)).join("; ");
   },
 
   leavesTrace: true,

@@ -1,4 +1,4 @@
-import { ExpectedError, shortName, type Group } from "../../../core/index.ts";
+import { ExpectedError, ignoreError, shortName, type Group } from "../../../core/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import { codeOf, type AutoScalingClient, type Ec2Client } from "../../../platform/index.ts";
 import { alreadyTagged, ownershipTagKeys } from "../../../undoing/index.ts";
@@ -55,23 +55,14 @@ export async function unrestorableTemplates(
     const marked = own.map(({ tags }) => alreadyTagged(what, tags)).find((text) => text !== undefined);
     if (marked !== undefined) return [marked];
     if (own[0]) return [`${what} is ${own[0].name}, a temporary template of another fault: end that fault first`];
-    return (await isThere(ec2, id, version))
+    const isNotFound = (error: unknown): boolean => codeOf(error).includes("NotFound");
+    return (await ignoreError(isNotFound, ec2.launchBasics(id, version)))
       ? []
       : [
           `${what} has no version ${version}, so it could not be restored; if a run has just ended, AWS may still be reporting stale data: try again in a few minutes`,
         ];
   });
   return (await Promise.all(found)).flat();
-}
-
-async function isThere(ec2: Ec2Client, template: string, version: string): Promise<boolean> {
-  try {
-    await ec2.launchBasics(template, version);
-    return true;
-  } catch (error) {
-    if (!codeOf(error).includes("NotFound")) throw error;
-    return false;
-  }
 }
 
 const namePrefix = "firedrill-";

@@ -1,6 +1,5 @@
 /** How a partition, an isolation or a reboot is verified. EC2 reports the machines as running throughout. */
-import { z } from "zod";
-import type { Inventory, Target } from "../../../core/index.ts";
+import { portNumber, type Inventory, type Target } from "../../../core/index.ts";
 import type { ActiveCheck, MissingTarget, PlanContext } from "../../../kinds/index.ts";
 import { MachineUnreachable, type MachineRef, type World } from "../../../platform/index.ts";
 import { refOfMachine } from "../../undo-records.ts";
@@ -20,10 +19,7 @@ export type Evidence = etcd.MemberEvidence | BootEvidence | SourceEvidence;
 /** The context of a fault whose state has the evidence from {@link planVerification}, unless there was none. */
 export type EvidenceContext = CheckContext & { readonly state: { readonly evidence?: Evidence | undefined } };
 
-export const portSchema = z
-  .int()
-  .min(1)
-  .max(65_535)
+export const portSchema = portNumber
   .optional()
   .describe(
     "A TCP port that the machines listen on, to verify that they stop answering and recover. It is not checked if etcd members or, for a reboot, boot ids can show the effect",

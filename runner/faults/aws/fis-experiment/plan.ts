@@ -28,7 +28,7 @@ import { planRestarts } from "../evidence/verification.ts";
 import { isReplaced, lostByStopping } from "../instances/stopped-instances.ts";
 import { isInScope } from "../managed-services/managed.ts";
 import { podsIn, subnetBystanders } from "../subnets/subnet-bystanders.ts";
-import { protectedOnes, termination, volumesLostToo } from "../instances/termination.ts";
+import { fewNames, protectedOnes, termination, volumesLostToo } from "../instances/termination.ts";
 import { breaks, lasts, onlyStopsAndReboots, scopes, stepsOf, whyRefused, type ResourceClass } from "./actions.ts";
 import { baselineOf } from "./effects.ts";
 import { beginsWithinMs, candidateTags, type ExperimentState, type PlannedStep } from "./experiment.ts";
@@ -44,11 +44,6 @@ type Spec = FaultSpec & FisSettings;
 const unique = <T extends { readonly id: string }>(all: readonly T[]): T[] => [
   ...new Map(all.map((one) => [one.id, one])).values(),
 ];
-const namesOf = (some: readonly { readonly name: string }[]): string =>
-  listed(
-    some.map(({ name }) => shortName(name)),
-    3,
-  );
 const resourcesOf = (steps: readonly ResolvedStep[], hits?: ResourceClass): Resource[] =>
   unique(steps.flatMap((step) => (step.hits === (hits ?? step.hits) ? step.resources : [])));
 const machinesOf = (steps: readonly ResolvedStep[]) =>
@@ -167,7 +162,7 @@ function outsideScope(steps: readonly ResolvedStep[], { inventory: { scope, grou
   return outside.length === 0
     ? []
     : [
-        `the template may choose ${namesOf(outside)}, outside aws.scope (${scope}); change the template, or widen the scope`,
+        `the template may choose ${fewNames(outside)}, outside aws.scope (${scope}); change the template, or widen the scope`,
       ];
 }
 
@@ -211,7 +206,7 @@ async function planMachines(spec: Spec, steps: readonly ResolvedStep[], { invent
       (stopped.length + rebooted.length === 0 ? "" : ", and starting the instances again") +
       (replaced.length === 0
         ? ""
-        : ` if they still exist; Auto Scaling treats a stopped instance as dead and replaces ${namesOf(replaced)}`),
+        : ` if they still exist; Auto Scaling treats a stopped instance as dead and replaces ${fewNames(replaced)}`),
     saysOfLosses:
       (stops.length === 0 ? "" : lostByStopping) +
       saysOfKeys(inventory.volumes.filter(({ attachment }) => stops.includes(attachment?.instanceId ?? ""))) +
@@ -219,7 +214,7 @@ async function planMachines(spec: Spec, steps: readonly ResolvedStep[], { invent
     objections: [
       ...(unselected.length > 0
         ? [
-            `the template may choose ${namesOf(unselected)}, which select does not match or this drill has already hit; change the template or select`,
+            `the template may choose ${fewNames(unselected)}, which select does not match or this drill has already hit; change the template or select`,
           ]
         : []),
       ...(await protectedOnes(stopped, ["disableApiStop"], world)),

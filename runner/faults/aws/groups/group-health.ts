@@ -4,8 +4,8 @@ import type { Environment } from "../../../environment/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import {
   awsCommand,
-  isDenied,
   replacingProcesses,
+  unlessDenied,
   usuallyNoticedMs,
   type RegisteredTarget,
 } from "../../../platform/index.ts";
@@ -38,10 +38,7 @@ export async function failedChecks(group: LiveGroup, { world, signal }: Reader):
 /** How long the group's load balancers may go on reporting a dead machine as healthy. */
 async function noticedWithinMs({ healthCheckedBy = [] }: LiveGroup, { world, signal }: Reader): Promise<number> {
   if (healthCheckedBy.length === 0) return 0;
-  const all = await (await world.loadBalancing()).targetGroups(signal).catch((error: unknown) => {
-    if (isDenied(error)) return [];
-    throw error;
-  });
+  const all = (await unlessDenied((await world.loadBalancing()).targetGroups(signal))) ?? [];
   return Math.max(...healthCheckedBy.map((arn) => all.find((one) => one.arn === arn)?.noticedMs ?? usuallyNoticedMs));
 }
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { poolOf, type Instance } from "../../../core/index.ts";
 import { defineFault, machineSelects, pickInstances, targetOf, type PlanContext } from "../../../kinds/index.ts";
-import { isDenied } from "../../../platform/index.ts";
+import { unlessDenied } from "../../../platform/index.ts";
 import { taggedRecord, undoWithinMs } from "../../../undoing/index.ts";
 import {
   instanceTags,
@@ -79,8 +79,5 @@ export default defineFault({
 async function mayBePersistent(picked: readonly Instance[], { world, signal }: PlanContext): Promise<string[]> {
   const ids = picked.filter((one) => one.isSpot && (one.group ?? poolOf(one)) === undefined).map(({ id }) => id);
   if (ids.length === 0) return [];
-  return (await world.ec2()).persistentSpot(ids, signal).catch((error: unknown) => {
-    if (isDenied(error)) return ids;
-    throw error;
-  });
+  return (await unlessDenied((await world.ec2()).persistentSpot(ids, signal))) ?? ids;
 }

@@ -2,6 +2,7 @@ import {
   commandLines,
   dataVolumes,
   forEachConcurrently,
+  listed,
   messageOf,
   poolOf,
   shortName,
@@ -232,4 +233,10 @@ export function volumesLostToo(instances: readonly Instance[], environment: Envi
           ),
       ),
   );
+}
+
+/** Lists the short names of machines or other resources, and only counts those after the first few. */
+export function fewNames(resources: readonly { readonly name: string }[]): string {
+  const names = resources.map(({ name }) => shortName(name));
+  return listed(names, 3);
 }

@@ -1,14 +1,5 @@
 // Which of Karpenter's node pools are kept out of a zone, and whether they may be.
-import {
-  advice,
-  commandLines,
-  count,
-  listed,
-  matchesPatterns,
-  nodePoolKey,
-  shortName,
-  type Instance,
-} from "../../../core/index.ts";
+import { advice, commandLines, count, matchesPatterns, nodePoolKey, type Instance } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { inCluster, type PlanContext, type RbacRule } from "../../../kinds/index.ts";
 import {
@@ -23,6 +14,7 @@ import {
   type NodePool,
 } from "../../../platform/index.ts";
 import { alreadyAnnotated, denial } from "../../../undoing/index.ts";
+import { fewNames } from "../instances/termination.ts";
 import { chooseExclusion, zoneIdLabel } from "./node-pool-exclusion.ts";
 import { nodePoolNames, type NodePoolsRecord } from "./node-pools.ts";
 
@@ -44,11 +36,6 @@ export interface NodePoolsPlan {
 
 const instead = "or use instance-terminate, which lets Karpenter launch in the zone again";
 const nameOf = ({ metadata }: NodePool): string => metadata!.name!;
-const namesOf = (machines: readonly Instance[]): string =>
-  listed(
-    machines.map(({ name }) => shortName(name)),
-    3,
-  );
 
 /**
  * Any pool of a cluster may launch a node for the pods that were lost, so all are kept out of the zone, as far as the
@@ -68,7 +55,7 @@ export async function planNodePools(
   if (noAccess)
     return {
       objections: [
-        `Karpenter would replace ${namesOf(nodes)} in ${zone} unless its node pools are changed, but ${noAccess}`,
+        `Karpenter would replace ${fewNames(nodes)} in ${zone} unless its node pools are changed, but ${noAccess}`,
       ],
     };
 
@@ -83,7 +70,7 @@ export async function planNodePools(
   if (strangers.length > 0)
     return {
       objections: [
-        `the cluster of context ${world.environment.kubernetes!.context} has no NodeClaim (karpenter.sh/v1) for ${namesOf(strangers)}, so their node pools can't be kept out of ${zone}; select one cluster's machines by the tag eks:eks-cluster-name, ${instead}`,
+        `the cluster of context ${world.environment.kubernetes!.context} has no NodeClaim (karpenter.sh/v1) for ${fewNames(strangers)}, so their node pools can't be kept out of ${zone}; select one cluster's machines by the tag eks:eks-cluster-name, ${instead}`,
       ],
     };
 

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, listed, Refused } from "../../../core/index.ts";
+import { allFinished, ExpectedError, listed, Refused } from "../../../core/index.ts";
 import type {
   ActiveCheck,
   ByHandContext,
@@ -208,11 +208,6 @@ async function hasStaleDrift(ref: PoolRef, zone: string, context: FaultContext):
   return machines.some(({ state }) => state !== "shutting-down" && state !== "terminated");
 }
 
-/** Runs every step, even if one fails, and then throws the first error. */
-async function forEachPool(pools: readonly PoolRef[], step: (ref: PoolRef) => Promise<void>): Promise<void> {
-  for (const result of await Promise.allSettled(pools.map(step))) if (result.status === "rejected") throw result.reason;
-}
-
 /** Removes our two entries and nothing else: first the requirement, then the budget once nothing drifts because of it. */
 export async function restoreNodePools({ zone, pools }: NodePoolsRecord, context: UndoContext): Promise<string> {
   const { fault, world, clock, signal } = context;
@@ -227,7 +222,7 @@ export async function restoreNodePools({ zone, pools }: NodePoolsRecord, context
     (isOwn(pool, fault, context) || isExcluded(pool) || isPaused(pool));
   const claims = await listNodeClaims(client, { zone, signal });
   const restored: string[] = [];
-  await forEachPool(pools, async (ref) => {
+  const restore = async (ref: PoolRef): Promise<void> => {
     let pool: NodePool | undefined;
     // A patch that was abandoned may still arrive.
     await lookUntilFound(clock, signal, async () => [(pool = await findPool(ref, context))].filter(isOurs));
@@ -246,7 +241,8 @@ export async function restoreNodePools({ zone, pools }: NodePoolsRecord, context
     await changePool(ref, { paused: false, annotations: noAnnotations }, context);
     context.progress?.done(`node pool ${ref.name}`);
     restored.push(ref.name);
-  });
+  };
+  await allFinished(pools.map(restore));
   if (restored.length === 0) return "no node pool to restore";
   return `${nodePoolNames(restored)} can launch in ${zone} again`;
 }

@@ -7,6 +7,7 @@ import {
   leaderOf,
   machineSelects,
   matchesLeadership,
+  matchesZone,
   matchMembers,
   nodeInventoryRules,
   pickFrom,
@@ -125,11 +126,7 @@ async function matchPodMembers(
     .sort(byMemberId)
     .flatMap((member) => inPod(member, cluster, inventory))
     .filter(({ member }) => matchesLeadership(member, select, leader))
-    .filter(
-      ({ zone }) =>
-        (select.zone === undefined || zone === select.zone) &&
-        (select.notZone === undefined || zone !== select.notZone),
-    )
+    .filter(({ zone }) => matchesZone(zone, select))
     .filter(
       ({ member, pod }) =>
         select.names === undefined ||

@@ -24,27 +24,18 @@ import {
   membersByPod,
   meshFacts,
   podMeshOf,
-  resources,
   type ChaosKind,
   type KubernetesClient,
   type KubernetesObject,
   type ObjectRef,
   type PodRef,
-  type V1Pod,
   type World,
 } from "../../../platform/index.ts";
 import { isAllInjected, isForced, phaseOf, readChaos, stillOpen, type ChaosObject } from "./chaos-mesh-status.ts";
-import {
-  annotationMarks,
-  isOwn,
-  lookUntilFound,
-  retry,
-  withoutMarks,
-  type TagContext,
-} from "../../../undoing/index.ts";
+import { annotationMarks, isOwn, lookUntilFound, withoutMarks, type TagContext } from "../../../undoing/index.ts";
 import { objectName, requireAdmitted } from "../../undo-records.ts";
 import { createOwned } from "../objects/create.ts";
-import { podNames, podRefSchema, readPod, refOfPod, seenToEnd } from "../objects/pods.ts";
+import { podNames, podRefSchema, readPod, readPodWithRetry, refOfPod, seenToEnd } from "../objects/pods.ts";
 
 const record = z.strictObject({
   chaos: z.enum(chaosKinds),
@@ -180,10 +171,7 @@ export default defineFault({
     const { state } = context;
     const client = await context.world.kubernetes();
     // Chaos Mesh selects pods by name, and a new pod may have taken a name since planning.
-    const [pods, peers] = [
-      await stillThere(state.pods, client, context),
-      await stillThere(state.peers, client, context),
-    ];
+    const [pods, peers] = [await stillThere(state.pods, context), await stillThere(state.peers, context)];
     context.spareTargets(
       [...state.pods, ...state.peers]
         .filter((pod) => !pods.includes(pod) && !peers.includes(pod))
@@ -239,7 +227,7 @@ export default defineFault({
       return object && isOwn(object, fault, context) ? [object] : [];
     });
     if (!own && (await client.find(ref, { signal }))) throw new Error(withoutMarks(what));
-    if (!kills(state)) await tellGone(state.pods, client, context);
+    if (!kills(state)) await tellGone(state.pods, context);
     if (!own) {
       if (!kills(state)) context.hadEnded?.(`${what} was deleted by someone else`);
       return `nothing to delete: this run has no ${state.chaos}`;
@@ -337,18 +325,13 @@ function selecting(pods: readonly PodRef[]) {
   };
 }
 
-async function stillThere(pods: readonly PodRef[], client: KubernetesClient, context: FaultContext): Promise<PodRef[]> {
-  const { signal } = context;
-  const live = await Promise.all(
-    pods.map(({ namespace, name }) =>
-      retry(context, () => client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal })),
-    ),
-  );
-  return pods.filter(({ uid }, index) => live[index]?.metadata?.uid === uid);
+async function stillThere(pods: readonly PodRef[], context: FaultContext): Promise<PodRef[]> {
+  const live = await Promise.all(pods.map((pod) => readPodWithRetry(pod, context)));
+  return pods.filter((_pod, index) => live[index]);
 }
 
-async function tellGone(pods: readonly PodRef[], client: KubernetesClient, context: FaultContext): Promise<void> {
-  const there = await stillThere(pods, client, context);
+async function tellGone(pods: readonly PodRef[], context: FaultContext): Promise<void> {
+  const there = await stillThere(pods, context);
   for (const pod of pods) if (!there.includes(pod)) context.notAsBefore?.(`pod ${pod.name} no longer exists`);
 }
 

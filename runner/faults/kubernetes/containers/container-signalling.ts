@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, type Pod, type Target } from "../../../core/index.ts";
+import { allFinished, count, type Pod, type Target } from "../../../core/index.ts";
 import {
   inNamespaces,
   inventoryRules,
@@ -32,7 +32,7 @@ import {
   noSuchContainer,
   readPod,
 } from "../objects/pods.ts";
-import { allFinished, helperStartMs } from "./ephemeral-containers.ts";
+import { helperStartMs } from "./ephemeral-containers.ts";
 import { byExec } from "./signal-by-exec.ts";
 import { fromEphemeralContainer } from "./signal-from-ephemeral.ts";
 import { fromNode } from "./signal-from-node.ts";

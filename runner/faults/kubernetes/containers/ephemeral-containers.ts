@@ -105,12 +105,6 @@ export function helpersIn({ spec, status }: V1Pod, prefix: string) {
     }));
 }
 
-/** Fails only once every call has ended, so that none overtakes the undo. */
-export async function allFinished<T>(calls: readonly Promise<T>[]): Promise<T[]> {
-  await Promise.allSettled(calls);
-  return Promise.all(calls);
-}
-
 export async function runIn(
   container: string,
   { namespace, name: pod }: PodRef,

@@ -3,11 +3,10 @@ import { quoted } from "../../../../scenarios/shell.ts";
 import { ExpectedError } from "../../../core/index.ts";
 import type { FaultContext, ObserveContext } from "../../../kinds/index.ts";
 import { deletePodsByHand, observerImage, type V1Container, type V1Pod, type World } from "../../../platform/index.ts";
-import { retry } from "../../../undoing/index.ts";
 import { mainProcessIn, mainProcessScript, resumeScript, runtimeIdOf, signalScript } from "./container-cgroup.ts";
 import { isShieldedFrom } from "./container-processes.ts";
 import { helpersIn, launchHelper, runIn, subresource, tryHelper } from "./ephemeral-containers.ts";
-import { containerOf, readPod } from "../objects/pods.ts";
+import { containerOf, readPodWithRetry } from "../objects/pods.ts";
 import { timerSeconds, type SignalTarget, type SignalWay } from "./signal-way.ts";
 
 /**
@@ -156,7 +155,7 @@ async function startHelper(target: SignalTarget, seconds: number, context: Fault
 async function addHelper(target: SignalTarget, options: HelperOptions, context: FaultContext) {
   const { world } = context;
   const read = async (): Promise<V1Pod> => {
-    const pod = await retry(context, () => readPod({ ...target, id: target.uid }, context));
+    const pod = await readPodWithRetry(target, context);
     if (pod && runtimeIdOf(pod, target.container) === target.runtimeId) return pod;
     throw new ExpectedError(`${target.container} of ${target.name} has exited`);
   };

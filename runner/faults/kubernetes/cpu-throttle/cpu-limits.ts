@@ -3,7 +3,6 @@ import { amountOf, isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import {
   isConflict,
   isGone,
-  resources,
   type CpuAmounts,
   type KubernetesClient,
   type PodRef,
@@ -11,7 +10,7 @@ import {
 } from "../../../platform/index.ts";
 import { retry } from "../../../undoing/index.ts";
 import type { ContainerRef } from "../containers/container-processes.ts";
-import { containerOf, containerStatusOf, noSuchContainer } from "../objects/pods.ts";
+import { containerOf, containerStatusOf, noSuchContainer, readPodWithRetry } from "../objects/pods.ts";
 
 /** The kernel's minimum quota, 1 ms per 100 ms: a kubelet never sets a lower limit. */
 const leastMilli = 10;
@@ -146,7 +145,7 @@ export async function resizeFrom(
   const { namespace, name, uid, container } = ref;
   const { signal, clock } = context;
   for (;;) {
-    const pod = await readExactPod(client, ref, context);
+    const pod = await readPodWithRetry(ref, context);
     if (!pod) return { gone: true };
     const limit = containerOf(pod, container)?.resources?.limits?.["cpu"];
     const { resourceVersion, generation } = pod.metadata!;
@@ -161,7 +160,7 @@ export async function resizeFrom(
       );
       return { resized: { ...ref, limit: to.limit, generation: changed.metadata?.generation } };
     } catch (error) {
-      if (isGone(error) && !(await readExactPod(client, ref, context))) return { gone: true };
+      if (isGone(error) && !(await readPodWithRetry(ref, context))) return { gone: true };
       if (!isConflict(error)) throw error;
     }
     await clock.sleep(again.everyMs, signal);
@@ -174,7 +173,6 @@ export async function resizeFrom(
  * @throws Error when the kubelet reports it as infeasible, or reports nothing within `forMs`; the signal's reason
  */
 export async function untilInForce(
-  client: KubernetesClient,
   { limit, generation, ...ref }: Resize,
   forMs: number,
   context: FaultContext,
@@ -182,7 +180,7 @@ export async function untilInForce(
   const { clock, signal, stopping } = context;
   const untilMs = clock.now() + forMs;
   for (;;) {
-    const pod = await readExactPod(client, ref, context);
+    const pod = await readPodWithRetry(ref, context);
     if (!pod || isOver(pod) || isSameCpu(limitInForce(pod, ref.container), limit)) break;
     const obstacle = resizeObstacle(pod, generation);
     const waits = `${ref.name}: the CPU limit of ${limit} for ${ref.container} has not been applied: ${obstacle?.text ?? "its kubelet has not reported on it"}`;
@@ -195,18 +193,6 @@ export async function untilInForce(
 }
 
 const isOver = ({ status }: V1Pod): boolean => isTerminalPhase(status?.phase);
-
-/** This exact pod; undefined if it is gone or was replaced by one with the same name. */
-async function readExactPod(
-  client: KubernetesClient,
-  { namespace, name, uid }: PodRef,
-  context: FaultContext,
-): Promise<V1Pod | undefined> {
-  const pod = await retry(context, () =>
-    client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }),
-  );
-  return pod?.metadata?.uid === uid ? pod : undefined;
-}
 
 /** The time between two readings: several scheduler periods of 100 ms each. */
 const betweenMs = 1_000;

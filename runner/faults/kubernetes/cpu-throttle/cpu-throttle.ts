@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { share } from "../../../../scenarios/select.ts";
-import { messageOf, type Pod } from "../../../core/index.ts";
+import { ignoreError, messageOf, type Pod } from "../../../core/index.ts";
 import { defineFault, inNamespaces, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
 import {
   applicationOf,
@@ -116,7 +116,7 @@ export default defineFault({
     };
     await marks.annotatePods(context, { goneBefore: "it could be throttled", afterEach: resize });
     context.allMarked?.();
-    for (const one of asked) await untilInForce(client, one, kubeletMs, context);
+    for (const one of asked) await untilInForce(one, kubeletMs, context);
   },
 
   /**
@@ -134,10 +134,8 @@ export default defineFault({
         if (!isSameCpu(limit, to.limit))
           return { id, active: false, says: `${container} of ${name} has a CPU limit of ${limit ?? "nothing"}` };
         const lowered = `${container} of ${name} has a CPU limit of ${to.limit}`;
-        const waits = await isThrottled({ namespace, pod: name, container }, context).catch((error: unknown) => {
-          if (isNotStarted(error) || isForbidden(error)) return undefined;
-          throw error;
-        });
+        const isUnreadable = (error: unknown): boolean => isNotStarted(error) || isForbidden(error);
+        const waits = await ignoreError(isUnreadable, isThrottled({ namespace, pod: name, container }, context));
         if (waits === undefined)
           return { id, active: true, partly: true, says: `${lowered}, but its throttling statistics can't be read` };
         return {
@@ -161,7 +159,7 @@ export default defineFault({
         context.hadEnded?.(`the CPU limit of ${name} was restored to ${original.limit} by someone else`);
       const done = await resizeFrom(client, { namespace, name, uid, container }, to, original, context);
       context.progress?.done(uid);
-      if ("resized" in done) await untilInForce(client, done.resized, kubeletMs, context);
+      if ("resized" in done) await untilInForce(done.resized, kubeletMs, context);
       if ("gone" in done) said.push(`${name} is gone`);
       else {
         await marks.remove({ ref }, context);

@@ -21,6 +21,7 @@ import {
   podTarget,
   requireOnCluster,
   type ActiveCheck,
+  type FaultContext,
   type FaultDefinition,
   type InjectContext,
   type ObserveContext,
@@ -197,6 +198,11 @@ export async function readPod(
   const client = await world.kubernetes();
   const pod = await client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal });
   return pod?.metadata?.uid === id ? pod : undefined;
+}
+
+/** Like {@link readPod}, but retries while the API fails in a way that may pass. */
+export function readPodWithRetry({ namespace, name, uid }: PodRef, context: FaultContext): Promise<V1Pod | undefined> {
+  return retry(context, () => readPod({ namespace, name, id: uid }, context));
 }
 
 /** Whether a pod has ended. One that a finalizer keeps in the API counts once it is no longer ready. */

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import { Refused, shortName, type Target } from "../../../core/index.ts";
+import { allFinished, Refused, shortName, type Target } from "../../../core/index.ts";
 import {
   defineFault,
   machineSelects,
@@ -247,8 +247,7 @@ export function changesMachines<Schema extends z.ZodObject, Settings extends Val
         };
         return context.strike(hitAt(place), () => machines.begin(place.machine, change, { signal }));
       });
-      const failed = (await Promise.allSettled(begun)).find((one) => one.status === "rejected");
-      if (failed) throw failed.reason;
+      await allFinished(begun);
     },
 
     async isActive(_settings, context) {

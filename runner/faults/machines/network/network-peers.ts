@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { selectSchema, zoneKeys, type Select } from "../../../../scenarios/select.ts";
-import { ExpectedError, shortName, type Instance, type Target } from "../../../core/index.ts";
+import { ExpectedError, portNumber, shortName, type Instance, type Target } from "../../../core/index.ts";
 import {
   describeSelect,
   machinesIn,
@@ -29,7 +29,7 @@ export const peersSchema = z.strictObject({
 });
 type PeersSelect = z.output<typeof peersSchema>;
 
-export const portsSchema = z.array(z.int().min(1).max(65_535)).min(1);
+export const portsSchema = z.array(portNumber).min(1);
 
 interface Peers {
   /** Their addresses, or a name that the machines can resolve if that is all the environment file gives. */

@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { commandLines, shortName } from "../../../core/index.ts";
+import { commandLines, portNumber, shortName } from "../../../core/index.ts";
 import type { MissingTarget, ObserveContext } from "../../../kinds/index.ts";
 import {
   asRoot,
@@ -14,12 +14,7 @@ import {
 import { describesTree, lacksOnlySomePorts, readTree, mainPids, whyNotBack, type Footprint } from "./process-tree.ts";
 
 const processShape = {
-  port: z
-    .int()
-    .min(1)
-    .max(65_535)
-    .optional()
-    .describe("The process that listens on this TCP port, and its descendants"),
+  port: portNumber.optional().describe("The process that listens on this TCP port, and its descendants"),
   unit: z
     .string()
     .min(1)

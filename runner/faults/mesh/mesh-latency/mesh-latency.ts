@@ -10,9 +10,16 @@ import {
   podTarget,
   type FaultContext,
 } from "../../../kinds/index.ts";
-import { kubectl, resources, type KubernetesClient, type PodRef, type V1Pod } from "../../../platform/index.ts";
-import { annotationMarks, ifUnchanged, retry, waitUntil } from "../../../undoing/index.ts";
-import { pickDaemons, podNames, podRefSchema, readPod, refOfPod } from "../../kubernetes/objects/pods.ts";
+import { kubectl, resources, type PodRef, type V1Pod } from "../../../platform/index.ts";
+import { annotationMarks, ifUnchanged, waitUntil } from "../../../undoing/index.ts";
+import {
+  pickDaemons,
+  podNames,
+  podRefSchema,
+  readPod,
+  readPodWithRetry,
+  refOfPod,
+} from "../../kubernetes/objects/pods.ts";
 import { preflightMarks } from "../../kubernetes/objects/dry-runs.ts";
 
 /**
@@ -46,18 +53,11 @@ function asksFor({ metadata }: V1Pod): string | undefined {
 }
 
 /** Waits until the proxy confirms this delay (undefined: no delay), or the pod is gone; throws after {@link proxyMs}. */
-async function untilInForce(
-  client: KubernetesClient,
-  { namespace, name, uid }: PodRef,
-  delay: string | undefined,
-  context: FaultContext,
-): Promise<void> {
-  const otherwise = `${name}: its proxy has not confirmed that it ${delay === undefined ? "has stopped delaying requests" : "is delaying requests"} (annotation ${delayKeys.inForce})`;
+async function untilInForce(ref: PodRef, delay: string | undefined, context: FaultContext): Promise<void> {
+  const otherwise = `${ref.name}: its proxy has not confirmed that it ${delay === undefined ? "has stopped delaying requests" : "is delaying requests"} (annotation ${delayKeys.inForce})`;
   await waitUntil(context, proxyMs, otherwise, async () => {
-    const pod = await retry(context, () =>
-      client.find<V1Pod>({ resource: resources.pods, namespace, name }, { signal: context.signal }),
-    );
-    return pod?.metadata?.uid !== uid || pod.metadata.annotations?.[delayKeys.inForce] === delay;
+    const pod = await readPodWithRetry(ref, context);
+    return !pod || pod.metadata?.annotations?.[delayKeys.inForce] === delay;
   });
 }
 
@@ -138,14 +138,13 @@ export default defineFault({
 
   async inject(_settings, context) {
     const { delay } = context.state;
-    const client = await context.world.kubernetes();
     const annotated = await marks.annotatePods(context, {
       annotations: { [delayKeys.delay]: delay },
       strikes: true,
       goneBefore: "the delay could be set",
     });
     context.allMarked?.();
-    for (const pod of annotated) await untilInForce(client, pod, delay, context);
+    for (const pod of annotated) await untilInForce(pod, delay, context);
   },
 
   /** What the proxy itself reports; the drill's probes measure whether requests really take longer. */
@@ -190,7 +189,7 @@ export default defineFault({
     for (const one of own) {
       const { name, uid } = one.entry;
       const isOurs = ours.includes(one);
-      if (isOurs) await untilInForce(client, one.entry, undefined, context);
+      if (isOurs) await untilInForce(one.entry, undefined, context);
       const stillThere = (await client.find<V1Pod>(one.ref, { signal }))?.metadata?.uid === uid;
       if (stillThere) await marks.remove(one, context);
       if (stillThere && !isOurs) context.notAsBefore?.(`${name} has a delay set by someone else`);

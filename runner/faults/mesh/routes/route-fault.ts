@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { share } from "../../../../scenarios/select.ts";
-import { messageOf } from "../../../core/index.ts";
+import { messageOf, portNumber } from "../../../core/index.ts";
 import {
   inNamespaces,
   inventoryRules,
@@ -62,10 +62,7 @@ export const routeShape = {
     .default("20%")
     .describe("The share of the requests, a whole percentage from 5%"),
   service: z.string().min(1).optional().describe("The name of the Service, if the workload has several"),
-  port: z
-    .int()
-    .min(1)
-    .max(65_535)
+  port: portNumber
     .optional()
     .describe("The Service's port, if it has several. If an existing route also covers other ports, those are hit too"),
   path: z

@@ -4,7 +4,7 @@
  */
 import { isIP } from "node:net";
 import { z } from "zod";
-import { count, ExpectedError, messageOf, type Pod } from "../../../core/index.ts";
+import { allFinished, count, ExpectedError, messageOf, type Pod } from "../../../core/index.ts";
 import type {
   ActiveCheck,
   FaultDefinition,
@@ -24,7 +24,6 @@ import {
   type V1NetworkPolicy,
   type World,
 } from "../../../platform/index.ts";
-import { allFinished } from "../../kubernetes/containers/ephemeral-containers.ts";
 import { connects } from "../../kubernetes/policies/network-policies.ts";
 import { readPod } from "../../kubernetes/objects/pods.ts";
 import {

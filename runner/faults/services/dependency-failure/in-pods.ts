@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { commandLines, type Pod } from "../../../core/index.ts";
+import { allFinished, commandLines, type Pod } from "../../../core/index.ts";
 import type { ActiveCheck, FaultDefinition } from "../../../kinds/index.ts";
 import {
   deletePodsByHand,
@@ -14,7 +14,6 @@ import {
 import { annotationMarks } from "../../../undoing/index.ts";
 import { preflightMarks } from "../../kubernetes/objects/dry-runs.ts";
 import {
-  allFinished,
   breaksPodSecurity,
   helpersIn,
   helperStartMs,

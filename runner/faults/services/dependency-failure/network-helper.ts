@@ -7,9 +7,8 @@ import { ExpectedError } from "../../../core/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
 import { networkImage, type PodRef, type V1Container, type V1Pod } from "../../../platform/index.ts";
-import { retry } from "../../../undoing/index.ts";
 import { helpersIn, launchHelper, runIn } from "../../kubernetes/containers/ephemeral-containers.ts";
-import { readPod } from "../../kubernetes/objects/pods.ts";
+import { readPodWithRetry } from "../../kubernetes/objects/pods.ts";
 import { checkGroup, restoreScript } from "./scripts.ts";
 
 /** Names the table of rules, and starts the names of the helpers. */
@@ -60,7 +59,7 @@ export function helperSpec(key: string, number: number, image: string): V1Contai
 /** @returns its name, once it runs */
 export async function startHelper(pod: PodRef, key: string, context: FaultContext): Promise<string> {
   const read = async (): Promise<V1Pod> => {
-    const live = await retry(context, () => readPod({ ...pod, id: pod.uid }, context));
+    const live = await readPodWithRetry(pod, context);
     if (!live) throw new ExpectedError(`${pod.name} is gone`);
     return live;
   };

@@ -2,6 +2,7 @@ import { isIP } from "node:net";
 import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { positiveDuration } from "../../../../scenarios/values.ts";
+import { portNumber } from "../../../core/index.ts";
 import { bitRate } from "../../machines/network/packet-rules.ts";
 
 /** Names end up in scripts that run as root. */
@@ -24,7 +25,7 @@ const dependencySchema = z
       .describe("For pods: a Service in their namespace, or `namespace/name`"),
     host: hostSchema.optional().describe("A host name, which each target resolves for itself, or an address"),
     cidr: cidrSchema.optional().describe("A range of IPv4 or IPv6 addresses"),
-    port: z.int().min(1).max(65_535).optional().describe("Only this port; defaults to all"),
+    port: portNumber.optional().describe("Only this port; defaults to all"),
   })
   .refine(({ service, host, cidr }) => [service, host, cidr].filter((one) => one !== undefined).length === 1, {
     error: "give one of service, host and cidr",

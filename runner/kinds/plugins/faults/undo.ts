@@ -1,12 +1,12 @@
 /** Undoes a plugin's fault, in its run or after it. No other plugin is needed for that. */
 import { z } from "zod";
-import { ExpectedError, isProcessAlive, messageOf, type UndoRecord } from "../../../core/index.ts";
+import { ExpectedError, isProcessAlive, killGroup, messageOf, type UndoRecord } from "../../../core/index.ts";
 import type { FaultContext } from "../../fault-context.ts";
 import type { Fault } from "../../fault.ts";
 import { checkRecordedFault } from "../../lifecycle/check.ts";
 import { notBegun, undoOf } from "../../lifecycle/undo.ts";
 import type { FaultTarget } from "../../plugin.ts";
-import { describePlugin, killGroup } from "../plugin-process.ts";
+import { describePlugin } from "../plugin-process.ts";
 import { copyOf, readCode, whatChanged } from "./code.ts";
 import { defineRemoteFault } from "./definition.ts";
 import { markerPath, readMarker, undone, writeMarker, type Marker } from "./markers.ts";

@@ -1,6 +1,13 @@
 import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
-import { matchesPattern, messageOf, NothingSelected, type Answer, type EcsService } from "../../../core/index.ts";
+import {
+  ignoreError,
+  matchesPattern,
+  messageOf,
+  NothingSelected,
+  type Answer,
+  type EcsService,
+} from "../../../core/index.ts";
 import { defineProbe, describeSelect, hasDefaultInterval, type HitTarget } from "../../../kinds/index.ts";
 import { isNotServed, managedReadActions, type World } from "../../../platform/index.ts";
 import { endsItsTasks } from "../../../targets/index.ts";
@@ -104,10 +111,7 @@ function isCutOff(zone: string, down: ReadonlyMap<string, HitTarget>): boolean {
 }
 
 async function listTasks(world: World) {
-  return (await world.ecs()).list().catch((error: unknown) => {
-    if (isNotServed(error)) return [];
-    throw error;
-  });
+  return (await ignoreError(isNotServed, (await world.ecs()).list())) ?? [];
 }
 
 const fullName = ({ cluster, name }: EcsService): string => `${cluster}/${name}`;

@@ -9,7 +9,7 @@ import {
   type Instance,
   type Target,
 } from "../../../core/index.ts";
-import { defineProbe, describeSelect, matchInstances } from "../../../kinds/index.ts";
+import { defineProbe, describeSelect, matchesZone, matchInstances } from "../../../kinds/index.ts";
 import type { PlatformView } from "../../../platform/index.ts";
 import { ShrunkPools } from "./shrunk-pools.ts";
 import { namesOf } from "../../counts.ts";
@@ -49,8 +49,7 @@ export default defineProbe({
     const select = spec.select ?? {};
     const platform = requirePlatform(context);
     const first = platform.latest() ?? { instances: [], groups: [] };
-    const inPlace = ({ zone }: Instance): boolean =>
-      (select.zone === undefined || zone === select.zone) && (select.notZone === undefined || zone !== select.notZone);
+    const inPlace = ({ zone }: Instance): boolean => matchesZone(zone, select);
     const before = first.instances.filter(
       (instance) => ["pending", "running"].includes(instance.state) && inPlace(instance),
     );

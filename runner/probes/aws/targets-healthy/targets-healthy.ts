@@ -13,8 +13,8 @@ import {
 } from "../../../core/index.ts";
 import { defineProbe, hasDefaultInterval } from "../../../kinds/index.ts";
 import {
-  isDenied,
   rateLimitOf,
+  unlessDenied,
   type LoadBalancingClient,
   type PlatformWatch,
   type RegisteredTarget,
@@ -60,11 +60,8 @@ export default defineProbe<{ atLeast?: AtLeast | undefined }>({
 
   async resolve(spec, { world }) {
     if (!world.environment.aws || !hasDefaultInterval(spec)) return { spec };
-    const all = await (await world.loadBalancing()).targetGroups().catch((error: unknown) => {
-      // The check of permissions reports that.
-      if (isDenied(error)) return [];
-      throw error;
-    });
+    // The check of permissions reports that.
+    const all = (await unlessDenied((await world.loadBalancing()).targetGroups())) ?? [];
     const { length } = selectTargetGroups(all, spec.select?.names, world);
     // A call a second is left for other probes and for faults.
     const perSecond = rateLimitOf("elasticloadbalancing", "DescribeTargetHealth").perSecond - 1;

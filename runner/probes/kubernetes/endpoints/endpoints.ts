@@ -12,7 +12,7 @@ import {
   throughServices,
   unrelatedServices,
 } from "../../../kinds/index.ts";
-import { namesOf } from "../../counts.ts";
+import { namesOf, worstOf } from "../../counts.ts";
 import { answerOf, countOf, Standings, type Standing } from "../watching/standing.ts";
 import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
 import { selectedPods } from "../../affected-by.ts";
@@ -92,15 +92,12 @@ export default defineProbe<{ atLeast: number }>({
 
     const judge = () => {
       standings.takeHits();
-      const found = watched.map((service) => ({
-        service: service.says,
-        ...judged(readyOf(service, slices.items.values(), standings), atLeast, standings.why),
-      }));
-      const bad = found.filter(({ value }) => value === "bad");
-      if (bad.length > 0)
-        return { value: "bad" as const, why: namesOf(bad.map(({ service, why }) => `${service}: ${why}`)) };
-      const unknown = found.find(({ value }) => value === "unknown");
-      return unknown ? { value: "unknown" as const, why: unknown.why! } : { value: "good" as const };
+      return worstOf(
+        watched.map((service) => {
+          const answer = judged(readyOf(service, slices.items.values(), standings), atLeast, standings.why);
+          return answer.value === "bad" ? { ...answer, why: `${service.says}: ${answer.why}` } : answer;
+        }),
+      );
     };
     const collections = [slices, nodes, ...[heartbeats, answers].filter((one) => one !== undefined)];
     return { streams: [watchedStream({ name, clock, timeoutMs, collections, judge, hit })], close: async () => {} };

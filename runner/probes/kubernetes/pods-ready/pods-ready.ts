@@ -19,6 +19,7 @@ import {
   inNamespaces,
   isOwnPod,
   labelSelectorOf,
+  matchesZone,
   matchPods,
   podNodesRule,
   workloadKey,
@@ -162,12 +163,11 @@ function zonesOf(nodes: Iterable<Pick<WatchedNode, "name" | "zone">>): Zones {
   return new Map([...nodes].map(({ name, zone }) => [name, zone]));
 }
 
-function matches(pod: WatchedPod, { labels = {}, node, zone, notZone }: Select, zones: Zones): boolean {
+function matches(pod: WatchedPod, select: Select, zones: Zones): boolean {
+  const { labels = {}, node } = select;
   if (isOwnPod(pod)) return false;
   if (node !== undefined && pod.node !== node) return false;
-  if (!matchesPatterns(pod.labels, labels)) return false;
-  const itsZone = zones.get(pod.node);
-  return (zone === undefined || itsZone === zone) && (notZone === undefined || itsZone !== notZone);
+  return matchesPatterns(pod.labels, labels) && matchesZone(zones.get(pod.node), select);
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);

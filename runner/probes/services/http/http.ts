@@ -11,7 +11,7 @@ import {
   requestShape,
 } from "../../../../scenarios/traffic.ts";
 import { percentage, rate } from "../../../../scenarios/values.ts";
-import { ExpectedError, type Answer } from "../../../core/index.ts";
+import { ExpectedError, portNumber, type Answer } from "../../../core/index.ts";
 import {
   cannotTell,
   defineProbe,
@@ -53,7 +53,7 @@ const schema = z.strictObject({
     .describe(
       "`node-local` sends through the proxy on each selected node, as a service there would. If a node is killed or deleted, another one takes over its requests. Observers use their own node",
     ),
-  proxyPort: z.int().min(1).max(65_535).default(4140).describe("The port of the proxies, with `via: node-local`"),
+  proxyPort: portNumber.default(4140).describe("The port of the proxies, with `via: node-local`"),
   observers: observersSchema,
   from: vantageSchema
     .default("outside")
