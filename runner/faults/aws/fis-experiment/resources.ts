@@ -130,12 +130,12 @@ export const listers: Readonly<Record<ResourceClass, Lister>> = {
 /** FIS only takes roles by their ARNs. */
 async function listRoles({ world }: Account, { resourceArns }: FisTarget): Promise<Resource[]> {
   const optedIn = world.environment.aws?.fis?.roles ?? [];
-  return resourceArns.map((id) => {
-    const name = id.split("/").at(-1)!;
+  return resourceArns.map((arn) => {
+    const name = arn.split("/").at(-1)!;
     const flaw =
       !optedIn.some((pattern) => matchesPattern(name, pattern)) &&
       `an IAM role, and firedrill cannot see who launches instances with it; if all of them may fail, add ${name} to aws.fis.roles in the environment file`;
-    return { id, name, tags: {}, attributes: {}, flaw };
+    return { id: arn, name, tags: {}, attributes: {}, flaw };
   });
 }
 
