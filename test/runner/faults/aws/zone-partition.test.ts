@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { inMemory } from "../../../../runner/kinds/lifecycle/steps.ts";
 import zonePartition from "../../../../runner/faults/aws/zone-partition/zone-partition.ts";
 import { fakeEtcd } from "../../../contracts/fake-etcd.ts";
 import { FakeAws } from "./fake-aws.ts";
@@ -102,13 +103,13 @@ describe("zone-partition", () => {
     const plan = await one.plan({ ...zoneB, subnets: { tier: "data" } });
     assert.match(plan.says, /; peer-5 also has an interface in subnet-b2, which is not cut off$/);
     await one.inject(plan);
-    const ofPeer5 = async () => (await one.observe(plan)).find(({ id }) => id === "i-5")!;
+    const ofPeer5 = async (of = plan) => (await one.observe(of)).find(({ id }) => id === "i-5")!;
     assert.deepEqual([(await ofPeer5()).took, (await ofPeer5()).partly], [true, true], "its own member is cut off");
     const others = JSON.parse(JSON.stringify(plan.before), (key, value) =>
       key === "i-5" && value.member ? undefined : value,
     );
-    Object.assign(plan.before!, others);
-    assert.equal((await ofPeer5()).took, false, "nobody can ask what runs there");
+    inMemory.set(others, { settings: {}, saved: new Map() });
+    assert.equal((await ofPeer5({ ...plan, before: others })).took, false, "nobody can ask what runs there");
   });
 
   it("keeps the user's own rules behind the denials, and denies IPv6 as it does IPv4", async () => {
