@@ -1,5 +1,6 @@
 import { defineFormat, plainStyle } from "./format.ts";
-import { details, paragraphs, provenance, slos, title, verdict } from "./terminal/sections.ts";
+import { details, provenance, slos, title, verdict } from "./terminal/sections.ts";
+import { paragraphs } from "./terminal/columns.ts";
 
 /** The other formats have the rest. */
 const most = { rows: 12, slos: 40 };

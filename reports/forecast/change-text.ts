@@ -1,6 +1,6 @@
 import type { ChangeFinding, ChangeForecast } from "../../runner/forecast/index.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines } from "../terminal/columns.ts";
+import { paragraphs, sentenceLines } from "../terminal/columns.ts";
 import { cut } from "../data/cut.ts";
 import { visible } from "../escaping/untrusted.ts";
 import {
@@ -29,7 +29,7 @@ export function changeText(change: ChangeForecast, style: Style = plainStyle): s
     change.edits.filter(({ source }) => !explained.has(source.address)),
     maxShown.others,
   );
-  const parts = [
+  return paragraphs([
     [...wrapped(changeHeadline(change)).map(style.strong), ...wrapped(basisText(change)).map(style.faint)],
     ...sections.map((section) => {
       const { shown, more } = cut(section.findings, section.level ? maxShown.findings : maxShown.others);
@@ -40,11 +40,7 @@ export function changeText(change: ChangeForecast, style: Style = plainStyle): s
       ...moreLines(edits.more),
     ],
     changeVerdict(change) === "held" ? [] : wrapped(howToAccept).map(style.faint),
-  ];
-  return `${parts
-    .filter((part) => part.length > 0)
-    .map((part) => part.join("\n"))
-    .join("\n\n")}\n`;
+  ]);
 }
 
 function findingLines(finding: ChangeFinding, { label, level, sentence }: Section, style: Style): string[] {

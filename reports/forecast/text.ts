@@ -1,7 +1,7 @@
 import { count } from "../../runner/core/counts.ts";
 import type { Comparison, Forecast, Risk } from "../../runner/forecast/index.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines, tableLines } from "../terminal/columns.ts";
+import { paragraphs, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { utcOf } from "../words/times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { whatIfTable } from "./table.ts";
@@ -17,7 +17,7 @@ export function forecastText(forecast: Forecast, style: Style = plainStyle, comp
   const { environment, seenAt, unread, risks } = forecast;
   const open = risks.filter((risk) => risk.open);
   const closed = risks.length - open.length;
-  const parts = [
+  return paragraphs([
     [
       ...sentenceLines(visible(headline(forecast)), style.columns).map(style.strong),
       ...sentenceLines(
@@ -36,11 +36,7 @@ export function forecastText(forecast: Forecast, style: Style = plainStyle, comp
       : [],
     closed > 0 ? [style.faint(`${count(closed, "risk")} accepted`)] : [],
     whatIfTable(forecast, style),
-  ];
-  return `${parts
-    .filter((part) => part.length > 0)
-    .map((part) => part.join("\n"))
-    .join("\n\n")}\n`;
+  ]);
 }
 
 function riskLines(risk: Risk, style: Style): string[] {

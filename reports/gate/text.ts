@@ -1,7 +1,7 @@
 import type { ComparedTime, EndedRun, GateDrill, GateResult, PlannedRun } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { indentedTable, sentenceLines, tableLines } from "../terminal/columns.ts";
+import { indentedTable, paragraphs, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { grownInWords } from "../words/differences.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { baselineWords, comparedInWords, byEnding, gateLook, tallyOf, verdictOf, whyOf } from "../words/gate.ts";
@@ -29,10 +29,7 @@ export function endedLine(ended: EndedRun, done: number, all: number, style: Sty
 /** The gate as a table, with the verdict last, where people look. */
 export function gateText(result: GateResult, style: Style = plainStyle): string {
   const sections = [table(result, style), compared(result, style), lacking(result, style), verdict(result, style)];
-  return `${sections
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join("\n").trimEnd())
-    .join("\n\n")}\n`;
+  return paragraphs(sections.map((lines) => (lines.length > 0 ? [lines.join("\n").trimEnd()] : [])));
 }
 
 function table(result: GateResult, style: Style): string[] {

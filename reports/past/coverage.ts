@@ -6,7 +6,7 @@ import { cell, html, name, plainTable, rowHead } from "../page/markup.ts";
 import { searchable } from "../survey/controls.ts";
 import { framedPage } from "../survey/frame.ts";
 import { gridLines, gridMarkup, type Grid, type Tone } from "../survey/grid.ts";
-import { sentenceLines, tableLines } from "../terminal/columns.ts";
+import { paragraphs, sentenceLines, tableLines } from "../terminal/columns.ts";
 import {
   coverageHeadline,
   coverageNotes,
@@ -42,14 +42,13 @@ export function coverageText(coverage: Shown, style: Style = plainStyle, pathOf 
   const rows = brokenCells(coverage).map(({ id, proof }) =>
     [`${signs.broken} ${id}`, advice("report", pathOf(proof.run))].map(visible),
   );
-  const parts = [
+  return paragraphs([
     wrapped([coverageWords.title(coverage.environment)]).map(style.strong),
     ...gridsOf(coverage).map((grid) => gridLines(grid, style)),
     wrapped(coverageNotes(coverage)).map(style.faint),
     rows.length > 0 ? tableLines({ rows }, style.columns).flat() : [],
     [...wrapped(coverage.warnings).map(style.inconclusive), ...wrapped([coverageHeadline(coverage)])],
-  ];
-  return `${parts.flatMap((lines) => lines.join("\n") || []).join("\n\n")}\n`;
+  ]);
 }
 
 export function coveragePage(coverage: Shown, pages: Pages): string {

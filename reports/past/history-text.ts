@@ -2,7 +2,7 @@ import type { ListedRun, Listing, RunSummary } from "../../runner/history/index.
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { indentedTable, sentenceLines, tableLines } from "../terminal/columns.ts";
+import { indentedTable, paragraphs, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { scoreLegend, scoreText } from "../words/verdicts.ts";
 import { nothing, utcOf } from "../words/times.ts";
 import { summedTime } from "../words/differences.ts";
@@ -40,7 +40,7 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
     style.columns,
     60,
   );
-  const parts = [
+  return paragraphs([
     runs.length === 0
       ? ["no runs found"]
       : [
@@ -86,11 +86,7 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
             style.columns,
           ),
         ],
-  ];
-  return `${parts
-    .filter((part) => part.length > 0)
-    .map((part) => part.join("\n"))
-    .join("\n\n")}\n`;
+  ]);
 }
 
 function outcomeCells(summary: RunSummary): string[] {

@@ -1,7 +1,7 @@
 import type { Trend, TrendPoint, TrendSeries } from "../../runner/history/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines, tableLines, titleLines } from "../terminal/columns.ts";
+import { paragraphs, sentenceLines, tableLines, titleLines } from "../terminal/columns.ts";
 import { utcOf } from "../words/times.ts";
 import { trendWords, trendChange, summedTime } from "../words/differences.ts";
 import { visible } from "../escaping/untrusted.ts";
@@ -15,12 +15,11 @@ const mostRuns = 30;
 
 /** A bar chart for each time, one run per line, oldest first. */
 export function trendText({ drill, series, leftOut }: Trend, style: Style = plainStyle): string {
-  const parts = [
+  return paragraphs([
     ...series.map((one) => chart(one, style)),
     ...(series.length === 0 ? [[trendWords.noTimes(visible(drill))]] : []),
     ...(leftOut > 0 ? [[trendWords.leftOut(leftOut)]] : []),
-  ];
-  return `${parts.map((lines) => lines.join("\n")).join("\n\n")}\n`;
+  ]);
 }
 
 function chart({ name, of, subject, points, change }: TrendSeries, style: Style): string[] {

@@ -2,7 +2,7 @@ import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
 import { listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { plainStyle, type Style } from "../format.ts";
-import { sentenceLines, tableLines } from "../terminal/columns.ts";
+import { paragraphs, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { cut } from "../data/cut.ts";
 import { candidateHeads, candidateRows, dependencyWarnings } from "../words/survey-dependencies.ts";
 import { measureNotes } from "../words/survey-requests.ts";
@@ -132,11 +132,4 @@ function wrapped(sentences: readonly string[], style: Style, look: Exclude<keyof
   return sentences
     .flatMap((text) => sentenceLines(visibleMessage(text), style.columns))
     .map((line) => style[look](line));
-}
-
-function paragraphs(all: readonly (readonly string[])[]): string {
-  return `${all
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join("\n"))
-    .join("\n\n")}\n`;
 }

@@ -30,7 +30,6 @@ import {
   surveyWords,
   symptom,
   unexplainedWords,
-  type Dependency,
 } from "../words/survey.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
 import { nothing } from "../words/times.ts";
@@ -39,6 +38,7 @@ import type { Finding, Step } from "./findings.ts";
 import type { GraphEdge, GraphNode } from "./graph-drawing.ts";
 import type { Grid, GridCell, GridRow, Tone } from "./grid.ts";
 import { lookOf, type Look } from "../words/looks.ts";
+import type { Dependency } from "../words/survey-dependencies.ts";
 
 const kinds = ["workload", "group", "etcd"];
 

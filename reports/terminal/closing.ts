@@ -5,7 +5,8 @@ import { plainStyle, type Style } from "../format.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { briefLines } from "../words/verdict/fields.ts";
 import { openFaults } from "../data/faults.ts";
-import { details, paragraphs, sentences, slos, title, verdict } from "./sections.ts";
+import { details, sentences, slos, title, verdict } from "./sections.ts";
+import { paragraphs } from "./columns.ts";
 
 /** Of 24 rows, one is for the prompt, and one for the command's last line. */
 const maxRows = 22;

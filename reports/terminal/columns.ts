@@ -94,6 +94,14 @@ function indented(command: string): string {
   return `${" ".repeat(gap)}${command}`;
 }
 
+/** Groups of lines as one text, with an empty line between them. Empty groups are left out. */
+export function paragraphs(groups: readonly (readonly string[])[]): string {
+  return groups
+    .filter((lines) => lines.length > 0)
+    .map((lines) => `${lines.join("\n")}\n`)
+    .join("\n");
+}
+
 /** A title with a note next to it, or below it on a narrow terminal. */
 export function titleLines(title: string, aside: string, { columns, strong, faint }: Style): string[] {
   if (`${title} ${aside}`.length <= (columns ?? Infinity)) return [`${strong(title)} ${faint(aside)}`];

@@ -48,13 +48,6 @@ export const details = {
   surprises,
 };
 
-export function paragraphs(sections: readonly (readonly string[])[]): string {
-  return sections
-    .filter((lines) => lines.length > 0)
-    .map((lines) => `${lines.join("\n")}\n`)
-    .join("\n");
-}
-
 export function title(run: JudgedRun, style: Style): string[] {
   const where = `(${visible(run.run.drill)} in ${visible(run.environment.name)}, seed ${run.run.seed})`;
   return [
@@ -138,10 +131,8 @@ function recoveries(run: JudgedRun, style: Style, max: number): string[] {
 }
 
 function writes(run: JudgedRun, style: Style): string[] {
-  const lines = writesInLines(run, maxOf.ids).flatMap((line) =>
-    sentenceLines(visibleMessage(line), style.columns && style.columns - 2),
-  );
-  return lines.length > 0 ? [style.strong(writesTitle), ...lines.map((line) => `  ${line}`)] : [];
+  const lines = sentences(writesInLines(run, maxOf.ids), style);
+  return lines.length > 0 ? [style.strong(writesTitle), ...lines] : [];
 }
 
 function capacity(run: JudgedRun, style: Style, max: number): string[] {

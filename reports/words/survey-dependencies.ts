@@ -82,7 +82,7 @@ export function notExercisedWords({ dependencies = [], services }: SurveyResult,
   };
 }
 
-type Dependency = NonNullable<SurveyResult["dependencies"]>[number];
+export type Dependency = NonNullable<SurveyResult["dependencies"]>[number];
 type UnknownReason = NonNullable<NonNullable<Dependency["whyUnknown"]>["strength"]>;
 
 const unknownReasons: Readonly<Record<UnknownReason, string>> = {

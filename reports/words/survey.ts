@@ -22,14 +22,13 @@ import {
   unknownWords,
   unreadSourceNotes,
   untriedStartNotes,
+  type Dependency,
 } from "./survey-dependencies.ts";
 import { failedRequests, shallowEvidence } from "./survey-requests.ts";
 import { autoscalerWarnings } from "./survey-scaling.ts";
 import { middle, nothing } from "./times.ts";
 import { alarmWords } from "./verdicts.ts";
 import { qualifiedRuns, signs } from "./looks.ts";
-
-export type Dependency = NonNullable<SurveyResult["dependencies"]>[number];
 
 export const isWeakness = ({ state }: SurveyCell): boolean =>
   state === "broken" || state === "forecast-down" || state === "blocked";

@@ -5,7 +5,7 @@ import { nothing, roughTime, time } from "../../runner/core/durations.ts";
 import { moment, seconds } from "./lengths.ts";
 
 export { nothing } from "../../runner/core/durations.ts";
-export { moment, seconds } from "./lengths.ts";
+export { moment } from "./lengths.ts";
 
 type Timed = Pick<JudgedRun, "run">;
 
