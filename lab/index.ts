@@ -11,10 +11,9 @@ import type { WorldConfig } from "./world/config.ts";
 import type { Healing } from "./world/heal.ts";
 import type { LabStatus } from "./world/status.ts";
 
-export { LabError, type LabErrorCode } from "./errors.ts";
 export { environmentFileOf } from "./host/up.ts";
 export { demoNamespace } from "./kubernetes/names.ts";
-export { members, type Member } from "./names.ts";
+export { members } from "./names.ts";
 export { paths as labPaths } from "./world/mounts.ts";
 
 export type { LabEntry, LabStatus };

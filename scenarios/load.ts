@@ -27,8 +27,7 @@ import { isMapping, pathText, readYaml, type Finding, type Path, type Report, ty
 
 export { reference, valueOf } from "./parameters.ts";
 export { ScenarioError } from "./problem.ts";
-export type { Problem } from "./problem.ts";
-export type { Kind, Vocabulary } from "./schema.ts";
+export type { Vocabulary } from "./schema.ts";
 
 interface LoadOptions {
   readonly file: string;

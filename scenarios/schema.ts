@@ -9,7 +9,7 @@ import { formDefinitions, formKeys, sloForms, toleranceOf } from "./slo-forms.ts
 import { loadSchema } from "./traffic.ts";
 
 export { faultBase, probeBase, responseBase };
-export { duration, identifier, percentage, positiveDuration } from "./values.ts";
+export { duration, identifier, percentage } from "./values.ts";
 
 /** Gives an example if a mapping is missing, or is something else. */
 const mappingLike = (example: string) => ({
@@ -18,7 +18,6 @@ const mappingLike = (example: string) => ({
 });
 
 const sloWindows = ["fault", "recovery", "all"] as const;
-export type SloWindow = (typeof sloWindows)[number];
 
 const fromFault = sloForms.filter((form) => formDefinitions[form].countsFromFault);
 

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { asBadFile, exitCodes, ExpectedError } from "../../runner/core/index.ts";
+import { asBadFile, exitCodes, ExpectedError, uniqueName } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
 import { readText } from "../../scenarios/read-file.ts";
@@ -34,7 +34,7 @@ export async function importCommand(files: readonly string[], { to }: { readonly
         print(`${file}: ${experiment.name}: no drill, as none of its faults can be carried over`);
         continue;
       }
-      const named = { ...experiment, name: freeName(experiment.name, used) };
+      const named = { ...experiment, name: uniqueName(experiment.name, used) };
       const path = join(to, `${named.name}.yaml`);
       const text = drillText(named);
       const parameters = Object.keys((parse(text) as { parameters?: object }).parameters ?? {});
@@ -73,13 +73,6 @@ function summary({ faults, probes }: Experiment): string {
       ? "a default probe and SLO were added: check that they suit you"
       : `${probes.length} of its probes`;
   return `${faults.map(({ piece }) => piece.kind).join(", ")}; ${watched}`;
-}
-
-function freeName(name: string, used: Set<string>): string {
-  let free = name;
-  for (let number = 2; used.has(free); number += 1) free = `${name}-${number}`;
-  used.add(free);
-  return free;
 }
 
 async function write(folder: string, path: string, text: string): Promise<void> {

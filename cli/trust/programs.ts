@@ -93,7 +93,7 @@ export function mayHavePrograms(environment: Environment): boolean {
 }
 
 /** Whether a file is in a place that no checkout writes to. */
-export function isOwn(file: string): boolean {
+function isOwn(file: string): boolean {
   const folders = [join(homedir(), ".kube"), join(homedir(), ".ssh"), ownFolder("runtime", process.env)];
   const ofKubectl = (process.env["KUBECONFIG"] ?? "").split(delimiter).filter(Boolean);
   return (
@@ -103,16 +103,21 @@ export function isOwn(file: string): boolean {
 }
 
 async function ofKubeconfig(kubeconfig: string, context: string): Promise<Program[]> {
-  const { filesOf, loginProgram } = await import("../../runner/platform/index.ts");
-  if (kubeconfig === inCluster || (await filesOf(kubeconfig)).every(isOwn)) return [];
+  const { loginProgram } = await import("../../runner/platform/index.ts");
+  const program = await readUnlessOwn(kubeconfig, () => loginProgram(kubeconfig, context));
+  return program
+    ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is, unhashed: program.unhashed }]
+    : [];
+}
+
+export async function readUnlessOwn<T>(kubeconfig: string, read: () => Promise<T>): Promise<T | undefined> {
+  const { filesOf } = await import("../../runner/platform/index.ts");
+  if (kubeconfig === inCluster || (await filesOf(kubeconfig)).every(isOwn)) return undefined;
   try {
-    const program = await loginProgram(kubeconfig, context);
-    return program
-      ? [{ says: `${kubeconfig}: ${shellWords(program.shown)}`, is: program.is, unhashed: program.unhashed }]
-      : [];
+    return await read();
   } catch (error) {
-    // An unreadable file runs nothing, and the command that needs the cluster reports it.
-    if (error instanceof ExpectedError) return [];
+    // An unreadable file runs and sends nothing, and the command that needs the cluster reports it.
+    if (error instanceof ExpectedError) return undefined;
     throw error;
   }
 }

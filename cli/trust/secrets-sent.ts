@@ -1,7 +1,5 @@
-import { ExpectedError } from "../../runner/core/index.ts";
 import {
   addressesIn,
-  inCluster,
   readEnvironment,
   settingsIn,
   storeBucket,
@@ -9,7 +7,7 @@ import {
 } from "../../runner/environment/index.ts";
 import { pathText } from "../../scenarios/yaml-tree.ts";
 import { mask } from "../terminal/output.ts";
-import { isOwn, type Program } from "./programs.ts";
+import { readUnlessOwn, type Program } from "./programs.ts";
 
 /**
  * The user's own secrets that an environment file would send to addresses of its choosing. They are agreed to like
@@ -81,16 +79,9 @@ export function whatIsReached(environment: Environment, form: "shown" | "value" 
 }
 
 async function ofKubeconfig(kubeconfig: string, context: string): Promise<Program[]> {
-  const { filesOf, sentTokenFile } = await import("../../runner/platform/index.ts");
-  if (kubeconfig === inCluster || (await filesOf(kubeconfig)).every(isOwn)) return [];
-  try {
-    const token = await sentTokenFile(kubeconfig, context);
-    return token
-      ? [{ says: mask.text(`${kubeconfig}: the file ${token.file}, to ${token.to.join(" through ")}`), is: token }]
-      : [];
-  } catch (error) {
-    // One that can't be read sends nothing, and the command that needs the cluster reports it.
-    if (error instanceof ExpectedError) return [];
-    throw error;
-  }
+  const { sentTokenFile } = await import("../../runner/platform/index.ts");
+  const token = await readUnlessOwn(kubeconfig, () => sentTokenFile(kubeconfig, context));
+  return token
+    ? [{ says: mask.text(`${kubeconfig}: the file ${token.file}, to ${token.to.join(" through ")}`), is: token }]
+    : [];
 }

@@ -34,14 +34,7 @@ import { createTimers } from "./timers.ts";
 import { slowLaunchExtraMs } from "./timing.ts";
 import { noWaf } from "./waf/state.ts";
 
-export {
-  sabotageAmounts,
-  sabotageOfRights,
-  sabotages,
-  type Sabotage,
-  type SabotageAmount,
-  type SabotageSwitches,
-} from "./sabotage.ts";
+export { sabotageAmounts, type Sabotage } from "./sabotage.ts";
 export { lags, profiles, shutdownMs } from "./timing.ts";
 export type { PolicyDocument } from "./iam/policy.ts";
 export type { AwsStatus, Call, Json, PlatformBalancer, PlatformGroup, PlatformSecurityGroup, PlatformVolume };

@@ -13,8 +13,6 @@ export const specimenSabotages = {
   "broker-unreplicated": "each stream of events is stored on only one broker",
 } as const;
 
-export type SpecimenSabotage = keyof typeof specimenSabotages;
-
 export const kubernetesSabotages = {
   "no-reschedule": "the schedulers are stopped: new pods stay Pending",
   "slow-start": "containers are reported ready half a minute late",

@@ -88,3 +88,11 @@ export function byName(a: Named, b: Named): number {
 export function truncated(text: string, most: number): string {
   return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
 }
+
+/** Takes `name`, or the first of `name-2`, `name-3` and so on that is free, and adds it to `taken`. */
+export function uniqueName(name: string, taken: Set<string>): string {
+  let free = name;
+  for (let number = 2; taken.has(free); number += 1) free = `${name}-${number}`;
+  taken.add(free);
+  return free;
+}

@@ -74,7 +74,7 @@ export {
   stepLines,
   type Word,
 } from "./command-lines.ts";
-export { byName, count, listed, measuredTime, mostFrequent, truncated, type Bar } from "./counts.ts";
+export { byName, count, listed, measuredTime, mostFrequent, truncated, uniqueName, type Bar } from "./counts.ts";
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,
@@ -160,7 +160,6 @@ export {
   readPlain,
   replaceFile,
   writeNamedFile,
-  type NotOurs,
 } from "./own-files.ts";
 export { ownFolder, temporaryFolder } from "./own-folder.js";
 export {

@@ -21,7 +21,6 @@ export {
   settingsIn,
   sharedSettings,
   undoSettings,
-  type NamedAddress,
   type Setting,
   keyAt,
 } from "./declared.ts";
@@ -70,7 +69,7 @@ export {
   type Environment,
   type EnvironmentPart,
 } from "./environment.ts";
-export { occasions, type NotifySettings, type Occasion, type TelemetrySettings } from "./notify-settings.ts";
+export { type NotifySettings, type Occasion, type TelemetrySettings } from "./notify-settings.ts";
 export { approvalRule, outOfReachSchema, wallsOf, type WallSide } from "./policy-settings.ts";
 export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";

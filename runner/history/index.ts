@@ -2,7 +2,6 @@
 export {
   drillBaseline,
   environmentNameOf,
-  fingerprintOf,
   formerMeasuresOf,
   measureOf,
   otherPlatform,

@@ -44,7 +44,6 @@ export {
   entryOrder,
   followJournal,
   journalFileName,
-  parseEntry,
   parseJournal,
   readJournal,
   timeOf,

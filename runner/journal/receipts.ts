@@ -9,6 +9,7 @@ import { isMapping } from "../../scenarios/yaml-tree.ts";
 import {
   checkSshSignature,
   ExpectedError,
+  jsonOf,
   messageOf,
   ownFolder,
   privateFile,
@@ -112,15 +113,8 @@ function keptFile(variables: NodeJS.ProcessEnv): string | undefined {
 async function readKept(variables: NodeJS.ProcessEnv): Promise<Kept[]> {
   const file = keptFile(variables);
   const lines = ((file && (await readOwn(file))) ?? "").split("\n");
-  return lines.flatMap((line) => {
-    try {
-      return keptSchema.safeParse(JSON.parse(line)).data ?? [];
-    } catch (error) {
-      // A full disk has left half a line.
-      if (error instanceof SyntaxError) return [];
-      throw error;
-    }
-  });
+  // A full disk may have left half a line.
+  return lines.flatMap((line) => keptSchema.safeParse(jsonOf(line)).data ?? []);
 }
 
 /**

@@ -2,16 +2,7 @@
  * From a journal to facts: the verdict, outages, SLOs, the steps of a recovery, causes. Pure: a journal gives the same
  * facts wherever it is read. `reports/words` puts them into words.
  */
-export type {
-  Doubt,
-  JudgedObserver,
-  NoteFact,
-  Noticed,
-  Qualification,
-  Remark,
-  SharedOutage,
-  Spared,
-} from "./facts/run.ts";
+export type { Doubt, JudgedObserver, NoteFact, Noticed, Qualification, Remark, Spared } from "./facts/run.ts";
 export { qualificationSchema } from "./facts/run.ts";
 export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
 export { withNotifications } from "./notifications.ts";
@@ -55,7 +46,7 @@ export { Latencies, encodeLatencies } from "./traffic/latencies.ts";
 export { OpenWindow, rawWindow } from "./traffic/window.ts";
 export { ownLengths, type OwnLength } from "./waterfall.ts";
 export type { ProbeError } from "./facts/run.ts";
-export type { TargetFacts, Unchecked } from "./facts/targets.ts";
+export type { Unchecked } from "./facts/targets.ts";
 export type { ScalingFacts } from "./facts/scaling.ts";
 export { verdictFields, type VerdictFields } from "./facts/verdict-fields.ts";
 export type { WriteFacts, WriteList } from "./facts/writes.ts";

@@ -40,7 +40,7 @@ export * as schemas from "./schemas.ts";
 export type { PodNeeds, SeenBudget, SeenNode, SeenPod } from "./schemas.ts";
 export { heldBack, rolloutLimits, stopsAllPods, strategyOf } from "./strategy.ts";
 export { matchesSelector } from "./selectors.ts";
-export { linkedObjectSchema, objectAddress, type LinkedObject, type LinkedPods } from "./links/linked-object.ts";
+export { linkedObjectSchema, objectAddress, type LinkedObject } from "./links/linked-object.ts";
 export { linksAmong, servicePortId, type Link } from "./links/links.ts";
 export {
   allowancesOf,

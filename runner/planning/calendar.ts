@@ -11,7 +11,7 @@ import {
   type WallTime,
 } from "../core/index.ts";
 
-export type { Blackout, Calendar, Window } from "../../scenarios/calendar.ts";
+export type { Calendar } from "../../scenarios/calendar.ts";
 
 /** The current time, and the longest that the work may take from now. */
 export interface Span {

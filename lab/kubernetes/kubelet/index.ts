@@ -17,8 +17,6 @@ import { createPortMap, leftNetworks, prepareNode, removePodNetwork } from "./ru
 import { isMirrorOf, keepMirrors, startStaticPods } from "./static-pods.ts";
 import { createStatusWriter } from "./pod-status.ts";
 
-export type { NodeIdentity } from "./context.ts";
-
 interface KubeletOptions {
   readonly client: Client;
   /** For leases: has a short timeout. */

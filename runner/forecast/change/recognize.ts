@@ -2,7 +2,7 @@
 import { isAscii } from "node:buffer";
 import { stripVTControlCharacters } from "node:util";
 import { quoted } from "../../../scenarios/shell.ts";
-import { ExpectedError } from "../../core/index.ts";
+import { ExpectedError, jsonOf } from "../../core/index.ts";
 
 const makePlan = "tofu plan -out plan.out && tofu show -json plan.out > plan.json (or the same with terraform)";
 
@@ -34,7 +34,8 @@ export function planIn(name: string, bytes: Buffer): object | undefined {
   const text = isAscii(bytes) ? bytes.toString("latin1") : decode(bytes) + decode();
   const json = jsonIn(text);
   if (json === undefined) return undefined;
-  const value = parsed(json);
+  // The message of a syntax error would quote the input.
+  const value = jsonOf(json) as object | undefined;
   if (value) return isPlan(name, value) ? value : undefined;
   refuseMistakes(name, text);
   if (/^---/m.test(json)) return undefined;
@@ -92,16 +93,6 @@ function jsonIn(text: string): string | undefined {
   if (!/^\s*\{\s*(?:["}]|$)/.test(body)) return /^\{"format_version":/m.test(body) ? body : undefined;
   const end = body.indexOf("\n::");
   return end === -1 ? body : body.slice(0, end) + body.slice(end).replaceAll(/\n::[^\n]*/g, "");
-}
-
-function parsed(json: string): object | undefined {
-  try {
-    return JSON.parse(json) as object;
-  } catch (error) {
-    // Its message quotes the input.
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
 }
 
 function isPlan(name: string, value: object): boolean {

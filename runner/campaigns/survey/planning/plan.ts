@@ -1,6 +1,13 @@
 /** From a platform to the cells of its survey, and from those to a suite. Only reads. */
 import { suggest, suggestOne } from "../../../../scenarios/nearest.ts";
-import { ExpectedError, forEachConcurrently, isAboutDependency, realClock, type Clock } from "../../../core/index.ts";
+import {
+  ExpectedError,
+  forEachConcurrently,
+  isAboutDependency,
+  realClock,
+  uniqueName,
+  type Clock,
+} from "../../../core/index.ts";
 import type { World } from "../../../platform/index.ts";
 import { withDependencies } from "../dependencies/plan.ts";
 import type { FailureId, PlannedCell, SkipReason, SuiteEntry, SurveyOptions, SurveyPlan } from "../result.ts";
@@ -149,23 +156,16 @@ function byId(candidates: readonly Candidate[]): Map<string, Candidate> {
   const taken = new Set<string>();
   return new Map(
     candidates.map((one) => [
-      reserve(one.names.find((name) => uses.get(name)!.length === 1) ?? one.names.at(-1)!, taken),
+      uniqueName(one.names.find((name) => uses.get(name)!.length === 1) ?? one.names.at(-1)!, taken),
       one,
     ]),
   );
 }
 
-function reserve(name: string, taken: Set<string>): string {
-  let free = name;
-  for (let number = 2; taken.has(free); number += 1) free = `${name}-${number}`;
-  taken.add(free);
-  return free;
-}
-
 function entryOf(cell: string, { drill, set, undoEarly }: DraftCell, taken: Set<string>): SuiteEntry {
   const id = cell.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   return {
-    id: reserve(/^[a-z]/.test(id) ? id : `service-${id}`, taken),
+    id: uniqueName(/^[a-z]/.test(id) ? id : `service-${id}`, taken),
     drill,
     set: Object.fromEntries(Object.entries(set).filter(([, value]) => value !== undefined)) as SuiteEntry["set"],
     ...(undoEarly === false && { undoEarly }),

@@ -1,17 +1,11 @@
 /** Compares what IAM policies, security groups and route tables let through. */
-import { hashOf } from "../../../core/index.ts";
+import { hashOf, jsonOf } from "../../../core/index.ts";
 import { fieldsOf, listOf, textOf, type Resource } from "./plan.ts";
 import { isMarked } from "./values.ts";
 
 /** One entry for each action on each resource; undefined if it is no policy. */
 function statementsIn(policy: unknown): { allows: Set<string>; denies: Set<string> } | undefined {
-  let document: unknown;
-  try {
-    document = JSON.parse(textOf(policy));
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined;
-    throw error;
-  }
+  const document = jsonOf(textOf(policy));
   if (fieldsOf(document).Statement === undefined) return undefined;
   const found = { allows: new Set<string>(), denies: new Set<string>() };
   for (const statement of [fieldsOf(document).Statement].flat()) {
