@@ -19,7 +19,7 @@ import { processRef } from "./procfs.ts";
 import { createSabotage } from "./sabotage.ts";
 
 import { specimenWith } from "./specimen/manifests.ts";
-import type { WorldConfig } from "./world/config.ts";
+import type { WorldConfig } from "./config.ts";
 import { buildNodes } from "./world/kubernetes.ts";
 
 export interface LabDescription {

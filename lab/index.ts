@@ -7,14 +7,14 @@ import type { Entrance } from "./host/exec.ts";
 import type { Footprint } from "./host/footprint.ts";
 import { endLab, makeLab, type LabUpOptions, type RunningLab } from "./host/up.ts";
 import type { SabotageState } from "./sabotage.ts";
-import type { WorldConfig } from "./world/config.ts";
+import type { WorldConfig } from "./config.ts";
 import type { Healing } from "./world/heal.ts";
 import type { LabStatus } from "./world/status.ts";
 
 export { environmentFileOf } from "./host/up.ts";
 export { demoNamespace } from "./kubernetes/names.ts";
 export { members } from "./names.ts";
-export { paths as labPaths } from "./world/mounts.ts";
+export { paths as labPaths } from "./mounts.ts";
 
 export type { LabEntry, LabStatus };
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { paths } from "../world/mounts.ts";
+import { paths } from "../mounts.ts";
 import { parse, stringify } from "yaml";
 import { LabError } from "../errors.ts";
 import { bank, brokerHosts, brokers, edge, vault } from "../kubernetes/names.ts";

@@ -4,8 +4,8 @@ import { LabError } from "../errors.ts";
 import { accountId, awsEndpoint, credentials, etcdRoot, members, region } from "../names.ts";
 import { childrenOf } from "../procfs.ts";
 import { findProgram, programPath } from "../programs.ts";
-import { kubeconfigFile } from "../world/config.ts";
-import { paths } from "../world/mounts.ts";
+import { kubeconfigFile } from "../config.ts";
+import { paths } from "../mounts.ts";
 import { labFolder, runtimeFolder, type LabEntry } from "./registry.ts";
 
 export interface Entrance {

@@ -14,7 +14,7 @@ import { basename, dirname, join } from "node:path";
 import { sweepCgroups } from "../cgroups.ts";
 import { LabError, systemCode, type LabErrorCode } from "../errors.ts";
 import { hasEnded, type ProcessRef } from "../procfs.ts";
-import { controlSocket, logFile, stateFile } from "../world/config.ts";
+import { controlSocket, logFile, stateFile } from "../config.ts";
 import { removeEnvironmentFile } from "./environment-file.ts";
 
 /** Where this user's labs are kept track of. Created when missing; nobody else may look into it. */

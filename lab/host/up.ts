@@ -11,7 +11,7 @@ import type { Timing } from "../hypervisor.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
 import { familyOf, isAlive, kill, processRef, type ProcessRef } from "../procfs.ts";
 import { findProgram, programPath } from "../programs.ts";
-import { sshConfigFile, sshFolder, type WorldConfig } from "../world/config.ts";
+import { sshConfigFile, sshFolder, type WorldConfig } from "../config.ts";
 import type { ProgressEvent } from "../world/progress.ts";
 import type { LabStatus } from "../world/status.ts";
 import { removeEnvironmentFile, writeEnvironmentFile } from "./environment-file.ts";

@@ -8,7 +8,7 @@ import { instanceMetadata } from "../ask-once.ts";
 import { messageOf } from "../errors.ts";
 import { members, zones } from "../names.ts";
 import { pause } from "../time.ts";
-import { paths } from "../world/mounts.ts";
+import { paths } from "../mounts.ts";
 import {
   apiServerFlags,
   controllerManagerFlags,

@@ -1,7 +1,7 @@
 /** The only images that the lab's nodes can pull: there is no registry. */
 import { createHash } from "node:crypto";
 import { join, relative } from "node:path";
-import { labProgram, paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../mounts.ts";
 import { usualPath } from "./kubelet/runtime/root-folder.ts";
 
 /** Instead of a container image: a program of the host, run in its own root. */

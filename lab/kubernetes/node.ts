@@ -12,7 +12,7 @@ import { apiUrl, clusterTimings, kubeletPort } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
 import { allTexts, apiVersions, firstText, query, type QueryApi } from "../query.ts";
 import { clientPort, members } from "../names.ts";
-import { command } from "../world/commands.ts";
+import { command } from "../commands.ts";
 import { messageOf } from "../errors.ts";
 
 // Only loads and compiles the program, for the machines.

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { paths } from "../world/mounts.ts";
+import { paths } from "../mounts.ts";
 import type { ClusterUser } from "./names.ts";
 
 /** Created when the world starts and bound into each machine, as an operator would hand them out through a bucket. */

@@ -2,8 +2,8 @@ import { spawn } from "node:child_process";
 import type { Hypervisor, MachineExit, MachineSpec } from "../hypervisor.ts";
 import { awsAddress, harnessAddress, networkOf } from "../names.ts";
 import { childrenOf } from "../procfs.ts";
-import { ip } from "../world/commands.ts";
-import { createFirewall } from "../world/firewall.ts";
+import { ip } from "../commands.ts";
+import { createFirewall } from "./firewall.ts";
 import {
   clearMachine,
   createConsole,

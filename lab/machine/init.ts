@@ -1,5 +1,5 @@
 import { etcdDataDir } from "../names.ts";
-import { paths } from "../world/mounts.ts";
+import { paths } from "../mounts.ts";
 
 export const initScriptPath = `${paths.tools}/machine-init`;
 

@@ -7,8 +7,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { MachineSpec } from "../hypervisor.ts";
 import { networkOf } from "../names.ts";
 import { childrenOf, familyOf, isAlive, kill } from "../procfs.ts";
-import { ip } from "../world/commands.ts";
-import { paths, resolverFile } from "../world/mounts.ts";
+import { ip } from "../commands.ts";
+import { paths, resolverFile } from "../mounts.ts";
 import { initScriptPath } from "./init.ts";
 
 export interface Machine {

@@ -3,8 +3,8 @@ import { basename, join } from "node:path";
 import { systemCode } from "../errors.ts";
 import { sparseFolder } from "../names.ts";
 import { childrenOf, kill, listProcesses, namespaceOf, openFilesOf, readProc } from "../procfs.ts";
-import { command } from "../world/commands.ts";
-import { paths } from "../world/mounts.ts";
+import { command } from "../commands.ts";
+import { paths } from "../mounts.ts";
 
 /** Where a volume's content is in the world: on a file system of its own, while there are any. */
 const contentOf = (volumeId: string): string => realpathSync(join(paths.volumes, volumeId));

@@ -1,4 +1,4 @@
-import { labProgram, paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../mounts.ts";
 
 const program = [
   paths.node,

@@ -1,5 +1,5 @@
 import { etcdDataDir, members, region, sparseFolder, volumeDevice, type Member } from "../names.ts";
-import { labProgram, paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../mounts.ts";
 import { saysEnd, startsNow, waitsToStart } from "./service.ts";
 
 const bootProgram = labProgram("roles/etcd-member-boot");

@@ -1,6 +1,6 @@
 import type { Timing } from "../hypervisor.ts";
 import type { KubeAssets } from "../kubernetes/assets/programs.ts";
-import { labProgram, paths } from "../world/mounts.ts";
+import { labProgram, paths } from "../mounts.ts";
 import { saysEnd, startsNow, waitsToStart } from "./service.ts";
 
 /** Small heaps: a dozen of these run on one computer. */

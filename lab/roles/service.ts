@@ -1,4 +1,4 @@
-import { paths } from "../world/mounts.ts";
+import { paths } from "../mounts.ts";
 
 /**
  * Lines of the shell loop that keeps a machine's program running. The first remembers when it was started, using only

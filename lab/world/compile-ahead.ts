@@ -2,9 +2,9 @@ import { LabError } from "../errors.ts";
 import { balancerPrograms } from "../roles/balancer.ts";
 import { etcdMemberPrograms } from "../roles/etcd-member.ts";
 import { kubernetesPrograms } from "../roles/kubernetes-machine.ts";
-import { command } from "./commands.ts";
-import type { WorldConfig } from "./config.ts";
-import { paths } from "./mounts.ts";
+import { command } from "../commands.ts";
+import type { WorldConfig } from "../config.ts";
+import { paths } from "../mounts.ts";
 
 /**
  * Fills Node's compile cache while the first machines boot and the processors are idle: otherwise nine machines or two

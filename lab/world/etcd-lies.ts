@@ -4,9 +4,9 @@ import { setTimeout as wait } from "node:timers/promises";
 import { copyVolumes, dropCopies } from "../machine/volumes.ts";
 import type { Machine } from "../machine/machine.ts";
 import { clientPort, members } from "../names.ts";
-import { command } from "./commands.ts";
+import { command } from "../commands.ts";
 import type { Lab } from "./lab.ts";
-import { labProgram, paths } from "./mounts.ts";
+import { labProgram, paths } from "../mounts.ts";
 import { messageOf } from "../errors.ts";
 
 const layerPort = 2377;

@@ -27,7 +27,7 @@ import { kubernetesMasterUserData, kubernetesWorkerUserData } from "../roles/kub
 import { specimenWith } from "../specimen/manifests.ts";
 import { buildVault } from "../specimen/vault.ts";
 import type { Pod } from "../kubernetes/objects.ts";
-import { contextOf, kubeconfigFile, stateFile, type WorldConfig } from "./config.ts";
+import { contextOf, kubeconfigFile, stateFile, type WorldConfig } from "../config.ts";
 import { buildEdge } from "./edge.ts";
 import type { Lab, LabKubernetes } from "./lab.ts";
 import { startServiceProxy } from "./service-proxy.ts";

@@ -4,7 +4,7 @@ import type { Client } from "../kubernetes/client/index.ts";
 import type { Specimen } from "../kubernetes/workloads.ts";
 import type { LabHypervisor } from "../machine/create.ts";
 import type { SabotageRegistry } from "../sabotage.ts";
-import type { WorldConfig } from "./config.ts";
+import type { WorldConfig } from "../config.ts";
 import type { DnsZone } from "./dns.ts";
 import type { Progress } from "./progress.ts";
 import type { SpecimenSabotage } from "./specimen.ts";

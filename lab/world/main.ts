@@ -18,13 +18,13 @@ import { buildPlatform } from "../platform.ts";
 import { createSabotage, type SabotageRegistry } from "../sabotage.ts";
 import { createBalancerFleet } from "./balancer-fleet.ts";
 import { compileAhead } from "./compile-ahead.ts";
-import { cloudTrailFile, controlSocket, type WorldConfig } from "./config.ts";
+import { cloudTrailFile, controlSocket, type WorldConfig } from "../config.ts";
 import { serveControl } from "./control.ts";
 import { createDnsZone, serveDns } from "./dns.ts";
 import { followEtcdLies } from "./etcd-lies.ts";
 import type { Lab } from "./lab.ts";
 import { serveMetadata } from "./metadata.ts";
-import { arrangeMounts, paths } from "./mounts.ts";
+import { arrangeMounts, paths } from "../mounts.ts";
 import { buildNetwork } from "./network.ts";
 import { createProgress } from "./progress.ts";
 import {

@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { apiAddress } from "../kubernetes/names.ts";
 import { awsAddress, dnsAddress, harnessAddress, metadataAddress, networks } from "../names.ts";
-import { command, ip } from "./commands.ts";
+import { command, ip } from "../commands.ts";
 
 const bridges = networks.map(({ bridge }) => bridge).join(", ");
 

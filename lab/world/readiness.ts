@@ -8,7 +8,7 @@ import { failureIn } from "../kubernetes/assets/keep-running.ts";
 import { clusterStatus, makeSpecimens, type ClusterStatus } from "../kubernetes/cluster.ts";
 import { masterGroup } from "../kubernetes/names.ts";
 import { etcdDomain, members } from "../names.ts";
-import { keptLog } from "./config.ts";
+import { keptLog } from "../config.ts";
 import { edgeTrouble } from "./edge.ts";
 import type { Lab, LabKubernetes } from "./lab.ts";
 

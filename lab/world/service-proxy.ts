@@ -5,7 +5,7 @@ import { serviceCidr } from "../kubernetes/names.ts";
 import type { Service } from "../kubernetes/objects.ts";
 import { endpointSlices, type EndpointSlice } from "../kubernetes/workloads.ts";
 import { harnessAddress, networks } from "../names.ts";
-import { command, ip } from "./commands.ts";
+import { command, ip } from "../commands.ts";
 import type { Lab } from "./lab.ts";
 
 /** kube-proxy syncs at most once a second, so on a busy cluster it is this late on average. */

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { clusterHealth } from "../health.ts";
 import { apiServerVersion, clusterStatus, type ClusterStatus } from "../kubernetes/cluster.ts";
 import type { SabotageState } from "../sabotage.ts";
-import { command } from "./commands.ts";
-import { contextOf, kubeconfigFile, kubernetesAuditFolder, sshConfigFile } from "./config.ts";
+import { command } from "../commands.ts";
+import { contextOf, kubeconfigFile, kubernetesAuditFolder, sshConfigFile } from "../config.ts";
 import type { Lab } from "./lab.ts";
-import { paths } from "./mounts.ts";
+import { paths } from "../mounts.ts";
 
 interface MemberStatus {
   readonly name: string;

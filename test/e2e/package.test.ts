@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { accessSync, chmodSync, constants, cpSync, globSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { librariesOf } from "../../lab/world/mounts.ts";
+import { librariesOf } from "../../lab/mounts.ts";
 import { afterTest, root, tempFolder, put, textAt } from "../scratch.ts";
 import { collect, expectEnded } from "./firedrill.ts";
 import { loadedFiles } from "./loaded-files.ts";

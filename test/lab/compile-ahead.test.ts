@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { command } from "../../lab/world/commands.ts";
+import { command } from "../../lab/commands.ts";
 import { compileAhead, ownCause } from "../../lab/world/compile-ahead.ts";
-import type { WorldConfig } from "../../lab/world/config.ts";
+import type { WorldConfig } from "../../lab/config.ts";
 
 describe("machine programs that fail to load", () => {
   it("are reported at once, by name", async () => {

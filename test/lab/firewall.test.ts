@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { NetworkRules, PacketRule } from "../../lab/hypervisor.ts";
-import { createFirewall, renderRules } from "../../lab/world/firewall.ts";
+import { createFirewall, renderRules } from "../../lab/machine/firewall.ts";
 
 const anything: PacketRule = { protocol: undefined, peers: ["0.0.0.0/0"], ports: undefined, icmp: undefined };
 const empty: NetworkRules = { borders: [], groups: [], guarded: [] };

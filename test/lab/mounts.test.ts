@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { installRoot, librariesOf } from "../../lab/world/mounts.ts";
+import { installRoot, librariesOf } from "../../lab/mounts.ts";
 import { tempFolder, put } from "../scratch.ts";
 
 describe("the Node that machines run", () => {

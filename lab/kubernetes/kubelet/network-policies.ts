@@ -1,5 +1,5 @@
 import { messageOf } from "../../errors.ts";
-import { command } from "../../world/commands.ts";
+import { command } from "../../commands.ts";
 import { defineResource, namespaces, pods, startInformer, type Client, type Informer } from "../client/index.ts";
 import type { KubeObject, LabelSelector, LabelSelectorRequirement, Namespace, Pod } from "../objects.ts";
 import type { KubeletContext } from "./context.ts";

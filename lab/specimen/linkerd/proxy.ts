@@ -12,7 +12,7 @@ import { pipeline } from "node:stream";
 import { setTimeout as wait } from "node:timers/promises";
 import { attempt, Ended, type AttemptTimeouts, type Outgoing, type Outcome } from "./attempt.ts";
 import { logicalName, targetOf, type Balancer, type Directory, type Endpoint, type Target } from "./directory.ts";
-import { headersForNextHop } from "./headers.ts";
+import { headersForNextHop } from "../../hop-by-hop-headers.ts";
 import type { Metrics } from "./admin.ts";
 import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from "./retry-budget.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { Agent, createServer, request, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { isDeepStrictEqual } from "node:util";
-import { headersForNextHop } from "../../../specimen/linkerd/headers.ts";
+import { headersForNextHop } from "../../../hop-by-hop-headers.ts";
 import { Firewall } from "./firewall.ts";
 import {
   targetKey,

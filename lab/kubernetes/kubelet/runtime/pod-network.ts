@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { systemCode } from "../../../errors.ts";
-import { command, ip, ipHereAndIn } from "../../../world/commands.ts";
+import { command, ip, ipHereAndIn } from "../../../commands.ts";
 
 export interface PodNetwork {
   readonly address: string;

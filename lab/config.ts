@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import type { EtcdProgram } from "../host/requirements.ts";
-import type { Timing } from "../hypervisor.ts";
-import type { KubeAssets } from "../kubernetes/assets/programs.ts";
+import type { EtcdProgram } from "./host/requirements.ts";
+import type { Timing } from "./hypervisor.ts";
+import type { KubeAssets } from "./kubernetes/assets/programs.ts";
 
 /** Passed to the world's first program as JSON in its first argument. */
 export interface WorldConfig {

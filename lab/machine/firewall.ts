@@ -1,6 +1,6 @@
 import type { AddressGroup, NetworkRules, PacketRule, SubnetBorder } from "../hypervisor.ts";
 import { networkOf } from "../names.ts";
-import { command } from "./commands.ts";
+import { command } from "../commands.ts";
 
 export interface Firewall {
   /** Replaces the rules. Resolves when they, or later ones, are in effect. */

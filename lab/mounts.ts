@@ -1,7 +1,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, extname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { dnsAddress, etcdDomain, members } from "../names.ts";
+import { dnsAddress, etcdDomain, members } from "./names.ts";
 import { command } from "./commands.ts";
 import { kubernetesAuditFolder } from "./config.ts";
 
