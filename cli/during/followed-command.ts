@@ -69,7 +69,6 @@ export function followCommand(
     summary: "runs a command",
     schema: z.strictObject({}),
     selects: [],
-    together: true,
     isSelfVerifying: true,
     timeouts: { injectMs: longestMs },
     describe: () => text,

@@ -136,7 +136,7 @@ interface Verification<Stored> {
   /**
    * The fault verifies its own steps, resource by resource, as it has to where a platform reports late: `prepare` refuses
    * what is already broken, `inject` times each call with `strike`, and `undo` proves its result. The engine then only
-   * asks `isActive` while the fault is in force. It needs `together`.
+   * asks `isActive` while the fault is in force. It implies `together`.
    */
   readonly isSelfVerifying?: true;
   /** The selection or the guard rules out that it is active already, so a plan doesn't ask. */
@@ -174,7 +174,7 @@ type RecordLayout = Pick<z.ZodObject, "shape">;
 export interface Recovery<Stored> {
   /**
    * The keys of the state that make up the undo record, which the engine validates whenever it reads one. They are part
-   * of an approval, so leave out what changes all the time. It needs `together`, and `inject` times its calls with
+   * of an approval, so leave out what changes all the time. It implies `together`, and `inject` times its calls with
    * `strike`. Without it, the record has the settings and each target's whole state. A fault with several layouts
    * gives a union of objects.
    */
@@ -257,13 +257,12 @@ export function defineFault<
   State extends ([Stored] extends [never] ? unknown : Stored) = [Stored] extends [never] ? undefined : Stored,
 >(typed: FaultDefinition<Schema, State, Stored>): Fault {
   const fault = typed as unknown as Partial<Fault> & Pick<Fault, "name" | "schema" | "inject">;
-  const { name, wording, traits, undo, fromTags, raisesLoad } = fault;
-  if ((fault.record || fault.isSelfVerifying) && !fault.together)
-    throw new Error(`fault ${name}: record and isSelfVerifying need together`);
+  const { wording, traits, undo, fromTags, raisesLoad } = fault;
   return {
     summary: "is a fault from a plugin",
     example: {},
     ...(fault.selects ? { selects: fault.selects } : fault.targets ? ownTargets(fault) : machinesOrPods),
+    ...((fault.record || fault.isSelfVerifying) && { together: true }),
     ...(undo && { undoneBy: defaultUndoneBy }),
     ...(undo && !fromTags && !raisesLoad && { isUntagged: true }),
     ...fault,

@@ -99,7 +99,6 @@ export default defineFault({
     },
   ],
   wording: { clause: "instance launches were blocked" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

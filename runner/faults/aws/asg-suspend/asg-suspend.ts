@@ -43,7 +43,6 @@ export default defineFault({
     },
   ],
   wording: { clause: "Auto Scaling was suspended" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -32,7 +32,6 @@ export default defineFault({
   schema: z.strictObject({}),
   selects: managedSelects,
   wording: { participle: "stopped" },
-  together: true,
   isSelfVerifying: true,
   permissions: { iam: [...managedReadActions.ecs, "ecs:StopTask"] },
 

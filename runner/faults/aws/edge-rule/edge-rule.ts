@@ -64,7 +64,6 @@ export default defineFault({
     ),
   }),
   wording: { clause: "a blocking rule was added to the firewall" },
-  together: true,
   // A rule spreads gradually, and both it and its removal may show up late.
   timeouts: { effectMs: 60_000, undoMs: undoWithinMs + lateMs },
 

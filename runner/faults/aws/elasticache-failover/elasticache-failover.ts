@@ -33,7 +33,6 @@ export default defineFault({
   schema: z.strictObject({}),
   selects: managedSelects,
   wording: { clause: "{targets} {was|were} made to fail over" },
-  together: true,
   isSelfVerifying: true,
   permissions: { iam: [...managedReadActions.elasticache, "elasticache:TestFailover"] },
   conditionalPermissions: [

@@ -72,7 +72,6 @@ export default defineFault({
     },
   },
   wording: { clause: "AWS FIS disrupted {targets}" },
-  together: true,
   isSelfVerifying: true,
   observesFromNodes: true,
   permissions: {

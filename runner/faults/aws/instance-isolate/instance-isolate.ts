@@ -63,7 +63,6 @@ export default defineFault({
     optionalIam: evidenceActions,
   },
   wording: { participle: "closed to new connections" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

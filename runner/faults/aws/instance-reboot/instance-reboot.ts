@@ -21,7 +21,6 @@ export default defineFault({
   schema: z.strictObject({ port: portSchema }),
   selects: machineSelects,
   wording: { participle: "rebooted" },
-  together: true,
   isSelfVerifying: true,
   observesFromNodes: true,
   permissions: { iam: ["ec2:DescribeInstances", "ec2:RebootInstances"], optionalIam: evidenceActions },

@@ -34,7 +34,6 @@ export default defineFault({
   selects: machineSelects,
   permissions: { iam: ["ec2:DescribeInstances", "ec2:DescribeInstanceAttribute", ...stopPermissions] },
   wording: { participle: "stopped" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -25,7 +25,6 @@ export default defineFault({
   permissions: { iam: [...termination.permissions.iam, "autoscaling:TerminateInstanceInAutoScalingGroup"] },
   standardFailure: ({ how }) => (how === "crash" ? "killed" : undefined),
   wording: { participle: "terminated" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -59,7 +59,6 @@ export default defineFault({
   },
   sparesZone: true,
   wording: { clause: "{targets} lost {its disk|their disks}" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -113,7 +113,6 @@ export default defineFault({
     },
   },
   wording: { clause: "traffic of {targets} was shifted away from a zone" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -85,7 +85,6 @@ export default defineFault({
   },
   hitsZone: true,
   wording: { participle: "cut off" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

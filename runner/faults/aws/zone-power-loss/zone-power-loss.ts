@@ -67,7 +67,6 @@ export default defineFault({
   hitsZone: true,
   standardFailure: () => "killed",
   wording: { clause: "{targets} lost power" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -59,7 +59,6 @@ export default defineFault({
   undoneBy: "running its undo command from the environment file",
   example: { run: "power-off", for: "2m", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({ run: z.string().min(1).describe("Its name under `commands` in the environment file") }),
-  together: true,
   timeouts: { checkMs: 30_000, undoMs: (state) => (state?.timeoutMs ?? 60_000) + graceMs },
   record,
 

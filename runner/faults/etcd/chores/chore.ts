@@ -152,7 +152,6 @@ export function chore(finish: (record: ChoreRecord, context: ChoreUndoContext) =
     sparesZone: true,
     isUntagged: true,
     traits: { isChore: true },
-    together: true,
     isSelfVerifying: true,
     record: choreRecord,
     timeouts: {

@@ -27,7 +27,6 @@ export default defineFault({
   sparesZone: true,
   wording: { participle: "defragmented" },
   traits: { isChore: true },
-  together: true,
   isSelfVerifying: true,
 
   prepare(spec, context) {

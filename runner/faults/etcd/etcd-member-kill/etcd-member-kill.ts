@@ -37,7 +37,6 @@ export default defineFault({
   },
   standardFailure: () => "killed",
   wording: { participle: "terminated" },
-  together: true,
   isSelfVerifying: true,
 
   async pick(spec, { inventory, rng, world }) {

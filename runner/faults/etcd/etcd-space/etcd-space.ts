@@ -38,7 +38,6 @@ export default defineFault({
   example: { for: "30s" },
   schema: z.strictObject({}),
   wording: { clause: "etcd was out of space" },
-  together: true,
 
   prepare(_settings, { world, refuse }) {
     // The Job has neither etcd's addresses nor its certificates, and gets no heartbeats while its cluster's etcd

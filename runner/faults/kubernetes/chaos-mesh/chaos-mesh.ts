@@ -113,7 +113,6 @@ export default defineFault({
     ],
   },
   wording: { clause: "Chaos Mesh disrupted {targets}" },
-  together: true,
   isSelfVerifying: true,
   ...marks.recovery,
 

@@ -112,7 +112,6 @@ export async function planSignals(
 /** What the faults that send signals have in common. */
 export const signalling = {
   ...marks.recovery,
-  together: true,
   isSelfVerifying: true,
   needs: ["kubernetes"],
   permissions: {

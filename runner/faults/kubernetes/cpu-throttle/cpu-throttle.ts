@@ -79,7 +79,6 @@ export default defineFault({
     optionalRbac: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
   wording: { clause: "{targets} had {its|their} CPU throttled" },
-  together: true,
   isSelfVerifying: true,
   ...marks.recovery,
 

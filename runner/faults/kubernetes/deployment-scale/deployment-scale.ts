@@ -129,7 +129,6 @@ export default defineFault({
     rbacFor: rolloutRules,
   },
   wording: { participle: "rescaled" },
-  together: true,
   isSelfVerifying: true,
   ...marks.recovery,
 

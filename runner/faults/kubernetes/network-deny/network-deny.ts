@@ -64,7 +64,6 @@ export default defineFault({
     ],
     optionalRbac: [inNamespaces("", ["pods/exec"], ["create", "get"])],
   },
-  together: true,
   isSelfVerifying: true,
   ...policyMarks.recovery,
 

@@ -89,7 +89,6 @@ export default defineFault({
     { neededFor: "kill: true", ...podKilling.permissions, whenSet: ({ kill }) => kill === true },
   ],
   wording: { participle: "drained" },
-  together: true,
   isSelfVerifying: true,
   ...marks.recovery,
 

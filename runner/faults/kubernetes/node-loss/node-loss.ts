@@ -27,7 +27,6 @@ export default defineFault({
   needs: ["kubernetes"],
   permissions: { iam: termination.permissions.iam, rbac: nodeInventoryRules },
   wording: { participle: "terminated" },
-  together: true,
   isSelfVerifying: true,
 
   async pick(spec, { inventory, rng, world }) {

@@ -19,7 +19,6 @@ export default defineFault({
   permissions: { rbac: [...inventoryRules, ...evictionRules] },
   standardFailure: () => "evicted",
   wording: { participle: "evicted" },
-  together: true,
   isSelfVerifying: true,
 
   async pick(spec, context) {

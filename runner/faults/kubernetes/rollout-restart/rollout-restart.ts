@@ -46,7 +46,6 @@ export default defineFault({
   kubernetes: { rbacFor: rolloutRules },
   standardFailure: () => "rollout",
   wording: { participle: "restarted" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -163,7 +163,6 @@ export function changesMachines<Schema extends z.ZodObject, Settings extends Val
       node === undefined
         ? { needs: ["reach"], permissions: { iam: [] } }
         : { needs: ["reach", "kubernetes"], permissions: { iam: [], rbac: nodeInventoryRules } },
-    together: true,
     isSelfVerifying: true,
     record: machineRecord(settingsSchema),
 

@@ -40,7 +40,6 @@ export default defineFault({
   needs: ["reach"],
   sparesZone: true,
   wording: { participle: "killed" },
-  together: true,
   isSelfVerifying: true,
 
   async prepare(spec, context) {

@@ -98,7 +98,6 @@ export default defineFault({
   needs: ["kubernetes"],
   permissions: { rbac: [...inventoryRules, inNamespaces("", ["pods"], ["get", "patch"])] },
   wording: { clause: "{targets} delayed requests" },
-  together: true,
   isSelfVerifying: true,
   timeouts: { injectMs: proxyMs },
   ...marks.recovery,

@@ -120,7 +120,6 @@ export const routeFault: Omit<
       inNamespaces("", ["services"], ["create"]),
     ],
   },
-  together: true,
   isSelfVerifying: true,
   ...marks.recovery,
 

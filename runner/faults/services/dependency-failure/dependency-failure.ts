@@ -95,7 +95,6 @@ export default defineFault({
     },
   ],
   requirements: (select) => (meansPods(select) ? { needs: ["kubernetes"], permissions: podPermissions } : onMachines),
-  together: true,
   isSelfVerifying: true,
   record,
 

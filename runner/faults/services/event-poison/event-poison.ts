@@ -29,7 +29,6 @@ export default defineFault({
   },
   permissions: { rbac: inventoryRules },
   wording: { clause: "consumers were sent events that they can't process" },
-  together: true,
   isSelfVerifying: true,
 
   prepare(spec, context) {

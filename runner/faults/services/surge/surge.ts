@@ -36,7 +36,6 @@ export default defineFault({
   schema,
   selects: [],
   permissions: { rbac: inventoryRules, eitherPlatform: true },
-  together: true,
   isSelfVerifying: true,
   record: z.strictObject({}),
 
