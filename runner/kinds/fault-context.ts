@@ -66,7 +66,11 @@ interface Subject {
   /** The fault's `id` in the drill. */
   readonly fault: string;
   readonly kind: string;
-  /** All targets if they are hit `together`, and otherwise one. Those that were spared are left out. */
+  /**
+   * All targets if they are hit `together`, and otherwise one. Those that were spared are left out. A fault with a
+   * `record` has to use `state` in `undo` and `isActive`: in its undo and in a sweep, this list is empty unless the
+   * record has the key `targets`.
+   */
   readonly targets: readonly (Target & FaultTarget)[];
   /** The first of them. */
   readonly target: Target & FaultTarget;

@@ -100,7 +100,7 @@ export function annotationMarks<Stored extends Readonly<Record<List, readonly Li
     return annotationsFor(fault, lastsMs, pickKeys({ ...values, label: hitLabelValue(fault, context) }, mark), context);
   }
 
-  /** Marks an object, and makes these changes in the same patch. */
+  /** Marks an object, and makes these changes in the same patch. To change a list, use {@link ifUnchanged} instead. */
   async function annotate(entry: Entry, context: InjectContext & WithState<Stored>, more: Changes = {}): Promise<void> {
     const { fault, state, signal } = context;
     const client = await context.world.kubernetes();

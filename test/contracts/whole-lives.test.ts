@@ -30,6 +30,19 @@ function replaceAll(aws: FakeAws): void {
   }
 }
 
+/** Someone replaces all that {@link replaceAll} does, and the nodes too. */
+function replaceAllAndNodes(aws: FakeAws): void {
+  replaceAll(aws);
+  for (const node of aws.kubernetes.all("nodes"))
+    aws.kubernetes.put("nodes", { ...node, metadata: { ...node.metadata, uid: `${node.metadata.uid}-next` } });
+}
+
+function hitsOnlyNodes({ entries }: Life): boolean {
+  const faults = entries.flatMap((entry) => (entry.type === "plan" ? entry.plan.faults : []));
+  const targets = faults.flatMap((fault) => fault.targets);
+  return targets.length > 0 && targets.every(({ kind }) => kind === "node");
+}
+
 /** Kinds whose undo is unaffected by {@link replaceAll}, with the reason. */
 const outlives: Readonly<Record<string, string>> = {
   command: "only its own program knows what it has changed",
@@ -147,8 +160,8 @@ function eachPod(
   }
 }
 
-function assertNotHeld({ run: { verdict } }: Life): void {
-  assert.notEqual(verdict.value, "held", verdictText(verdict));
+function assertNotHeld({ run: { verdict } }: Life, advice = ""): void {
+  assert.notEqual(verdict.value, "held", `${verdictText(verdict)}\n${advice}`);
 }
 
 describe("a drill whose service is never affected", () => {
@@ -178,8 +191,10 @@ describe("a drill whose service is never affected", () => {
       });
 
       it("is not held when others have replaced all its targets", async () => {
-        const life = await liveThrough({ fault, spec, atLast: replaceAll });
+        const life = await liveThrough({ fault, spec, atLast: replaceAllAndNodes });
         assertNotHeld(life);
+        // Replaced nodes could hide that a fault overlooks its replaced pods or machines.
+        if (!hitsOnlyNodes(life)) assertNotHeld(await liveThrough({ fault, spec, atLast: replaceAll }));
       });
 
       if (!fault.undo) return;
@@ -217,7 +232,7 @@ describe("a drill whose service is never affected", () => {
         async () => {
           const life = await liveThrough({ fault, spec, meanwhile: replaceAll });
           if (outlives[kind]) assert.equal(life.done!.undone?.verified, true, verdictText(life.run.verdict));
-          else assertNotHeld(life);
+          else assertNotHeld(life, `If replaceAll doesn't affect the undo of ${kind}, say why in outlives.`);
         },
       );
 

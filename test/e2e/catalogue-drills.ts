@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { labFor } from "../../cli/platform/own-lab.ts";
+import { messageOf } from "../../runner/core/index.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { catalogue, findDrill } from "../../scenarios/find.ts";
@@ -19,7 +20,11 @@ export async function catalogueDrill(name: string): Promise<Scenario> {
 
 /** `none` gives the drills that no lab can run. */
 export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
-  const all = await Promise.all((await catalogue()).map(catalogueDrill));
+  const all = await Promise.all((await catalogue()).map(catalogueDrill)).catch((error: unknown) => {
+    // If a test file throws while it loads, and has a top-level await, mocha only prints ERR_REQUIRE_ASYNC_MODULE.
+    process.stderr.write(`The catalogue has an invalid drill: ${messageOf(error)}\n`);
+    throw error;
+  });
   return all.filter((drill) => {
     if (drill.lab === "none") return lab === "none";
     const { kubernetes, specimen, events } = labFor(drill, vocabulary);

@@ -25,6 +25,7 @@ describe("the contributors' guide", () => {
     const contracts = run(
       "mocha",
       "test/contracts/*.test.ts",
+      "test/runner/faults/kubernetes/deployment-pause.test.ts",
       "--grep",
       String.raw`\b(deployment-pause|vault-unsealed|tap)\b`,
       "--reporter",

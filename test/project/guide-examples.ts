@@ -35,12 +35,15 @@ export function checkoutWithExamples(parts: readonly string[]): { checkout: stri
       "runner/probes/security/vault-unsealed/vault-unsealed.ts",
       "reports/tap.ts",
       "runner/judging/slo/max-outages.ts",
+      "test/runner/faults/kubernetes/deployment-pause.test.ts",
     ],
   );
-  for (const { path, code } of files) put(checkout, path, code);
+  const isCopied = (path: string): boolean => parts.some((part) => path.startsWith(`${part}/`));
+  const added = files.filter(({ path }) => isCopied(path));
+  for (const { path, code } of added) put(checkout, path, code);
   for (const [, path, lines] of guide.matchAll(/^```diff\n \/\/ (\S+)\n(.*?)^```/gms))
-    if (parts.some((part) => path!.startsWith(`${part}/`))) insert(join(checkout, path!), lines!.trimEnd().split("\n"));
-  return { checkout, added: files.map(({ path }) => path) };
+    if (isCopied(path!)) insert(join(checkout, path!), lines!.trimEnd().split("\n"));
+  return { checkout, added: added.map(({ path }) => path) };
 }
 
 /** Applies a diff: inserts the lines with a plus after those without. */

@@ -24,10 +24,8 @@ describe("the catalogue", () => {
 
   it("has a drill for every kind of fault", () => {
     const used = new Set([...drills.values()].flatMap(actsOf).map(({ kind }) => kind));
-    assert.deepEqual(
-      Object.keys(kinds.faults).filter((kind) => !used.has(kind)),
-      [],
-    );
+    const unused = Object.keys(kinds.faults).filter((kind) => !used.has(kind));
+    assert.deepEqual(unused, [], `add a drill to scenarios/catalogue/ that uses ${unused.join(", ")}`);
   });
 
   it("undoes early in every drill for users' platforms whose faults could outlast a broken SLO", async () => {
@@ -45,10 +43,13 @@ describe("the catalogue", () => {
         const lasts = drill.faults.some(
           ({ kind, rolling, signal }) => rolling ?? (kinds.faults[kind]!.undo && signal !== "KILL"),
         );
+        const needsIt = !isForLab && !mustFinish && lasts && uptimeSlos(drill).length > 0;
         assert.equal(
           drill.undoEarly ?? false,
-          !isForLab && !mustFinish && lasts && uptimeSlos(drill).length > 0,
-          `undoEarly in ${file}`,
+          needsIt,
+          needsIt
+            ? `add undoEarly: true to ${file}, because its faults could outlast a broken SLO`
+            : `remove undoEarly from ${file}; docs/contributing/faults.md says which drills have it`,
         );
       }
   });
@@ -56,12 +57,21 @@ describe("the catalogue", () => {
   it("can measure requests in every drill for a workload, as the environment that init writes requires", async () => {
     for (const name of drills.keys()) {
       const { text } = await findDrill(name);
-      if (/names: workload\b/.test(text)) assert.ok(judgesRequests(parse(text) as Scenario, kinds), name);
+      if (/names: workload\b/.test(text))
+        assert.ok(
+          judgesRequests(parse(text) as Scenario, kinds),
+          `${name} measures no requests; add an optional http probe and an SLO on it, as pod-evict has`,
+        );
     }
   });
 
   it("has no placeholder as a default", async () => {
-    for (const name of drills.keys()) assert.doesNotMatch((await findDrill(name)).text, /\.invalid|placeholder/, name);
+    for (const name of drills.keys())
+      assert.doesNotMatch(
+        (await findDrill(name)).text,
+        /\.invalid|placeholder/,
+        `${name} has a placeholder; give a real default, or make the parameter optional`,
+      );
   });
 
   it("keeps a drill's tags and parameters in its variants, so that suites work on every platform", async () => {
@@ -79,10 +89,13 @@ describe("the catalogue", () => {
     for (const [name, { limits, abort, why }] of drills) {
       assert.ok(
         limits.zones !== undefined && limits.instances !== undefined && limits.etcdMembersDown !== undefined,
-        `${name} has no limits`,
+        `${name} lacks a limit; give limits.zones, limits.instances and limits.etcdMembersDown`,
       );
-      assert.ok(abort.length > 0, `${name} has no stop condition`);
-      assert.match(why, /\.$/, `${name} says why in sentences`);
+      assert.ok(
+        abort.length > 0,
+        `${name} has no stop condition; add one, such as abort: [{ probe: pods, badFor: 2m }]`,
+      );
+      assert.match(why, /\.$/, `write the why of ${name} in sentences, with a full stop at the end`);
     }
   });
 
@@ -92,14 +105,17 @@ describe("the catalogue", () => {
       assert.deepEqual(
         Object.keys(probes).filter((probe) => !judged.has(probe)),
         [],
-        name,
+        `${name} has a probe that no SLO judges; add an SLO on it, or remove it`,
       );
     }
   });
 
   it("has drills that can fail: each names a sabotage that the lab has", () => {
     for (const [name, { failsWhen = [], lab }] of drills) {
-      assert.ok(failsWhen.length > 0 || lab === "none", `${name} has no failsWhen`);
+      assert.ok(
+        failsWhen.length > 0 || lab === "none",
+        `${name} has no failsWhen; name a sabotage and the SLO that it breaks`,
+      );
       for (const { sabotage } of failsWhen)
         for (const one of [sabotage].flat()) assert.doesNotThrow(() => readSabotage(one), name);
     }

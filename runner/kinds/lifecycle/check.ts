@@ -60,6 +60,8 @@ export async function checkStep(
   if (kind.isSelfVerifying)
     return (given as readonly ActiveCheck[]).map(({ id, active, ...rest }) => ({ id, took: active, ...rest }));
   const list: readonly unknown[] | undefined = kind.together && Array.isArray(given) ? given : undefined;
+  if (kind.record && step.ids.length === 0 && list?.length === 0)
+    throw new ExpectedError(`isActive of ${name} returned an empty list; use context.state, not context.targets`);
   // A fault may have no targets, and an undo record need not list them.
   const ids = step.ids.length > 0 ? step.ids : Array.from({ length: list?.length || 1 }, () => name);
   const answers = list ?? ids.map(() => given);

@@ -274,6 +274,22 @@ describe("a fault with a record", () => {
     assert.deepEqual(given, {});
   });
 
+  it("is told to use its state if isActive answers for the targets, which its undo lacks", async () => {
+    const one = underTest(
+      defineBuiltIn({
+        name: "dial",
+        schema,
+        together: true,
+        record: z.object({ original: z.int() }),
+        prepare: () => ({ original: 1 }),
+        inject() {},
+        isActive: (_settings, { targets }) => targets.map(() => false),
+        undo() {},
+      }),
+    );
+    await assert.rejects(one.undo(await one.plan(spec)), /returned an empty list; use context\.state/);
+  });
+
   it("keeps its approval unless a key of the record changes", async () => {
     const { one, dial } = recorded();
     const planned = async () => ({ ...(await one.plan(spec)), ...about });
