@@ -1,6 +1,6 @@
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { systemCode } from "./errors.ts";
+import { ignoreCodes, systemCode } from "./errors.ts";
 import { hasEnded, readProc, type ProcessRef } from "./procfs.ts";
 
 /** Where the kernel shows control groups: a tree for each controller in version 1, one for all in version 2. */
@@ -57,10 +57,7 @@ export function removeCgroup(path: string): boolean {
 }
 
 function foldersIn(path: string): string[] {
-  try {
-    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
-  } catch (error) {
-    if (["ENOENT", "ENOTDIR", "ENODEV", "EACCES", "EPERM"].includes(systemCode(error) ?? "")) return [];
-    throw error;
-  }
+  const unreadable = ["ENOENT", "ENOTDIR", "ENODEV", "EACCES", "EPERM"];
+  const entries = ignoreCodes(unreadable, () => readdirSync(path, { withFileTypes: true })) ?? [];
+  return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
 }

@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { ignoreError } from "./errors.ts";
 
 /**
  * Runs a program and returns its standard output.
@@ -39,3 +40,12 @@ export function ipHereAndIn(namespace: string, here: readonly string[], inside: 
 }
 
 const batch = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join("");
+
+/** Deletes a link, a route or a namespace that may be gone already. */
+export async function ipDelete(
+  line: string,
+  gone: RegExp,
+  run: (lines: readonly string[]) => Promise<unknown> = ip,
+): Promise<void> {
+  await ignoreError((error) => gone.test(String(error)), run([line]));
+}

@@ -31,3 +31,25 @@ export function systemCode(thrown: unknown): string | undefined {
 }
 
 export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown));
+
+/** The stack of an error, for a log. */
+export const stackOf = (thrown: unknown): string =>
+  thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
+
+/** Resolves to undefined if the work fails with an expected error. */
+export function ignoreError<T>(isExpected: (error: unknown) => boolean, work: Promise<T>): Promise<T | undefined> {
+  return work.catch((error: unknown) => {
+    if (!isExpected(error)) throw error;
+    return undefined;
+  });
+}
+
+/** Returns undefined if the system call fails with one of the codes. */
+export function ignoreCodes<T>(codes: readonly string[], call: () => T): T | undefined {
+  try {
+    return call();
+  } catch (error) {
+    if (codes.includes(systemCode(error) ?? "")) return undefined;
+    throw error;
+  }
+}

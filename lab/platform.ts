@@ -2,8 +2,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Aws } from "./aws/index.ts";
 import type { Timing } from "./hypervisor.ts";
 import { answersPeers } from "./health.ts";
-import { awsHosts, clientPort, environmentTag, etcdDomain, members, peerPort, region, ssh, vpcCidr } from "./names.ts";
-import { apiVersions, query } from "./query.ts";
+import { clientPort, environmentTag, etcdDomain, members, peerPort, region, ssh, vpcCidr } from "./names.ts";
+import { query, regionalApi } from "./query.ts";
 import { etcdMemberUserData, type BootPatience } from "./roles/etcd-member.ts";
 import type { Lab } from "./world/lab.ts";
 
@@ -69,7 +69,6 @@ export async function buildPlatform(
 /** Through the API, as anybody would; their groups replace them. */
 export async function terminateInstances(ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
-  const ec2 = { endpoint: `http://${awsHosts[0]}`, service: "ec2", version: apiVersions.ec2, region };
   const named = Object.fromEntries(ids.map((id, index) => [`InstanceId.${index + 1}`, id]));
-  await query(ec2, "TerminateInstances", { ...named, SkipOsShutdown: "true" });
+  await query(regionalApi("ec2", region), "TerminateInstances", { ...named, SkipOsShutdown: "true" });
 }

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { isLabWorld } from "./enter.ts";
-import { systemCode } from "./errors.ts";
+import { ignoreCodes } from "./errors.ts";
 
 /** The start time tells it apart from a later process with the same id. */
 export interface ProcessRef {
@@ -25,17 +25,10 @@ function readStat(pid: number): Stat | null {
 
 /** The text of a file of /proc; null when its process is gone or isn't ours to read. */
 export function readProc(path: string): string | null {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    if (isGone(error)) return null;
-    throw error;
-  }
+  return ignoreCodes(gone, () => readFileSync(path, "utf8")) ?? null;
 }
 
-function isGone(error: unknown): boolean {
-  return ["ENOENT", "ESRCH", "EACCES", "EPERM"].includes(systemCode(error) ?? "");
-}
+const gone = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
 
 export function processRef(pid: number): ProcessRef | null {
   const stat = readStat(pid);
@@ -80,28 +73,14 @@ export function familyOf(pid: number): ProcessRef[] {
 
 /** Which namespace a process is in, as `net:[4026531840]`; null when it is gone. */
 export function namespaceOf(pid: number, kind: "net" | "mnt" | "pid" | "user"): string | null {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/${kind}`);
-  } catch (error) {
-    if (isGone(error)) return null;
-    throw error;
-  }
+  return ignoreCodes(gone, () => readlinkSync(`/proc/${pid}/ns/${kind}`)) ?? null;
 }
 
 export function openFilesOf(pid: number): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fdinfo`);
-  } catch (error) {
-    if (isGone(error)) return [];
-    throw error;
-  }
+  return ignoreCodes(gone, () => readdirSync(`/proc/${pid}/fdinfo`)) ?? [];
 }
 
 /** SIGKILL, or another signal. A process that is already gone is not an error. */
 export function kill(pid: number, signal: NodeJS.Signals = "SIGKILL"): void {
-  try {
-    process.kill(pid, signal);
-  } catch (error) {
-    if (systemCode(error) !== "ESRCH") throw error;
-  }
+  ignoreCodes(["ESRCH"], () => process.kill(pid, signal));
 }

@@ -24,6 +24,10 @@ export const apiVersions = {
   elasticloadbalancing: "2015-12-01",
 } as const;
 
+export function regionalApi(service: keyof typeof apiVersions, region: string): QueryApi {
+  return { endpoint: `http://${service}.${region}.amazonaws.com`, service, version: apiVersions[service], region };
+}
+
 const answerWithinMs = 10_000;
 
 /**

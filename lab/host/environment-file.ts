@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { dirname } from "node:path";
 import { paths } from "../mounts.ts";
 import { parse, stringify } from "yaml";
-import { LabError } from "../errors.ts";
+import { LabError, messageOf } from "../errors.ts";
 import { bank, brokerHosts, brokers, edge, vault } from "../kubernetes/names.ts";
 
 import { accountId, awsEndpoint, credentials, dnsAddress, etcdRoot, members, region, vpcCidr } from "../names.ts";
@@ -21,10 +21,9 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
     writeFileSync(`${path}.new`, text);
     renameSync(`${path}.new`, path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
     throw new LabError(
       "taken",
-      `the environment file can't be written: ${reason}; change to a folder that you can write to`,
+      `the environment file can't be written: ${messageOf(error)}; change to a folder that you can write to`,
     );
   }
   return path;

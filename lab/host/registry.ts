@@ -12,7 +12,7 @@ import {
 import { request, type IncomingMessage } from "node:http";
 import { basename, dirname, join } from "node:path";
 import { sweepCgroups } from "../cgroups.ts";
-import { LabError, systemCode, type LabErrorCode } from "../errors.ts";
+import { ignoreCodes, LabError, systemCode, type LabErrorCode } from "../errors.ts";
 import { hasEnded, type ProcessRef } from "../procfs.ts";
 import { controlSocket, logFile, stateFile } from "../config.ts";
 import { removeEnvironmentFile } from "./environment-file.ts";
@@ -87,12 +87,7 @@ export function listLabs(): LabEntry[] {
 }
 
 function readEntry(folder: string): LabEntry | undefined {
-  try {
-    return JSON.parse(readFileSync(join(folder, stateFile), "utf8")) as LabEntry;
-  } catch (error) {
-    if (systemCode(error) === "ENOENT") return undefined;
-    throw error;
-  }
+  return ignoreCodes(["ENOENT"], () => JSON.parse(readFileSync(join(folder, stateFile), "utf8")) as LabEntry);
 }
 
 /**

@@ -1,4 +1,5 @@
-import { allTexts, apiVersions, query, QueryError, type QueryApi } from "../query.ts";
+import { ignoreError } from "../errors.ts";
+import { allTexts, query, QueryError, regionalApi } from "../query.ts";
 import {
   defineResource,
   isAlreadyExists,
@@ -60,11 +61,7 @@ async function provide(
     claimRef: { name, namespace, uid },
     hostPath: { path: `${kubeletFolder}/claims/${namespace}/${name}` },
   };
-  try {
-    await client.create(volumes, { metadata: { name: `pvc-${uid}` }, spec });
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-  }
+  await ignoreError(isAlreadyExists, client.create(volumes, { metadata: { name: `pvc-${uid}` }, spec }));
 }
 
 export async function deleteIfGone(
@@ -95,12 +92,7 @@ export async function deleteIfGone(
 
 /** As in the AWS cloud provider: an instance is gone when it is terminated or no longer known. */
 export function isGoneFromEc2(region: string): CloudController["isGone"] {
-  const ec2: QueryApi = {
-    endpoint: `http://ec2.${region}.amazonaws.com`,
-    service: "ec2",
-    version: apiVersions.ec2,
-    region,
-  };
+  const ec2 = regionalApi("ec2", region);
   return async (instanceId) => {
     try {
       const xml = await query(ec2, "DescribeInstances", { "InstanceId.1": instanceId });

@@ -1,19 +1,10 @@
-import {
-  ApiError,
-  ConnectionError,
-  isAlreadyExists,
-  leases,
-  namespaces,
-  nodes,
-  pods,
-  type Client,
-} from "./client/index.ts";
+import { isAlreadyExists, isApiFailure, leases, namespaces, nodes, pods, type Client } from "./client/index.ts";
 import type { KubeProgram } from "./assets/programs.ts";
 import { workerCount } from "./names.ts";
 import type { Node, Pod } from "./objects.ts";
 import { isMirror } from "./static-pod-marks.ts";
 import { workloadsIn, type ExpectedWorkload, type Specimen } from "./workloads.ts";
-import { messageOf } from "../errors.ts";
+import { ignoreError, messageOf } from "../errors.ts";
 
 export interface ClusterStatus {
   /** The uid of the namespace kube-system, by which a cluster is known; null while the API doesn't answer. */
@@ -71,28 +62,15 @@ export async function clusterStatus(client: Client, specimens: readonly Specimen
 }
 
 export async function apiServerVersion(client: Client): Promise<string | null> {
-  try {
-    const { gitVersion } = (await client.raw("GET", "/version")) as { gitVersion?: string };
-    return gitVersion ?? null;
-  } catch (error) {
-    if (error instanceof ApiError || error instanceof ConnectionError) return null;
-    throw error;
-  }
+  const version = await ignoreError(isApiFailure, client.raw("GET", "/version"));
+  return (version as { gitVersion?: string } | undefined)?.gitVersion ?? null;
 }
 
 /** Whether this program's lease is held and fresh; false if the API doesn't answer. */
 export async function hasLeader(client: Client, name: Exclude<KubeProgram, "kube-apiserver">): Promise<boolean> {
-  try {
-    const {
-      holderIdentity,
-      renewTime = "",
-      leaseDurationSeconds = 0,
-    } = (await client.get(leases, { namespace: "kube-system", name })).spec;
-    return Boolean(holderIdentity) && Date.now() < Date.parse(renewTime) + leaseDurationSeconds * 1000;
-  } catch (error) {
-    if (error instanceof ApiError || error instanceof ConnectionError) return false;
-    throw error;
-  }
+  const lease = await ignoreError(isApiFailure, client.get(leases, { namespace: "kube-system", name }));
+  const { holderIdentity, renewTime = "", leaseDurationSeconds = 0 } = lease?.spec ?? {};
+  return Boolean(holderIdentity) && Date.now() < Date.parse(renewTime) + leaseDurationSeconds * 1000;
 }
 
 function whatIsMissing(
@@ -141,11 +119,5 @@ function podGlance(pod: Pod): PodGlance {
 
 /** Creates the specimen workloads that are missing. */
 export async function makeSpecimens(client: Client, specimens: readonly Specimen[]): Promise<void> {
-  for (const { resource, object } of specimens) {
-    try {
-      await client.create(resource, object);
-    } catch (error) {
-      if (!isAlreadyExists(error)) throw error;
-    }
-  }
+  for (const { resource, object } of specimens) await ignoreError(isAlreadyExists, client.create(resource, object));
 }

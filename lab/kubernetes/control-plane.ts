@@ -5,9 +5,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { instanceMetadata } from "../ask-once.ts";
-import { messageOf } from "../errors.ts";
 import { members, zones } from "../names.ts";
-import { pause } from "../time.ts";
+import { pause, retry } from "../time.ts";
 import { paths } from "../mounts.ts";
 import {
   apiServerFlags,
@@ -18,40 +17,11 @@ import {
 } from "./assets/files.ts";
 import { keepRunning, openAuditLog, type Service } from "./assets/keep-running.ts";
 import { minorOf, type KubeProgram } from "./assets/programs.ts";
-import { ApiError, ConnectionError, createClient, type Client } from "./client/index.ts";
+import { createClient, isApiFailure, type Client } from "./client/index.ts";
 import { isGoneFromEc2, runCloudController } from "./cloud-controller.ts";
 import { apiPort, clusterTimings, serviceCidr } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
 import { followSwitches } from "./switches.ts";
-
-const retryMs = 500;
-
-interface MachineIdentity {
-  readonly address: string;
-  readonly hostname: string;
-  readonly zone: string;
-  readonly region: string;
-}
-
-/** Asks the metadata service until it answers: a machine boots before the network it needs is ready. */
-async function machineIdentity(log: (line: string) => void): Promise<MachineIdentity> {
-  const patiently = async (path: string): Promise<string> => {
-    for (;;) {
-      try {
-        return await instanceMetadata(path);
-      } catch (error) {
-        log(`metadata: ${messageOf(error)}`);
-        await pause(retryMs);
-      }
-    }
-  };
-  return {
-    address: await patiently("local-ipv4"),
-    hostname: await patiently("local-hostname"),
-    zone: await patiently("placement/availability-zone"),
-    region: await patiently("placement/region"),
-  };
-}
 
 // Only loads and compiles the program, for the machines.
 if (process.argv[2] === "--check") process.exit(0);
@@ -62,7 +32,12 @@ const log = (line: string): void => void process.stdout.write(`${line}\n`);
 const server = `https://127.0.0.1:${apiPort}`;
 const secrets = readSecrets();
 const switches = followSwitches(log);
-const { address, hostname, zone, region } = await machineIdentity(log);
+// A machine boots before the network it needs is ready.
+const metadata = (path: string): Promise<string> => retry("metadata", log, () => instanceMetadata(path));
+const address = await metadata("local-ipv4");
+const hostname = await metadata("local-hostname");
+const zone = await metadata("placement/availability-zone");
+const region = await metadata("placement/region");
 
 for (const [file, text] of Object.entries(controlPlaneFiles(secrets, server))) {
   const path = filePaths[file as keyof typeof filePaths];
@@ -84,7 +59,7 @@ async function untilReady(client: Client): Promise<void> {
       await client.raw("GET", "/readyz");
       return;
     } catch (error) {
-      if (!(error instanceof ApiError || error instanceof ConnectionError)) throw error;
+      if (!isApiFailure(error)) throw error;
       await pause(250);
     }
   }

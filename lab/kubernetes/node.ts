@@ -7,10 +7,10 @@ import { followSwitches } from "./switches.ts";
 import { instanceMetadata as metadata } from "../ask-once.ts";
 import { serveKubelet } from "./kubelet/server.ts";
 import { startKubelet } from "./kubelet/index.ts";
-import { pause } from "../time.ts";
+import { retry } from "../time.ts";
 import { apiUrl, clusterTimings, kubeletPort } from "./names.ts";
 import { readSecrets } from "./secrets.ts";
-import { allTexts, apiVersions, firstText, query, type QueryApi } from "../query.ts";
+import { allTexts, firstText, query, regionalApi } from "../query.ts";
 import { clientPort, members } from "../names.ts";
 import { command } from "../commands.ts";
 import { messageOf } from "../errors.ts";
@@ -22,19 +22,8 @@ const timing = clusterTimings[process.argv[2] === "aws" ? "aws" : "fast"];
 const log = (line: string): void => void process.stdout.write(`kubelet: ${line}\n`);
 const secrets = readSecrets();
 
-/** Repeats until it works: a machine boots before the network it needs is ready. */
-async function patiently<T>(what: string, work: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await work();
-    } catch (error) {
-      log(`${what}: ${messageOf(error)}`);
-      await pause(500);
-    }
-  }
-}
-
-const [instanceId, address, hostname, zone, region, instanceType] = await patiently("metadata", () =>
+// A machine boots before the network it needs is ready.
+const [instanceId, address, hostname, zone, region, instanceType] = await retry("metadata", log, () =>
   Promise.all(
     [
       "instance-id",
@@ -46,13 +35,8 @@ const [instanceId, address, hostname, zone, region, instanceType] = await patien
     ].map(metadata),
   ),
 );
-const ec2: QueryApi = {
-  endpoint: `http://ec2.${region}.amazonaws.com`,
-  service: "ec2",
-  version: apiVersions.ec2,
-  region: region!,
-};
-const card = await patiently("network interface", () =>
+const ec2 = regionalApi("ec2", region!);
+const card = await retry("network interface", log, () =>
   query(ec2, "DescribeNetworkInterfaces", {
     "Filter.1.Name": "attachment.instance-id",
     "Filter.1.Value.1": instanceId!,

@@ -1,8 +1,9 @@
+import { ignoreError } from "../errors.ts";
 import {
   configMaps,
   defineResource,
   isConflict,
-  isNotFound,
+  isOutdated,
   namespaces,
   nodes,
   pods,
@@ -105,13 +106,11 @@ async function clear(
         client.delete(
           resource,
           { namespace, name },
-          { propagationPolicy: "Background", ...(isPod(resource) ? { gracePeriodSeconds: 1 } : {}) },
+          { propagationPolicy: "Background", ...(resource === pods ? { gracePeriodSeconds: 1 } : {}) },
         ),
       );
   }
 }
-
-const isPod = (resource: Resource): boolean => resource === pods;
 
 /** Resets a specimen to its original manifest; what the server and controllers added stays. */
 async function restoreSpecimen(client: Client, { resource, object }: Specimen): Promise<void> {
@@ -154,10 +153,4 @@ async function endCrashing(client: Client, namespace: string): Promise<void> {
 }
 
 /** Ignores objects that are already gone, or were changed by their controller. */
-async function gone(work: Promise<unknown>): Promise<void> {
-  try {
-    await work;
-  } catch (error) {
-    if (!isNotFound(error) && !isConflict(error)) throw error;
-  }
-}
+const gone = (work: Promise<unknown>): Promise<unknown> => ignoreError(isOutdated, work);

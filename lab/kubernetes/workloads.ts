@@ -1,6 +1,6 @@
 import { defineResource, namespaces, services, type Resource } from "./client/index.ts";
 import { demoNamespace, shop, workerCount } from "./names.ts";
-import type { KubeObject, PodTemplate } from "./objects.ts";
+import type { KubeObject, PodTemplate, Probe } from "./objects.ts";
 
 interface Deployment extends KubeObject {
   spec: { replicas?: number; template: PodTemplate };
@@ -69,17 +69,26 @@ const env = (port: number) => [
   ].map(([name, fieldPath]) => ({ name, valueFrom: { fieldRef: { fieldPath } } })),
 ];
 
+export const readinessProbe = (path: string, port: string): Probe => ({
+  httpGet: { path, port },
+  periodSeconds: 1,
+  timeoutSeconds: 1,
+  failureThreshold: 2,
+});
+
+export const zoneSpread = (app: string, whenUnsatisfiable: "DoNotSchedule" | "ScheduleAnyway") => ({
+  maxSkew: 1,
+  topologyKey: "topology.kubernetes.io/zone",
+  whenUnsatisfiable,
+  labelSelector: { matchLabels: { app } },
+});
+
 const container = (name: string, image: string, port: number) => ({
   name,
   image,
   env: env(port),
   ports: [{ name: "http", containerPort: port }],
-  readinessProbe: {
-    httpGet: { path: "/healthz", port: "http" },
-    periodSeconds: 1,
-    timeoutSeconds: 1,
-    failureThreshold: 2,
-  },
+  readinessProbe: readinessProbe("/healthz", "http"),
   resources: { requests: { cpu: "50m", memory: "32Mi" } },
 });
 
@@ -118,14 +127,7 @@ export const specimens: readonly Specimen[] = [
           spec: {
             terminationGracePeriodSeconds: 5,
             containers: [container(web.name, web.image, web.port)],
-            topologySpreadConstraints: [
-              {
-                maxSkew: 1,
-                topologyKey: "topology.kubernetes.io/zone",
-                whenUnsatisfiable: "ScheduleAnyway",
-                labelSelector: { matchLabels: { app: web.name } },
-              },
-            ],
+            topologySpreadConstraints: [zoneSpread(web.name, "ScheduleAnyway")],
           },
         },
       },
@@ -148,13 +150,7 @@ export const specimens: readonly Specimen[] = [
 
 function demoService(name: string, replicas: number, settings: object): Specimen[] {
   const labels = { app: name };
-  const spread = {
-    maxSkew: 1,
-    topologyKey: "topology.kubernetes.io/zone",
-    whenUnsatisfiable: "DoNotSchedule",
-    labelSelector: { matchLabels: labels },
-    matchLabelKeys: ["pod-template-hash"],
-  };
+  const spread = { ...zoneSpread(name, "DoNotSchedule"), matchLabelKeys: ["pod-template-hash"] };
   const pod = {
     containers: [{ ...container(name, web.image, web.port), ...settings }],
     topologySpreadConstraints: [spread],

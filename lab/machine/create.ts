@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import type { Hypervisor, MachineExit, MachineSpec } from "../hypervisor.ts";
 import { awsAddress, harnessAddress, networkOf } from "../names.ts";
 import { childrenOf } from "../procfs.ts";
-import { ip } from "../commands.ts";
+import { ip, ipDelete } from "../commands.ts";
 import { createFirewall } from "./firewall.ts";
 import {
   clearMachine,
@@ -179,7 +179,7 @@ export function createAddressRoutes(change: (lines: readonly string[]) => Promis
     const { bridge } = networkOf(machine.address);
     for (const address of before.filter((each) => !addresses.includes(each))) {
       // Name the machine: another one may have the address by now, and must keep it.
-      await quietly(change, `route del ${address}/32 via ${machine.address} dev ${bridge}`);
+      await ipDelete(`route del ${address}/32 via ${machine.address} dev ${bridge}`, /No such process/, change);
     }
     const added = addresses.filter((each) => !before.includes(each));
     // The harness comes from outside of the subnet here, too.
@@ -198,15 +198,6 @@ export function createAddressRoutes(change: (lines: readonly string[]) => Promis
       }),
     of: (instanceId) => routed.get(instanceId) ?? [],
   };
-}
-
-async function quietly(change: (lines: readonly string[]) => Promise<unknown>, line: string): Promise<void> {
-  try {
-    await change([line]);
-  } catch (error) {
-    // The route has been another machine's for a while.
-    if (!/No such process/.test(String(error))) throw error;
-  }
 }
 
 const asksAws = `timeout 2 bash -c 'exec 3<> /dev/tcp/${awsAddress}/80' 2> /dev/null`;

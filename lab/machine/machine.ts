@@ -7,7 +7,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { MachineSpec } from "../hypervisor.ts";
 import { networkOf } from "../names.ts";
 import { childrenOf, familyOf, isAlive, kill } from "../procfs.ts";
-import { ip } from "../commands.ts";
+import { ip, ipDelete } from "../commands.ts";
 import { paths, resolverFile } from "../mounts.ts";
 import { initScriptPath } from "./init.ts";
 
@@ -93,12 +93,8 @@ export async function killMachine(machine: Machine): Promise<void> {
 
 /** Removes what a dead machine leaves in the world; volumes that are still plugged in are left alone. */
 export async function clearMachine(instanceId: string): Promise<void> {
-  try {
-    await ip([`link del ${cableName(instanceId)}`]);
-  } catch (error) {
-    // The kernel removes the cable with the machine's network: it may have been faster.
-    if (!/Cannot find device/.test(String(error))) throw error;
-  }
+  // The kernel removes the cable with the machine's network: it may have been faster.
+  await ipDelete(`link del ${cableName(instanceId)}`, /Cannot find device/);
   const folder = join(paths.machines, instanceId);
   rmSync(join(folder, "run"), { recursive: true, force: true });
   for (const name of devices) unlinkSync(join(folder, "dev", name));

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
-import { systemCode } from "../errors.ts";
+import { ignoreCodes } from "../errors.ts";
 import { sparseFolder } from "../names.ts";
 import { childrenOf, kill, listProcesses, namespaceOf, openFilesOf, readProc } from "../procfs.ts";
 import { command } from "../commands.ts";
@@ -123,11 +123,7 @@ export async function unplug(
   const target = devicePath(instanceId, device);
   if (isMounted(target)) await command("umount", ["-n", "--lazy", target]);
   // Never a recursive removal here: were it still mounted, the volume's content would go with it.
-  try {
-    rmdirSync(target);
-  } catch (error) {
-    if (systemCode(error) !== "ENOENT") throw error;
-  }
+  ignoreCodes(["ENOENT"], () => rmdirSync(target));
   return killed;
 }
 

@@ -8,7 +8,7 @@ import { existsSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { instanceMetadata } from "../ask-once.ts";
-import { allTexts, apiVersions, firstText, query, QueryError, type QueryApi } from "../query.ts";
+import { allTexts, firstText, query, QueryError, regionalApi } from "../query.ts";
 import { messageOf } from "../errors.ts";
 
 const { values } = parseArgs({
@@ -30,12 +30,7 @@ const firstRetryMs = 20;
 const retryMs = Number(values["retry-ms"]);
 const deadline = performance.now() + Number(values["deadline-ms"]);
 
-const ec2: QueryApi = {
-  endpoint: `http://ec2.${region}.amazonaws.com`,
-  service: "ec2",
-  version: apiVersions.ec2,
-  region,
-};
+const ec2 = regionalApi("ec2", region);
 const say = (line: string): void => void process.stdout.write(`boot: ${line}\n`);
 
 /** Repeats `attempt` until it returns something, within the deadline. AWS and network errors are retried. */

@@ -8,7 +8,14 @@ import {
 } from "../kubernetes/client/index.ts";
 import { bank, consumers, mesh } from "../kubernetes/names.ts";
 import type { PodSpec } from "../kubernetes/objects.ts";
-import { daemonSets, deployments, disruptionBudgets, type Specimen } from "../kubernetes/workloads.ts";
+import {
+  daemonSets,
+  deployments,
+  disruptionBudgets,
+  readinessProbe,
+  zoneSpread,
+  type Specimen,
+} from "../kubernetes/workloads.ts";
 import { eventLog } from "./events/manifests.ts";
 import { configKeys, configName, delayAnnotations } from "./linkerd/config.ts";
 import { brokersKey, wrongAnnotation } from "./services/event-settings.ts";
@@ -33,6 +40,13 @@ const proxyArguments = [
 const [{ namespace, proxy }, app] = [mesh, (name: string) => ({ app: name })] as const;
 const reads = (resource: string) => ({ apiGroups: [""], resources: [resource], verbs: ["get", "list", "watch"] });
 const fromField = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } });
+const livenessProbe = (port: string) => ({
+  tcpSocket: { port },
+  initialDelaySeconds: 5,
+  periodSeconds: 10,
+  timeoutSeconds: 5,
+  failureThreshold: 3,
+});
 const boundTo = (kind: string, name: string) => ({
   roleRef: { apiGroup: rbac, kind, name },
   subjects: [{ kind: "ServiceAccount", name: proxy, namespace }],
@@ -51,19 +65,8 @@ const proxyPod: PodSpec = {
         { name: "outgoing", containerPort: mesh.proxyPort, hostPort: mesh.proxyPort },
         { name: "admin", containerPort: mesh.adminPort },
       ],
-      readinessProbe: {
-        httpGet: { path: "/admin/ping", port: "admin" },
-        periodSeconds: 1,
-        timeoutSeconds: 1,
-        failureThreshold: 2,
-      },
-      livenessProbe: {
-        tcpSocket: { port: "admin" },
-        initialDelaySeconds: 5,
-        periodSeconds: 10,
-        timeoutSeconds: 5,
-        failureThreshold: 3,
-      },
+      readinessProbe: readinessProbe("/admin/ping", "admin"),
+      livenessProbe: livenessProbe("admin"),
       resources: { requests: { cpu: "1", memory: "1Gi" } },
     },
   ],
@@ -144,30 +147,12 @@ const podOf = (name: string): PodSpec => ({
       args: [name],
       env: env(name),
       ports: [{ name: "http", containerPort: bank.port }],
-      readinessProbe: {
-        httpGet: { path: "/healthz", port: "http" },
-        periodSeconds: 1,
-        timeoutSeconds: 1,
-        failureThreshold: 2,
-      },
-      livenessProbe: {
-        tcpSocket: { port: "http" },
-        initialDelaySeconds: 5,
-        periodSeconds: 10,
-        timeoutSeconds: 5,
-        failureThreshold: 3,
-      },
+      readinessProbe: readinessProbe("/healthz", "http"),
+      livenessProbe: livenessProbe("http"),
       resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { cpu: "1" } },
     },
   ],
-  topologySpreadConstraints: [
-    {
-      maxSkew: 1,
-      topologyKey: "topology.kubernetes.io/zone",
-      whenUnsatisfiable: "ScheduleAnyway",
-      labelSelector: { matchLabels: app(name) },
-    },
-  ],
+  topologySpreadConstraints: [zoneSpread(name, "ScheduleAnyway")],
 });
 
 function serviceOf(name: string, replicas: number): readonly Specimen[] {

@@ -47,12 +47,6 @@ export function createDnsZone(balanced: (name: string) => readonly string[] | un
   ]);
   let turn = 0;
 
-  function* names(): Generator<string> {
-    yield* machines.keys();
-    yield* endpoints.keys();
-    yield* services.keys();
-  }
-
   return {
     lookup(asked, type) {
       const name = asked.toLowerCase();
@@ -72,8 +66,8 @@ export function createDnsZone(balanced: (name: string) => readonly string[] | un
       if (address !== undefined) {
         return { exists: true, answers: wants(type, "A") ? [{ type: "A", name: asked, ttl, data: address }] : [] };
       }
-      for (const existing of names()) if (existing.endsWith(`.${name}`)) return { exists: true, answers: [] };
-      return { exists: false, answers: [] };
+      const names = [...machines.keys(), ...endpoints.keys(), ...services.keys()];
+      return { exists: names.some((existing) => existing.endsWith(`.${name}`)), answers: [] };
     },
     point: (name, instanceId, address) => void machines.set(name.toLowerCase(), { instanceId, address }),
     withdraw(name, instanceId) {

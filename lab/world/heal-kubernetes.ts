@@ -2,7 +2,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { messageOf } from "../errors.ts";
-import { ApiError, ConnectionError, pods } from "../kubernetes/client/index.ts";
+import { isApiFailure, pods } from "../kubernetes/client/index.ts";
 import { clusterStatus, hasLeader, type ClusterStatus, type PodGlance } from "../kubernetes/cluster.ts";
 import { bank, consumers, masterCount, masterGroup, mesh, shop, workerGroup } from "../kubernetes/names.ts";
 import { clearNamespaces, restoreCluster } from "../kubernetes/restore.ts";
@@ -74,7 +74,7 @@ async function whatElse(
     if (!config.specimen) return null;
     return (await meshTrouble(client, proxies)) ?? (aws ? edgeTrouble(aws) : null);
   } catch (error) {
-    if (error instanceof ApiError || error instanceof ConnectionError) return error.message;
+    if (isApiFailure(error)) return messageOf(error);
     throw error;
   }
 }

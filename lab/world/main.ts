@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import { flushCompileCache } from "node:module";
 import { join } from "node:path";
 import { createAws, lags, profiles, shutdownMs } from "../aws/index.ts";
-import { LabError, messageOf } from "../errors.ts";
+import { LabError, messageOf, stackOf } from "../errors.ts";
 import { discard } from "../host/registry.ts";
 import { edge, masterGroup, vault, workerGroup } from "../kubernetes/names.ts";
 import { createHypervisor } from "../machine/create.ts";
@@ -107,8 +107,7 @@ async function main(): Promise<void> {
         if (state === "running") zone.point(name, instanceId, address);
         if (state === "terminated" || state === "stopped") zone.withdraw(name, instanceId);
       },
-      onTrouble: (what, error) =>
-        log(`aws: ${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`),
+      onTrouble: (what, error) => log(`aws: ${what}: ${stackOf(error)}`),
     });
     lab.aws = aws;
     const server = createServer((request, response) => aws.handle(request, response));
@@ -136,7 +135,7 @@ async function main(): Promise<void> {
     // Labs seldom end by returning from their program, which is when Node would write it.
     flushCompileCache();
   } catch (error) {
-    log(error instanceof Error ? (error.stack ?? error.message) : String(error));
+    log(stackOf(error));
     progress.failed(messageOf(error), error instanceof LabError);
   }
 }

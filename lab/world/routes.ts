@@ -41,6 +41,13 @@ const rolledOutWithinMs = 60_000;
 /** The time allowed for the control plane to follow. */
 const inForceWithinMs = 20_000;
 
+/** Sabotages that need an optional part of the lab, with its option and its name in a message. */
+const requirements = [
+  [kubernetesSabotages, "kubernetes", "Kubernetes"],
+  [specimenSabotages, "specimen", "the specimen"],
+  [wrongs, "events", "events"],
+] as const;
+
 async function untilInForce(
   { impatientClient, areFinalizersApplied }: LabKubernetes,
   name: SabotageName,
@@ -57,22 +64,11 @@ async function untilInForce(
 async function switchSabotage(lab: Lab, text: string, on: boolean): Promise<SabotageState[]> {
   try {
     const { name, amount } = readSabotage(text, on);
-    if (Object.hasOwn(kubernetesSabotages, name) && !lab.config.kubernetes) {
+    for (const [sabotages, part, needs] of requirements) {
+      if (!Object.hasOwn(sabotages, name) || lab.config[part]) continue;
       throw new ControlError(
         "unknown-sabotage",
-        `the sabotage ${name} needs Kubernetes, and lab ${lab.config.name} has none; start it with --kubernetes`,
-      );
-    }
-    if (Object.hasOwn(specimenSabotages, name) && !lab.config.specimen) {
-      throw new ControlError(
-        "unknown-sabotage",
-        `the sabotage ${name} needs the specimen, and lab ${lab.config.name} has none; start it with --specimen`,
-      );
-    }
-    if (Object.hasOwn(wrongs, name) && !lab.config.events) {
-      throw new ControlError(
-        "unknown-sabotage",
-        `the sabotage ${name} needs events, and lab ${lab.config.name} has none; start it with --events`,
+        `the sabotage ${name} needs ${needs}, and lab ${lab.config.name} has none; start it with --${part}`,
       );
     }
     lab.sabotage.set(name, on, amount);

@@ -1,4 +1,5 @@
 import { setTimeout as wait } from "node:timers/promises";
+import { ignoreError } from "../errors.ts";
 import { isNotFound, pods, type Client } from "../kubernetes/client/index.ts";
 import type { Pod } from "../kubernetes/objects.ts";
 import type { SabotageRegistry } from "../sabotage.ts";
@@ -27,13 +28,8 @@ export function followStuckTerminating(
       (wanted && metadata.deletionTimestamp !== undefined)
     )
       return;
-    try {
-      await client.patch(pods, metadata, "strategic", {
-        metadata: { [wanted ? "finalizers" : "$deleteFromPrimitiveList/finalizers"]: [finalizer] },
-      });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    const metadataPatch = { [wanted ? "finalizers" : "$deleteFromPrimitiveList/finalizers"]: [finalizer] };
+    await ignoreError(isNotFound, client.patch(pods, metadata, "strategic", { metadata: metadataPatch }));
   }
 
   async function run(): Promise<void> {

@@ -145,9 +145,8 @@ function reasonOf({ code, message }: AwsError): string {
 
 /** Keeps the group balanced across zones. */
 function emptiestSubnet(cloud: Cloud, group: Group): Subnet {
-  const members = standing(group);
   const subnets = group.subnetIds.map((id) => subnetNamed(cloud, id));
-  const load = (subnet: Subnet): number => members.filter((member) => member.zone === subnet.zone).length;
+  const load = ({ zone }: Subnet): number => loadOf(cloud, group, zone);
   return subnets.reduce((best, subnet) => (load(subnet) < load(best) ? subnet : best));
 }
 

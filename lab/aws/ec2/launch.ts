@@ -24,9 +24,8 @@ export function launchFrom(cloud: Cloud, data: LaunchData, options: LaunchOption
     options.subnet,
   );
   const reservationId = newId("r");
-  const instances: Instance[] = [];
-  for (let launchIndex = 0; launchIndex < options.count; launchIndex++) {
-    const instance = launchInstance(cloud, {
+  return Array.from({ length: options.count }, (_, launchIndex) =>
+    launchInstance(cloud, {
       subnet: options.subnet,
       reservationId,
       imageId,
@@ -42,10 +41,8 @@ export function launchFrom(cloud: Cloud, data: LaunchData, options: LaunchOption
       ]),
       launchIndex,
       extraLaunchMs: options.extraLaunchMs ?? 0,
-    });
-    instances.push(instance);
-  }
-  return instances;
+    }),
+  );
 }
 
 function profileArn({ accountId }: Cloud, profile: LaunchData["profile"]): string | undefined {

@@ -18,12 +18,9 @@ const mostEntries = (cloud: Cloud, acl: NetworkAcl): number => (hasIpv6(vpcOf(cl
 function aclNamed(cloud: Cloud, id: string): NetworkAcl {
   checkId("acl", id);
   const acl = cloud.state.networkAcls.get(id);
-  if (acl === undefined) throw noSuchAcl(id);
+  if (acl === undefined) throw new AwsError("InvalidNetworkAclID.NotFound", `The networkAcl ID '${id}' does not exist`);
   return acl;
 }
-
-const noSuchAcl = (id: string): AwsError =>
-  new AwsError("InvalidNetworkAclID.NotFound", `The networkAcl ID '${id}' does not exist`);
 
 const hasIpv6 = ({ ipv6Cidr }: Vpc): boolean => ipv6Cidr !== undefined;
 

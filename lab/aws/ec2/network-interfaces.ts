@@ -111,11 +111,8 @@ function balancerInterfaces({ state, accountId }: Cloud): Listed[] {
   });
 }
 
-export function groupSet(cloud: Cloud, instance: Instance): XmlObject[] {
-  return instance.securityGroupIds.map((groupId) => ({
-    groupId,
-    groupName: cloud.state.securityGroups.get(groupId)?.name,
-  }));
+export function groupSet(cloud: Cloud, { securityGroupIds }: Pick<Instance, "securityGroupIds">): XmlObject[] {
+  return securityGroupIds.map((groupId) => ({ groupId, groupName: cloud.state.securityGroups.get(groupId)?.name }));
 }
 
 export function interfaceView(cloud: Cloud, instance: Instance): XmlObject {
@@ -215,10 +212,7 @@ export function furtherView(
     ownerId: cloud.accountId,
     status: attachment ? "in-use" : "available",
     sourceDestCheck: true,
-    groupSet: securityGroupIds.map((groupId) => ({
-      groupId,
-      groupName: cloud.state.securityGroups.get(groupId)?.name,
-    })),
+    groupSet: groupSet(cloud, { securityGroupIds }),
     attachment: attachment && {
       attachmentId: attachment.id,
       instanceId: attachment.instanceId,

@@ -46,12 +46,9 @@ export function addVolume(cloud: Cloud, wanted: NewVolume): { readonly volume: V
 function volumeNamed(cloud: Cloud, id: string): Volume {
   checkId("vol", id);
   const volume = cloud.state.volumes.get(id);
-  if (volume === undefined) throw noSuchVolume(id);
+  if (volume === undefined) throw new AwsError("InvalidVolume.NotFound", `The volume '${id}' does not exist.`);
   return volume;
 }
-
-const noSuchVolume = (id: string): AwsError =>
-  new AwsError("InvalidVolume.NotFound", `The volume '${id}' does not exist.`);
 
 const createVolume: Action = {
   parameters: ["AvailabilityZone", "Size", "VolumeType", "Encrypted", "KmsKeyId", "TagSpecification"],

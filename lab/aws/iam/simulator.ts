@@ -39,11 +39,11 @@ const noSuchEntity = (message: string): AwsError => new AwsError("NoSuchEntity",
 /** IAM returns policies URL-encoded. */
 const encoded = (document: string): string => encodeURIComponent(document);
 
-function found({ state }: Cloud, params: Params): [name: string, role: MachineRole] {
+function found({ state }: Cloud, params: Params): [role: MachineRole, name: string] {
   const name = params.required("RoleName");
   const role = state.access.roles.get(name);
   if (!role) throw noSuchEntity(`The role with name ${name} cannot be found.`);
-  return [name, role];
+  return [role, name];
 }
 
 function documentIn(params: Params, name: string): string {
@@ -60,7 +60,7 @@ function changing(parameters: readonly string[], change: (role: MachineRole, par
   return {
     parameters: ["RoleName", ...parameters],
     run(cloud, params) {
-      const [name, role] = found(cloud, params);
+      const [role, name] = found(cloud, params);
       cloud.state.access.roles.set(name, change(role, params));
       return {};
     },
@@ -75,11 +75,9 @@ function telling(
   return {
     parameters: ["RoleName", ...parameters],
     accepted: ["MaxItems"],
-    run: (cloud, params) => tell(...swapped(found(cloud, params)), params),
+    run: (cloud, params) => tell(...found(cloud, params), params),
   };
 }
-
-const swapped = ([name, role]: [string, MachineRole]): [MachineRole, string] => [role, name];
 
 const roleActions: Actions = {
   GetInstanceProfile: {

@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
+import { buffer } from "node:stream/consumers";
 import { messageOf } from "../../errors.ts";
 import type { KubeObject } from "../objects.ts";
 
@@ -125,9 +126,7 @@ export function openConnection(options: ConnectionOptions): Connection {
 }
 
 async function readJson(response: IncomingMessage): Promise<unknown> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk as Buffer);
-  const text = Buffer.concat(chunks).toString();
+  const text = (await buffer(response)).toString();
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -180,6 +179,12 @@ export function isAlreadyExists(error: unknown): boolean {
 export function isConflict(error: unknown): boolean {
   return error instanceof ApiError && error.code === 409 && error.reason !== "AlreadyExists";
 }
+
+/** Whether the object was deleted or changed since the caller read it. */
+export const isOutdated = (error: unknown): boolean => isNotFound(error) || isConflict(error);
+
+/** Whether the API refused a call or could not be reached. */
+export const isApiFailure = (error: unknown): boolean => error instanceof ApiError || error instanceof ConnectionError;
 
 /** The resource version is too old to resume from: list again. */
 export function isGone(error: unknown): boolean {

@@ -6,9 +6,11 @@ export {
   ApiError,
   ConnectionError,
   isAlreadyExists,
+  isApiFailure,
   isConflict,
   isGone,
   isNotFound,
+  isOutdated,
   type WatchEvent,
 } from "./connection.ts";
 export { createClient, type Client } from "./client.ts";

@@ -195,16 +195,11 @@ function portMatch({ protocol = "TCP", port, endPort }: PolicyPort, pod: PolicyP
 type Labels = Readonly<Record<string, string>> | undefined;
 
 /** Whether labels match a selector. No selector matches nothing, an empty one matches everything. */
-function matchesSelector(selector: LabelSelector | undefined, labels: Labels): boolean {
-  if (!selector) return false;
+function matchesSelector(selector: LabelSelector, labels: Labels): boolean {
   return (
-    matchesLabels(selector.matchLabels ?? {}, labels) &&
+    Object.entries(selector.matchLabels ?? {}).every(([key, value]) => labels?.[key] === value) &&
     (selector.matchExpressions ?? []).every((each) => matchesRequirement(each, labels))
   );
-}
-
-function matchesLabels(wanted: Readonly<Record<string, string>>, labels: Labels): boolean {
-  return Object.entries(wanted).every(([key, value]) => labels?.[key] === value);
 }
 
 function matchesRequirement({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {

@@ -1,6 +1,6 @@
 import { messageOf } from "../../errors.ts";
 import { pause } from "../../time.ts";
-import { isConflict, isNotFound, pods, type Client } from "../client/index.ts";
+import { isOutdated, pods, type Client } from "../client/index.ts";
 import type {
   Condition,
   ContainerState,
@@ -141,17 +141,15 @@ function containerStatus(
   const containerID = view?.containerId;
   const { requests } = allocated(spec.name);
   return {
-    ...{
-      name: spec.name,
-      state,
-      lastState,
-      ready,
-      restartCount,
-      image: spec.image ?? "",
-      imageID: imageId,
-      ...(containerID ? { containerID } : {}),
-      started,
-    },
+    name: spec.name,
+    state,
+    lastState,
+    ready,
+    restartCount,
+    image: spec.image ?? "",
+    imageID: imageId,
+    ...(containerID ? { containerID } : {}),
+    started,
     ...(requests ? { allocatedResources: requests } : {}),
     resources: view?.resources ?? allocated(spec.name),
   };
@@ -227,7 +225,7 @@ export function createStatusWriter(
         entry.writtenVersion = version;
       } catch (error) {
         // The pod is gone, or another has its name.
-        if (isNotFound(error) || isConflict(error) || /metadata\.uid: .*immutable/.test(String(error)))
+        if (isOutdated(error) || /metadata\.uid: .*immutable/.test(String(error)))
           return void (entry.writtenVersion = entry.version);
         log(`status of ${pod.metadata.name}: ${messageOf(error)}`);
         await pause(retryMs);

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { isConflict, isNotFound, pods } from "../client/index.ts";
+import { isOutdated, pods } from "../client/index.ts";
 import type { Pod } from "../objects.ts";
 import { isStatic } from "../static-pod-marks.ts";
 import { startContainer, type ContainerHost, type RunningContainer } from "./container/index.ts";
@@ -15,7 +15,7 @@ import { createPodNetwork, removePodNetwork, type PodNetwork } from "./runtime/p
 import { containersOf, graceOf, initContainersOf, inWords, type ContainerSpec } from "./spec.ts";
 import { makeVolumes, mountsOf } from "./volumes.ts";
 import { apiHost, apiPort } from "../names.ts";
-import { messageOf } from "../../errors.ts";
+import { messageOf, stackOf } from "../../errors.ts";
 
 export interface PodWorker {
   readonly pod: Pod;
@@ -226,7 +226,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
         await client.delete(pods, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } });
         return;
       } catch (error) {
-        if (isNotFound(error) || isConflict(error)) return;
+        if (isOutdated(error)) return;
         log(`${inWords(first)} can't be deleted yet: ${messageOf(error)}`);
         await pause(retryMs);
       }
@@ -250,9 +250,7 @@ export function startPodWorker(context: KubeletContext, first: Pod): PodWorker {
     statuses.forget(uid);
   }
 
-  const ended = run().catch((error: unknown) =>
-    log(`${inWords(first)}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`),
-  );
+  const ended = run().catch((error: unknown) => log(`${inWords(first)}: ${stackOf(error)}`));
   return Object.assign(worker, {
     update(pod: Pod) {
       const isNew = pod.metadata.generation !== worker.pod.metadata.generation;

@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, systemCode } from "../../errors.ts";
+import { ignoreCodes, ignoreError, messageOf } from "../../errors.ts";
 import { pause } from "../../time.ts";
-import { createWorkQueue, isConflict, isNotFound, keyOf, nodes, pods, type Client } from "../client/index.ts";
+import { createWorkQueue, isOutdated, keyOf, nodes, pods, type Client } from "../client/index.ts";
 import type { Draft, Pod } from "../objects.ts";
 import { isMirror, marks, staticPodPath } from "../static-pod-marks.ts";
 import type { KubeletContext } from "./context.ts";
@@ -107,14 +107,8 @@ const uidsOf = (known: ReadonlyMap<string, Known>): string =>
 
 /** By their paths; hidden files are those that an editor, or a running `cp`, hasn't finished. */
 function filesIn(folder: string): [path: string, stamp: string][] {
-  let names: string[];
-  try {
-    names = readdirSync(folder).filter((name) => !name.startsWith("."));
-  } catch (error) {
-    // Somebody removed the whole folder, and its pods with it.
-    if (systemCode(error) === "ENOENT") return [];
-    throw error;
-  }
+  // Somebody may have removed the whole folder, and its pods with it.
+  const names = ignoreCodes(["ENOENT"], () => readdirSync(folder).filter((name) => !name.startsWith("."))) ?? [];
   return names.sort().flatMap((name): [string, string][] => {
     const stat = statSync(join(folder, name), { throwIfNoEntry: false });
     return stat?.isFile() ? [[join(folder, name), `${stat.ino} ${stat.mtimeMs} ${stat.size}`]] : [];
@@ -242,11 +236,8 @@ export function mirrorOf(pod: Pod, node: { name: string; uid: string }): Draft<P
 /** Creates and removes mirror pods, with retries. */
 export function keepMirrors({ client, node, running, stored, log }: MirrorOptions): Mirrors {
   async function remove({ metadata: { name, namespace, uid } }: Pod): Promise<void> {
-    try {
-      await client.delete(pods, { name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } });
-    } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error;
-    }
+    const options = { gracePeriodSeconds: 0, preconditions: { uid } };
+    await ignoreError(isOutdated, client.delete(pods, { name, namespace }, options));
   }
 
   async function work(key: string): Promise<void> {

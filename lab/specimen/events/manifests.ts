@@ -2,7 +2,7 @@ import { configMaps, namespaces, services } from "../../kubernetes/client/index.
 import type { ContainerSpec } from "../../kubernetes/kubelet/spec.ts";
 import { brokerHosts, bank, brokers } from "../../kubernetes/names.ts";
 import type { PodSpec } from "../../kubernetes/objects.ts";
-import { statefulSets, type Specimen } from "../../kubernetes/workloads.ts";
+import { readinessProbe, statefulSets, zoneSpread, type Specimen } from "../../kubernetes/workloads.ts";
 import { brokersKey } from "../services/event-settings.ts";
 
 const { namespace, name, replicas, clientPort, routePort, monitorPort } = brokers;
@@ -30,7 +30,7 @@ const server: ContainerSpec = {
     { name: "client", containerPort: clientPort },
     { name: "monitor", containerPort: monitorPort },
   ],
-  readinessProbe: { httpGet: { path: "/", port: "monitor" }, periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 2 },
+  readinessProbe: readinessProbe("/", "monitor"),
   resources: { requests: { cpu: "100m", memory: "64Mi" } },
   volumeMounts: [
     { name: "settings", mountPath: "/etc/nats" },
@@ -46,15 +46,7 @@ const pod: PodSpec = {
     { name: "settings", configMap: { name } },
     { name: "data", emptyDir: {} },
   ],
-  topologySpreadConstraints: [
-    {
-      maxSkew: 1,
-      minDomains: replicas,
-      topologyKey: "topology.kubernetes.io/zone",
-      whenUnsatisfiable: "DoNotSchedule",
-      labelSelector: { matchLabels: labels },
-    },
-  ],
+  topologySpreadConstraints: [{ ...zoneSpread(name, "DoNotSchedule"), minDomains: replicas }],
 };
 
 export const eventLog: readonly Specimen[] = [

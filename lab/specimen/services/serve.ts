@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { stackOf } from "../../errors.ts";
 import { NoAnswer, refused, type Answer, type Asked, type Service } from "./service.ts";
 
 interface ServeOptions {
@@ -58,7 +59,7 @@ export async function serve(service: Service, { host, port, pod, version, log }:
     answerTo(incoming).then(
       (answer) => send(response, answer),
       (error: unknown) => {
-        log(error instanceof Error ? (error.stack ?? error.message) : String(error));
+        log(stackOf(error));
         if (!response.headersSent) send(response, refused(500, "it failed"));
       },
     );

@@ -1,6 +1,7 @@
 /** The program of a load balancer's node. Its arguments are its id, and the socket over which it gets its settings. */
 import { connect, type Socket } from "node:net";
 import { createInterface } from "node:readline";
+import { stackOf } from "../../../errors.ts";
 import { createBalancerNode } from "./node.ts";
 import type { NodeSettings } from "./settings.ts";
 
@@ -8,10 +9,7 @@ const [id = "", socketPath = ""] = process.argv.slice(2);
 if (id === "--check") process.exit(0);
 
 const againMs = 500;
-const log = (error: unknown): void =>
-  void process.stdout.write(
-    `load balancer: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
-  );
+const log = (error: unknown): void => void process.stdout.write(`load balancer: ${stackOf(error)}\n`);
 
 let line: Socket | undefined;
 const tellHealth = (): void => void line?.write(`${JSON.stringify(node.health())}\n`);

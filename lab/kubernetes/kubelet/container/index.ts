@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../../errors.ts";
+import { messageOf, stackOf } from "../../../errors.ts";
 import { pause, rfc3339 } from "../../../time.ts";
 import { findImage, imageId, pullError, type Image } from "../../images.ts";
 import type { ResourceRequirements } from "../../objects.ts";
@@ -149,9 +149,7 @@ export function startContainer(given: ContainerSpec, host: ContainerHost): Runni
   }
 
   const ended = run().catch((error: unknown) => {
-    context.log(
-      `container ${spec.name} of ${inWords(host.pod())}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
-    );
+    context.log(`container ${spec.name} of ${inWords(host.pod())}: ${stackOf(error)}`);
   });
   return {
     get spec() {

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
-import { systemCode } from "../../../errors.ts";
-import { command, ip, ipHereAndIn } from "../../../commands.ts";
+import { ignoreCodes } from "../../../errors.ts";
+import { command, ip, ipDelete, ipHereAndIn } from "../../../commands.ts";
 
 export interface PodNetwork {
   readonly address: string;
@@ -47,16 +47,8 @@ export async function createPodNetwork(uid: string, address: string): Promise<Po
 /** Idempotent. */
 export async function removePodNetwork(uid: string): Promise<void> {
   const name = namespaceOf(uid);
-  await quietly(() => ip([`link del ${deviceOf(uid)}`]), /Cannot find device/);
-  if (existsSync(`${folder}/${name}`)) await quietly(() => ip([`netns del ${name}`]), /No such file or directory/);
-}
-
-async function quietly(work: () => Promise<unknown>, expected: RegExp): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    if (!expected.test(String(error))) throw error;
-  }
+  await ipDelete(`link del ${deviceOf(uid)}`, /Cannot find device/);
+  if (existsSync(`${folder}/${name}`)) await ipDelete(`netns del ${name}`, /No such file or directory/);
 }
 
 const namespaceOf = (uid: string): string => `pod-${uid}`;
@@ -67,12 +59,8 @@ const deviceOf = (uid: string): string => `eni${createHash("sha256").update(uid)
 const newMac = (): string => ["02", ...[...randomBytes(5)].map((byte) => byte.toString(16).padStart(2, "0"))].join(":");
 
 export function leftNetworks(): string[] {
-  try {
-    return readdirSync(folder).flatMap((name) => (name.startsWith("pod-") ? [name.slice("pod-".length)] : []));
-  } catch (error) {
-    if (systemCode(error) === "ENOENT") return [];
-    throw error;
-  }
+  const names = ignoreCodes(["ENOENT"], () => readdirSync(folder)) ?? [];
+  return names.flatMap((name) => (name.startsWith("pod-") ? [name.slice("pod-".length)] : []));
 }
 
 interface HostPort {
