@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { AwsService } from "./aws/api.ts";
 
 interface Act {
   readonly fault: string;
@@ -26,24 +27,7 @@ export interface Change {
   readonly act?: Act | undefined;
 }
 
-export type ChangedService =
-  | "ec2"
-  | "autoscaling"
-  | "elasticloadbalancing"
-  | "iam"
-  | "sts"
-  | "cloudtrail"
-  | "monitoring"
-  | "ssm"
-  | "fis"
-  | "rds"
-  | "elasticache"
-  | "ecs"
-  | "eks"
-  | "s3"
-  | "wafv2"
-  | "arc-zonal-shift"
-  | "kubernetes";
+export type ChangedService = AwsService | "kubernetes";
 
 export const done = "done";
 

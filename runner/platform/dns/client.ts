@@ -4,7 +4,7 @@
  */
 import { lookup, Resolver } from "node:dns/promises";
 import { isIP } from "node:net";
-import { messageOf } from "../../core/index.ts";
+import { hasCode, messageOf } from "../../core/index.ts";
 import type { DnsClient } from "../network.ts";
 import type { Variables } from "../proxy.ts";
 import { inHostsFile, searchList, sourcesFor, type Source } from "./system-files.ts";
@@ -47,7 +47,7 @@ async function resolve(name: string, options: Options): Promise<string[]> {
   for (const source of sources) {
     if (source === "system") {
       // It would wait for the same servers again.
-      if (codeOf(failure) === "ETIMEOUT") break;
+      if (hasCode(failure, "ETIMEOUT")) break;
       return systemLookup(name, signal);
     }
     const found =
@@ -81,10 +81,10 @@ async function query(name: string, { server, variables, signal }: Options): Prom
       } catch (error) {
         if (isNoAddress(error)) continue;
         // A lost answer must not send requests to whatever has the next name.
-        if (codeOf(error) === "ETIMEOUT") throw error;
+        if (hasCode(error, "ETIMEOUT")) throw error;
         failure = error as Error;
         // As in glibc, a server that refuses one search domain ends the search.
-        if (codeOf(error) === "EREFUSED" && candidate !== name) candidates = candidates.filter((one) => one === name);
+        if (hasCode(error, "EREFUSED") && candidate !== name) candidates = candidates.filter((one) => one === name);
       }
     }
     if (failure) throw failure;
@@ -99,7 +99,7 @@ async function recordsOf(name: string, resolver: Resolver): Promise<string[]> {
     return await resolver.resolve4(name);
   } catch (error) {
     // The name exists, but has other records.
-    if (codeOf(error) === "ENODATA") return resolver.resolve6(name);
+    if (hasCode(error, "ENODATA")) return resolver.resolve6(name);
     throw error;
   }
 }
@@ -138,9 +138,5 @@ async function systemAddresses(name: string): Promise<string[]> {
 }
 
 function isNoAddress(error: unknown): boolean {
-  return ["ENOTFOUND", "ENODATA"].includes(codeOf(error));
-}
-
-function codeOf(error: unknown): string {
-  return (error as NodeJS.ErrnoException | undefined)?.code ?? "";
+  return hasCode(error, "ENOTFOUND", "ENODATA");
 }
