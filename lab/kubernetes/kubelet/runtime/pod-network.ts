@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { ignoreCodes } from "../../../errors.ts";
-import { command, ip, ipDelete, ipHereAndIn } from "../../../commands.ts";
+import { command, ipDelete, ipHereAndIn } from "../../../commands.ts";
 
 export interface PodNetwork {
   readonly address: string;
