@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { AwsService } from "./aws/api.ts";
+import type { AwsService } from "./aws/index.ts";
 
 interface Act {
   readonly fault: string;
