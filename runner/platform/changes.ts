@@ -1,5 +1,4 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { AwsService } from "./aws/index.ts";
 
 interface Act {
   readonly fault: string;
@@ -27,7 +26,24 @@ export interface Change {
   readonly act?: Act | undefined;
 }
 
-export type ChangedService = AwsService | "kubernetes";
+export type ChangedService =
+  | "ec2"
+  | "autoscaling"
+  | "elasticloadbalancing"
+  | "iam"
+  | "sts"
+  | "cloudtrail"
+  | "monitoring"
+  | "ssm"
+  | "fis"
+  | "rds"
+  | "elasticache"
+  | "ecs"
+  | "eks"
+  | "s3"
+  | "wafv2"
+  | "arc-zonal-shift"
+  | "kubernetes";
 
 export const done = "done";
 

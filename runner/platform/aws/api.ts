@@ -1,5 +1,6 @@
 /** AWS services, actions, error codes and rules: everything that doesn't need the SDK. */
 import { ExpectedError, ignoreError, messageOf } from "../../core/index.ts";
+import type { ChangedService } from "../changes.ts";
 
 /**
  * The services that firedrill calls: their names in host names and signatures, and in AWS variables and config files.
@@ -21,8 +22,8 @@ export const serviceIds = {
   s3: "S3",
   "arc-zonal-shift": "ARC Zonal Shift",
   sts: "STS",
-} as const;
-export type AwsService = keyof typeof serviceIds;
+} as const satisfies Record<AwsService, string>;
+export type AwsService = Exclude<ChangedService, "kubernetes">;
 
 export function isLook(action: string): boolean {
   return /^(Describe|Get|List|Lookup|Simulate)/.test(action);
