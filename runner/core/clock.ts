@@ -159,6 +159,17 @@ export function scheduleOnceRead(clock: Clock, atMs: number, task: () => void): 
   return () => takeBack();
 }
 
+/** Runs a task at once, and again `everyMs` after each time, until the returned function is called. */
+export function repeatEvery(clock: Clock, everyMs: number, task: () => void): () => void {
+  let cancel: () => void;
+  const tick = (): void => {
+    task();
+    cancel = clock.schedule(clock.now() + everyMs, tick);
+  };
+  tick();
+  return () => cancel();
+}
+
 /**
  * How much longer than a check its underlying calls may take. Their own deadlines don't allow for stalls, so they must
  * not expire first.

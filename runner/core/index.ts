@@ -28,6 +28,7 @@ export {
   offsetAt,
   pauseMs,
   realClock,
+  repeatEvery,
   scheduleOnceRead,
   slackMs,
   utcOf,

@@ -159,12 +159,10 @@ export function startStream(options: StreamOptions): RunningStream {
   }
 
   function armDeadline(nowMs: number): void {
-    for (const question of inFlight) {
-      // After a stall, read the sockets before giving up.
-      const atMs = question.overdue ? nowMs + lateDeadlineMs : question.startMs + timeoutMs;
-      takeBackDeadline = clock.schedule(atMs, onDeadline);
-      return;
-    }
+    const [first] = inFlight;
+    // After a stall, read the sockets before giving up.
+    if (first)
+      takeBackDeadline = clock.schedule(first.overdue ? nowMs + lateDeadlineMs : first.startMs + timeoutMs, onDeadline);
   }
 
   return {
@@ -191,6 +189,19 @@ function reasonOf(thrown: unknown): string {
  * A streak ends once an answer is late by this share of the judge's limit, so the judge never sees a shorter streak.
  */
 const lateShare = 0.8;
+
+interface Pace {
+  readonly kind?: string;
+  readonly wording?: ProbeWording | undefined;
+  readonly everyMs: number;
+  readonly timeoutMs: number;
+  readonly isWall?: boolean;
+  readonly isAlert?: boolean;
+  readonly delayMs?: number | undefined;
+  readonly handoverMs?: number;
+  readonly hasLongChecks?: boolean | undefined;
+  readonly indirect?: boolean | undefined;
+}
 
 /** A stream's current state. Times are clock times, in milliseconds. */
 export class StreamState {
@@ -227,48 +238,23 @@ export class StreamState {
    */
   readonly #toleratedMs: number;
   readonly #lateMs: number;
-  readonly #kind: string;
-  readonly #wording: ProbeWording | undefined;
-  readonly #isAlert: boolean;
+  readonly #pace: Pace;
   #inProgress = false;
   /** How long an observer's answers take to get here; zero for our own. */
   readonly #handoverMs: number;
   #restartedMs = -Infinity;
-  readonly #hasLongChecks: boolean;
-  readonly #everyMs: number;
-  readonly #indirect: boolean;
   /** While a key that failed has not been served yet: the share of the requests that have failed since. */
   failingKeysShare = 0;
   readonly #recent = new RecentFailures();
   /** When the latest skipped check was due, and for how much longer than usual the answer after it may take. */
   #skip = { dueMs: -Infinity, extraMs: 0 };
 
-  constructor(
-    probe: string,
-    name: string,
-    pace: {
-      readonly kind?: string;
-      readonly wording?: ProbeWording | undefined;
-      readonly everyMs: number;
-      readonly timeoutMs: number;
-      readonly isWall?: boolean;
-      readonly isAlert?: boolean;
-      readonly delayMs?: number | undefined;
-      readonly handoverMs?: number;
-      readonly hasLongChecks?: boolean | undefined;
-      readonly indirect?: boolean | undefined;
-    },
-  ) {
+  constructor(probe: string, name: string, pace: Pace) {
     this.delayMs = pace.delayMs ?? 0;
     this.resolutionMs = toleratedMs(pace) + this.delayMs;
     this.isWall = pace.isWall ?? false;
     this.#handoverMs = pace.handoverMs ?? 0;
-    this.#hasLongChecks = pace.hasLongChecks ?? false;
-    this.#everyMs = pace.everyMs;
-    this.#indirect = pace.indirect ?? false;
-    this.#kind = pace.kind ?? "";
-    this.#wording = pace.wording;
-    this.#isAlert = pace.isAlert ?? false;
+    this.#pace = pace;
     this.probe = probe;
     this.name = name;
     this.#toleratedMs = toleratedMs(pace);
@@ -278,24 +264,24 @@ export class StreamState {
   /** Takes an observation, in the order in which answers arrive. */
   observe(startMs: number, endMs: number, value: Value, why: string, forGood = false): void {
     if (value !== "unknown") [this.isLost, this.hasLeft] = [forGood, false];
-    if (value !== "unknown" && !this.#indirect) this.#recent.add(value === "good");
+    if (value !== "unknown" && !this.#pace.indirect) this.#recent.add(value === "good");
     if (value === "good" && this.badSince !== undefined)
       this.endedBad = { fromMs: this.badSince, toMs: endMs, why: this.why };
     this.value = value;
     this.why = why;
     this.#inProgress = false;
     // The requests of one interval take all of it, and a moment more even if each is answered at once.
-    this.#isSlow = endMs - startMs > 1.1 * this.#everyMs && !this.#indirect && !this.#hasLongChecks;
+    this.#isSlow = endMs - startMs > 1.1 * this.#pace.everyMs && !this.#pace.indirect && !this.#pace.hasLongChecks;
     const knewNothing = startMs - this.#knownMs > this.#toleratedMs;
     const followsSkip = this.#knownMs < this.#skip.dueMs && startMs > this.#skip.dueMs;
     if (value !== "unknown") this.#knownMs = Math.max(this.#knownMs, startMs);
     if (value === "good") {
       // To the judge, a direct check that took a whole interval may show an outage.
-      const isExcused = followsSkip && (this.#indirect || endMs - startMs < this.#everyMs);
+      const isExcused = followsSkip && (this.#pace.indirect || endMs - startMs < this.#pace.everyMs);
       const waitedOut = endMs - this.#goodUntil > this.#lateMs + (isExcused ? this.#skip.extraMs : 0);
       if (knewNothing || waitedOut || (this.goodSince ?? Infinity) < this.#restartedMs) this.goodSince = undefined;
       // The judge doesn't count a check that was sent before the fault, however late it was answered.
-      if (startMs >= this.#restartedMs || this.#hasLongChecks) this.goodSince ??= endMs;
+      if (startMs >= this.#restartedMs || this.#pace.hasLongChecks) this.goodSince ??= endMs;
       this.#goodUntil = Math.max(this.#goodUntil, endMs);
       this.badSince = undefined;
       return;
@@ -312,9 +298,10 @@ export class StreamState {
    * @returns whether that was a lone check, with two others since the last skip. Only that leaves a streak intact: an
    * outage has to span two checks to be found anyway.
    */
-  skip(dueMs: number, untilMs = dueMs + this.#everyMs): boolean {
+  skip(dueMs: number, untilMs = dueMs + this.#pace.everyMs): boolean {
     const lostMs = untilMs - dueMs;
-    const isLone = !this.isWall && lostMs < 2 * this.#everyMs && dueMs - this.#skip.dueMs > 2.5 * this.#everyMs;
+    const isLone =
+      !this.isWall && lostMs < 2 * this.#pace.everyMs && dueMs - this.#skip.dueMs > 2.5 * this.#pace.everyMs;
     this.#skip = { dueMs, extraMs: isLone ? lostMs : 0 };
     return isLone;
   }
@@ -329,7 +316,7 @@ export class StreamState {
   /** As in the judge, a streak lasts from the arrival of its first answer to the arrival of its last. */
   isSteady(forMs: number, nowMs: number): boolean {
     if (nowMs - this.#knownMs > this.#toleratedMs + this.#handoverMs) return false;
-    if ((this.#hasLongChecks ? this.#knownMs : this.#goodUntil) < this.#restartedMs) return false;
+    if ((this.#pace.hasLongChecks ? this.#knownMs : this.#goodUntil) < this.#restartedMs) return false;
     return this.goodSince !== undefined && (this.isWall || this.#goodUntil - this.goodSince >= forMs);
   }
 
@@ -339,7 +326,7 @@ export class StreamState {
    */
   hasRecovered(forMs: number, nowMs: number, toleratedShare: number): boolean {
     if (this.failingKeysShare > toleratedShare) return false;
-    return this.isSteady(forMs, nowMs) && this.#recent.haveStopped(this.#everyMs, toleratedShare);
+    return this.isSteady(forMs, nowMs) && this.#recent.haveStopped(this.#pace.everyMs, toleratedShare);
   }
 
   isKnownSince(ms: number): boolean {
@@ -365,10 +352,10 @@ export class StreamState {
   troubleWith(value: Trouble["value"], why: string): Trouble {
     return {
       stream: this.name,
-      kind: this.#kind,
-      ...(this.#wording && { wording: this.#wording }),
+      kind: this.#pace.kind ?? "",
+      ...(this.#pace.wording && { wording: this.#pace.wording }),
       ...(this.isWall && { isWall: true }),
-      ...(this.#isAlert && { isAlert: true }),
+      ...(this.#pace.isAlert && { isAlert: true }),
       value,
       why,
     };

@@ -5,7 +5,7 @@ import { wallsOf } from "../environment/index.ts";
 import { letterOf, type EarlyBreach, type Entry, type Journal } from "../journal/index.ts";
 import { alreadyBroken } from "../judging/index.ts";
 import { undoMs, type Kinds } from "../kinds/index.ts";
-import { longestDrillMs, maxRecoveryMs, withLag } from "../planning/index.ts";
+import { longestDrillMs, maxRecoveryMs, plannedStartMs, withLag } from "../planning/index.ts";
 import type { World } from "../platform/index.ts";
 
 /** Judging holds up the probes, so it gets a small share of the time. */
@@ -109,8 +109,10 @@ function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
 function maxPartMs({ during }: Pick<Slo, "during">, soFarMs: number, input: EarlyUndoInput): number {
   const { scenario, plan, kinds, isEager } = input;
   if (isEager) {
-    const plannedMs = Math.max(soFarMs, ...scenario.faults.map(({ id }) => plannedEndMs(id, scenario)));
-    return plannedMs + (during === "fault" ? 0 : scenario.recovery.stableFor);
+    const endsMs = scenario.faults.map(
+      (one) => plannedStartMs(one, scenario.faults) + (one.for ?? one.minDuration ?? 0),
+    );
+    return Math.max(soFarMs, ...endsMs) + (during === "fault" ? 0 : scenario.recovery.stableFor);
   }
   const [first, ...others] = scenario.faults;
   // The judge leaves out such a fault's setup and cleanup.
@@ -124,13 +126,4 @@ function maxPartMs({ during }: Pick<Slo, "during">, soFarMs: number, input: Earl
   // A kill lasts until its targets are back.
   const endsWithUndo = during === "fault" && plan.faults.every(({ undo }) => undo);
   return Math.max(soFarMs, faultsMs) + Math.max(0, ...undosMs) + (endsWithUndo ? 0 : recoveryMs);
-}
-
-function plannedEndMs(id: string, { faults }: Scenario): number {
-  const startOf = (of: string | undefined): number => {
-    const fault = faults.find((one) => one.id === of);
-    return fault ? startOf(fault.after) + (fault.at ?? 0) : 0;
-  };
-  const fault = faults.find((one) => one.id === id)!;
-  return startOf(id) + (fault.for ?? fault.minDuration ?? 0);
 }

@@ -2,6 +2,7 @@ import {
   keptByFinalizer,
   messageOf,
   parseRef,
+  repeatEvery,
   type Change,
   type Clock,
   type ClusterWatch,
@@ -42,16 +43,13 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
   /** Pass the current objects to the history, which picks those that were hit. */
   const looks: ((seenMs: number) => void)[] = [];
   let ended = false;
+  const noteFailure = (error: unknown): void => note({ code: "not-watched", what: "cluster", why: messageOf(error) });
 
   const follow = async (targets: readonly Target[]): Promise<void> => {
     const wanted = new Map(merged(targets.flatMap(needsOf)).map((need) => [JSON.stringify(need), need]));
     const fresh = [...wanted].filter(([key]) => !followed.has(key));
     for (const [key] of fresh) followed.add(key);
-    await Promise.all(
-      fresh.map(([, need]) =>
-        open(need).catch((error: unknown) => note({ code: "not-watched", what: "cluster", why: messageOf(error) })),
-      ),
-    );
+    await Promise.all(fresh.map(([, need]) => open(need).catch(noteFailure)));
   };
   const open = async (need: Need): Promise<void> => {
     if (need.what === "nodes") {
@@ -104,20 +102,13 @@ export async function followCluster(input: FollowInput): Promise<() => void> {
     if (!history.hasNewHits()) return;
     for (const look of looks) look(clock.now());
     // Unplanned targets, as after a new draw, are followed from here on.
-    follow(input.hit()).catch((error: unknown) =>
-      note({ code: "not-watched", what: "cluster", why: messageOf(error) }),
-    );
-  };
-  let takeBack = (): void => {};
-  const tick = (): void => {
-    lookForHits();
-    takeBack = clock.schedule(clock.now() + lookEveryMs, tick);
+    follow(input.hit()).catch(noteFailure);
   };
   await follow(planned);
-  tick();
+  const stopLooking = repeatEvery(clock, lookEveryMs, lookForHits);
   return () => {
     ended = true;
-    takeBack();
+    stopLooking();
     for (const end of ends) end();
   };
 }

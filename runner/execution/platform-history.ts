@@ -19,6 +19,8 @@ interface Seen {
   told: boolean;
 }
 
+type News = Omit<Milestone, "notYet" | "seen">;
+
 /**
  * Turns polls into state changes. A change lies between the start of the last poll that showed the old state and
  * the arrival of the first that shows the new one.
@@ -42,25 +44,15 @@ export class PlatformHistory {
 
   sawMachines(view: PlatformView): void {
     this.#learn(view);
+    const saw = (id: string, news: News, wanted: boolean): void => this.#saw(news, id, "machines", view, wanted);
     for (const instance of view.instances) {
       const { id, name, state, roles, zone, group = poolOf(instance) } = instance;
       const subject = shortName(name);
       const wanted =
         roles.length > 0 ||
         this.#isHit((target) => target.id === id || (group !== undefined && (target.group ?? target.pool) === group));
-      this.#saw(
-        {
-          facet: "instance",
-          subject,
-          state,
-          detail: { id, zone, ...(group === undefined ? {} : { group }) },
-          source: "ec2",
-        },
-        id,
-        "machines",
-        view,
-        wanted,
-      );
+      const detail = { id, zone, ...(group === undefined ? {} : { group }) };
+      saw(id, { facet: "instance", subject, state, detail, source: "ec2" }, wanted);
     }
     const members = new Set<string>();
     for (const group of view.groups) {
@@ -71,26 +63,14 @@ export class PlatformHistory {
         this.#groupMembers.set(instanceId, { group: group.name, subject });
         const detail = { id: instanceId, healthy, group: group.name };
         const state = healthy ? lifecycle : `${lifecycle} unhealthy`;
-        this.#saw(
-          { facet: "group", subject, state, detail, source: "autoscaling" },
-          instanceId,
-          "machines",
-          view,
-          wanted,
-        );
+        saw(instanceId, { facet: "group", subject, state, detail, source: "autoscaling" }, wanted);
       }
     }
     for (const [instanceId, { group, subject }] of this.#groupMembers) {
       if (members.has(instanceId)) continue;
       const wanted = this.#isHit((target) => target.group === group);
       const detail = { id: instanceId, group };
-      this.#saw(
-        { facet: "group", subject, state: "Removed", detail, source: "autoscaling" },
-        instanceId,
-        "machines",
-        view,
-        wanted,
-      );
+      saw(instanceId, { facet: "group", subject, state: "Removed", detail, source: "autoscaling" }, wanted);
     }
     this.#previous.set("machines", view);
   }
@@ -145,13 +125,8 @@ export class PlatformHistory {
 
   sawAddresses(name: string, addresses: readonly string[], look: Poll): void {
     const state = addresses.join(", ") || "none";
-    this.#saw(
-      { facet: "dns", subject: shortName(name), state, detail: { name }, source: "dns" },
-      name,
-      `dns ${name}`,
-      look,
-      true,
-    );
+    const news: News = { facet: "dns", subject: shortName(name), state, detail: { name }, source: "dns" };
+    this.#saw(news, name, `dns ${name}`, look, true);
     this.#previous.set(`dns ${name}`, look);
   }
 
@@ -170,7 +145,7 @@ export class PlatformHistory {
     return this.#input.hit().some(concerns);
   }
 
-  #saw(news: Omit<Milestone, "notYet" | "seen">, thing: string, kind: string, look: Poll, wanted: boolean): void {
+  #saw(news: News, thing: string, kind: string, look: Poll, wanted: boolean): void {
     const key = `${news.facet} ${thing}`;
     let seen = this.#seen.get(key);
     if (seen && isSame(seen.milestone, news)) {

@@ -1,5 +1,5 @@
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
-import { messageOf, type Clock, type KindTraits, type ReleaseFailure } from "../core/index.ts";
+import { messageOf, repeatEvery, type Clock, type KindTraits, type ReleaseFailure } from "../core/index.ts";
 import { wallsOf, type Environment } from "../environment/index.ts";
 import type { Ending, Journal, JournalWords, Outcome, RunNote } from "../journal/index.ts";
 import type { Kinds } from "../kinds/index.ts";
@@ -39,7 +39,6 @@ const leastJumpMs = 2_000;
 export function noteSleep({ clock, ...recording }: Recording & { readonly clock: Clock }): () => void {
   let knownMs = clock.slept();
   let aheadMs = clock.wall() - clock.now();
-  let takeBack = (): void => {};
   const look = (): void => {
     const sleptMs = clock.slept() - knownMs;
     knownMs += sleptMs;
@@ -51,13 +50,9 @@ export function noteSleep({ clock, ...recording }: Recording & { readonly clock:
     aheadMs += clockSetMs;
     if (Math.abs(clockSetMs) >= leastJumpMs) noteFact(recording, { code: "clock-set", byMs: clockSetMs });
   };
-  const lookOn = (): void => {
-    look();
-    takeBack = clock.schedule(clock.now() + lookEveryMs, lookOn);
-  };
-  lookOn();
+  const stopLooking = repeatEvery(clock, lookEveryMs, look);
   return () => {
-    takeBack();
+    stopLooking();
     look();
   };
 }

@@ -1,4 +1,4 @@
-import { Refused, type Clock } from "../core/index.ts";
+import { Refused, repeatEvery, type Clock } from "../core/index.ts";
 
 const stallCheckMs = 250;
 /** Timers on a busy machine are late by less than this. */
@@ -23,22 +23,16 @@ export interface Stalls {
 export function watchForStalls(clock: Clock): Stalls {
   let awakeMs = clock.now();
   let overMs = -Infinity;
-  let takeBack = (): void => {};
   const look = (): void => {
     const nowMs = clock.now();
     if (nowMs - awakeMs > shortestStallMs) overMs = nowMs;
     awakeMs = nowMs;
   };
-  const again = (): void => {
-    look();
-    takeBack = clock.schedule(clock.now() + stallCheckMs, again);
-  };
-  again();
   return {
     since(ms) {
       look();
       return overMs > ms;
     },
-    end: () => takeBack(),
+    end: repeatEvery(clock, stallCheckMs, look),
   };
 }

@@ -1,4 +1,5 @@
 import type { Target } from "../core/index.ts";
+import type { EntryBodies } from "../journal/index.ts";
 import type { HitTarget } from "../kinds/index.ts";
 
 /**
@@ -94,17 +95,11 @@ export class Strikes {
     });
   }
 
-  recorded(runTime: (clockMs: number) => number): {
-    spared?: string[];
-    why?: Record<string, string>;
-    hits?: Record<string, [number, number]>;
-  } {
+  recorded(runTime: (clockMs: number) => number): Pick<EntryBodies["fault.injected"], "spared" | "why" | "hits"> {
     const spared = this.#targets.flatMap(({ id }) => (this.#spared.has(id) ? [id] : []));
     const why = spared.flatMap((id) => (this.#spared.get(id) ? [[id, this.#spared.get(id)!] as const] : []));
     const hits = [...this.#hits].flatMap(([id, { fromMs, toMs }]) =>
-      toMs === undefined || this.#spared.has(id)
-        ? []
-        : [[id, [runTime(fromMs), runTime(toMs)] as [number, number]] as const],
+      toMs === undefined || this.#spared.has(id) ? [] : [[id, [runTime(fromMs), runTime(toMs)]] as const],
     );
     return {
       ...(spared.length > 0 ? { spared } : {}),

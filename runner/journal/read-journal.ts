@@ -1,8 +1,8 @@
 import { closeSync, openSync, readSync } from "node:fs";
-import { open, type FileHandle } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
-import { ExpectedError, hasCode, keepHeapSmall, messageOf, type Clock } from "../core/index.ts";
+import { ExpectedError, hasCode, ignoreError, keepHeapSmall, messageOf, type Clock } from "../core/index.ts";
 import { flawOf, journalVersion, type Entry } from "./entries.ts";
 import { parseLine } from "./parse-line.ts";
 
@@ -266,7 +266,7 @@ export async function* followJournal(
   let rest = Buffer.alloc(0);
   for (let isLast = false; toEnd ? !isLast : !signal.aborted;) {
     isLast = signal.aborted;
-    const file = await openIfThere(path);
+    const file = await ignoreError((error) => hasCode(error, "ENOENT"), open(path, "r"));
     if (file) {
       try {
         const { size, ino } = await file.stat();
@@ -298,14 +298,5 @@ export async function* followJournal(
     await clock.sleep(everyMs, signal).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
-  }
-}
-
-async function openIfThere(path: string): Promise<FileHandle | undefined> {
-  try {
-    return await open(path, "r");
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return undefined;
-    throw error;
   }
 }

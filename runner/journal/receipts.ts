@@ -36,23 +36,17 @@ export interface Receipt {
 
 /** All receipts in any text, such as a webhook's log or the export of a chat. */
 export function receiptsIn(text: string, from: string): Receipt[] {
-  const found = text.matchAll(/(\d{8}T\d{6}Z-[a-z0-9-]{1,250})\.([1-9]\d{0,11})\.([0-9a-f]{64})/g);
-  return [
-    ...new Map(
-      [...found].map(([word, run, lines, sha256]) => [
-        word,
-        { run: run!, lines: Number(lines), sha256: sha256!, from },
-      ]),
-    ).values(),
-  ];
+  const found = new Set(text.match(/\d{8}T\d{6}Z-[a-z0-9-]{1,250}\.[1-9]\d{0,11}\.[0-9a-f]{64}/g));
+  return [...found].map((word) => {
+    const [run, lines, sha256] = word.split(".");
+    return { run: run!, lines: Number(lines), sha256: sha256!, from };
+  });
 }
 
 /** The receipt of a run's journal as it is now; undefined if it has no first entry. */
 export async function receiptOf(folder: string): Promise<string | undefined> {
-  const first: { readonly run?: unknown; readonly day?: unknown } | undefined = firstEntry(folder) as
-    | object
-    | undefined;
-  const name = first?.run ?? first?.day;
+  const { run, day } = (firstEntry(folder) ?? {}) as { readonly run?: unknown; readonly day?: unknown };
+  const name = run ?? day;
   if (typeof name !== "string") return undefined;
   const { lines, sha256 } = await hashOfLines(journalPath(folder));
   return `${name}.${lines}.${sha256}`;

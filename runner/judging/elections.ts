@@ -1,7 +1,7 @@
 /** Workloads that elect a leader through a Lease: they have not recovered while nobody leads. */
-import { isOwnedBy, type Bar } from "../core/index.ts";
+import { isOwnedBy } from "../core/index.ts";
 import type { ElectionFacts } from "./facts/targets.ts";
-import { faultBar, hitBar, injectionsOf } from "./fault-times.ts";
+import { between, faultBar, hitBar, injectionsOf } from "./fault-times.ts";
 import type { SloFacts } from "./judged-run.ts";
 import type { FaultHistory, History, ProbeHistory } from "./run-history.ts";
 import { atMost, rank, timeOf, usedOf } from "./slo/finding.ts";
@@ -38,10 +38,6 @@ function electionsOf(fault: FaultHistory): ElectionFacts[] {
 function gapsOf({ leaderless = [], checks }: FaultHistory, lease: string) {
   const isMissed = [...checks.values()].some(({ absent }) => absent.length > 0) || checks.size === 0;
   return leaderless.filter((gap) => gap.lease === lease && (gap.to !== null || isMissed));
-}
-
-function between(start: Bar, end: Bar): Bar {
-  return { min: Math.max(0, end.min - start.max), max: Math.max(0, end.max - start.min) };
 }
 
 /** `recoversWithin` on a workload's pods is only met once one of them leads again. */

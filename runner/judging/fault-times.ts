@@ -40,3 +40,8 @@ export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory
   );
   return next?.intentMs ?? endMs;
 }
+
+/** The time from one moment to a later one, where each is only known within an error bar. */
+export function between(start: Bar, end: Bar): Bar {
+  return { min: Math.max(0, end.min - start.max), max: Math.max(0, end.max - start.min) };
+}

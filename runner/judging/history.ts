@@ -286,11 +286,11 @@ export function readHistory(entries: Iterable<Entry>): History {
         break;
       }
       case "silent":
-        silent.push({ id: entry.id, at: { min: entry.notYet - zeroMs, max: entry.seen - zeroMs } });
+        silent.push({ id: entry.id, at: barOf(entry) });
         break;
       case "silent.ended": {
         const silence = silent.findLast(({ id }) => id === entry.id);
-        if (silence) silence.ended = { min: entry.notYet - zeroMs, max: entry.seen - zeroMs };
+        if (silence) silence.ended = barOf(entry);
         break;
       }
       case "asked":
@@ -384,30 +384,18 @@ export function readHistory(entries: Iterable<Entry>): History {
 }
 
 /** Reads a run up to its first fault. `all` streams the remaining entries, which may not fit into memory. */
-function beginningOf(entries: Iterable<Entry>): {
-  first: Extract<Entry, { type: "run.started" }>;
-  zero: Entry | undefined;
-  all: Iterable<Entry>;
-} {
+function beginningOf(entries: Iterable<Entry>) {
   const rest = entries[Symbol.iterator]();
   const begun: Entry[] = [];
-  let zero: Entry | undefined;
   for (let next = rest.next(); !next.done; next = rest.next()) {
     begun.push(next.value);
-    if (next.value.type !== "fault.intent") continue;
-    zero = next.value;
-    break;
+    if (next.value.type === "fault.intent") break;
   }
   const first = begun.find((entry) => entry.type === "run.started");
   if (!first) throw new ExpectedError("the journal has no run.started entry: there is nothing to judge");
-  return {
-    first,
-    zero,
-    all: {
-      *[Symbol.iterator]() {
-        yield* begun;
-        for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
-      },
-    },
-  };
+  function* all(): Generator<Entry> {
+    yield* begun;
+    for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+  }
+  return { first, zero: begun.find(({ type }) => type === "fault.intent"), all: all() };
 }

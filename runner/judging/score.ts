@@ -68,17 +68,10 @@ export function areaScores<Run extends ScoredRun>(runs: readonly Run[], keyOf = 
     const before = newest.get(keyOf(run));
     if (!before || before.startedAt < run.startedAt) newest.set(keyOf(run), run);
   }
-  const tagged = [...newest.values()].flatMap((run) =>
-    [...new Set(run.tags.length > 0 ? run.tags : ["untagged"])].map((tag) => ({ tag, run })),
-  );
-  return [...Map.groupBy(tagged, ({ tag }) => tag)]
-    .map(([area, all]) =>
-      areaOf(
-        area,
-        all.map(({ run }) => run),
-      ),
-    )
-    .sort((a, b) => (a.area < b.area ? -1 : 1));
+  const counted = [...newest.values()];
+  const areasOf = ({ tags }: ScoredRun): readonly string[] => (tags.length > 0 ? tags : ["untagged"]);
+  const runsIn = (area: string): ScoredRun[] => counted.filter((run) => areasOf(run).includes(area));
+  return [...new Set(counted.flatMap(areasOf))].sort().map((area) => areaOf(area, runsIn(area)));
 }
 
 function areaOf(area: string, runs: readonly ScoredRun[]): AreaScore {

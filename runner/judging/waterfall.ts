@@ -108,19 +108,9 @@ export function sloMet(fault: FaultHistory, input: WaterfallInput): Step[] {
   const step = sloStep;
   const found = scenario.slos.flatMap((slo) => {
     const probe = !definitionOf(slo).expectsBadAnswers && input.probes.find(({ name }) => name === slo.probe);
-    return probe
-      ? [
-          {
-            slo,
-            recovery: recoveryFrom(fault, input.faults, {
-              probe,
-              endMs,
-              stableForMs: scenario.recovery.stableFor,
-              limitMs: slo.recoversWithin,
-            }).recovery,
-          },
-        ]
-      : [];
+    if (!probe) return [];
+    const asked = { probe, endMs, stableForMs: scenario.recovery.stableFor, limitMs: slo.recoversWithin };
+    return { slo, recovery: recoveryFrom(fault, input.faults, asked).recovery };
   });
   if (found.length === 0) return [];
   const open = found.find(({ recovery }) => recovery === null || recovery.at.max === Infinity);
@@ -169,7 +159,7 @@ export function ownLengths(waterfall: readonly RecoveryFacts[]): OwnLength[] {
   for (const { fault, steps, until } of waterfall) {
     // The time of a check depends on when firedrill looked.
     const seen = new Map(
-      steps.flatMap(({ step, at }) => (at && step !== checkStep ? [[step, (at.min + at.max) / 2] as const] : [])),
+      steps.flatMap(({ step, at }) => (at && step !== checkStep ? [[step, middle(at)] as const] : [])),
     );
     for (const { step, tookMs } of steps) {
       const endMs = seen.get(step);

@@ -144,13 +144,19 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
 /** How long a drill takes if nothing has to be waited for, in milliseconds. */
 export function shortestDrillMs(drill: Drill, planned: readonly PlannedFault[] = []): number {
   const { baseline, faults, observe = 0, recovery } = drill;
-  const startMs = ({ after, at = 0 }: FaultSpec): number => {
-    const before = faults.find(({ id }) => id === after);
-    return at + (before ? startMs(before) : 0);
-  };
   const lastsMs = (spec: FaultSpec): number =>
     spec.for ?? planned.find(({ id }) => id === spec.id)?.hold?.minMs ?? spec.minDuration ?? 0;
-  return baseline.for + Math.max(observe, ...faults.map((spec) => startMs(spec) + lastsMs(spec))) + recovery.stableFor;
+  return (
+    baseline.for +
+    Math.max(observe, ...faults.map((spec) => plannedStartMs(spec, faults) + lastsMs(spec))) +
+    recovery.stableFor
+  );
+}
+
+/** When a fault is due, counted from the end of the baseline, if injecting takes no time. */
+export function plannedStartMs({ after, at = 0 }: FaultSpec, faults: readonly FaultSpec[]): number {
+  const before = faults.find(({ id }) => id === after);
+  return at + (before ? plannedStartMs(before, faults) : 0);
 }
 
 /** The longest time from just before one fault is injected to the end of the recovery from it, in milliseconds. */

@@ -10,7 +10,6 @@ import {
   type KubernetesClient,
   type Launch,
   type World,
-  type WrittenCredential,
 } from "../platform/index.ts";
 import { watchdogNeedsLease } from "../recovery/index.ts";
 import type { Span } from "./calendar.ts";
@@ -190,7 +189,7 @@ async function examineAws({ iam }: Rights, world: World, about: InstancesFor | U
   };
 }
 
-interface Ends {
+interface Findings {
   readonly shortcomings: string[];
   readonly warnings: string[];
 }
@@ -203,7 +202,7 @@ export async function endOfCredentials(
   world: World,
   span: Span,
   seen: Pick<Inventory, "kubernetes" | "etcd">,
-): Promise<Ends> {
+): Promise<Findings> {
   const all = await Promise.all([endOfSession(world, span), endOfWritten(world, span, seen)]);
   return {
     shortcomings: all.flatMap(({ shortcomings }) => shortcomings),
@@ -211,7 +210,7 @@ export async function endOfCredentials(
   };
 }
 
-export async function endOfSession(world: World, { wallMs, takesMs }: Span): Promise<Ends> {
+export async function endOfSession(world: World, { wallMs, takesMs }: Span): Promise<Findings> {
   const { aws } = world.environment;
   const endsMs = aws && (await (await world.sts()).endsBefore(wallMs + takesMs));
   if (endsMs === undefined) return { shortcomings: [], warnings: [] };
@@ -232,24 +231,20 @@ async function endOfWritten(
   { environment: { kubernetes, etcd }, written: credentials }: World,
   { wallMs, takesMs }: Span,
   seen: Pick<Inventory, "kubernetes" | "etcd">,
-): Promise<Ends> {
+): Promise<Findings> {
   const written = await Promise.all([
     kubernetes && seen.kubernetes ? credentials.kubernetes() : undefined,
     etcd && seen.etcd ? credentials.etcd() : undefined,
   ]);
-  const ending = written.filter((one) => one !== undefined && one.endsMs < wallMs + takesMs) as WrittenCredential[];
-  const told = ending.map(({ says, endsMs, renewedByMs = 0 }) => ({
-    says: `${says} expires at ${timeOf(endsMs)}, and this may take until ${timeOf(wallMs + takesMs)}`,
-    mayBeRenewed: wallMs < renewedByMs,
-  }));
-  return {
-    shortcomings: told.flatMap(({ says, mayBeRenewed }) =>
-      mayBeRenewed ? [] : [`${says}: renew it, or shorten recovery.timeout`],
-    ),
-    warnings: told.flatMap(({ says, mayBeRenewed }) =>
-      mayBeRenewed ? [`${says}: unless the file is renewed by then, the faults can't be undone`] : [],
-    ),
-  };
+  const findings: Findings = { shortcomings: [], warnings: [] };
+  const ending = written.filter((one) => one !== undefined).filter(({ endsMs }) => endsMs < wallMs + takesMs);
+  for (const { says, endsMs, renewedByMs = 0 } of ending) {
+    const expiry = `${says} expires at ${timeOf(endsMs)}, and this may take until ${timeOf(wallMs + takesMs)}`;
+    if (wallMs < renewedByMs)
+      findings.warnings.push(`${expiry}: unless the file is renewed by then, the faults can't be undone`);
+    else findings.shortcomings.push(`${expiry}: renew it, or shorten recovery.timeout`);
+  }
+  return findings;
 }
 
 function timeOf(atMs: number): string {
@@ -273,7 +268,7 @@ export async function lacksAtEtcd(
   drills: readonly Pick<Scenario, "faults" | "probes">[],
   world: World,
   kinds: Kinds,
-): Promise<{ readonly shortcomings: string[]; readonly warnings: string[] }> {
+): Promise<Findings> {
   const needing = (right: EtcdProbeRight): string[] => [
     ...new Set(
       drills.flatMap(({ probes }) =>

@@ -64,17 +64,12 @@ export async function fitsOf(
     async (scenario) => void found.set(scenario, await bestOf(scenario, variantsOf, input).catch(unfit)),
   );
   // A survey's own drills are meant to be run by it, so none is the one to begin with.
-  const harm = (scenario: Scenario): readonly number[] => [
-    Number(scenario.tags.includes("survey")),
-    ...harmOf(scenario, found.get(scenario)!.plan!),
-  ];
-  const [fitting, allowable] = [false, true].map((isLocked) =>
-    scenarios
-      .filter((scenario) => found.get(scenario)!.plan && (found.get(scenario)!.allow !== undefined) === isLocked)
-      .toSorted((a, b) => compare(harm(a), harm(b))),
-  ) as [Scenario[], Scenario[]];
-  const others = scenarios.filter((scenario) => !found.get(scenario)!.plan);
-  return [...fitting, ...allowable, ...others].map((scenario) => {
+  const rank = (scenario: Scenario): readonly number[] => {
+    const { plan, allow } = found.get(scenario)!;
+    return plan ? [allow ? 1 : 0, Number(scenario.tags.includes("survey")), ...harmOf(scenario, plan)] : [2];
+  };
+  const ranked = scenarios.toSorted((a, b) => compare(rank(a), rank(b)));
+  return ranked.map((scenario) => {
     const { variant = scenario, reason, allow } = found.get(scenario)!;
     return { scenario: variant, reason, ...(allow && { allow }) };
   });

@@ -7,6 +7,7 @@ export {
   longestFaultMs,
   maxRecoveryMs,
   outsideHours,
+  plannedStartMs,
   withLag,
   type Calendar,
 } from "./calendar.ts";

@@ -30,7 +30,7 @@ import {
   whatIsThere,
   type Kinds,
 } from "../kinds/index.ts";
-import { targetPolicyRefusals } from "./target-policy.ts";
+import { emptyFault, targetPolicyRefusals } from "./target-policy.ts";
 
 /**
  * Where the observers of a drill's probes will run. Probes that name the same place share its observers.
@@ -176,7 +176,7 @@ export function observerRefusals(
   const machines = machinesIn(inventory).instances.filter(({ id }) => groups.some(({ machine }) => machine.id === id));
   if (machines.length === 0) return [];
   const targets = machines.map((machine) => targetOf(machine, inventory));
-  const work = { id: "observers", kind: "observers", when: "", says: "", undo: null, objections: [], targets };
+  const work = { ...emptyFault, id: "observers", kind: "observers", targets };
   const { probes } = scenario;
   const hasSecrets = (name: string): boolean =>
     kinds.probes[probes[name]!.kind]?.needs?.includes("etcd")

@@ -8,14 +8,11 @@ import {
   shortName,
   type Instance,
   type Inventory,
-  type PlannedFault,
   type Target,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { matchInstances, targetOf, type Fault } from "../kinds/index.ts";
-import { targetPolicyRefusals } from "./target-policy.ts";
-
-const nothing: PlannedFault = { id: "", kind: "", when: "", says: "", undo: null, objections: [], targets: [] };
+import { emptyFault, mayHit, targetPolicyRefusals } from "./target-policy.ts";
 
 /** With more machines, the command that opts them in would fill pages, and cover much of a shared account. */
 const maxToOptIn = 20;
@@ -23,28 +20,21 @@ const maxToOptIn = 20;
 const selectsOptedInMachines = ({ select }: FaultSpec, { selects }: Fault): boolean =>
   select?.optedIn === true && selects.includes("role");
 
-/** Whether `optIn` and `deny` let this target be hit. */
-export function mayHit(target: Target, environment: Environment, inventory: Inventory): boolean {
-  return (
-    targetPolicyRefusals({ ...nothing, targets: [target] }, environment, inventory, "", { withCommands: false })
-      .length === 0
-  );
-}
-
 /** The inventory from which a fault selects. */
 export function selectableBy(spec: FaultSpec, kind: Fault, inventory: Inventory, environment: Environment): Inventory {
   if (!selectsOptedInMachines(spec, kind)) return inventory;
   // Much cheaper than asking the guard about each machine of a large account.
   const hasOptedIn = (one: Pick<Instance, "roles" | "tags">): boolean =>
     !isStranger(one, environment) && matchesPatterns(one.tags, environment.optIn?.tags ?? {});
-  const isAllowed = (hit: Partial<PlannedFault>): boolean =>
-    targetPolicyRefusals({ ...nothing, ...hit }, environment, inventory, "", { withCommands: false }).length === 0;
   return {
     ...inventory,
     instances: inventory.instances.filter(
-      (instance) => hasOptedIn(instance) && mayHit(targetOf(instance, inventory), environment, inventory),
+      (instance) =>
+        hasOptedIn(instance) && mayHit({ targets: [targetOf(instance, inventory)] }, environment, inventory),
     ),
-    groups: inventory.groups.filter((group) => hasOptedIn(group) && isAllowed({ groups: [group.name] })),
+    groups: inventory.groups.filter(
+      (group) => hasOptedIn(group) && mayHit({ groups: [group.name] }, environment, inventory),
+    ),
   };
 }
 
@@ -59,7 +49,7 @@ export function whyLeftOut(spec: FaultSpec, kind: Fault, inventory: Inventory, e
   const reasonsFor = (some: readonly Target[], withCommands: boolean): string[] =>
     some.length === 0
       ? []
-      : targetPolicyRefusals({ ...nothing, targets: some }, environment, inventory, who, { withCommands });
+      : targetPolicyRefusals({ ...emptyFault, targets: some }, environment, inventory, who, { withCommands });
   const strangers = new Set(matching.filter((one) => isStranger(one, environment)).map(({ name }) => shortName(name)));
   return [
     ...reasonsFor(targets.filter(isReplaced), targets.length <= maxToOptIn),

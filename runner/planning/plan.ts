@@ -28,8 +28,8 @@ import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
 import { mentioningScope } from "./scope.ts";
 import { placeObservers } from "./observers.ts";
-import { mayHit, selectableBy, whyLeftOut } from "./opted-in.ts";
-import { notToChoose } from "./target-policy.ts";
+import { selectableBy, whyLeftOut } from "./opted-in.ts";
+import { mayHit, notToChoose } from "./target-policy.ts";
 import { cutOffPods, largestDraw, machineOf, unlistedMachines, zonesLost } from "./blast-radius.ts";
 import { withHolds } from "./fault-duration.ts";
 import { withIssuerTolerances } from "./mesh-issuers.ts";
@@ -83,6 +83,10 @@ async function planAll(input: PlanInput): Promise<Plan> {
   requireWithinNamespaces(scenario, kinds, { environment: world.environment, inventory });
   const again = clock ? { clock, waitToRetry: lookingAgain(clock) } : {};
   const zones = await chooseZones({ scenario, world, kinds, inventory, seed });
+  const inputFor = (spec: FaultSpec): FaultPlanInput => {
+    const lastsMs = maxFaultDurationMs(spec, scenario, world.environment);
+    return { spec, zones, world, kinds, inventory, seed, lastsMs, ...again };
+  };
   const faults: PlannedFault[] = [];
   const skipped: SkippedFault[] = [];
   let left = inventory;
@@ -90,17 +94,11 @@ async function planAll(input: PlanInput): Promise<Plan> {
   for (const spec of scenario.faults) {
     const planOn = (some: Inventory): Promise<PlannedFault> =>
       planFault({
-        spec,
-        zones,
-        world,
-        kinds,
+        ...inputFor(spec),
         inventory: withProtection(some, spec, { scenario, faults, kinds }),
         probes: scenario.probes,
         relation: () => (relation ??= relationOf(probesIn(subjectsOf(scenario, kinds), zones), kinds, input)),
         earlier: { inventory, planned: targetsBefore(spec, scenario, faults) },
-        seed,
-        lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
-        ...again,
       });
     const fault = await planOn(spec.overlaps ? inventory : left).catch(async (error: unknown) => {
       if (spec.optional && error instanceof NothingSelected)
@@ -132,20 +130,7 @@ async function planAll(input: PlanInput): Promise<Plan> {
       ].join("\n  "),
     );
   const responses: PlannedFault[] = [];
-  for (const spec of scenario.respond ?? [])
-    responses.push(
-      await planFault({
-        spec,
-        isResponse: true,
-        zones,
-        world,
-        kinds,
-        inventory,
-        seed,
-        lastsMs: maxFaultDurationMs(spec, scenario, world.environment),
-        ...again,
-      }),
-    );
+  for (const spec of scenario.respond ?? []) responses.push(await planFault({ ...inputFor(spec), isResponse: true }));
   const quorum = quorumSum(faults.flatMap(takenAtOnce), inventory);
   const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
   const blastRadius = { ...reachOf(faults, inventory), etcdMembersDown };
@@ -290,7 +275,7 @@ export async function planFault({
       planUnlessManaged(kind, names ? { ...zoned, select: { ...zoned.select, names: [...names] } } : zoned, {
         inventory: selectableBy(spec, kind, some, world.environment),
         rng: seeded(seedFor(seed, drawBy)),
-        isAllowed: (target) => mayHit(target, world.environment, some),
+        isAllowed: (target) => mayHit({ targets: [target] }, world.environment, some),
         world,
         lastsMs,
         isResponse,

@@ -53,19 +53,14 @@ function sortKey({ namespace, apiGroup, resource }: Omit<ScopedRule, "verbs">): 
   return `${namespace ?? ""} ${apiGroup} ${resource}`;
 }
 
-const lockRule: RbacRule = {
-  apiGroups: ["coordination.k8s.io"],
-  resources: ["leases"],
-  verbs: ["create", "delete", "get", "update"],
-  namespaced: true,
-};
+const lockRule = inNamespaces("coordination.k8s.io", ["leases"], ["create", "delete", "get", "update"]);
 const watchdogRules: readonly RbacRule[] = [
-  { apiGroups: [""], resources: ["secrets"], verbs: ["create", "delete", "get", "patch"], namespaced: true },
-  { apiGroups: ["batch"], resources: ["jobs"], verbs: ["create", "delete"], namespaced: true },
+  inNamespaces("", ["secrets"], ["create", "delete", "get", "patch"]),
+  inNamespaces("batch", ["jobs"], ["create", "delete"]),
 ];
 
 /** Lets a sweep find the Secrets that watchdogs left. */
-const sweepRule: RbacRule = { apiGroups: [""], resources: ["secrets"], verbs: ["list"], namespaced: true };
+const sweepRule = inNamespaces("", ["secrets"], ["list"]);
 
 interface HarnessPlaces {
   readonly lock?: { readonly lease?: { readonly namespace: string } | undefined } | undefined;
@@ -96,10 +91,7 @@ export function addStartRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces)
  */
 export function addWatchdogRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces): void {
   addHarnessRules(rules, { lock });
-  if (watchdog?.job)
-    rules.add({ apiGroups: [""], resources: ["secrets"], verbs: ["delete", "get", "patch"], namespaced: true }, [
-      watchdog.job.namespace,
-    ]);
+  if (watchdog?.job) rules.add(inNamespaces("", ["secrets"], ["delete", "get", "patch"]), [watchdog.job.namespace]);
 }
 
 export interface Role {
@@ -121,14 +113,15 @@ const apiVersion = "rbac.authorization.k8s.io/v1";
 
 /** A ClusterRole for the cluster-wide rules, and a Role for each namespace. */
 export function rolesFor({ rbac }: { readonly rbac: readonly ScopedRule[] }, name = "firedrill"): Role[] {
-  const scopes = [...new Set(rbac.map(({ namespace }) => namespace))];
-  return scopes.map((namespace) => ({
+  return [...Map.groupBy(rbac, ({ namespace }) => namespace)].map(([namespace, rules]) => ({
     apiVersion,
     kind: namespace === undefined ? "ClusterRole" : "Role",
     metadata: { name, ...(namespace === undefined ? {} : { namespace }) },
-    rules: rbac
-      .filter((rule) => rule.namespace === namespace)
-      .map(({ apiGroup, resource, verbs }) => ({ apiGroups: [apiGroup], resources: [resource], verbs: [...verbs] })),
+    rules: rules.map(({ apiGroup, resource, verbs }) => ({
+      apiGroups: [apiGroup],
+      resources: [resource],
+      verbs: [...verbs],
+    })),
   }));
 }
 

@@ -90,6 +90,23 @@ export function targetPolicyRefusals(
   return [...bad].map(([reason, what]) => `${who} ${listed(what, 3)}, ${reason}`).concat(ofManaged);
 }
 
+export const emptyFault: PlannedFault = {
+  id: "",
+  kind: "",
+  when: "",
+  says: "",
+  undo: null,
+  objections: [],
+  targets: [],
+};
+
+/** Whether the environment's `optIn` and `deny` allow a fault that hits only this. */
+export function mayHit(hit: Partial<PlannedFault>, environment: Environment, inventory: Inventory): boolean {
+  return (
+    targetPolicyRefusals({ ...emptyFault, ...hit }, environment, inventory, "", { withCommands: false }).length === 0
+  );
+}
+
 /** The commands that opt a fault's targets in; empty if they already are, or no command can do it. */
 export function optInCommandsFor(fault: PlannedFault, environment: Environment, inventory: Inventory): string[] {
   const { things } = affectedBy(fault, inventory, environment);
@@ -331,17 +348,8 @@ export function notToChoose(
     return known;
   };
   const isKept = (target: Target): boolean => {
-    const alone = {
-      id: "",
-      kind: "",
-      when: "",
-      says: "",
-      undo: null,
-      objections: [],
-      targets: [target],
-    } satisfies PlannedFault;
     const isElsewhere = target.namespace !== undefined && allowed?.includes(target.namespace) === false;
-    return isElsewhere || isLast(target) || targetPolicyRefusals(alone, environment, inventory).length > 0;
+    return isElsewhere || isLast(target) || !mayHit({ targets: [target] }, environment, inventory);
   };
   // Targets that go down with something else, such as a node's pods, were not drawn.
   const [kind, ...others] = new Set(targets.map((target) => target.kind));
