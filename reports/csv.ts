@@ -1,6 +1,7 @@
 import type { JudgedFault, JudgedObservation, JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { csvLine, csvText } from "./escaping/untrusted.ts";
+import { zeroTimeOf } from "./words/times.ts";
 
 const columns = [
   "time",
@@ -34,9 +35,8 @@ export default defineFormat({
 
 function* lines(run: JudgedRun): Generator<string> {
   yield csvLine(columns);
-  const zeroMs = zeroOf(run);
-  const phaseAt = phasesOf(run);
-  const faultsAt = faultsOf(run.faults);
+  const zeroMs = zeroTimeOf(run) ?? Number.NaN;
+
   for (const one of run.observations ?? []) {
     yield csvLine([
       utcAt(zeroMs + one.fromMs),
@@ -46,8 +46,8 @@ function* lines(run: JudgedRun): Generator<string> {
       csvText(one.stream),
       one.value,
       csvText(one.why),
-      phaseAt(one.fromMs),
-      faultsAt(one.fromMs),
+      run.phases.findLast(({ fromMs }) => fromMs <= one.fromMs)?.phase ?? "",
+      csvText(faultsAt(one.fromMs, run.faults).join(" ")),
       ...requestsOf(one),
     ]);
   }
@@ -61,26 +61,14 @@ function secondsOf(durationMs: number): string {
   return Number.isFinite(durationMs) ? String(Math.round(durationMs * 1_000) / 1_000_000) : "";
 }
 
-/** The time of `t` = 0, in milliseconds since 1970. */
-function zeroOf({ run }: JudgedRun): number {
-  return run.firstFaultAt === null ? Date.parse(run.startedAt) - run.startMs : Date.parse(run.firstFaultAt);
-}
-
 function utcAt(wallMs: number): string {
   const time = new Date(wallMs);
   return Number.isNaN(time.getTime()) ? "" : time.toISOString();
 }
 
-function phasesOf({ phases }: JudgedRun): (atMs: number) => string {
-  return (atMs) => phases.findLast(({ fromMs }) => fromMs <= atMs)?.phase ?? "";
-}
-
-function faultsOf(faults: readonly JudgedFault[]): (atMs: number) => string {
-  return (atMs) => {
-    const there = faults.filter(
-      ({ injectedMs, undone }) =>
-        injectedMs !== null && injectedMs <= atMs && !(undone?.verified && undone.atMs <= atMs),
-    );
-    return there.length === 0 ? "" : csvText(there.map(({ id }) => id).join(" "));
-  };
+function faultsAt(atMs: number, faults: readonly JudgedFault[]): string[] {
+  return faults
+    .filter(({ injectedMs }) => injectedMs !== null && injectedMs <= atMs)
+    .filter(({ undone }) => !(undone?.verified && undone.atMs <= atMs))
+    .map(({ id }) => id);
 }

@@ -269,17 +269,8 @@ function wayBack(recovery: Recovery, marked = (text: string): string => text): s
 }
 
 function requests(run: JudgedRun): readonly string[] {
-  const rows = requestRows(run);
-  return rows.length === 0
-    ? []
-    : [
-        "## Requests",
-        table(
-          requestHeads,
-          rows.map((row) => row.map((text) => escaped(text))),
-          mostBytes.requests,
-        ),
-      ];
+  const rows = requestRows(run).map((row) => row.map((text) => escaped(text)));
+  return rows.length === 0 ? [] : ["## Requests", table(requestHeads, rows, mostBytes.requests)];
 }
 
 function shadows(run: JudgedRun): readonly string[] {

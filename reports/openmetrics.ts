@@ -69,21 +69,10 @@ function ofRun({ run, verdict, score }: JudgedRun): Family[] {
       "run_score_ratio",
       "Margin of the worst SLO as a share of its limit; below zero it was broken.",
       known(score.value),
-      "ratio",
     ),
-    family(
-      "run_start_timestamp_seconds",
-      "When the run began, since 1970.",
-      known(Date.parse(run.startedAt) / 1_000),
-      "seconds",
-    ),
-    family(
-      "run_end_timestamp_seconds",
-      "When the run ended, since 1970.",
-      known(Date.parse(run.endedAt) / 1_000),
-      "seconds",
-    ),
-    family("run_duration_seconds", "How long the run took.", known((run.endMs - run.startMs) / 1_000), "seconds"),
+    family("run_start_timestamp_seconds", "When the run began, since 1970.", known(Date.parse(run.startedAt) / 1_000)),
+    family("run_end_timestamp_seconds", "When the run ended, since 1970.", known(Date.parse(run.endedAt) / 1_000)),
+    family("run_duration_seconds", "How long the run took.", known((run.endMs - run.startMs) / 1_000)),
   ];
 }
 
@@ -107,25 +96,21 @@ function ofSlos({ slos }: JudgedRun): Family[] {
       "slo_margin_ratio",
       "Margin of an SLO as a share of its limit; below zero it was broken.",
       slos.flatMap((slo) => (slo.used === null ? [] : known(1 - slo.used, labelsOf(slo)))),
-      "ratio",
     ),
     family(
       "slo_time_seconds",
       "What an SLO about a length of time measured.",
       times.flatMap(({ labels, time }) => known(time.bestMs / 1_000, labels)),
-      "seconds",
     ),
     family(
       "slo_time_min_seconds",
       "The lower end of its error bar.",
       times.flatMap(({ labels, time }) => known(time.length.min / 1_000, labels)),
-      "seconds",
     ),
     family(
       "slo_time_max_seconds",
       "The upper end of its error bar.",
       times.flatMap(({ labels, time }) => known(time.length.max / 1_000, labels)),
-      "seconds",
     ),
   ];
 }
@@ -200,15 +185,13 @@ function ofRecoveries({ waterfall }: JudgedRun): Family[] {
       "recovery_min_seconds",
       "From the fault until a target was healthy again: the lower end of the error bar.",
       whole.flatMap(({ bar, labels }) => known(bar.min / 1_000, labels)),
-      "seconds",
     ),
     family(
       "recovery_max_seconds",
       "From the fault until a target was healthy again: the upper end of the error bar.",
       whole.flatMap(({ bar, labels }) => known(bar.max / 1_000, labels)),
-      "seconds",
     ),
-    family("recovery_step_seconds", "How long a step of the recovery took, from the step before.", steps, "seconds"),
+    family("recovery_step_seconds", "How long a step of the recovery took, from the step before.", steps),
   ];
 }
 
@@ -236,7 +219,6 @@ function ofProbes({ probes }: JudgedRun): Family[] {
         const longest = longestOutage(certainOutages(stream.outages));
         return known((longest?.end === null ? Infinity : (longest?.lengthMs ?? 0)) / 1_000, labels);
       }),
-      "seconds",
     ),
   ];
 }
@@ -253,7 +235,6 @@ interface Sample {
 interface Family {
   readonly name: string;
   readonly help: string;
-  readonly unit: string | undefined;
   readonly samples: readonly Sample[];
 }
 
@@ -261,8 +242,8 @@ interface Family {
  * @param name without `firedrill_`; ends in the unit, if any
  * @param help without quotes or backslashes
  */
-export function family(name: string, help: string, samples: readonly Sample[], unit?: "seconds" | "ratio"): Family {
-  return { name: `firedrill_${name}`, help, unit, samples };
+export function family(name: string, help: string, samples: readonly Sample[]): Family {
+  return { name: `firedrill_${name}`, help, samples };
 }
 
 /**
@@ -276,7 +257,8 @@ function exposition(families: readonly Family[], labels: Readonly<Record<string,
     .join("")}# EOF\n`;
 }
 
-function familyText({ name, help, unit, samples }: Family, common: Readonly<Record<string, string>>): string {
+function familyText({ name, help, samples }: Family, common: Readonly<Record<string, string>>): string {
+  const unit = /_(seconds|ratio)$/.exec(name)?.[1];
   const lines = [
     `# TYPE ${name} gauge`,
     ...(unit === undefined ? [] : [`# UNIT ${name} ${unit}`]),

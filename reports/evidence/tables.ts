@@ -6,99 +6,56 @@ import { approvedBy, drillFileOf, ranBy, recordOf, subjectText } from "../words/
 import { fieldLabels } from "../words/verdict/fields.ts";
 import type { VerdictFields } from "../../runner/judging/index.ts";
 
-const fieldHeads = Object.values(fieldLabels).map((label) => label.toLowerCase());
-
-function fieldCells(fields: VerdictFields = {}): string[] {
-  return Object.keys(fieldLabels).map((key) => fields[key as keyof VerdictFields]?.join("; ") ?? "");
+/** The columns of each row by their heads, followed by those of its verdict's fields. */
+function csv<Row extends { readonly fields?: VerdictFields | undefined }>(
+  rows: readonly Row[],
+  columns: Readonly<Record<string, (row: Row) => string>>,
+): string {
+  const heads = [...Object.keys(columns), ...Object.values(fieldLabels).map((label) => label.toLowerCase())];
+  const cellsOf = (row: Row): string[] => [
+    ...Object.values(columns).map((cellOf) => cellOf(row)),
+    ...Object.keys(fieldLabels).map((key) => row.fields?.[key as keyof VerdictFields]?.join("; ") ?? ""),
+  ];
+  return [heads, ...rows.map((row) => cellsOf(row).map(csvText))].map(csvLine).join("");
 }
 
 /** One line per test, for spreadsheets. */
 export function testsCsv({ runs }: Evidence): string {
-  const head = [
-    "run",
-    "drill",
-    "title",
-    "environment",
-    "scope",
-    "started",
-    "ended",
-    "verdict",
-    "headline",
-    "broken",
-    "run by",
-    "drill file",
-    "plan",
-    "approved by",
-    "record",
-    "journal sha256",
-    "not hit",
-    "subject",
-    ...fieldHeads,
-  ];
-  return [
-    csvLine(head),
-    ...runs.map((run) =>
-      csvLine(
-        [
-          run.run,
-          run.drill,
-          run.title,
-          run.environment,
-          run.scope.join("; "),
-          run.startedAt,
-          run.endedAt,
-          run.verdict,
-          run.headline,
-          run.faults.map(({ says }) => says).join("; "),
-          ranBy(run),
-          drillFileOf(run),
-          run.planHash ?? "",
-          approvedBy(run),
-          recordOf(run),
-          run.record.sha256,
-          sparedByZone(run).join("; "),
-          subjectText(run.subject),
-          ...fieldCells(run.fields),
-        ].map(csvText),
-      ),
-    ),
-  ].join("");
+  return csv(runs, {
+    run: ({ run }) => run,
+    drill: ({ drill }) => drill,
+    title: ({ title }) => title,
+    environment: ({ environment }) => environment,
+    scope: ({ scope }) => scope.join("; "),
+    started: ({ startedAt }) => startedAt,
+    ended: ({ endedAt }) => endedAt,
+    verdict: ({ verdict }) => verdict,
+    headline: ({ headline }) => headline,
+    broken: ({ faults }) => faults.map(({ says }) => says).join("; "),
+    "run by": ranBy,
+    "drill file": drillFileOf,
+    plan: ({ planHash }) => planHash ?? "",
+    "approved by": approvedBy,
+    record: recordOf,
+    "journal sha256": ({ record }) => record.sha256,
+    "not hit": (run) => sparedByZone(run).join("; "),
+    subject: ({ subject }) => subjectText(subject),
+  });
 }
 
 /** One line per finding, for spreadsheets and issue trackers. */
 export function findingsCsv({ findings }: Evidence): string {
-  return [
-    csvLine([
-      "state",
-      "drill",
-      "environment",
-      "what",
-      "found",
-      "found in run",
-      "times seen",
-      "last seen in run",
-      "held",
-      "held in run",
-      "subject",
-      ...fieldHeads,
-    ]),
-    ...findings.map(({ state, drill, environment, broken, headline, fields, found, times, last, retest, subject }) =>
-      csvLine(
-        [
-          state,
-          drill,
-          environment,
-          weaknessLines({ broken }).join("; ") || headline,
-          found.at,
-          found.run,
-          String(times),
-          last.run,
-          retest?.at ?? "",
-          retest?.run ?? "",
-          subjectText(subject),
-          ...fieldCells(fields),
-        ].map(csvText),
-      ),
-    ),
-  ].join("");
+  return csv(findings, {
+    state: ({ state }) => state,
+    drill: ({ drill }) => drill,
+    environment: ({ environment }) => environment,
+    what: ({ broken, headline }) => weaknessLines({ broken }).join("; ") || headline,
+    found: ({ found }) => found.at,
+    "found in run": ({ found }) => found.run,
+    "times seen": ({ times }) => String(times),
+    "last seen in run": ({ last }) => last.run,
+    held: ({ retest }) => retest?.at ?? "",
+    "held in run": ({ retest }) => retest?.run ?? "",
+    subject: ({ subject }) => subjectText(subject),
+  });
 }

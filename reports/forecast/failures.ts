@@ -1,5 +1,5 @@
 import type { Cell, Forecast, ServiceForecast } from "../../runner/forecast/index.ts";
-import { backText, cellText, daemonName, withoutApiText, withoutMeshText } from "./words.ts";
+import { backText, cellText, daemonName } from "./words.ts";
 
 /** A cell of the what-if table: one failure and one service. */
 export interface Told {
@@ -27,25 +27,8 @@ export function failuresOf({ zones, roles, services, controlPlane, mesh }: Forec
       title: `${zone} lost`,
       of: ({ zones: cells, wants }) => told(cells[index]!, wants),
     })),
-    ...(controlPlane
-      ? [
-          {
-            title: "control plane lost",
-            of: ({ withoutApi, wants }: ServiceForecast) => ({
-              ...told(withoutApi!, wants),
-              text: withoutApiText(withoutApi, wants),
-            }),
-          },
-        ]
-      : []),
-    ...(mesh
-      ? [
-          {
-            title: `${daemonName(mesh)} lost on one node`,
-            of: ({ withoutMesh, wants }: ServiceForecast) => toldOfMesh(withoutMesh!, wants),
-          },
-        ]
-      : []),
+    ...(controlPlane ? [{ title: "control plane lost", of: toldOfApi }] : []),
+    ...(mesh ? [{ title: `${daemonName(mesh)} lost on one node`, of: toldOfMesh }] : []),
     ...roles.flatMap((role, index): Failure[] => {
       // If all machines have the same role, the column adds nothing.
       const isNew = services.some(
@@ -68,9 +51,16 @@ function told(cell: Cell, wants: number, isNamed = false): Told {
   };
 }
 
-function toldOfMesh(cell: NonNullable<ServiceForecast["withoutMesh"]>, wants: number): Told {
-  const { state, on, why } = cell;
-  return { state, text: withoutMeshText(cell, wants), says: why, ...(on === undefined ? {} : { lost: [on] }) };
+/** What keeps running without an API server, when nothing can be replaced. */
+function toldOfApi({ withoutApi, wants }: ServiceForecast): Told {
+  const cell = withoutApi!;
+  return { ...told(cell, wants), ...(cell.frozen && { text: `runs ${cell.left}/${wants}` }) };
+}
+
+function toldOfMesh({ withoutMesh, wants }: ServiceForecast): Told {
+  const { state, on, why, cutOff } = withoutMesh!;
+  const text = cutOff ? "cut off" : cellText(withoutMesh!, wants);
+  return { state, text, says: why, ...(on === undefined ? {} : { lost: [on] }) };
 }
 
 /** For a service that runs on no machine. */

@@ -11,9 +11,10 @@ import {
   backText,
   daemonName,
   drillCommand,
+  footnotes,
   headline,
   leastFailure,
-  footnotes,
+  settledClaims,
   shortNames,
   shortServiceNames,
   smallestText,
@@ -27,13 +28,10 @@ const shownRisks = 500;
 
 /** A forecast as one page that needs no network. */
 export function forecastPage(forecast: Forecast, compared?: Comparison): string {
-  const { environment, seenAt, unread, services, risks, claims } = forecast;
+  const { environment, seenAt, unread, services, risks } = forecast;
   const open = risks.filter((risk) => risk.open);
   const closed = risks.filter((risk) => !risk.open);
-  // Surprises come first.
-  const settled = claims
-    .flatMap(({ says, proven }) => (proven ? [{ says, ...proven }] : []))
-    .sort((a, b) => (a.as < b.as ? 1 : a.as > b.as ? -1 : 0));
+  const settled = settledClaims(forecast);
   return `${
     document(
       `forecast of ${environment}`,

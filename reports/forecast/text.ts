@@ -5,7 +5,7 @@ import { paragraphs, sentenceLines, tableLines } from "../terminal/columns.ts";
 import { utcOf } from "../words/times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import { whatIfTable } from "./table.ts";
-import { drillCommand, headline, standing } from "./words.ts";
+import { drillCommand, headline, settledClaims, standing } from "./words.ts";
 
 /** As many as fit a terminal; the page and the JSON have the rest. */
 const shownRisks = 8;
@@ -61,11 +61,8 @@ function riskLines(risk: Risk, style: Style): string[] {
   ];
 }
 
-function claimLines({ claims }: Forecast, style: Style): string[] {
-  const settled = claims
-    .flatMap(({ says, proven }) => (proven ? [{ says, ...proven }] : []))
-    .sort((a, b) => (a.as < b.as ? 1 : a.as > b.as ? -1 : 0));
-  return settled
+function claimLines(forecast: Forecast, style: Style): string[] {
+  return settledClaims(forecast)
     .slice(0, shownRisks)
     .map(({ says, as, run }) =>
       (as === "refuted" ? style.broken : style.held)(visible(`${as.padEnd(9)}  ${says} (${run})`)),

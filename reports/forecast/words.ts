@@ -9,9 +9,8 @@ import { firstLabel } from "../words/sentences.ts";
 /** Shortens machine names to their first label, where that is unique. IP addresses stay whole. */
 export function shortNames({ places }: Pick<Forecast, "places">): (name: string) => string {
   const cut = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/^([^. ]+)\.[^ ]+/, "$1"));
-  const counts = new Map<string, number>();
-  for (const { name } of places) counts.set(cut(name), (counts.get(cut(name)) ?? 0) + 1);
-  return (name) => (counts.get(cut(name)) === 1 ? cut(name) : name);
+  const alike = Map.groupBy(places, ({ name }) => cut(name));
+  return (name) => (alike.get(cut(name))?.length === 1 ? cut(name) : name);
 }
 
 export function cellText(
@@ -28,12 +27,6 @@ export function cellText(
     default:
       return "?";
   }
-}
-
-/** What keeps running without an API server, when nothing can be replaced. */
-export function withoutApiText(cell: ServiceForecast["withoutApi"], wants: number): string {
-  if (!cell) return "?";
-  return cell.frozen ? `runs ${cell.left}/${wants}` : cellText(cell, wants);
 }
 
 /** The sentences below the table. */
@@ -78,10 +71,6 @@ function preStopText(ids: readonly string[]): string {
 
 function controlPlaneText({ nodes, needs }: NonNullable<Forecast["controlPlane"]>): string {
   return `control plane lost: ${count(Math.max(1, nodes.length - needs + 1), "node")} of ${nodes.join(", ")}. Running pods keep running, but nothing is replaced. To test it: ${advice("run", "control-plane-quorum-loss")}`;
-}
-
-export function withoutMeshText(cell: ServiceForecast["withoutMesh"], wants: number): string {
-  return cell?.cutOff ? "cut off" : cell ? cellText(cell, wants) : "?";
 }
 
 export const daemonName = ({ daemon }: NonNullable<Forecast["mesh"]>): string => parseRef(daemon).name;
@@ -183,6 +172,13 @@ export function standing({ accepted, proven }: Risk): string {
   const shown = proven ? `${proven.as} by ${proven.run}` : "claimed";
   if (!accepted) return shown;
   return `${shown}; accepted ${accepted.isOver ? "only " : ""}until ${accepted.until}: ${accepted.why}`;
+}
+
+/** The claims that drills have settled. Surprises come first. */
+export function settledClaims({ claims }: Forecast) {
+  return claims
+    .flatMap(({ says, proven }) => (proven ? [{ says, ...proven }] : []))
+    .sort((a, b) => (a.as < b.as ? 1 : a.as > b.as ? -1 : 0));
 }
 
 export function drillCommand({ proof }: Risk): string | undefined {

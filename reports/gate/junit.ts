@@ -2,7 +2,7 @@ import type { EndedRun, GateResult, NotRun } from "../../runner/campaigns/index.
 import { junitDocument, retriedCase, runSuite, type TestCase, type TestSuite } from "../junit.ts";
 import { baselineWords, comparedInWords, whyOf } from "../words/gate.ts";
 import { exitLabel } from "../words/verdicts.ts";
-import { retriedLine, slowerTimes } from "./text.ts";
+import { retriedLine } from "./text.ts";
 
 /**
  * A gate as JUnit: a test suite per run, skipped if it didn't run, and one for the gate itself, with the compared times
@@ -59,7 +59,7 @@ function notRunSuite(notRun: NotRun, { startedAt }: GateResult): TestSuite {
 
 function gateSuite(result: GateResult): TestSuite {
   const { suite, startedAt, tookMs, notWhole, comparison, gate, exitCode, headline, firedrillVersion } = result;
-  const slower = slowerTimes(result);
+
   const whole: TestCase = {
     name: "the environment is left healthy",
     className: suite,
@@ -69,7 +69,7 @@ function gateSuite(result: GateResult): TestSuite {
       : { outcome: { kind: "failure", type: "not whole", message: notWhole[0]!, text: notWhole.join("\n") } }),
   };
   const times = (comparison?.times ?? []).map((time): TestCase => {
-    const name = baselineWords.noSlowerTest(time);
+    const base = { name: baselineWords.noSlowerTest(time), className: suite, tookMs: time.nowMs };
     const outcome = {
       kind: "failure",
       type: "slower",
@@ -77,22 +77,15 @@ function gateSuite(result: GateResult): TestSuite {
       text: `${time.nowRuns} runs now, ${time.beforeRuns} in ${comparison!.baseline}`,
     } as const;
     if (time.finding === "too few runs")
-      return {
-        name,
-        className: suite,
-        tookMs: time.nowMs,
-        outcome: { kind: "skipped", type: "not compared", message: comparedInWords(time), text: "" },
-      };
-    return { name, className: suite, tookMs: time.nowMs, ...(slower.includes(time) ? { outcome } : {}) };
+      return { ...base, outcome: { kind: "skipped", type: "not compared", message: comparedInWords(time), text: "" } };
+    return time.slower ? { ...base, outcome } : base;
   });
-  const missing = (comparison?.missing ?? []).map(({ drill, why, remedy }): TestCase => {
-    return {
-      name: baselineWords.comparedTest(drill),
-      className: suite,
-      tookMs: 0,
-      outcome: { kind: remedy ? "error" : "skipped", type: "not compared", message: why, text: remedy ?? "" },
-    };
-  });
+  const missing = (comparison?.missing ?? []).map(({ drill, why, remedy }): TestCase => ({
+    name: baselineWords.comparedTest(drill),
+    className: suite,
+    tookMs: 0,
+    outcome: { kind: remedy ? "error" : "skipped", type: "not compared", message: why, text: remedy ?? "" },
+  }));
   // Skipped cases alone would look like a pass, as when time ran out between two runs.
   const isUnexplained =
     exitCode !== 0 &&

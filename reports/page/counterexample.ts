@@ -11,18 +11,17 @@ const most = 60;
 
 /** {@link counterexampleDrawing} as a standalone SVG file that follows the reader's light or dark mode. */
 export function counterexamplePicture(counterexample: JudgedCounterexample): string {
-  return `${drawing(counterexample, ownStyle).text}\n`;
+  return `${counterexampleDrawing(counterexample, ownStyle).text}\n`;
 }
 
 /**
  * The operations that can't all have happened: a row per client, a bar from call to return (open-ended without an
- * answer), and a line where the history gets stuck. Has no styles, which the page's policy would block.
+ * answer), and a line where the history gets stuck. In a page it has no style, which the page's policy would block.
  */
-export function counterexampleDrawing(counterexample: JudgedCounterexample): Markup {
-  return drawing(counterexample, null);
-}
-
-function drawing({ operations, says, stuckAtMs }: JudgedCounterexample, style: Markup | null): Markup {
+export function counterexampleDrawing(
+  { operations, says, stuckAtMs }: JudgedCounterexample,
+  style: Markup | null = null,
+): Markup {
   const drawn = operations.slice(0, most);
   const clients = [...new Set(drawn.map(({ client }) => client))];
   const moments = drawn.flatMap(({ callMs, returnMs }) => (returnMs === null ? [callMs] : [callMs, returnMs]));

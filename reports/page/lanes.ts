@@ -26,6 +26,22 @@ export function rounded(value: number): number {
   return Math.round(value * 10) / 10;
 }
 
+/** The hairlines of a vertical scale, and their labels, which go on top of the curves. */
+export function verticalScale(
+  ticks: readonly number[],
+  y: (value: number) => number,
+  text = (value: number) => time(value),
+) {
+  return {
+    lines: ticks.map(
+      (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
+    ),
+    labels: ticks.map(
+      (tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${text(tick)}</text>`,
+    ),
+  };
+}
+
 export interface Step {
   readonly fromMs: number;
   readonly toMs: number;

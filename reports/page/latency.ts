@@ -4,7 +4,7 @@ import type { LatencySummary } from "../../runner/core/index.ts";
 import type { JudgedProbe, JudgedStream, LatencySlice } from "../../runner/judging/index.ts";
 import { slowdowns, usualGapMs, type Slowdown } from "../data/slowdowns.ts";
 import { chartWords } from "../words/requests.ts";
-import { anchorAt, block, laneRow, percent, rounded, stairs, stretched, type View } from "./lanes.ts";
+import { anchorAt, block, laneRow, percent, stairs, stretched, verticalScale, type View } from "./lanes.ts";
 import { html, type Markup } from "./markup.ts";
 
 const box = { heightPx: 112, padPx: 10 } as const;
@@ -36,21 +36,20 @@ export function latencyLane(view: View, probe: JudgedProbe, stream: JudgedStream
   if (slices.length === 0) return null;
   const y = heightScale(slices);
   const decades = y.ticks().filter((tick) => Number.isInteger(Math.log10(tick)));
+  const scale = verticalScale(decades, y);
   return laneRow(view, {
     name: stream.name === probe.name ? html`${probe.name} latency` : html`${stream.name} latency`,
     detail: html`<span class="key p50">p50</span> <span class="key p99">p99</span> <span class="key max">max</span>, log scale`,
     label: `${stream.name} latency: ${inWords(slices)}`,
     heightPx: box.heightPx,
     drawing: [
-      decades.map(
-        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
-      ),
+      scale.lines,
       stretched(
         "curves",
         box.heightPx,
         curves.map((curve) => html`<path class="${curve}" d="${percentileStairs(slices, curve, view, y)}"/>`),
       ),
-      decades.map((tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
+      scale.labels,
     ],
   });
 }

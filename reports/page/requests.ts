@@ -9,7 +9,6 @@ import type {
   LatencySlice,
   RequestSlice,
 } from "../../runner/judging/index.ts";
-import type { TotalRequests } from "../data/request-totals.ts";
 import { chartWords, notSent } from "../words/requests.ts";
 import { cut } from "../data/cut.ts";
 import { moment } from "../words/times.ts";
@@ -21,6 +20,7 @@ import {
   rounded,
   stairs,
   stretched,
+  verticalScale,
   type Axis,
   type Step,
   type View,
@@ -43,11 +43,6 @@ export function streamRequests(
   return requestLanes(view, { name: called, slices: requests?.slices ?? [], latencies: latency, slos });
 }
 
-/** The same for all streams of a probe together, which is what its SLOs judge. */
-export function totalLanes(view: View, total: TotalRequests, slos: readonly JudgedSlo[]): Markup {
-  return requestLanes(view, { ...total, slos });
-}
-
 export function loadRequests(view: View, run: JudgedRun): Markup {
   const { shown, more } = cut(run.loads ?? [], mostLoads);
   return html`${shown.map((load) => ofLoad(view, load))}
@@ -61,7 +56,7 @@ function ofLoad(view: View, { load, endpoint, copiedTo, slices, latencies }: Jud
 ${requestLanes(view, { name: `${load}/${endpoint}${copies}`, slices, latencies, slos: [] })}`;
 }
 
-function requestLanes(view: View, requests: DrawnRequests): Markup {
+export function requestLanes(view: View, requests: DrawnRequests): Markup {
   const { axis } = view;
   const slices = requests.slices.filter(
     (slice) => slice.forMs > 0 && spanOf(slice).toMs >= axis.fromMs && spanOf(slice).fromMs <= axis.toMs,
@@ -271,6 +266,7 @@ function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests):
     asked.map(({ ms }) => ms),
   );
   const decades = y.ticks().filter((tick) => Number.isInteger(Math.log10(tick)));
+  const scale = verticalScale(decades, y);
   const limits = asked.map(({ ms, text, part, during }): Limit => ({ y: y(ms), text, part, during }));
   return laneRow(view, {
     name: html`${name} latency`,
@@ -290,9 +286,7 @@ function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests):
             )}"/>`,
         ),
       ),
-      decades.map(
-        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
-      ),
+      scale.lines,
       stretched(
         "curves over",
         heatBox.heightPx,
@@ -301,7 +295,7 @@ function heatLane(view: View, { name, slices, latencies, slos }: DrawnRequests):
           return html`${curve !== "p99.9" && html`<path class="casing" d="${path}"/>`}<path class="${curve.replace(".", "")}" d="${path}"/>`;
         }),
       ),
-      decades.map((tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${time(tick)}</text>`),
+      scale.labels,
       limitLines(view, limits),
     ],
   });
@@ -349,9 +343,7 @@ function cellPath(cells: readonly Cell[], axis: Axis, y: (ms: number) => number)
     .join("");
 }
 
-function limitsOf(
-  slos: readonly JudgedSlo[],
-): { ms: number; text: string; part: JudgedSlo["part"]; during: JudgedSlo["slo"]["during"] }[] {
+function limitsOf(slos: readonly JudgedSlo[]): (Omit<Limit, "y"> & { readonly ms: number })[] {
   return slos.flatMap(({ slo, part }) =>
     limitParts.flatMap((which) => {
       const ms = slo.latency?.[which];

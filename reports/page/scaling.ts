@@ -2,7 +2,7 @@
 import { scaleLinear } from "d3-scale";
 import type { JudgedRun, ScalingFacts } from "../../runner/judging/index.ts";
 import { metricValue, obstacleText, unitOf } from "../words/scaling.ts";
-import { block, laneRow, rounded, stairs, stretched, type View } from "./lanes.ts";
+import { block, laneRow, stairs, stretched, verticalScale, type View } from "./lanes.ts";
 import { html, name, type Content, type Markup } from "./markup.ts";
 
 type Reading = ScalingFacts["readings"][number];
@@ -75,6 +75,7 @@ function curveLane(view: View, title: string, all: readonly Curve[], unit?: stri
   const ticks = [...peaks.toReversed(), curves[0]!.spans[0]!.value].filter((tick, index, wanted) =>
     wanted.slice(0, index).every((other) => Math.abs(y(other) - y(tick)) >= box.labelPx),
   );
+  const scale = verticalScale(ticks, y, (tick) => metricValue(tick, unit));
   const pathOf = ({ spans }: Curve): string =>
     stairs(
       spans.map((span) => ({ ...span, y: y(span.value) })),
@@ -86,17 +87,13 @@ function curveLane(view: View, title: string, all: readonly Curve[], unit?: stri
     label: `${title}: ${curves.map(({ key }, index) => `${key} up to ${metricValue(peaks[index]!, unit)}`).join(", ")}`,
     heightPx: box.heightPx,
     drawing: [
-      ticks.map(
-        (tick) => html`<line class="tick" x1="0" x2="100%" y1="${rounded(y(tick))}" y2="${rounded(y(tick))}"/>`,
-      ),
+      scale.lines,
       stretched(
         "curves",
         box.heightPx,
         curves.toReversed().map((one) => html`<path class="${one.look}" d="${pathOf(one)}"/>`),
       ),
-      ticks.map(
-        (tick) => html`<text class="scale" x="4" y="${rounded(y(tick))}" dy="-0.3em">${metricValue(tick, unit)}</text>`,
-      ),
+      scale.labels,
     ],
   });
 }

@@ -28,7 +28,7 @@ import {
 } from "./lanes.ts";
 import { latencyLane, slowdownLane } from "./latency.ts";
 import { andMore, html, name, type Content, type Markup } from "./markup.ts";
-import { loadRequests, streamRequests, totalLanes } from "./requests.ts";
+import { loadRequests, requestLanes, streamRequests } from "./requests.ts";
 import { scalingLanes } from "./scaling.ts";
 import { writeLanes } from "./writes.ts";
 import { holderLanes, type HolderLane } from "../words/roles.ts";
@@ -79,14 +79,11 @@ function choicesOf(run: JudgedRun): Choice[] {
 
 /** The last change caused by a fault; 0 if there was none. */
 function lastChangeMs(run: JudgedRun): number {
+  const streams = run.probes.flatMap((probe) => probe.streams);
   return latest([
     ...run.faults.flatMap((fault) => [fault.injectedMs, fault.undone?.atMs]),
-    ...run.probes.flatMap((probe) =>
-      probe.streams.flatMap((stream) => stream.outages.map((outage) => outage.end?.max)),
-    ),
-    ...run.probes.flatMap(({ streams }) =>
-      streams.map(({ segments }) => segments.findLast(({ firing }) => firing)?.toMs),
-    ),
+    ...streams.flatMap(({ outages }) => outages.map(({ end }) => end?.max)),
+    ...streams.map(({ segments }) => segments.findLast(({ firing }) => firing)?.toMs),
     ...holderLanes(run).flatMap(({ segments }) => segments.slice(1).map((one) => one.fromMs)),
     ...run.lives.flatMap((life) => life.segments.slice(1).map((segment) => segment.fromMs)),
     ...run.waterfall.flatMap((recovery) => recovery.steps.map((step) => step.at?.max)),
@@ -242,7 +239,7 @@ ${slowdownLane(view, probe.name, only.latency)}`;
   return html`<div class="lane-group"><div class="lane-name"><span>${name(probe.name)}</span></div>
 <small>${every}${probe.streams.length === 0 && ", no stream"}</small></div>
 ${[
-  total && totalLanes(view, total, slos),
+  total && requestLanes(view, { ...total, slos }),
   lanes,
   total &&
     html`<details class="single"${single.length <= mostOpen && html` open=""`}><summary>${chartWords.streams(single.length, probe.streams.length)}</summary>
