@@ -193,7 +193,7 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const isMember =
     first.kind !== "process" &&
     first.kind !== "node" &&
-    targets.every(({ etcdMember, ports }) => etcdMember !== undefined && !ports);
+    targets.every(({ etcdMember, ports, holds }) => etcdMember !== undefined && !ports && holds === undefined);
   const noun = isMember ? nouns.member : nounOf(targets);
   const all = isMember ? run.plan?.quorum?.voters : (fault.among ?? shared(({ managed }) => managed?.service?.serving));
   const n = targets.length;

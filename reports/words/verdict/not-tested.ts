@@ -137,7 +137,7 @@ const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | 
   health: (names) => `the health of ${names}`,
   pods: (names) => `the pods of ${names}, beyond what Kubernetes reports`,
   targets: (names) => `the targets of ${names}, beyond what AWS reports`,
-  role: (names) => `if ${names} is a database, whether it is now a second primary`,
+  role: (names) => `whether a database on ${names}, if there is one, is now a second primary`,
   service: (names) => `${names}, beyond what AWS reports`,
   command: (names) => `what command ${names} hit`,
   leader: (names) => `whether ${names} needs a leader`,

@@ -100,7 +100,7 @@ export async function planSignals(
     })),
     says: `send ${signal} to ${routes.join(", and to ")}; ${stops ? "undone by CONT" : "not undone: the kubelet restarts a container that exits"}`,
     ...(pods.some(({ via }) => via === "ephemeral-container") && { waitsMs: helperStartMs }),
-    ...(signal === "KILL" && { participle: "killed" }),
+    ...(signal === "KILL" ? { participle: "killed" } : !stops && { how: `SIG${signal}` }),
     ...(!stops && { isIrreversible: true }),
     ...(unobservable === undefined ? { effectWithinMs: goneWithinMs(picked) } : { unobservable }),
     objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
