@@ -109,7 +109,7 @@ export default defineFault({
   timeouts: { undoMs: (state) => (state?.mesh ? outageUndoMs : 60_000) },
   notes: [
     "If the workload has grown since the plan, so that the limits or an approval no longer allow `to`, it removes as many replicas as were planned, and the verdict says so. That doesn't apply to `to: 0`.",
-    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault active, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
+    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
     "With `select.mesh` and `to: 0`, it takes down that part of the control plane of the selected pods' mesh, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
