@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { positiveDuration, rate } from "../../scenarios/values.ts";
 import { keys } from "./keys.ts";
+import { pemFile } from "./credential-settings.ts";
 
 /**
  * The `etcd` section of an environment file. Endpoints and the cluster id are accepted in the forms that etcdctl takes
@@ -103,19 +104,9 @@ const addresses = (example: string) =>
 
 const tls = z
   .strictObject({
-    ca: z
-      .string()
-      .min(1)
-      .optional()
-      .describe("A PEM file with the CA that signed the brokers' certificates; by default Node's own")
-      .register(keys, { is: "path" }),
-    cert: z
-      .string()
-      .min(1)
-      .optional()
-      .describe("A PEM file with the client certificate")
-      .register(keys, { is: "path" }),
-    key: z.string().min(1).optional().describe("A PEM file with its private key").register(keys, { is: "path" }),
+    ca: pemFile("A PEM file with the CA that signed the brokers' certificates; by default Node's own"),
+    cert: pemFile("A PEM file with the client certificate"),
+    key: pemFile("A PEM file with its private key"),
   })
   .optional()
   .describe("Enables TLS; use `{}` if a public CA signed the certificates")

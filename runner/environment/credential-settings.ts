@@ -11,7 +11,7 @@ export function originOf(host: string): string | undefined {
 }
 
 const text = () => z.string().min(1);
-const pemFile = (description: string) => text().optional().describe(description).register(keys, { is: "path" });
+export const pemFile = (description: string) => text().optional().describe(description).register(keys, { is: "path" });
 const headerName = z
   .string()
   .regex(/^(?!(?:host|connection|content-length|transfer-encoding)$)[!#$%&'*+.^_`|~\w-]+$/i, {

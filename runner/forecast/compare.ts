@@ -68,35 +68,25 @@ function stateOf({ state, cutOff }: Compared): Cell["state"] | "cut off" {
 
 const isBad = (state: ReturnType<typeof stateOf>): boolean => state === "down" || state === "cut off";
 
-function cellsOf(
-  old: ServiceForecast,
-  now: ServiceForecast,
-  before: Forecast,
-  after: Forecast,
-): [string, Compared, Compared][] {
-  const one: [string, Compared, Compared][] =
-    old.worst && now.worst ? [["its worst machine", old.worst, now.worst]] : [];
-  const control: [string, Compared, Compared][] =
-    old.withoutApi && now.withoutApi ? [["a majority of the control plane", old.withoutApi, now.withoutApi]] : [];
-  const inBoth = (
-    names: readonly string[],
-    oldNames: readonly string[],
-    cells: readonly Cell[],
-    oldCells: readonly Cell[],
-    what = (name: string) => name,
-  ): [string, Compared, Compared][] =>
-    names.flatMap((name, index) => {
-      const then = oldCells[oldNames.indexOf(name)];
-      return then ? [[what(name), then, cells[index]!]] : [];
-    });
+type CellPair = [what: string, then: Compared, now: Compared];
+
+function pairOf(what: string, then: Compared | undefined, now: Compared | undefined): CellPair[] {
+  return then && now ? [[what, then, now]] : [];
+}
+
+function cellsOf(old: ServiceForecast, now: ServiceForecast, before: Forecast, after: Forecast): CellPair[] {
+  const one = pairOf("its worst machine", old.worst, now.worst);
+  const control = pairOf("a majority of the control plane", old.withoutApi, now.withoutApi);
+  const mesh = pairOf("the mesh daemon on one node", old.withoutMesh, now.withoutMesh);
+  const roles = after.roles.flatMap((role, index) =>
+    pairOf(`one machine of role ${role}`, old.roles[before.roles.indexOf(role)], now.roles[index]),
+  );
+  const zones = after.zones.flatMap((zone, index) =>
+    pairOf(zone, old.zones[before.zones.indexOf(zone)], now.zones[index]),
+  );
   // The loss of one machine also shows up as the loss of a role, and as all pods being on one node: report it once.
   const isTold = one.some(([, then, is]) => isBad(then.state) !== isBad(is.state));
-  const mesh: [string, Compared, Compared][] =
-    old.withoutMesh && now.withoutMesh ? [["the mesh daemon on one node", old.withoutMesh, now.withoutMesh]] : [];
-  const finer = isTold
-    ? []
-    : [...inBoth(after.roles, before.roles, now.roles, old.roles, (role) => `one machine of role ${role}`), ...mesh];
-  return [...one, ...control, ...finer, ...inBoth(after.zones, before.zones, now.zones, old.zones)];
+  return [...one, ...control, ...(isTold ? [] : [...roles, ...mesh]), ...zones];
 }
 
 /** How many things must fail at once; one more than the search limit if no set was found. */

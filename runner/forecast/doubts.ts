@@ -1,7 +1,7 @@
-import { formatWorkloadId, hasKind } from "../core/index.ts";
+import { formatWorkloadId } from "../core/index.ts";
 import { isLost, placeAsThing, type Place, type Thing } from "./places.ts";
 import { lossOf, type Returns } from "./effect.ts";
-import { movedBy, surelyFits, type Room } from "./room.ts";
+import { isMadeAgainElsewhere, movedBy, surelyFits, type Room } from "./room.ts";
 import type { Service } from "./services.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -63,10 +63,7 @@ function evictions(snapshot: Snapshot, room: Room, returns: Returns): (things: r
     priorities.size < 2
       ? undefined
       : Map.groupBy(
-          snapshot.pods.filter(
-            ({ workload, needs }) =>
-              workload !== undefined && !hasKind(workload, "daemonset") && snapshot.needs[needs]!.priority > least,
-          ),
+          snapshot.pods.filter((pod) => isMadeAgainElsewhere(pod) && snapshot.needs[pod.needs]!.priority > least),
           ({ node }) => node,
         );
   return (things) => {

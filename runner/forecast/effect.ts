@@ -64,13 +64,13 @@ function lossAmong(replicas: readonly Place[], needs: number, things: readonly T
   return { state: lost === 0 ? "fine" : "weaker", left };
 }
 
+/** How a service that is down comes back. */
+export type Comeback = Pick<Effect, "afterMs" | "why"> & { readonly back: Back };
+
 export interface Returns {
   /** The nodes that could take one more pod like this now. */
   candidates(pod: SeenPod): readonly Candidate[];
-  of(
-    service: Service,
-    things: readonly Thing[],
-  ): { readonly back: Back; readonly afterMs?: number; readonly why?: string };
+  of(service: Service, things: readonly Thing[]): Comeback;
 }
 
 export function returnsOn(snapshot: Snapshot, room: Room): Returns {
@@ -160,7 +160,7 @@ function withNewMachines(
   things: readonly Thing[],
   groups: ReadonlyMap<string, SeenGroup>,
   snapshot: Snapshot,
-): ReturnType<Returns["of"]> {
+): Comeback {
   const unread = unreadOf(snapshot, "groups", "templates");
   if (unread !== undefined) return { back: "unknown", why: unread };
   if (groups.size === 0) return { back: "unknown", why: "it is not known whether anything replaces its machines" };
@@ -187,7 +187,6 @@ const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];
 
 /** Why a group would not replace a machine; undefined when it would. */
 export function whyNoLaunch({ name, suspended, lostTemplate }: SeenGroup): string | undefined {
-  if (suspended.length === 0 && lostTemplate === undefined) return undefined;
   const paused = suspended.filter((process) => replacing.includes(process));
   if (paused.length > 0) return `group ${name} has ${paused.join(", ")} suspended`;
   return lostTemplate === undefined ? undefined : `the launch template ${lostTemplate} of group ${name} is gone`;
@@ -219,8 +218,7 @@ export function controlPlaneOf({ nodes }: Pick<Room, "nodes">): ControlPlane | u
   };
 }
 
-export interface WithoutApi extends Effect {
-  readonly things: readonly Thing[];
+export interface WithoutApi extends Cell {
   /** It keeps running, but anything else that fails in the meantime is not replaced. */
   readonly frozen?: true;
 }

@@ -5,8 +5,8 @@ import {
   returnsOn,
   smallestOf,
   worstFirst,
-  type Back,
   type Cell,
+  type Comeback,
   type ControlPlane,
   type Effect,
   type Returns,
@@ -19,11 +19,8 @@ import { roomOf, type Room } from "./room.ts";
 import { servicesOf, type Service } from "./services.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-export interface Downfall {
+export interface Downfall extends Comeback {
   readonly things: readonly Thing[];
-  readonly back: Back;
-  readonly afterMs?: number;
-  readonly why?: string;
 }
 
 export interface ServiceForecast {

@@ -107,11 +107,10 @@ export function lossWithoutMesh(
     const answer = sends(service);
     if (typeof answer === "string") return { state: "unknown", left: 0, why: answer };
     if (!answer) return now;
-    const counts = new Map<string, number>();
-    for (const place of replicas)
-      if (!missing.has(place.name)) counts.set(place.name, (counts.get(place.name) ?? 0) + 1);
-    const [worst] = [...counts].sort(([a, many], [b, few]) => few - many || (a < b ? -1 : 1));
-    const left = [...counts.values()].reduce((sum, count) => sum + count, 0) - (worst?.[1] ?? 0);
+    const served = replicas.filter((place) => !missing.has(place.name));
+    const byNode = Map.groupBy(served, (place) => place.name);
+    const [worst] = [...byNode].sort(([a, many], [b, few]) => few.length - many.length || (a < b ? -1 : 1));
+    const left = served.length - (worst?.[1].length ?? 0);
     const on = worst ? { on: worst[0] } : {};
     if (service.vague !== undefined) return { state: "unknown", left: 0, ...on, why: service.vague };
     if (left >= needs) return { state: "weaker", left, ...on };

@@ -50,19 +50,16 @@ export function roomOf(snapshot: Snapshot, places: ReadonlyMap<string, Place>): 
     if (isMadeAgainElsewhere(pod)) addAmounts(room.moves, needs);
   }
   const movesOf = new Map<string | undefined, Amounts>();
-  for (const {
-    place: { zone },
-    moves,
-  } of nodes) {
-    const sum = movesOf.get(zone) ?? noAmounts();
-    movesOf.set(zone, sum);
+  for (const { place, moves } of nodes) {
+    const sum = movesOf.get(place.zone) ?? noAmounts();
+    movesOf.set(place.zone, sum);
     addAmounts(sum, moves);
   }
   return { nodes, byName, movesOf, waits, snapshot };
 }
 
 /** DaemonSet pods belong to their node, and bare pods are not recreated. */
-function isMadeAgainElsewhere({ workload }: SeenPod): boolean {
+export function isMadeAgainElsewhere({ workload }: SeenPod): boolean {
   return workload !== undefined && !hasKind(workload, "daemonset");
 }
 

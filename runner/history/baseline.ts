@@ -120,27 +120,16 @@ interface NamedSample {
 
 /** The times of each SLO over several runs of one drill; runs that didn't measure a time are left out of it. */
 export function samplesOf(runs: readonly JudgedRun[]): NamedSample[] {
-  const found = new Map<string, { slo: string; of: string; values: number[]; errors: number[] }>();
-  for (const { slos } of runs) {
-    for (const {
-      name,
-      slo: { formerly: slo = name },
-      times = [],
-    } of slos) {
-      for (const { of, length, bestMs } of times) {
-        const key = JSON.stringify([slo, of]);
-        const one = found.get(key) ?? { slo, of, values: [], errors: [] };
-        found.set(key, one);
-        one.values.push(bestMs);
-        if (Number.isFinite(length.max) && Number.isFinite(bestMs)) one.errors.push(Math.max(0, length.max - bestMs));
-      }
-    }
-  }
-  return [...found.values()].map(({ slo, of, values, errors }) => ({
-    slo,
-    of,
-    sample: { values, plusMinus: median(errors) },
-  }));
+  const times = runs
+    .flatMap(({ slos }) => slos)
+    .flatMap(({ name, slo, times = [] }) => times.map((time) => ({ ...time, slo: slo.formerly ?? name })));
+  return [...Map.groupBy(times, ({ slo, of }) => JSON.stringify([slo, of])).values()].map((own) => {
+    const { slo, of } = own[0]!;
+    const errors = own
+      .filter(({ length, bestMs }) => Number.isFinite(length.max) && Number.isFinite(bestMs))
+      .map(({ length, bestMs }) => Math.max(0, length.max - bestMs));
+    return { slo, of, sample: { values: own.map(({ bestMs }) => bestMs), plusMinus: median(errors) } };
+  });
 }
 
 /**

@@ -83,10 +83,7 @@ export interface Change extends Difference {
   readonly moreThanNoise: boolean | null;
 }
 
-interface Row {
-  readonly kind: ComparedRow["kind"];
-  readonly name: string;
-  readonly of: string;
+interface Row extends Pick<ComparedRow, "kind" | "name" | "of"> {
   readonly figures: readonly (Figures | null)[];
 }
 
@@ -187,15 +184,7 @@ function grownSteps(sides: readonly Side[], baseline: DrillBaseline | undefined)
 function figureOf(figures: Figures | null): ComparedFigure | null {
   if (!figures || (figures.values.length === 0 && figures.verdicts === null)) return null;
   const { values, plusMinus, verdicts } = figures;
-  if (values.length === 0)
-    return {
-      median: Number.POSITIVE_INFINITY,
-      least: Number.POSITIVE_INFINITY,
-      most: Number.POSITIVE_INFINITY,
-      count: 0,
-      plusMinus,
-      verdicts,
-    };
+  if (values.length === 0) return { median: Infinity, least: Infinity, most: Infinity, count: 0, plusMinus, verdicts };
   const [bar] = figures.bars ?? [];
   return {
     median: median(values),
@@ -226,11 +215,9 @@ function sideOfBaseline({ name, drill }: { readonly name: string; readonly drill
 
 function notesOf(sides: readonly Side[], baseline: DrillBaseline | undefined): ComparisonNote[] {
   const runs = sides.flatMap((side) => side.runs);
-  const measures = new Set([...runs.map(({ measure }) => measure), ...(baseline ? [baseline.measure] : [])]);
-  const environments = new Set([
-    ...runs.map(({ environment }) => environment),
-    ...(baseline ? [baseline.environment] : []),
-  ]);
+  const all = [...runs, ...(baseline ? [baseline] : [])];
+  const measures = new Set(all.map(({ measure }) => measure));
+  const environments = new Set(all.map(({ environment }) => environment));
   const incomplete = runs.filter(({ complete }) => !complete);
   return [
     ...(measures.size > 1 ? [{ code: "other-measure" as const }] : []),
@@ -292,12 +279,12 @@ function allSamples(runs: readonly RunSummary[]): Samples {
   );
 }
 
-function baselineSamples({ times, steps = {} }: DrillBaseline): Samples {
-  const ofSlos = Object.entries(times).flatMap(([slo, parts]) =>
+function baselineSamples(baseline: DrillBaseline): Samples {
+  const ofSlos = Object.entries(baseline.times).flatMap(([slo, parts]) =>
     Object.entries(parts).map(([of, { ms, plusMinusMs }]) => [["slo", slo, of], ms, plusMinusMs] as const),
   );
-  const ofSteps = Object.entries(steps).flatMap(([fault, own]) =>
-    Object.entries(own).map(([step, ms]) => [["step", `${fault}: ${step}`, "longest"], ms, 0] as const),
+  const ofSteps = stepsOf(baseline).map(
+    ({ fault, step, ms }) => [["step", `${fault}: ${step}`, "longest"], ms, 0] as const,
   );
   return new Map(
     [...ofSlos, ...ofSteps].map(([key, values, plusMinus]) => [
@@ -313,12 +300,7 @@ export function stepsOf(source: DrillBaseline | readonly Pick<RunSummary, "steps
     return Object.entries(source.steps ?? {}).flatMap(([fault, own]) =>
       Object.entries(own).map(([step, ms]) => ({ fault, step, ms })),
     );
-  const found = new Map<string, { fault: string; step: string; ms: number[] }>();
-  for (const { fault, step, ms } of source.flatMap(({ steps }) => steps)) {
-    const key = JSON.stringify([fault, step]);
-    const one = found.get(key) ?? { fault, step, ms: [] };
-    found.set(key, one);
-    one.ms.push(ms);
-  }
-  return [...found.values()];
+  const steps = source.flatMap((run) => run.steps);
+  const byStep = Map.groupBy(steps, ({ fault, step }) => JSON.stringify([fault, step]));
+  return [...byStep.values()].map((own) => ({ fault: own[0]!.fault, step: own[0]!.step, ms: own.map(({ ms }) => ms) }));
 }

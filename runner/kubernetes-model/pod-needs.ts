@@ -1,5 +1,5 @@
 /** What a pod asks of its node, and of the pods around it. */
-import type { V1NodeSelector, V1Pod, V1PodSpec } from "@kubernetes/client-node";
+import type { V1NodeSelector, V1NodeSelectorRequirement, V1Pod, V1PodSpec } from "@kubernetes/client-node";
 import type { Constraints } from "./cluster.ts";
 import { amountOf } from "./quantities.ts";
 import { labelSelector, type NodeTerm, type PlacementRule, type PodNeeds } from "./schemas.ts";
@@ -55,15 +55,7 @@ export function termsOf(selector: V1NodeSelector | undefined): NodeTerm[] | unde
   }));
 }
 
-function requirementOf({
-  key,
-  operator,
-  values = [],
-}: {
-  readonly key: string;
-  readonly operator: string;
-  readonly values?: string[];
-}): NodeTerm["labels"][number] {
+function requirementOf({ key, operator, values = [] }: V1NodeSelectorRequirement): NodeTerm["labels"][number] {
   return { key, operator, values };
 }
 

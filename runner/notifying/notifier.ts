@@ -29,12 +29,8 @@ export interface Notifier {
   conclude(run: JudgedRun, receipt?: string): Promise<boolean>;
 }
 
-interface NotifierOptions {
+interface NotifierOptions extends RemindOptions {
   readonly settings: NotifySettings;
-  readonly clock: Clock;
-  readonly mask: Mask;
-  record(body: EntryBodies["notification"]): void;
-  readonly post: Post;
   readonly words: NoticeWords;
 }
 

@@ -27,7 +27,6 @@ import {
   type V1PersistentVolume,
   type V1PersistentVolumeClaim,
   type V1Pod,
-  type V1PodDisruptionBudget,
 } from "../../platform/index.ts";
 import type { SeenAutoscaler } from "../declared.ts";
 import type { Part, SeenNode, SeenPod, SeenWorkload, Snapshot } from "../snapshot.ts";
@@ -80,6 +79,8 @@ const pods: Resource = {
   ],
 };
 
+const workloadKinds = ["deployment", "statefulset", "daemonset", "replicaset"] as const;
+
 /** A busy API server may take this long per page; a forecast can wait longer than a drill. */
 const pageDeadlineMs = 30_000;
 
@@ -105,19 +106,14 @@ export async function readCluster({
     ? await attempt("pods", () => whereToList(resources.pods, allowed, connection, { signal }), allowed)
     : undefined;
   const scopes = namespaces?.map((namespace) => ({ namespace })) ?? [{}];
+  const listIn = async <Raw, T>(scope: { namespace?: string }, resource: Resource, keep: (raw: Raw) => T | undefined) =>
+    (await listAll<Raw, T>(connection, resource, scope, keep, { signal, deadlineMs: pageDeadlineMs })).items;
   const inScopes = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<T[]> =>
-    (
-      await Promise.all(
-        scopes.map((scope) =>
-          listAll<Raw, T>(connection, resource, scope, keep, { signal, deadlineMs: pageDeadlineMs }),
-        ),
-      )
-    ).flatMap(({ items }) => items);
+    (await Promise.all(scopes.map((scope) => listIn(scope, resource, keep)))).flat();
   const { list, finish: finishLinks } = linkReader(inScopes);
-  const ofCluster = async <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined): Promise<readonly T[]> =>
-    (await listAll<Raw, T>(connection, resource, {}, keep, { signal, deadlineMs: pageDeadlineMs })).items;
+  const ofCluster = <Raw, T>(resource: Resource, keep: (raw: Raw) => T | undefined) => listIn({}, resource, keep);
 
-  const workloadsOf = (kind: "deployment" | "statefulset" | "daemonset" | "replicaset"): Promise<SeenWorkload[]> =>
+  const workloadsOf = (kind: (typeof workloadKinds)[number]): Promise<SeenWorkload[]> =>
     list(resources[`${kind}s`], (raw: RawWorkload) =>
       kind === "replicaset" && isOfDeployment(raw) ? undefined : workloadOf(kind, raw),
     );
@@ -126,26 +122,10 @@ export async function readCluster({
   const [nodes, found, workloads, services, slices, budgets, volumes] = await Promise.all([
     attempt("nodes", async () => [...(await ofCluster<V1Node, SeenNode>(resources.nodes, seenNodeOf))], []),
     attempt("pods", () => list<V1Pod, SeenPod>(pods, seen.read), []),
-    attempt(
-      "workloads",
-      async () =>
-        (
-          await Promise.all([
-            workloadsOf("deployment"),
-            workloadsOf("statefulset"),
-            workloadsOf("daemonset"),
-            workloadsOf("replicaset"),
-          ])
-        ).flat(),
-      [],
-    ),
+    attempt("workloads", async () => (await Promise.all(workloadKinds.map(workloadsOf))).flat(), []),
     attempt("services", () => list(resources.services, listedServiceOf), []),
     attempt("services", () => list<V1EndpointSlice, V1EndpointSlice>(resources.endpointslices, (raw) => raw), []),
-    attempt(
-      "budgets",
-      () => list<V1PodDisruptionBudget, Snapshot["budgets"][number]>(resources.poddisruptionbudgets, budgetOf),
-      [],
-    ),
+    attempt("budgets", () => list(resources.poddisruptionbudgets, budgetOf), []),
     attempt(
       "volumes",
       async () =>
@@ -207,12 +187,7 @@ function interning<T>(list: T[]): (value: T) => number {
 }
 
 /** Keeps only what a forecast needs from each pod. Thousands have the same needs, which are stored once. */
-function podReader(podAt: Map<string, SeenPod> | undefined): {
-  readonly needs: Snapshot["needs"];
-  readonly labels: Labels[];
-  readonly samples: ReadonlyMap<string, Sample>;
-  read(raw: V1Pod): SeenPod | undefined;
-} {
+function podReader(podAt: Map<string, SeenPod> | undefined) {
   const needs: Snapshot["needs"] = [];
   const samples = new Map<string, Sample>();
   const labels: Labels[] = [];
@@ -221,7 +196,7 @@ function podReader(podAt: Map<string, SeenPod> | undefined): {
     needs,
     labels,
     samples,
-    read(raw) {
+    read(raw: V1Pod): SeenPod | undefined {
       const { metadata, spec, status } = raw;
       // A mirror pod belongs to its node.
       const isMirror = metadata?.annotations?.["kubernetes.io/config.mirror"] !== undefined;

@@ -177,13 +177,7 @@ export function finderIn({ nodes, pods, instances, podAt }: Known): Finder {
       instances.find((one) => one.name === host || isAmong([host], one))?.id;
     return on === undefined ? undefined : { on };
   };
-  return (hosts) => {
-    for (const host of hosts) {
-      const found = find(host);
-      if (found) return found;
-    }
-    return undefined;
-  };
+  return (hosts) => hosts.map(find).find(Boolean);
 }
 
 /** Adds each node's machine. If the cluster doesn't name it, it is matched by address or by a unique name. */

@@ -1,4 +1,4 @@
-import { exitCodes, ExpectedError, messageOf, type Clock, type Instance } from "../../core/index.ts";
+import { exitCodes, ExpectedError, messageOf, type Clock } from "../../core/index.ts";
 import { isHealthy } from "../../planning/index.ts";
 import {
   etcdCertificates,
@@ -68,6 +68,15 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
   };
   const seenAt = new Date(clock.wall()).toISOString();
   const podAt = new Map<string, SeenPod>();
+  const readKubernetes = async (): Promise<ClusterParts> =>
+    readCluster({
+      connection: (await world.kubernetes()).connection,
+      allowed: environment.kubernetes?.namespaces,
+      attempt,
+      podAt: environment.aws || environment.events ? podAt : undefined,
+      nowMs: clock.wall(),
+      signal,
+    });
   const [machines, etcd, cluster, balancing, topics] = await Promise.all([
     readMachines(world, attempt, signal),
     // Independent of the rest of the platform, which may be the part that can't be read.
@@ -92,9 +101,7 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
           undefined,
         )
       : undefined,
-    environment.kubernetes
-      ? readKubernetes(world, clock, attempt, environment.aws || environment.events ? podAt : undefined, signal)
-      : undefined,
+    environment.kubernetes ? readKubernetes() : undefined,
     readBalancing(world, attempt, signal),
     readTopics(world, attempt),
   ]);
@@ -148,28 +155,9 @@ async function readOnce(world: World, clock: Clock, signal: AbortSignal | undefi
   };
 }
 
-async function readKubernetes(
-  world: World,
-  clock: Clock,
-  attempt: Attempt,
-  podAt: Map<string, SeenPod> | undefined,
-  signal: AbortSignal | undefined,
-): Promise<ClusterParts> {
-  const { connection } = await world.kubernetes();
-  return readCluster({
-    connection,
-    allowed: world.environment.kubernetes?.namespaces,
-    attempt,
-    podAt,
-    nowMs: clock.wall(),
-    signal,
-  });
-}
-
 /** The node that a member is on, or its host as etcd names it. */
 function placeOf(hosts: readonly string[], name: string, nodes: readonly SeenNode[]): string {
-  const isThere = ({ address }: Pick<Instance, "address">): boolean => isAmong(hosts, { address });
-  return nodes.find((node) => isThere({ address: node.address }))?.name ?? hosts[0] ?? name;
+  return nodes.find(({ address }) => isAmong(hosts, { address }))?.name ?? hosts[0] ?? name;
 }
 
 /**

@@ -79,12 +79,8 @@ function certificatesIn({ certificates = [], meshes = [], webhooks = [] }: Snaps
 export function certificatesThatExpire({ snapshot }: Seen): Finding[] {
   const seenMs = Date.parse(snapshot.seenAt);
   const leftOf = ({ until }: Certificate): number => Date.parse(until) - seenMs;
-  return [
-    ...Map.groupBy(
-      certificatesIn(snapshot).filter((one) => leftOf(one) < soonMs),
-      ({ of }) => of,
-    ),
-  ].map(([of, some]) => {
+  const expiring = certificatesIn(snapshot).filter((one) => leftOf(one) < soonMs);
+  return [...Map.groupBy(expiring, ({ of }) => of)].map(([of, some]) => {
     const ending = some.toSorted((a, b) => leftOf(a) - leftOf(b));
     const leftMs = leftOf(ending[0]!);
     const days = Math.floor(leftMs / dayMs);

@@ -9,9 +9,7 @@ const inGiB = (bytes: number): string => `${(bytes / 1024 ** 3).toFixed(2)} GiB`
 export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
   const found = forecasts.find(({ service }) => service.kind === "etcd");
   if (!found || found.forecast.unknown !== undefined) return [];
-  const {
-    forecast: { zones, wants, needs, works, worst },
-  } = found;
+  const { zones, wants, needs, works, worst } = found.forecast;
   const sick = snapshot.etcd!.members.filter(({ learner, healthy }) => !learner && !healthy);
   const silent = sick.map(({ name, silence }) => ({
     object: `etcd member ${name}`,
@@ -90,61 +88,59 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
   const isQuotaKnown = full.every(({ quotaBytes }) => quotaBytes !== undefined);
   const alarmed = members.filter(({ alarms }) => alarms.length > 0);
   const risks: Finding[] = [];
-  const add = (
-    id: string,
-    severity: Finding["severity"],
-    says: string,
-    evidence: Finding["evidence"],
-    leads: string,
-    fix: string,
-  ): void => void risks.push({ id, severity, says, evidence, leads, fix });
+
   if (alarmed.length > 0) {
-    add(
-      "etcd-alarm",
-      "high",
-      "etcd has raised an alarm",
-      alarmed.map(({ name, alarms }) => ({ object: `etcd member ${name}`, field: "alarms", value: alarms.join(", ") })),
-      "It refuses writes, or has members whose data differs.",
-      "Compact and defragment, or replace the member, then disarm the alarm.",
-    );
+    risks.push({
+      id: "etcd-alarm",
+      severity: "high",
+      says: "etcd has raised an alarm",
+      evidence: alarmed.map(({ name, alarms }) => ({
+        object: `etcd member ${name}`,
+        field: "alarms",
+        value: alarms.join(", "),
+      })),
+      leads: "It refuses writes, or has members whose data differs.",
+      fix: "Compact and defragment, or replace the member, then disarm the alarm.",
+    });
   }
   if (full.length > 0) {
-    add(
-      "etcd-space",
-      "medium",
-      `the etcd database is near ${isQuotaKnown ? "its" : "the default"} quota`,
-      full.map(({ name, dbSizeBytes = 0, quotaBytes }) => ({
+    risks.push({
+      id: "etcd-space",
+      severity: "medium",
+      says: `the etcd database is near ${isQuotaKnown ? "its" : "the default"} quota`,
+      evidence: full.map(({ name, dbSizeBytes = 0, quotaBytes }) => ({
         object: `etcd member ${name}`,
         field: "dbSize",
         value: `${inGiB(dbSizeBytes)}${quotaBytes === undefined ? "" : ` of ${inGiB(quotaBytes)}`}`,
       })),
-      `At its quota${isQuotaKnown ? "" : " (2 GiB, unless --quota-backend-bytes says otherwise)"} it refuses every write.`,
-      "Compact and defragment it, or raise the quota.",
-    );
+      leads: `At its quota${isQuotaKnown ? "" : " (2 GiB, unless --quota-backend-bytes says otherwise)"} it refuses every write.`,
+      fix: "Compact and defragment it, or raise the quota.",
+    });
   }
   if (versions.size > 1) {
-    add(
-      "etcd-versions",
-      "low",
-      "etcd members run different versions",
-      members.map(({ name, version = "not known" }) => ({
+    risks.push({
+      id: "etcd-versions",
+      severity: "low",
+      says: "etcd members run different versions",
+      evidence: members.map(({ name, version = "not known" }) => ({
         object: `etcd member ${name}`,
         field: "version",
         value: version,
       })),
-      "This should only last for the hours of an upgrade: the cluster has the features of the oldest version, and the mix is rarely tested for long.",
-      "Finish the upgrade.",
-    );
+      leads:
+        "This should only last for the hours of an upgrade: the cluster has the features of the oldest version, and the mix is rarely tested for long.",
+      fix: "Finish the upgrade.",
+    });
   }
   if (voters.length > 0 && voters.length % 2 === 0) {
-    add(
-      "etcd-even",
-      "low",
-      `etcd has an even number of members: ${voters.length}`,
-      [{ object: "etcd", field: "voters", value: String(voters.length) }],
-      `It survives the loss of ${voters.length / 2 - 1}, no more than with one member fewer, and has one more that can fail.`,
-      "Run an odd number.",
-    );
+    risks.push({
+      id: "etcd-even",
+      severity: "low",
+      says: `etcd has an even number of members: ${voters.length}`,
+      evidence: [{ object: "etcd", field: "voters", value: String(voters.length) }],
+      leads: `It survives the loss of ${voters.length / 2 - 1}, no more than with one member fewer, and has one more that can fail.`,
+      fix: "Run an odd number.",
+    });
   }
   return risks;
 }

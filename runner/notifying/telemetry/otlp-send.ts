@@ -29,12 +29,7 @@ export async function sendSpans(spans: ReadableSpan[], receiver: OtlpReceiver): 
   const http = httpOptions("traces", receiver);
   switch (protocolOf("traces", receiver)) {
     case "grpc":
-      return exportByGrpc(
-        "traces",
-        ProtobufTraceSerializer.serializeRequest(spans) ?? nothing,
-        receiver.variables,
-        receiver.timeoutMs,
-      );
+      return exportByGrpc("traces", ProtobufTraceSerializer.serializeRequest(spans) ?? nothing, receiver);
     case "http/json":
       return taken(
         new OTLPExporterBase(
@@ -57,12 +52,7 @@ export async function sendMetrics(metrics: ResourceMetrics, receiver: OtlpReceiv
   const http = httpOptions("metrics", receiver);
   switch (protocolOf("metrics", receiver)) {
     case "grpc":
-      return exportByGrpc(
-        "metrics",
-        ProtobufMetricsSerializer.serializeRequest(metrics) ?? nothing,
-        receiver.variables,
-        receiver.timeoutMs,
-      );
+      return exportByGrpc("metrics", ProtobufMetricsSerializer.serializeRequest(metrics) ?? nothing, receiver);
     case "http/json":
       return taken(
         new OTLPExporterBase(
@@ -85,12 +75,16 @@ const nothing = new Uint8Array();
 const asJson = { "Content-Type": "application/json" };
 
 /** An endpoint from the environment file always uses protobuf over HTTP. */
-function protocolOf(signal: OtlpSignal, { settings, variables }: OtlpReceiver): string {
-  if (settings) return "http/protobuf";
+function protocolOf(signal: OtlpSignal, { settings, variables }: OtlpReceiver): string | undefined {
+  return settings ? "http/protobuf" : otlpVariable(variables, signal, "PROTOCOL");
+}
+
+/** The variable for this signal, or else the one for all signals. */
+function otlpVariable(variables: Variables, signal: OtlpSignal, name: string): string | undefined {
   return (
-    variables[`OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_PROTOCOL`] ||
-    variables["OTEL_EXPORTER_OTLP_PROTOCOL"] ||
-    "http/protobuf"
+    variables[`OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${name}`] ||
+    variables[`OTEL_EXPORTER_OTLP_${name}`] ||
+    undefined
   );
 }
 
@@ -134,13 +128,9 @@ const asItIs = (message: Buffer): Buffer => message;
 async function exportByGrpc(
   signal: OtlpSignal,
   body: Uint8Array,
-  variables: Variables,
-  timeoutMs: number,
+  { variables, timeoutMs }: OtlpReceiver,
 ): Promise<void> {
-  const variable = (name: string): string | undefined =>
-    variables[`OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${name}`] ||
-    variables[`OTEL_EXPORTER_OTLP_${name}`] ||
-    undefined;
+  const variable = (name: string): string | undefined => otlpVariable(variables, signal, name);
   const endpoint = variable("ENDPOINT") ?? usualEndpoint;
   const [, scheme, address] = /^(?:(https?):\/\/)?([^/]+)/.exec(endpoint) ?? [];
   if (address === undefined) throw new ExpectedError(`the OTLP endpoint is ${endpoint}; give scheme, host and port`);
