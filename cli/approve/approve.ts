@@ -5,7 +5,6 @@ import {
   advice,
   exitCodes,
   ExpectedError,
-  messageOf,
   privateFolder,
   randomSeed,
   realClock,
@@ -23,7 +22,7 @@ import { chooseDrill } from "../drills/drill.ts";
 import { shellWords } from "../terminal/arguments.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { lookOnly, planText, powersFor } from "../plan/plan.ts";
-import { terminalColumns, visibleLines } from "../terminal/output.ts";
+import { terminalColumns, visibleLines, writing } from "../terminal/output.ts";
 import { userAtHost } from "../who-runs.ts";
 import { approvalPath, approvalText, readApprovals } from "../approval/approval-file.ts";
 import { approvalNamespace, signerOf } from "../approval/ssh-signature.ts";
@@ -175,14 +174,11 @@ function ofAllPlans(environment: Environment): string {
   return `The plan above is an example. You approve every run of this drill in ${environment.name}${until}: whatever it selects within its limits.`;
 }
 
-async function write(file: string, text: string): Promise<void> {
-  try {
+function write(file: string, text: string): Promise<void> {
+  const save = async (): Promise<void> => {
     // Someone else has to read it, but the runs folder stays private.
     await mkdir(dirname(file), dirname(file) === runsFolder ? privateFolder : { recursive: true });
     writeNamedFile(file, text, { mode: 0o666 });
-  } catch (error) {
-    throw new ExpectedError(`${file} can't be written: ${messageOf(error)}; name another file with --out`, undefined, {
-      cause: error,
-    });
-  }
+  };
+  return writing(file, save, "; name another file with --out");
 }

@@ -1,24 +1,15 @@
 import { ExpectedError, parseRef, randomSeed, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
-import {
-  absentFrom,
-  discover,
-  fitsOf,
-  requireVerifiedTls,
-  rightsOf,
-  type Fit,
-  type FitsInput,
-  type Variant,
-} from "../../runner/planning/index.ts";
+import { absentFrom, fitsOf, rightsOf, type Fit, type FitsInput, type Variant } from "../../runner/planning/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { withWorld } from "../platform/connect.ts";
 import { chooseDrill, declaredIn, drillIn, requireParameters } from "./drill.ts";
 import { missingParameters, parameterFor, workloadTypes } from "../../scenarios/parameters.ts";
 import { settingTexts } from "../../scenarios/values.ts";
 import { candidateWorkloads, valuesToTry } from "./candidates.ts";
 import { completeParameters, lookupIn, type Lookup } from "./parameters.ts";
+import { discoverAll, withVerifiedWorld } from "../platform/inspect.ts";
 
 export type FittingDrill = {
   readonly name: string;
@@ -105,12 +96,8 @@ async function lookThere<T>(
   kinds: Kinds,
   plan: (input: FitsInput) => Promise<T>,
 ): Promise<T> {
-  return withWorld(environment, async (world) => {
-    await requireVerifiedTls(world, process.env);
-    const seen = await discover(world, realClock, {
-      kubernetes: environment.kubernetes !== undefined,
-      namespaces: "readable",
-    });
+  return withVerifiedWorld(environment, async (world) => {
+    const seen = await discoverAll(world);
     return await plan({ ...seen, world, kinds, seed: randomSeed(), clock: realClock });
   });
 }

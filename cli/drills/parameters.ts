@@ -2,6 +2,7 @@
 import { howToSet } from "../../scenarios/given-by.ts";
 import {
   ExpectedError,
+  ignoreError,
   listed,
   parseRef,
   realClock,
@@ -11,7 +12,7 @@ import {
 } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { budgetSelects } from "../../runner/kubernetes-model/index.ts";
-import { clusterLister, patiently, requireVerifiedTls } from "../../runner/planning/index.ts";
+import { clusterLister, patiently } from "../../runner/planning/index.ts";
 import {
   isForbidden,
   resources,
@@ -20,7 +21,6 @@ import {
   type World,
 } from "../../runner/platform/index.ts";
 import { parameterFor, workloadKindOf, workloadTypes, type Declarations } from "../../scenarios/parameters.ts";
-import { withWorld } from "../platform/connect.ts";
 import {
   candidatesText,
   namedWorkloads,
@@ -29,6 +29,7 @@ import {
   type NamedWorkload,
 } from "./workload-names.ts";
 import { servicesOfWorkload } from "../../runner/kinds/index.ts";
+import { withVerifiedWorld } from "../platform/inspect.ts";
 
 export type Values = Readonly<Record<string, string>>;
 
@@ -109,12 +110,11 @@ export async function resolveParameters(
   const mayBeDefault = isFullName(text) && (workload?.given === undefined || isAllowed(namespace?.default));
   // Reading one namespace is quicker, and may be all that these credentials can do.
   const first = namespace?.given ?? (mayBeDefault ? namespace?.default : undefined);
-  return withWorld(environment, async (world) => {
-    await requireVerifiedTls(world, process.env);
-    return patiently(world, realClock, async (signal) => {
+  return withVerifiedWorld(environment, (world) =>
+    patiently(world, realClock, async (signal) => {
       const client = await world.kubernetes();
       if (first !== undefined) {
-        const cluster = await client.cluster({ signal, namespaces: [first] }).catch(unlessDenied);
+        const cluster = await ignoreError(isDenied, client.cluster({ signal, namespaces: [first] }));
         const isUsable = cluster?.namespaces.some(({ name, terminating }) => name === first && !terminating);
         // The plan fails on such a namespace too, and says what to do about it.
         if (namespace?.given === undefined ? !cluster && isAllowed(first) : !isUsable) return given;
@@ -122,19 +122,13 @@ export async function resolveParameters(
         if (namespace?.given !== undefined || lookup.workloads.some(({ ref }) => ref === text))
           return completeParameters(declared, given, lookup);
       }
-      return completeParameters(
-        declared,
-        given,
-        lookupIn(world, await client.cluster({ signal, namespaces: allowed })),
-      );
-    });
-  });
+      const cluster = await client.cluster({ signal, namespaces: allowed });
+      return completeParameters(declared, given, lookupIn(world, cluster));
+    }),
+  );
 }
 
-function unlessDenied(error: unknown): undefined {
-  if (isForbidden(error) || error instanceof Refused) return undefined;
-  throw error;
-}
+const isDenied = (error: unknown): boolean => isForbidden(error) || error instanceof Refused;
 
 function isFullName(text: string | undefined): boolean {
   const [kind = "", name, ...rest] = text?.split("/") ?? [];

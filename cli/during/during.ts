@@ -5,13 +5,12 @@ import { hideDrillSecrets, type Environment } from "../../runner/environment/ind
 import { runDrill } from "../../runner/execution/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
-import { patiently, requireVerifiedTls, noRequestsWarning } from "../../runner/planning/index.ts";
+import { patiently, noRequestsWarning } from "../../runner/planning/index.ts";
 import { readGroups, visibleNamespaces } from "../../runner/platform/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { liveOutput, type LiveOutput } from "../live/output.ts";
 import type { OptionsOf } from "../options.ts";
-import { withWorld } from "../platform/connect.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
 import { warnOfLocalLock } from "../platform/shared-lock.ts";
 import { currentJob, recordJobRun } from "../run/job-record.ts";
@@ -26,6 +25,7 @@ import type { during } from "./command.ts";
 import { environmentFor, inPlaceOfFaults, scenarioFor, shownProbe, type Discovered, type Work } from "./scenario.ts";
 import { servicesToWatch } from "./services.ts";
 import { explainWaiting } from "./waiting.ts";
+import { withVerifiedWorld } from "../platform/inspect.ts";
 
 /** @returns the SLOs' exit code; if they held and the command failed, {@link exitCodes.commandFailed} */
 export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {
@@ -140,16 +140,7 @@ function watchWords(options: WatchOptions): string[] {
 
 /** @param command the fault that runs the command, if there is one */
 async function watchedRun(work: Work, options: WatchOptions, environment: Environment, command?: Fault) {
-  const {
-    name,
-    drill,
-    probe: probes,
-    objective: objectives,
-    service: services,
-    podStarts,
-    out,
-    allowProtected,
-  } = options;
+  const { name, drill, probe: probes, objective: objectives, service: services, podStarts, out } = options;
   const source = "firedrill during";
   const known = await loadKinds(environment);
   const kinds = command ? { ...known, faults: { ...known.faults, [workOfCommand.kind]: command } } : known;
@@ -178,7 +169,7 @@ async function watchedRun(work: Work, options: WatchOptions, environment: Enviro
     out,
     by,
     host: thisHost(),
-    allowProtected,
+    allowProtected: options.allowProtected,
     lockTimeoutMs: lockTimeoutMs(options),
   };
 }
@@ -186,12 +177,11 @@ async function watchedRun(work: Work, options: WatchOptions, environment: Enviro
 async function discoverDefaults(environment: Environment, withServices: boolean): Promise<Discovered> {
   const { aws, kubernetes } = environment;
   if (!aws && !kubernetes) return {};
-  return withWorld(environment, async (world) => {
-    await requireVerifiedTls(world, process.env);
-    return patiently(world, realClock, async (signal) => ({
+  return withVerifiedWorld(environment, (world) =>
+    patiently(world, realClock, async (signal) => ({
       groups: aws ? await readGroups(world, signal) : [],
       isNamespaced: kubernetes !== undefined && (await visibleNamespaces(world)) !== undefined,
       defaultServices: kubernetes && withServices ? await servicesToWatch(world, warn) : [],
-    }));
-  });
+    })),
+  );
 }

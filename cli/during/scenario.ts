@@ -13,6 +13,7 @@ import { formDefinitions, sloForms } from "../../scenarios/slo-forms.ts";
 import { parseService, serviceSchema } from "../../scenarios/service.ts";
 import { longestMs } from "./followed-command.ts";
 import { rateForEach } from "./services.ts";
+import { isMapping } from "../../scenarios/yaml-tree.ts";
 
 export type Work = { readonly command: string } | { readonly forMs: number };
 
@@ -261,8 +262,7 @@ function objectiveIn(text: string): object {
   const [, key, limit] = /^(\w+)[= ]+([^:= ][^:]*)$/.exec(text) ?? [];
   if (limit) throw new ExpectedError(`--objective is "${text}"; write it with a colon: '${key}: ${limit}'`);
   const value: unknown = parse(text.includes(":") ? text : `${text}: true`);
-  const isMapping = typeof value === "object" && value !== null && !Array.isArray(value);
-  const hint = isMapping
+  const hint = isMapping(value)
     ? !sloForms.some((form) => form in value) && meant(Object.keys(value)[0]?.split(" ")[0] ?? "", sloForms)
     : "give an SLO form and its limit, such as 'longestOutage: 5s'";
   if (hint) throw new ExpectedError(`--objective is "${text}"; ${hint}`);

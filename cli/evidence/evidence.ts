@@ -60,9 +60,8 @@ export async function evidenceCommand({
   const chosen = (await chooseEnvironment({ env: fileIn(env) }, "name"))?.environment;
   const team = await environmentWithStore({ env: fileIn(env), store });
   if (!existsSync(kept) && (!team || kept !== usualOut.default)) throw noSuchFolder(kept, "--runs");
-  const stored = team
-    ? await downloadMissing(team, kept, mayPass({ sinceMs: fromMs, untilMs }))
-    : { manifests: [], unreadable: [], pending: [] };
+  const mayBeWithin = mayPass({ sinceMs: fromMs, untilMs });
+  const stored = team ? await downloadMissing(team, kept, mayBeWithin) : { manifests: [], unreadable: [], pending: [] };
   if (team) queueBacklog(team, kept);
   const downloaded = new Map(stored.manifests.map(({ name }) => [name, downloadsIn(kept)]));
   const folderOf = (name: string): string => join(downloaded.get(name) ?? kept, name);
@@ -115,7 +114,7 @@ export async function evidenceCommand({
       return tested;
     };
     const folders = await listFolders(kept, downloaded);
-    const { runs, odd, campaigns } = await readEach(folders, mayPass({ sinceMs: fromMs, untilMs }), addRun);
+    const { runs, odd, campaigns } = await readEach(folders, mayBeWithin, addRun);
     const isDayOf = ({ environment, startedAt }: HeldDay): boolean =>
       isWithin(startedAt) && (env === undefined || environment === (chosen?.name ?? env));
     const gamedays = await addDays(
@@ -123,7 +122,7 @@ export async function evidenceCommand({
       isDayOf,
       { folder, verify, countOnce, journals },
     );
-    const isMissed = ({ run }: Receipt): boolean => mayPass({ sinceMs: fromMs, untilMs })(run) && !isHere(run);
+    const isMissed = ({ run }: Receipt): boolean => mayBeWithin(run) && !isHere(run);
     const missing = known
       .without(new Set([...seen, ...stored.pending.map((one) => one.folder)]))
       .filter(isMissed)
@@ -147,7 +146,7 @@ export async function evidenceCommand({
     const isChanged = [...evidence.runs, ...evidence.days].some(({ record }) => record.changes.length > 0);
     if (isChanged) return exitCodes.broken;
     const isUnreadable = (name: string): boolean =>
-      downloaded.has(name) || (isHere(name) && !skipped.has(name) && mayPass({ sinceMs: fromMs, untilMs })(name));
+      downloaded.has(name) || (isHere(name) && !skipped.has(name) && mayBeWithin(name));
     const isIncomplete =
       stored.unreadable.length > 0 || [...odd, ...gamedays.odd].some((one) => isUnreadable(one.folder));
     return isIncomplete ? exitCodes.inconclusive : exitCodes.held;

@@ -3,7 +3,14 @@ import { dirname, join, resolve } from "node:path";
 import { changeAnnotations, changeMarkdown } from "../../reports/forecast/change-github.ts";
 import { changeText } from "../../reports/forecast/change-text.ts";
 import { forecastText } from "../../reports/forecast/text.ts";
-import { exitCodes, ExpectedError, keepHeapSmall, realClock, writeNamedFile } from "../../runner/core/index.ts";
+import {
+  asBadFile,
+  exitCodes,
+  ExpectedError,
+  keepHeapSmall,
+  realClock,
+  writeNamedFile,
+} from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import {
   acceptedSchema,
@@ -24,10 +31,9 @@ import {
   type Snapshot,
 } from "../../runner/forecast/index.ts";
 import { readKubeconfig } from "../../runner/platform/index.ts";
-import { requireVerifiedTls } from "../../runner/planning/index.ts";
 import { readDocument } from "../../scenarios/document.ts";
 import { suggest } from "../../scenarios/nearest.ts";
-import { FileRefused, readText } from "../../scenarios/read-file.ts";
+import { readText } from "../../scenarios/read-file.ts";
 import type { OptionsOf } from "../options.ts";
 import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
@@ -40,6 +46,7 @@ import { appendStepSummary } from "../terminal/step-summary.ts";
 import type { forecast as declared } from "./command.ts";
 import { prove, provingRuns, withFittingProofs } from "./prove.ts";
 import { withLocations } from "./locations.ts";
+import { withVerifiedWorld } from "../platform/inspect.ts";
 
 type ForecastOptions = OptionsOf<typeof declared>;
 
@@ -146,10 +153,7 @@ async function see(options: ForecastOptions, platform: NamedPlatform | undefined
 async function readSnapshot({ from }: ForecastOptions, platform: NamedPlatform | undefined): Promise<Snapshot> {
   if (from !== undefined) return readSaved(from);
   keepHeapSmall();
-  return withWorld(platform!.environment, async (world) => {
-    await requireVerifiedTls(world, process.env);
-    return readPlatform(world, realClock);
-  });
+  return withVerifiedWorld(platform!.environment, (world) => readPlatform(world, realClock));
 }
 
 async function tell(
@@ -186,7 +190,7 @@ async function namedPlatform({
   context,
   namespace,
   ...options
-}: OptionsOf<typeof declared>): Promise<NamedPlatform | undefined> {
+}: ForecastOptions): Promise<NamedPlatform | undefined> {
   if (kubeconfig === undefined) {
     if (context !== undefined) throw new ExpectedError("--context needs --kubeconfig, the file that has it");
     if (namespace !== undefined && options.change === undefined)
@@ -221,9 +225,8 @@ const usualName = "accepted-risks.yaml";
 async function readSaved(path: string): Promise<Snapshot> {
   let value: unknown;
   try {
-    value = JSON.parse(await readText(path, mostSavedBytes));
+    value = JSON.parse(await readText(path, mostSavedBytes).catch(asBadFile(path)));
   } catch (error) {
-    if (error instanceof FileRefused) throw new ExpectedError(`${path} ${error.message}`, undefined, { cause: error });
     if (error instanceof SyntaxError)
       throw new ExpectedError(`${path} is not JSON; give a file that firedrill forecast --save wrote`, undefined, {
         cause: error,

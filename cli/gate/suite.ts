@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { DrillCall, GateDrill, Place } from "../../runner/campaigns/index.ts";
 import { formerMeasuresOf, measureOf } from "../../runner/history/index.ts";
-import { ExpectedError } from "../../runner/core/index.ts";
+import { ExpectedError, ignoreError } from "../../runner/core/index.ts";
 import { isSuite, loadSuite, sloLines, suiteOf, type Suite, type SuiteDrill } from "../../scenarios/suite.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -34,14 +34,9 @@ export async function chooseSuite(what: readonly string[]): Promise<ChosenSuite>
 /** Undefined for a drill, or the name of one. */
 async function suiteText(name: string): Promise<string | undefined> {
   if (!existsSync(name)) return undefined;
-  try {
-    const text = await readText(name, sizeLimitBytes);
-    return isSuite(text) ? text : undefined;
-  } catch (error) {
-    // The drill loader reports what is wrong with it.
-    if (error instanceof FileRefused) return undefined;
-    throw error;
-  }
+  // The drill loader reports what is wrong with a file that is refused.
+  const text = await ignoreError((error) => error instanceof FileRefused, readText(name, sizeLimitBytes));
+  return text !== undefined && isSuite(text) ? text : undefined;
 }
 
 export interface LoadedDrill {

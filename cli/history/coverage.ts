@@ -6,10 +6,8 @@ import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { environmentNameOf, type RunSummary } from "../../runner/history/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { requireVerifiedTls } from "../../runner/planning/index.ts";
 import { platformIds } from "../../runner/platform/index.ts";
 import { out as usualOut, type OptionsOf } from "../options.ts";
-import { withWorld } from "../platform/connect.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { fileIn } from "../store/open.ts";
 import { isFolder } from "../terminal/arguments.ts";
@@ -17,6 +15,7 @@ import type { history } from "./command.ts";
 import { show } from "./history.ts";
 import { mayPass, momentOf } from "../results/read-runs.ts";
 import { readTeamRuns } from "./team-runs.ts";
+import { withVerifiedWorld } from "../platform/inspect.ts";
 
 /** @returns 0 whatever the verdicts; 4 if the store or the platform couldn't be read */
 export async function coverageCommand(options: OptionsOf<typeof history>): Promise<number> {
@@ -77,10 +76,7 @@ async function readLive(
 ): Promise<{ live?: LiveServices; failure?: string }> {
   const drilled = runs.flatMap(({ hits }) => hits.flatMap(({ service }) => service ?? []));
   try {
-    return await withWorld(environment, async (world) => {
-      await requireVerifiedTls(world, process.env);
-      return { live: await readLiveServices(world, drilled, realClock) };
-    });
+    return { live: await withVerifiedWorld(environment, (world) => readLiveServices(world, drilled, realClock)) };
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     return { failure: coverageWords.platformUnread(error.message) };

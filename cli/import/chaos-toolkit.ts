@@ -22,10 +22,7 @@ const actions: Readonly<Record<string, Readonly<Record<string, Carry>>>> = {
     delete_pods: killPods,
     scale_deployment: scale,
     scale_microservice: scale,
-    rollout_deployment: (given) => ({
-      kind: "rollout-restart",
-      select: { namespace: given.text("ns") ?? "default", owner: "deployment/*", names: [given.text("name") ?? ""] },
-    }),
+    rollout_deployment: (given) => ({ kind: "rollout-restart", select: deploymentOf(given) }),
     drain_nodes(given) {
       const select = nodesOf(given);
       given.leave("an eviction is retried for the duration set by within", "timeout");
@@ -243,20 +240,12 @@ function probeOf(part: Part): Experiment["probes"][number][] {
   ) {
     part.take("tolerance");
     provider.take("module");
-    return [
-      {
-        name,
-        piece: {
-          kind: "workload-available",
-          select: {
-            namespace: given.text("ns") ?? "default",
-            owner: "deployment/*",
-            names: [given.text("name") ?? ""],
-          },
-        },
-      },
-    ];
+    return [{ name, piece: { kind: "workload-available", select: deploymentOf(given) } }];
   }
   part.leave(withoutVariables(part) ?? "no probe checks this (firedrill list probes)");
   return [];
+}
+
+function deploymentOf(given: Part): Select {
+  return { namespace: given.text("ns") ?? "default", owner: "deployment/*", names: [given.text("name") ?? ""] };
 }

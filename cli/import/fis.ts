@@ -62,7 +62,7 @@ const actions: Readonly<Record<string, (action: Action) => Carried>> = {
     remark(throttleRemark);
     return { kind: "cpu-throttle", ...throttled(given.number("percent") ?? 80), select };
   },
-  "aws:ssm:send-command": ({ given, select, remark }) => byDocument(given, select, remark),
+  "aws:ssm:send-command": byDocument,
 };
 
 const endsMachines: ReadonlySet<string> = new Set(["instance-stop", "instance-terminate", "instance-reboot"]);
@@ -259,7 +259,7 @@ function pickOf(mode: string): number | string {
 }
 
 /** AWS's own SSM documents for FIS: they break something on machines. */
-function byDocument(given: Part, select: Select, remark: (text: string) => void): Carried {
+function byDocument({ given, select, remark }: Action): Carried {
   const called = /AWSFIS-Run-([\w-]+)/.exec(JSON.stringify(given.at("documentArn").value) ?? "")?.[1];
   given.take("documentArn");
   const document = parseDocument(given.text("documentParameters") ?? "{}", { logLevel: "silent" });

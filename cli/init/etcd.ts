@@ -74,11 +74,7 @@ export async function etcdPart(
 
   const names = new Set(members.map(({ name }) => name));
   const machines = [...Map.groupBy(astray, ({ host }) => host)].map(([host, there]) => {
-    const [
-      {
-        member: { name },
-      },
-    ] = there as [(typeof there)[0]];
+    const { name } = there[0]!.member;
     // Members may all have etcd's default name.
     const own = there.length === 1 && name !== "" && names.size === members.length ? name : host;
     return { name: own, address: host, roles: ["etcd"], tags: mark };

@@ -10,7 +10,6 @@ import {
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
-  discover,
   eventRightsIn,
   eventRightsOf,
   examine,
@@ -33,6 +32,7 @@ import { print } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { doctor } from "./command.ts";
 import { withWorld } from "../platform/connect.ts";
+import { discoverAll } from "../platform/inspect.ts";
 
 /**
  * @param drills by default, all catalogue drills that can run on the platform
@@ -46,19 +46,8 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
   return withWorld(chosen.environment, async (world) => {
     const unverified = await requireVerifiedTls(world, process.env);
     const limitedTo = await visibleNamespaces(world);
-    const {
-      absent,
-      missing: denied,
-      unknown,
-      checked,
-    } = await examine(
-      rightsOf(scenarios, kinds, { harness: true, environment: chosen.environment, limitedTo }),
-      world,
-      {
-        scenarios,
-        kinds,
-      },
-    );
+    const rights = rightsOf(scenarios, kinds, { harness: true, environment: chosen.environment, limitedTo });
+    const { absent, missing: denied, unknown, checked } = await examine(rights, world, { scenarios, kinds });
     const atEtcd = await lacksAtEtcd(scenarios, world, kinds);
     const atStore = await checkStore(world);
     const atPostgres = await checkDatabases(world);
@@ -154,10 +143,7 @@ async function boundsOf(
     boundsText({ says, add: `# nothing to propose yet: ${why.replaceAll(/\s+/g, " ")}\n` }, world.environment, file);
   if (!isGranted) return later("grant what is missing first");
   try {
-    const seen = await discover(world, realClock, {
-      kubernetes: world.environment.kubernetes !== undefined,
-      namespaces: "readable",
-    });
+    const seen = await discoverAll(world);
     return boundsText(
       (await proposedBounds({ ...seen, scenarios, world, kinds, seed: randomSeed() }))!,
       world.environment,

@@ -2,7 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expectationInWords } from "../../reports/words/expectations.ts";
 import { counterpartsOf, expectedOf, summaryOf, type RunSummary } from "../../runner/history/index.ts";
-import type { Counterpart, Expectation } from "../../runner/core/index.ts";
+import { hasCode, ignoreError, type Counterpart, type Expectation } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
@@ -65,7 +65,7 @@ function platformOf({ enter }: Environment, { identity }: Prepared): { platform?
 
 /** From their reports: judging them again would take longer than the plan itself. */
 async function earlierRuns(out: string, drill: string): Promise<RunSummary[]> {
-  const folders = await readdir(out).catch(whereMissing([]));
+  const folders = (await ignoreError(isMissing, readdir(out))) ?? [];
   const own = folders
     .filter((folder) => partsOfRunName(folder)?.drill === drill)
     .sort()
@@ -73,17 +73,12 @@ async function earlierRuns(out: string, drill: string): Promise<RunSummary[]> {
   const runs: RunSummary[] = [];
   // One at a time: a long run's report has megabytes, of which little is kept.
   for (const folder of own)
-    runs.push(...summaryIn(await readFile(join(out, folder, "report.json"), "utf8").catch(whereMissing(""))));
+    runs.push(...summaryIn((await ignoreError(isMissing, readFile(join(out, folder, "report.json"), "utf8"))) ?? ""));
   return runs;
 }
 
 /** A run with a missing or partial report is ignored. */
-function whereMissing<T>(instead: T): (error: NodeJS.ErrnoException) => T {
-  return (error) => {
-    if (error.code === "ENOENT" || error.code === "ENOTDIR") return instead;
-    throw error;
-  };
-}
+const isMissing = (error: unknown): boolean => hasCode(error, "ENOENT", "ENOTDIR");
 
 function summaryIn(text: string): RunSummary[] {
   try {

@@ -1,4 +1,11 @@
-import { advice, ErrorWithHints, ExpectedError, NothingSelected, Refused } from "../../runner/core/index.ts";
+import {
+  advice,
+  ErrorWithHints,
+  ExpectedError,
+  ignoreError,
+  NothingSelected,
+  Refused,
+} from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import { rightsOf } from "../../runner/planning/index.ts";
@@ -37,10 +44,7 @@ export async function whatFitsInstead(
   // No drill of the catalogue stands in for a plugin's fault.
   const builtIn = await loadKinds();
   if (faults.some(({ kind }) => !(kind in builtIn.faults))) return undefined;
-  const all = await fittingDrills(environment, kinds).catch((error: unknown) => {
-    if (error instanceof ExpectedError) return undefined;
-    throw error;
-  });
+  const all = await ignoreError((error) => error instanceof ExpectedError, fittingDrills(environment, kinds));
   if (!all) return undefined;
   const inCommon = (one: FittingDrill): number => one.tags.filter((tag) => tags.includes(tag)).length;
   const fitting = all

@@ -1,8 +1,8 @@
 /** The bytes of a file, a pipe or standard input that `--change` or `--previous` names. */
 import { createReadStream, existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { ExpectedError } from "../../runner/core/index.ts";
-import { FileRefused, readChunks } from "../../scenarios/read-file.ts";
+import { asBadFile, ExpectedError } from "../../runner/core/index.ts";
+import { readChunks } from "../../scenarios/read-file.ts";
 
 export const standardInput = "standard input";
 export const producers = "tofu show -json plan.out, helm template or kubectl kustomize";
@@ -24,8 +24,6 @@ export async function* chunksOf(path: string, maxChunkBytes?: number): AsyncGene
     if (path === "-") yield* process.stdin;
     else yield* isPipe(path) ? createReadStream(path) : readChunks(path, maxChunkBytes);
   } catch (error) {
-    if (error instanceof FileRefused)
-      throw new ExpectedError(`${nameOf(path)} ${error.message}`, undefined, { cause: error });
-    throw error;
+    asBadFile(nameOf(path))(error);
   }
 }

@@ -1,6 +1,6 @@
 import { commandLines, ErrorWithHints, outputOf, realClock, type Grantor } from "../../runner/core/index.ts";
 import { inCluster, type Environment } from "../../runner/environment/index.ts";
-import { lookActions, policyFor, requireVerifiedTls, type Subject } from "../../runner/planning/index.ts";
+import { lookActions, policyFor, type Subject } from "../../runner/planning/index.ts";
 import { nodeInventoryRules } from "../../runner/kinds/index.ts";
 import {
   askWhoWeAre,
@@ -10,7 +10,7 @@ import {
   type KnownAs,
 } from "../../runner/platform/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
-import { withWorld } from "./connect.ts";
+import { withVerifiedWorld } from "./inspect.ts";
 
 /**
  * Rethrows an error, adding the commands that grant whatever was denied.
@@ -42,10 +42,7 @@ export async function howToGrant(
 }
 
 export async function whoWeAre(environment: Environment): Promise<KnownAs> {
-  return withWorld(environment, async (world) => {
-    await requireVerifiedTls(world, process.env);
-    return askWhoWeAre(world, environment, realClock);
-  });
+  return withVerifiedWorld(environment, (world) => askWhoWeAre(world, environment, realClock));
 }
 
 export function subjectOf(user: string): Subject {

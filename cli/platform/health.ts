@@ -3,11 +3,10 @@ import { statusWords } from "../../reports/words/status.ts";
 import { failingMembers, healthProblems, type HealthProblem } from "../../runner/campaigns/index.ts";
 import { advice, messageOf, realClock, Refused, type Inventory } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { discover, requireVerifiedTls } from "../../runner/planning/index.ts";
 import { namespacesInWords, otherPlatform } from "../../runner/platform/index.ts";
 import { checkMarks, lockStore } from "../../runner/recovery/index.ts";
-import { withWorld } from "./connect.ts";
 import { lostRuns, recordsIn } from "./locks.ts";
+import { discoverAll, withVerifiedWorld } from "./inspect.ts";
 
 interface HealthCheckOptions {
   readonly out: string;
@@ -26,17 +25,8 @@ export function healthCheck(
     options.warn(`warning: ${statusWords.notSearched({ what: "the lock", why: messageOf(error) })}`);
     return [];
   };
-  return withWorld(environment, async (world) => {
-    await requireVerifiedTls(world, process.env);
-    const { inventory, identity } = await discover(
-      world,
-      realClock,
-      {
-        kubernetes: environment.kubernetes !== undefined,
-        namespaces: "readable",
-      },
-      stop,
-    );
+  return withVerifiedWorld(environment, async (world) => {
+    const { inventory, identity } = await discoverAll(world, stop);
     const others = otherPlatform(environment, identity);
     if (others.length > 0) throw new Refused(others);
     const unchecked = uncheckedPods(inventory);

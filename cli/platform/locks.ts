@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { realClock } from "../../runner/core/index.ts";
+import { ignoreError, realClock } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
@@ -199,12 +199,7 @@ export function isBelow({ folder, host }: Held["record"], ...folders: readonly s
 
 async function lockHere(): Promise<string | undefined> {
   if (!existsSync(usualEnvironmentFile)) return undefined;
-  try {
-    const chosen = await chooseEnvironment({ env: usualEnvironmentFile }, "lock");
-    return chosen && localLockName(chosen.environment);
-  } catch (error) {
-    // A mistake in the file must not keep anybody from stopping a run.
-    if (isBadEnvironment(error)) return undefined;
-    throw error;
-  }
+  // A mistake in the file must not keep anybody from stopping a run.
+  const chosen = await ignoreError(isBadEnvironment, chooseEnvironment({ env: usualEnvironmentFile }, "lock"));
+  return chosen && localLockName(chosen.environment);
 }

@@ -3,6 +3,7 @@ import { basename, resolve } from "node:path";
 import type { Environment } from "../../runner/environment/index.ts";
 import { savedSnapshots, snapshotOfRun } from "../../runner/recovery/index.ts";
 import { chooseEnvironment, isBadEnvironment, type EnvironmentSource } from "../platform/environment-file.ts";
+import { ignoreError } from "../../runner/core/index.ts";
 
 /** The environment that a run began with, or undefined if this machine has no snapshot of it. */
 export function recordedEnvironment(folder: string): EnvironmentSource | undefined {
@@ -15,13 +16,8 @@ export async function withRecordedEnvironment<T extends EnvironmentSource>(optio
   const { env } = options;
   const saved = env && savedSnapshots(process.env).find(({ environmentFile }) => environmentFile === resolve(env));
   if (!saved) return options;
-  try {
-    await chooseEnvironment(options, "name");
-    return options;
-  } catch (error) {
-    if (!isBadEnvironment(error)) throw error;
-    return { ...options, snapshot: saved.load() };
-  }
+  const current = await ignoreError(isBadEnvironment, chooseEnvironment(options, "name"));
+  return current ? options : { ...options, snapshot: saved.load() };
 }
 
 /** The environment that a run began with, by the run's name. It is only for comparing, so it may lack its secrets. */

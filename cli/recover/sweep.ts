@@ -40,6 +40,9 @@ import { notifyStuck } from "./notify-stuck.ts";
 import { environmentOfRun } from "./recorded-environment.ts";
 import { recordText } from "./undo-run.ts";
 
+/** Prints the text, or with --json the line. */
+type Say = (text: string, line: object) => void;
+
 /**
  * Restores everything that carries firedrill's ownership tags, or only what is overdue. Refuses while a run is alive.
  *
@@ -51,7 +54,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
 
   const kinds = await loadKinds();
   const id = `${sweepPrefix}${new Date(realClock.wall()).toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
-  const say = (text: string, line: object): void => print(json ? JSON.stringify(line) : text);
+  const say: Say = (text, line) => print(json ? JSON.stringify(line) : text);
   return withWorld(
     environment,
     async (world) => {
@@ -95,11 +98,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
   );
 }
 
-function tellOfLeases(
-  left: LeftLeases | string,
-  environment: Environment,
-  say: (text: string, line: object) => void,
-): ForHuman[] {
+function tellOfLeases(left: LeftLeases | string, environment: Environment, say: Say): ForHuman[] {
   if (typeof left === "string") {
     warn(sweepWords.notSearched("Leases", left));
     return [];
@@ -113,7 +112,7 @@ function tellOfDeleted(
   kind: "Lease" | "Job" | "Pod" | "Secret",
   left: LeftLeases["leases"],
   environment: Environment,
-  say: (text: string, line: object) => void,
+  say: Say,
 ): ForHuman[] {
   const type = kind.toLowerCase();
   return left.flatMap(({ name, namespace, run, failure }) => {
@@ -129,10 +128,7 @@ function named({ things, ...found }: Swept["undone"][number]): object {
   return { ...found, things: things.map(({ type, id, namespace, name }) => ({ type, id, namespace, name })) };
 }
 
-function tellOfRest(
-  { forHuman, elsewhere, notDue = [], skipped = [] }: Omit<SweepResult, "undone">,
-  say: (text: string, line: object) => void,
-): void {
+function tellOfRest({ forHuman, elsewhere, notDue = [], skipped = [] }: Omit<SweepResult, "undone">, say: Say): void {
   for (const one of skipped) warn(statusWords.notSearched(one));
   for (const one of elsewhere)
     say(sweepWords.leftAlone(one), {
@@ -146,7 +142,7 @@ function tellOfRest(
   for (const one of forHuman) say(sweepWords.forHuman(one), { type: "human", ...one });
 }
 
-function conclude(swept: SweepResult, environment: Environment, say: (text: string, line: object) => void): void {
+function conclude(swept: SweepResult, environment: Environment, say: Say): void {
   const { undone, forHuman, elsewhere } = swept;
   tellOfRest(swept, say);
   say(sweepWords.conclusion(swept, environment.name), {
@@ -166,23 +162,19 @@ const mostRuns = 10;
  * @param isUndone until all faults are undone, a watchdog may need its Secret
  * @returns what a human has to delete
  */
-async function clearRemains(
-  world: World,
-  sweep: string,
-  isUndone: boolean,
-  say: (text: string, line: object) => void,
-): Promise<ForHuman[]> {
-  const stuck = [
-    ...tellOfLeases(await deleteLeftLeases(world, realClock.wall()), world.environment, say),
-    ...(isUndone ? tellOfSecrets(await deleteLeftSecrets(world), world, say) : []),
-  ];
+async function clearRemains(world: World, sweep: string, isUndone: boolean, say: Say): Promise<ForHuman[]> {
+  const { environment } = world;
+  const stuck = tellOfLeases(await deleteLeftLeases(world, realClock.wall()), environment, say);
+  const secrets = isUndone ? await deleteLeftSecrets(world) : [];
+  if (typeof secrets === "string") warn(sweepWords.secretsNotSearched(environment.watchdog?.job.namespace, secrets));
+  else stuck.push(...tellOfDeleted("Secret", secrets, environment, say));
   const objects = [
     ["Job", await deleteLeftJobs(world)],
     ["Pod", await deleteLeftPods(world, sweep)],
   ] as const;
   for (const [kind, left] of objects) {
     if (typeof left === "string") warn(sweepWords.notSearched(`${kind}s`, left));
-    else stuck.push(...tellOfDeleted(kind, left, world.environment, say));
+    else stuck.push(...tellOfDeleted(kind, left, environment, say));
   }
   const { tables, unseen } = await dropLeftTables(world, realClock);
   for (const why of unseen) warn(sweepWords.notSearched("tables", why));
@@ -204,16 +196,4 @@ async function clearRemains(
     warn(sweepWords.notSearched("keys", messageOf(error)));
   }
   return stuck;
-}
-
-function tellOfSecrets(
-  left: Awaited<ReturnType<typeof deleteLeftSecrets>>,
-  { environment }: World,
-  say: (text: string, line: object) => void,
-): ForHuman[] {
-  if (typeof left === "string") {
-    warn(sweepWords.secretsNotSearched(environment.watchdog?.job.namespace, left));
-    return [];
-  }
-  return tellOfDeleted("Secret", left, environment, say);
 }

@@ -6,6 +6,7 @@ import { inWords } from "../../reports/words/report.ts";
 import {
   ExpectedError,
   hasCode,
+  ignoreError,
   messageOf,
   parseFaultId,
   privateFolder,
@@ -24,12 +25,7 @@ export async function reportOf(
 
 /** Undefined if it left no usable journal: it was refused, or died at once. */
 export async function judgedRun(folder: string): Promise<JudgedRun | undefined> {
-  try {
-    return (await reportOf(folder)).run;
-  } catch (error) {
-    if (error instanceof ExpectedError) return undefined;
-    throw error;
-  }
+  return (await ignoreError((error) => error instanceof ExpectedError, reportOf(folder)))?.run;
 }
 
 /**

@@ -13,7 +13,6 @@ import {
 import { exitCodes, ExpectedError, messageOf, realClock, mostSevere, Refused } from "../../runner/core/index.ts";
 import { platformKey, removeSavedSnapshots } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
-import type { Calendar } from "../../scenarios/calendar.ts";
 import { ConfigSnapshot, withSnapshot } from "../../scenarios/config-snapshot.ts";
 import { ScenarioError } from "../../scenarios/problem.ts";
 import { readGameday, type Gameday, type GamedaySlot } from "../../scenarios/gameday.ts";
@@ -93,7 +92,7 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
         state,
         clock: realClock,
         out,
-        calendar: calendarOf(current.gameday),
+        calendar: current.gameday,
         betweenKillsMs: current.gameday.betweenKills,
         platform: platformKey(environment),
         listStored: current.environment.store
@@ -116,7 +115,7 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
       const stop = AbortSignal.any([interrupt, lock.ended]);
       const exits = await runSchedule({
         recurring: schedule.map((slot) => recurringOf(slot, gameday)),
-        calendar: calendarOf(gameday),
+        calendar: gameday,
         state,
         clock: realClock,
         stop,
@@ -144,10 +143,6 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
   } finally {
     await state.close();
   }
-}
-
-function calendarOf({ timeZone, windows, blackouts }: Gameday): Calendar {
-  return { timeZone, windows, blackouts };
 }
 
 export function recurringOf({ name, cron, timeZone, jitter = 0, late }: GamedaySlot, gameday: Gameday): Recurring {

@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve, sep } from "node:path";
-import { ExpectedError, ownFolder } from "../../runner/core/index.ts";
+import { ExpectedError, ignoreError, ownFolder } from "../../runner/core/index.ts";
 import {
   addressesIn,
   commandDigest,
@@ -113,13 +113,8 @@ async function ofKubeconfig(kubeconfig: string, context: string): Promise<Progra
 export async function readUnlessOwn<T>(kubeconfig: string, read: () => Promise<T>): Promise<T | undefined> {
   const { filesOf } = await import("../../runner/platform/index.ts");
   if (kubeconfig === inCluster || (await filesOf(kubeconfig)).every(isOwn)) return undefined;
-  try {
-    return await read();
-  } catch (error) {
-    // An unreadable file runs and sends nothing, and the command that needs the cluster reports it.
-    if (error instanceof ExpectedError) return undefined;
-    throw error;
-  }
+  // An unreadable file runs and sends nothing, and the command that needs the cluster reports it.
+  return ignoreError((error) => error instanceof ExpectedError, read());
 }
 
 /**

@@ -17,34 +17,26 @@ interface Options {
   readonly env?: string | undefined;
 }
 
-interface Checked {
-  readonly good: Record<Kind, number>;
-  readonly bad: number;
-}
-
 /** @param named drills, files and folders; the whole catalogue if empty */
 export async function validateCommand(named: readonly string[], options: Options): Promise<number> {
   const { env } = options;
   const kinds = await (env === undefined ? loadKinds() : (await import("../drills/known-kinds.ts")).kindsIn({ env }));
   const kindsFor = pluginsOnDemand(kinds, { env });
   const chosen = named.length > 0 ? (await Promise.all(named.map(filesOf))).flat() : await catalogue();
-  const checked: { good: Record<Kind, number>; bad: number } = {
-    good: { drill: 0, suite: 0, "game day": 0, environment: 0 },
-    bad: 0,
-  };
+  const valid: Kind[] = [];
   for (const one of chosen) {
     try {
       const { kind, title } = await check(one, kinds, kindsFor, options);
-      checked.good[kind] += 1;
+      valid.push(kind);
       print(`${one}: ${title}`);
     } catch (error) {
       if (!(error instanceof Error && "exitCode" in error)) throw error;
       warn(messageOf(error));
-      checked.bad += 1;
     }
   }
-  print(summary(checked, chosen.length));
-  return checked.bad === 0 ? exitCodes.held : exitCodes.badInput;
+  const what = valid.every((kind) => kind === "drill") ? "drills" : "files";
+  print(`${valid.length} of ${chosen.length} ${what} are valid`);
+  return valid.length === chosen.length ? exitCodes.held : exitCodes.badInput;
 }
 
 async function check(
@@ -109,9 +101,4 @@ async function isMeant(path: string): Promise<boolean> {
     if (error instanceof FileRefused) return true;
     throw error;
   }
-}
-
-function summary({ good, bad }: Checked, all: number): string {
-  const what = good.suite + good["game day"] + good.environment === 0 ? "drills" : "files";
-  return `${all - bad} of ${all} ${what} are valid`;
 }

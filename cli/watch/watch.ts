@@ -6,7 +6,7 @@ import { basename, join, resolve } from "node:path";
 import { stopWords } from "../../reports/words/stop.ts";
 import { wallWords } from "../../reports/words/status.ts";
 import { judgeDay, progressOf, readDay } from "../../runner/campaigns/index.ts";
-import { messageOf, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, ignoreError, messageOf, realClock } from "../../runner/core/index.ts";
 import {
   firstEntry,
   followJournal,
@@ -222,7 +222,9 @@ async function campaignNow(out: string): Promise<string> {
     ["gate", "gameday"].includes(partsOfRunName(one)?.drill ?? ""),
   )) {
     const folder = join(out, name);
-    if (existsSync(join(folder, "day.ndjson"))) return dayNow(folder);
+    // A day that has only just begun may have an incomplete first line.
+    if (existsSync(join(folder, "day.ndjson")))
+      return (await ignoreError((error) => error instanceof ExpectedError, dayNow(folder))) ?? "";
     const gate = readGateProgress(folder);
     if (gate) {
       return existsSync(join(folder, "gate.json")) ? "" : wallWords.gate(gate);
@@ -232,28 +234,22 @@ async function campaignNow(out: string): Promise<string> {
 }
 
 async function dayNow(folder: string): Promise<string> {
-  try {
-    const entries = await readDay(folder);
-    const { day, drills } = judgeDay(entries);
-    const started = entries[0];
-    if (day.outcome !== null || started?.type !== "day.started") return "";
-    const { next, cutOff } = progressOf(entries);
-    const { steps } = started;
-    const coming = steps
-      .slice(cutOff && cutOff.step >= next ? cutOff.step + 1 : next)
-      .find(({ kind }) => kind === "drill");
-    const step = Math.min(steps.length, (cutOff?.step ?? next) + 1);
-    return wallWords.day({
-      title: day.title,
-      step,
-      steps: steps.length,
-      done: drills.filter(({ state }) => state === "run").length,
-      all: drills.length,
-      next: coming?.kind === "drill" ? coming.title : undefined,
-    });
-  } catch (error) {
-    // It has only just begun, and its first line is incomplete.
-    if (error instanceof ExpectedError) return "";
-    throw error;
-  }
+  const entries = await readDay(folder);
+  const { day, drills } = judgeDay(entries);
+  const started = entries[0];
+  if (day.outcome !== null || started?.type !== "day.started") return "";
+  const { next, cutOff } = progressOf(entries);
+  const { steps } = started;
+  const coming = steps
+    .slice(cutOff && cutOff.step >= next ? cutOff.step + 1 : next)
+    .find(({ kind }) => kind === "drill");
+  const step = Math.min(steps.length, (cutOff?.step ?? next) + 1);
+  return wallWords.day({
+    title: day.title,
+    step,
+    steps: steps.length,
+    done: drills.filter(({ state }) => state === "run").length,
+    all: drills.length,
+    next: coming?.kind === "drill" ? coming.title : undefined,
+  });
 }

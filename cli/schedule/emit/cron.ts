@@ -24,50 +24,31 @@ export function utcCrons(expression: string, timeZone: string, fromMs: number): 
 }
 
 function shifted(expression: string, timeZone: string, offsetMinutes: number): string[] {
-  const [, , dayField, monthField, weekdayField] = plainCron(expression).split(" ") as [
-    string,
-    string,
-    string,
-    string,
-    string,
-  ];
+  const [, , dayField, monthField, weekdayField] = plainCron(expression).split(" ");
   const { minutes, hours, weekdays } = cronFields(expression);
-  // Minutes by hour, for the previous, the same and the next day in UTC.
-  const days = new Map<number, Map<number, number[]>>();
-  for (const hour of hours) {
-    for (const minute of minutes) {
-      const total = hour * 60 + minute - offsetMinutes;
-      const day = Math.floor(total / dayMinutes);
-      const within = total - day * dayMinutes;
-      const byHour = days.get(day) ?? new Map<number, number[]>();
-      days.set(day, byHour);
-      byHour.set(Math.floor(within / 60), [...(byHour.get(Math.floor(within / 60)) ?? []), within % 60]);
+  // Minutes since midnight in UTC, in ascending order. They fall on the previous, the same or the next day.
+  const times = hours.flatMap((hour) => minutes.map((minute) => hour * 60 + minute - offsetMinutes));
+  return [...Map.groupBy(times, (time) => Math.floor(time / dayMinutes))].flatMap(([day, ofDay]) => {
+    if (day !== 0 && (dayField !== "*" || monthField !== "*")) {
+      throw new ExpectedError(
+        `"${expression}" in ${timeZone} falls on another day in UTC, so its day of the month or month can't be converted, and GitHub only supports UTC; choose another time, or use days of the week`,
+      );
     }
-  }
-  return [...days]
-    .sort(([a], [b]) => a - b)
-    .flatMap(([day, byHour]) => {
-      if (day !== 0 && (dayField !== "*" || monthField !== "*")) {
-        throw new ExpectedError(
-          `"${expression}" in ${timeZone} falls on another day in UTC, so its day of the month or month can't be converted, and GitHub only supports UTC; choose another time, or use days of the week`,
-        );
-      }
-      const weekday =
-        weekdays === undefined || day === 0
-          ? weekdayField
-          : weekdays
-              .map((one) => (one + day + 7) % 7)
-              .sort((a, b) => a - b)
-              .join(",");
-      const alike = Map.groupBy([...byHour], ([, list]) => list.toSorted((a, b) => a - b).join(","));
-      return [...alike].map(([list, of]) => {
-        const hoursText = of
-          .map(([hour]) => hour)
-          .sort((a, b) => a - b)
-          .join(",");
-        return `${short(list, 60)} ${short(hoursText, 24)} ${dayField} ${monthField} ${weekday}`;
-      });
-    });
+    const weekday =
+      weekdays === undefined || day === 0
+        ? weekdayField
+        : weekdays
+            .map((one) => (one + day + 7) % 7)
+            .sort((a, b) => a - b)
+            .join(",");
+    const within = ofDay.map((time) => time - day * dayMinutes);
+    const byHour = Map.groupBy(within, (time) => Math.floor(time / 60));
+    const minutesOf = (hour: number): number[] => byHour.get(hour)!.map((time) => time % 60);
+    const alike = Map.groupBy(byHour.keys(), (hour) => minutesOf(hour).join(","));
+    return [...alike].map(
+      ([list, of]) => `${short(list, 60)} ${short(of.join(","), 24)} ${dayField} ${monthField} ${weekday}`,
+    );
+  });
 }
 
 function short(list: string, count: number): string {

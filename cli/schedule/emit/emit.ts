@@ -206,13 +206,8 @@ function filesOf(schedule: readonly GamedaySlot[], file: string): string[] {
 
 /** Zones that faults name; randomly drawn ones are only known at run time. */
 function zonesOf(drills: readonly Scenario[]): string[] {
-  return [
-    ...new Set(
-      drills.flatMap(({ faults }) =>
-        faults.flatMap(({ select }) => (typeof select?.zone === "string" ? [select.zone] : [])),
-      ),
-    ),
-  ].sort();
+  const zones = drills.flatMap(({ faults }) => faults.map(({ select }) => select?.zone));
+  return [...new Set(zones.filter((zone) => typeof zone === "string"))].sort();
 }
 
 function inRepository(folder: string): string {

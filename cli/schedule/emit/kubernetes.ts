@@ -17,11 +17,7 @@ import {
 export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
   const { name, title, namespace, roles } = input;
   const labels = { "app.kubernetes.io/name": "firedrill", "app.kubernetes.io/instance": name };
-  const meta = (own: string, where: string | undefined = namespace): object => ({
-    name: own,
-    ...(where === undefined ? {} : { namespace: where }),
-    labels,
-  });
+  const meta = (own: string): object => ({ name: own, namespace, labels });
   const subjects = [{ kind: "ServiceAccount", name: accountName, namespace }];
   const bound = [
     ...roles.map((role) => ({ ...role, metadata: { ...role.metadata, name: `firedrill-${name}`, labels } })),
