@@ -6,11 +6,7 @@ import type { DayFacts } from "./gameday/judge-day.ts";
 import { askedOf, environmentNameOf, luckyRuns, subjectKey, subjectOf, type Subject } from "../history/index.ts";
 
 /** A weakness that a drill found, from the first run that showed it until a retest held. */
-export interface WeaknessFound {
-  readonly drill: string;
-  readonly title: string;
-  readonly environment: string;
-  readonly subject: Subject;
+export interface WeaknessFound extends TestedDrill {
   /** The SLOs that were broken, each as it was last measured. */
   readonly broken: TestedRun["objectives"];
   /** From the last run that showed it. */
@@ -33,11 +29,9 @@ interface When {
   readonly at: string;
 }
 
-interface DrillCoverage {
-  readonly drill: string;
-  readonly title: string;
-  readonly environment: string;
-  readonly subject: Subject;
+type TestedDrill = Pick<TestedRun, "drill" | "title" | "environment" | "subject">;
+
+interface DrillCoverage extends TestedDrill {
   readonly runs: number;
   readonly last: When & Pick<TestedRun, "verdict" | "qualifications">;
   /** Its last conclusive run, held or broken; null if there was none. */
@@ -243,16 +237,11 @@ function scopeOf({ aws, kubernetes, etcd, enter }: Environment): string[] {
   ];
 }
 
-export interface HeldDay {
+export interface HeldDay extends Pick<
+  DayFacts["day"],
+  "title" | "environment" | "startedAt" | "endedAt" | "ledBy" | "people"
+> {
   readonly day: string;
-  readonly title: string;
-  readonly environment: string;
-  /** UTC, ISO 8601. */
-  readonly startedAt: string;
-  readonly endedAt: string;
-  readonly ledBy: readonly string[];
-  /** All who led or answered. */
-  readonly people: readonly string[];
   readonly runs: readonly string[];
   readonly record: VerifiedRun;
 }

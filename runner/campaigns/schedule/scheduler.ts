@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { exitCodes, messageOf, type Clock } from "../../core/index.ts";
+import { exitCodes, ignoreError, messageOf, type Clock } from "../../core/index.ts";
 import { outsideHours, type Calendar } from "../../planning/index.ts";
 import { slotsAfter, type Recurring, type Slot } from "./slots.ts";
 import type { StateFile } from "./state-file.ts";
@@ -107,7 +107,7 @@ export async function runSchedule(input: SchedulerInput): Promise<number[]> {
       if (ran.size === 0) note(words.nothingDue(next[0]));
       break;
     }
-    await pause(clock, Math.min(lookEveryMs, startMs - nowMs), stop);
+    await ignoreError(() => stop.aborted, clock.sleep(Math.min(lookEveryMs, startMs - nowMs), stop));
   }
   await state.append({ type: "stopped", why: stop.aborted ? messageOf(stop.reason) : "no more slots due" });
   return exits;
@@ -185,14 +185,6 @@ function dueOf({ key, of, atMs }: Slot): { slot: string; of: string; due: string
 
 function timeOf(atMs: number): string {
   return new Date(atMs).toISOString();
-}
-
-async function pause(clock: Clock, durationMs: number, stop: AbortSignal): Promise<void> {
-  try {
-    await clock.sleep(durationMs, stop);
-  } catch (error) {
-    if (!stop.aborted) throw error;
-  }
 }
 
 interface ClockStep {

@@ -20,7 +20,7 @@ const requestTimeoutsSeconds = [2, 1];
 const startupTiming = { periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150 };
 
 /** The longest that a probe takes to give up on a process that hangs. Its checks don't overlap. */
-function detectionMs({ periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }: V1Probe): number {
+export function detectionMs({ periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }: V1Probe): number {
   return (periodSeconds + (failureThreshold - 1) * Math.max(periodSeconds, timeoutSeconds) + timeoutSeconds) * 1000;
 }
 

@@ -10,6 +10,7 @@ import { limitReason, type DraftCell } from "../planning/row.ts";
 import { runOverheadMs, startMs } from "../planning/timing.ts";
 import type { GroupService, SkipReason, WorkloadService } from "../result.ts";
 import type { Found } from "./find.ts";
+import { detectionMs } from "../causes/health-checks.ts";
 
 /** As in the drills. */
 const defaults = { timeoutMs: 8_000, perSecond: 20 };
@@ -76,15 +77,11 @@ function overLimits(
 
 /** Until the kubelet has acted on every probe that might call the dependency. */
 function probesFailMs(pod: V1Pod | undefined): number {
-  const seconds = containersOf(pod?.spec)
+  const timesMs = containersOf(pod?.spec)
     .filter(({ name }) => !isProxyContainer(name))
     .flatMap(({ livenessProbe, readinessProbe }) => [livenessProbe, readinessProbe])
-    .map((probe) => {
-      if (!probe || probe.tcpSocket) return 0;
-      const { failureThreshold = 3, periodSeconds = 10, timeoutSeconds = 1 } = probe;
-      return periodSeconds + (failureThreshold - 1) * Math.max(periodSeconds, timeoutSeconds) + timeoutSeconds;
-    });
-  return Math.max(0, ...seconds) * 1_000;
+    .map((probe) => (probe && !probe.tcpSocket ? detectionMs(probe) : 0));
+  return Math.max(0, ...timesMs);
 }
 
 /** An application may try a dependency for this long, and then start without it. */
