@@ -4,7 +4,22 @@
  */
 import type * as ssh from "./ssh-signature.ts";
 
-export * from "./answer.ts";
+export {
+  ascending,
+  connectionFailures,
+  firstFrom,
+  firstWhere,
+  nthSmallest,
+  quantile,
+  quantilesInPlace,
+  timedOut,
+  usualLatencies,
+  type Answer,
+  type ConnectionFailure,
+  type LatencySummary,
+  type UsualLatency,
+  type Value,
+} from "./answer.ts";
 export {
   allFinished,
   DeadlineExceeded,
@@ -84,9 +99,54 @@ export {
   type Grantor,
   type Refusal,
 } from "./errors.ts";
-export * from "./inventory.ts";
+export {
+  dataVolumes,
+  keptByFinalizer,
+  matchesPattern,
+  matchesPatterns,
+  clusterNameOf,
+  nodePoolKey,
+  poolOf,
+  tagOfPool,
+  rolesOf,
+  shortName,
+  subnetsOf,
+  type Cluster,
+  type EtcdAlarm,
+  type EtcdMember,
+  type EtcdState,
+  type EtcdStatus,
+  type Group,
+  type GroupMember,
+  type Instance,
+  type Inventory,
+  type Labels,
+  type Namespace,
+  type Node,
+  type Pod,
+  type HealthCheck,
+  type TagPatterns,
+  type Volume,
+  type WayToPods,
+  type Workload,
+  type WorkloadKind,
+  type Ownership,
+  type CustomResource,
+  type MeshKind,
+  type PodMesh,
+} from "./inventory.ts";
 export { machineOfNode, nodeOfMachine, runsNode, type NodeIdentity } from "./node-machines.ts";
-export * from "./mask.ts";
+export {
+  createMask,
+  hidden,
+  masked,
+  maskForEchoes,
+  maskForProgram,
+  quoteFor,
+  whyNotMaskable,
+  type Mask,
+  type Quote,
+} from "./mask.ts";
 export {
   appendHere,
   branchCopyAround,
@@ -103,19 +163,96 @@ export {
   writeNamedFile,
 } from "./own-files.ts";
 export { ownFolder, temporaryFolder } from "./own-folder.js";
-export * from "./plan.ts";
+export {
+  breaksNothing,
+  mostObserversApart,
+  observersOf,
+  rollingSteps,
+  unknownOwner,
+  linkName,
+  maxLinkNames,
+  workOfCommand,
+  type BlastRadius,
+  type Draw,
+  type FaultPlan,
+  type Link,
+  type ObserverGroup,
+  type Plan,
+  type PlannedFault,
+  type QuorumSum,
+  type Reach,
+  type SkippedFault,
+  type SparedInZone,
+  type Tolerance,
+  type UndoRecord,
+} from "./plan.ts";
 export { peakFactor, requestsDueBy, surgeFactor, surgeSchema, type Surge, type TimedSurge } from "./surge.ts";
 export { exitCodeOfCell, isAboutDependency, type DependencyFailure } from "./survey-cells.ts";
-export * from "./workload-ref.ts";
+export {
+  formatRef,
+  formatWorkloadId,
+  hasKind,
+  parseNamespacedName,
+  parseRef,
+  parseWorkloadId,
+  type WorkloadRef,
+} from "./workload-ref.ts";
 export { formatStepId, idInDrill, parseFaultId, type FaultRef, type FaultStep } from "./fault-step.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
-export * from "./fault-timing.ts";
+export {
+  hasNoDuration,
+  injectDeadlineMs,
+  isInForceFor,
+  isKill,
+  maxExtensionMs,
+  overlapsOf,
+  shortfallOf,
+  slotsOf,
+  startsWithEffect,
+  type Probed,
+  type Slot,
+} from "./fault-timing.ts";
 export { keepHeapSmall } from "./heap.js";
 export { whileOwned } from "./owner-process.ts";
 export { isProcessAlive, killGroup, seesProcesses, startTimeOf, thisMachine } from "./process.ts";
 export { randomSeed, seeded, seedFor, type Rng } from "./rng.ts";
-export * from "./shapes.ts";
-export * from "./managed.ts";
+export {
+  counterpartSchema,
+  counts,
+  dependencyUseSchema,
+  ecsServiceSchema,
+  expectationSchema,
+  fact,
+  flag,
+  list,
+  number,
+  oneOf,
+  passedOn,
+  portNumber,
+  targetSchema,
+  text,
+  wellAgainSchema,
+  type Counterpart,
+  type DependencyUse,
+  type Expectation,
+  type ExpectedTime,
+  type Target,
+  type WellAgain,
+} from "./shapes.ts";
+export {
+  isManaged,
+  isStranger,
+  isWorking,
+  managedKinds,
+  managedOptIn,
+  managedTarget,
+  primaryOf,
+  type EcsService,
+  type ManagedKind,
+  type ManagedMember,
+  type ManagedResource,
+  type ManagedService,
+} from "./managed.ts";
 export { hashOf, inKeyOrder } from "./hash.ts";
 
 // Loaded on first use: few runs are signed.
@@ -124,10 +261,23 @@ export const signWithSsh: typeof ssh.signWithSsh = async (...args) =>
 export const checkSshSignature: typeof ssh.checkSshSignature = async (...args) =>
   (await import("./ssh-signature.ts")).checkSshSignature(...args);
 export { faultTraits, measuresRequests, probeTraits } from "./recorded-traits.ts";
-export * from "./traits.ts";
+export {
+  kindTraitsSchema,
+  probeWordingSchema,
+  type FaultTraits,
+  type KindTraits,
+  type ProbeTraits,
+  type ProbeWording,
+} from "./traits.ts";
 export { isDaemon, isOwnedBy, ownerLabelsOf, ownerRefsOf, topOwnerOf } from "./owners.ts";
 export { isBalanced, maxWeightOf, totalCapacity, zoneSkew, zoneSpread, type ZoneSpread } from "./zone-spread.ts";
 export * from "./services.ts";
 export { remedySchema, type Remedy } from "./remedy.ts";
 export { callFailures } from "./call-outcomes.ts";
-export * from "./teardown.ts";
+export {
+  cleanupTimeoutMs,
+  defaultReleaseTimeoutMs,
+  Teardown,
+  type ReleaseFailure,
+  type TeardownStep,
+} from "./teardown.ts";
