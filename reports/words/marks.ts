@@ -13,7 +13,7 @@ function markedInWords({ run, fault, things }: MarkedFault): string {
 export function markFindingInWords(finding: MarkFinding): string {
   if (finding.code === "not-searched") {
     const { unseen } = finding;
-    const parts = unseen.map(({ what }) => what);
+    const parts = [...new Set(unseen.map(({ what }) => what))];
     return `${listed(parts, maxNamed)} could not be searched for the faults of other runs: ${unseen[0]!.why}`;
   }
   const { marked } = finding;

@@ -26,6 +26,8 @@ export function watchedBy(
   const isAlone = probes.every((one) => one === probe || one.kind !== probe?.kind) && !(countsRequests && loads);
   const words = known ?? defaultWording;
   const label = known && isAlone ? "" : `probe ${name}`;
+  // A probe's own words may not tell an event that is late from one that was never accepted.
+  if (probe?.publishes) return { ...words, failed: "events failed or were held up", label, probe };
   if (!probe || total(probe, "bad") > 0) return { ...words, label, probe };
   return words.stalled === undefined
     ? { ...words, failed: "checks stalled", label: `probe ${name}`, probe }

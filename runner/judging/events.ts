@@ -108,6 +108,13 @@ export function addEvents(
   events.ended = { readUntilMs: readUntil - zeroMs, ...rest };
 }
 
+/** Counts the publishes since the first fault; undefined if all were acknowledged. */
+export function failedPublishes(events: EventHistory | undefined): { sent: number; failed: number } | undefined {
+  const ackedMs = events?.ackedMs.filter((_ms, n) => events.sentMs[n]! >= 0) ?? [];
+  const failed = ackedMs.filter((ms) => ms === Infinity).length;
+  return failed > 0 ? { sent: ackedMs.length, failed } : undefined;
+}
+
 interface Wait extends Silence {
   /** When the previous event, which did arrive, was sent. */
   readonly after: number;

@@ -9,15 +9,20 @@ import { sharedOutages } from "./outages.ts";
 import type { History, ProbeHistory, StreamHistory } from "./run-history.ts";
 import { badness, segmentsOf } from "./segments.ts";
 import { countedRequests } from "./traffic/latencies.ts";
+import { failedPublishes } from "./events.ts";
 
 /** A chart can't show more than this, and the report would only grow. */
 const maxSlices = 300;
 
-export function judgedProbe(probe: ProbeHistory, { rules, faults }: Pick<History, "rules" | "faults">): JudgedProbe {
+export function judgedProbe(
+  probe: ProbeHistory,
+  { rules, faults, events }: Pick<History, "rules" | "faults" | "events">,
+): JudgedProbe {
   const { name, kind, everyMs, streams, stands, destination, expectsAlert, traits, pods } = probe;
   if (expectsAlert)
     return { name, kind, everyMs, expectsAlert, streams: streams.map((one) => judgedAlert(one, everyMs)) };
   const errors = faults.length > 0 ? errorsOf(probe) : [];
+  const publishes = failedPublishes(events.get(name));
   return {
     name,
     kind,
@@ -40,6 +45,7 @@ export function judgedProbe(probe: ProbeHistory, { rules, faults }: Pick<History
     }),
     ...(stands === undefined ? {} : { stands }),
     ...destination,
+    ...(publishes && { publishes }),
     ...(errors.length > 0 && { errors }),
   };
 }

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
+import { slowestRequestMs } from "../../reports/words/verdict/harm.ts";
+import type { JudgedProbe } from "../../runner/judging/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { judge as factsOf } from "../../runner/judging/judge.ts";
 import { judge } from "../judged.ts";
@@ -38,6 +40,28 @@ describe("verdicts", () => {
     assert.equal(summary, "Not every etcd member had rejoined 3 min after the fault (limit 2 min).");
     assert.match(fields!.recovery![0]!, /^not recovered when the run ended: /);
     assert.match(fields!.cause!.join(), /no replacement .*peer-4, peer-7, peer-8 and peer-9/);
+  });
+
+  it("name the slowest request if users would notice it, although none failed", () => {
+    const slowestOf = (beforeMs: number, afterMs: number): number => {
+      const latency = [
+        { atMs: -500, max: beforeMs },
+        { atMs: 500, max: afterMs },
+      ];
+      return slowestRequestMs({ streams: [{ requests: {}, latency }] } as unknown as JudgedProbe);
+    };
+    assert.deepEqual([slowestOf(50, 2_000), slowestOf(50, 900), slowestOf(1_500, 2_000)], [2_000, 0, 0]);
+  });
+
+  it("say that a failed injection was undone", () => {
+    const { entries } = new JournalBuilder()
+      .add(0, "fault.intent", { fault: "f", kind: "network-cut", says: "", sum: "", targets: [], undo: {} })
+      .add(100, "fault.failed", { fault: "f", error: "ssh failed" })
+      .undone(200, "f", "restored")
+      .end(200, 1_000);
+    assert.deepEqual(judge(entries).verdict.fields?.recovery, [
+      "firedrill undid whatever the failed injection had changed",
+    ]);
   });
 
   it("name a zone only if every target is in it", () => {

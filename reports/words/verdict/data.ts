@@ -22,7 +22,7 @@ export function dataOf(run: RunFacts): DataClause[] {
   );
   const events = run.slos.flatMap((slo) =>
     slo.verdict === "held" && !slo.noun && (slo.measure.code === "lost" || slo.measure.code === "time-lost")
-      ? `${slo.measure.events || "none"} of ${count(slo.measure.of, "event")} ${was(slo.measure.events || 1)} lost${partOf(slo)}`
+      ? `${slo.measure.events || "none"} of ${count(slo.measure.of, "acknowledged event")} ${was(slo.measure.events || 1)} lost${partOf(slo)}`
       : [],
   );
   return [

@@ -94,6 +94,17 @@ export function slownessInWords({ probe, bad, longest }: Harm): string | undefin
   return `answers were slow for about ${roughTime(worst.forMs)}, but none failed: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
 }
 
+/** Users notice a single request that takes this long. */
+const slowRequestMs = 1_000;
+
+/** The slowest request since the first fault, which a median hides; zero unless it was noticeably slower than before. */
+export function slowestRequestMs({ streams }: JudgedProbe): number {
+  const slices = streams.flatMap(({ requests, latency }) => (requests ? latency : []));
+  const slowest = (isAfter: boolean): number =>
+    slices.reduce((most, { atMs, max }) => (atMs > 0 === isAfter ? Math.max(most, max) : most), 0);
+  return slowest(true) >= Math.max(slowRequestMs, noticeable.factor * slowest(false)) ? slowest(true) : 0;
+}
+
 /** Whether a number can go before a probe's wording, as in `3 writes failed`, but not `3 the API was down`. */
 export function isCountable(failed: string): boolean {
   return /s failed$/.test(failed) && !failed.startsWith("the ");

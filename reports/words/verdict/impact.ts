@@ -1,7 +1,7 @@
 // The field Impact: what the platform's users saw, and what became of their data.
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime, time } from "../../../runner/core/durations.ts";
-import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
+import { faultTraits, measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
@@ -18,6 +18,7 @@ import {
   harmOf,
   isCountable,
   isHarmed,
+  slowestRequestMs,
   slownessInWords,
   whoFailed,
   type Harm,
@@ -43,6 +44,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
       : run.run.outcome === null && "what users saw is only known up to the moment when the run stopped",
     ...losses.map(({ text }) => text),
     ...harms.map((harm) => troubleOf(harm, run)),
+    ...harms.map(failedPublishes),
     ...splitRoles(run),
     ...(haveCallersFailed(run) ? callers : []),
     ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
@@ -50,6 +52,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     failedLoad(run),
     ...kept.map(({ text }) => text),
     ...callers,
+    ...injectedIntoRequests(run),
     ...slosThat("held"),
     ...run.slos.map((slo) => blockedInWords(slo, run)),
     killedPods(run),
@@ -144,8 +147,24 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
     // A probe that was blind for much of the time has not shown that all was well.
     if (unknown > sent / 4)
       return `${whose}${count(sent, "check")} succeeded and none failed, but ${unknown} gave no result`;
-    return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}`;
+    const slowestMs = Math.max(...same.map(({ probe }) => slowestRequestMs(probe)));
+    const slowest = slowestMs > 0 ? `, but the slowest took ${roughTime(slowestMs)}` : "";
+    return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}${slowest}`;
   });
+}
+
+function failedPublishes(harm: Harm): string | undefined {
+  const { publishes } = harm.probe;
+  return publishes && labelled(harm, `${publishes.failed} of ${publishes.sent} events could not be published`);
+}
+
+/** Retries can hide such a fault from the probes. Its own check shows that there was something to hide. */
+function injectedIntoRequests(run: RunFacts): string[] {
+  return run.faults.flatMap(({ kind, effect }) =>
+    faultTraits(kind, run).failsRequests && effect?.value === "seen"
+      ? effect.saw.map((saw) => `the check of the fault found: ${saw}`)
+      : [],
+  );
 }
 
 /** Failures and lost writes have lines of their own, and the field Recovery has what did not recover. */

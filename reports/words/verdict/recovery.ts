@@ -8,7 +8,7 @@ import type { RunFacts } from "../../../runner/judging/index.ts";
 import { failuresIn } from "../callers.ts";
 import { absenceInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
-import { actsOf, cleanedUpBy, wasReversed } from "../../data/faults.ts";
+import { actsOf, cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { traitsOf, watchedBy } from "../probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
@@ -23,10 +23,15 @@ const unsteady = "the probes had not passed for long enough";
 export function recoveryField(run: RunFacts): string[] {
   // An injection that the run died in may have been carried out.
   const mayHaveHit = run.run.outcome === null && run.faults.length > 0;
-  if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open)) return [];
+  if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open))
+    return said(
+      run.faults.some((fault) => fault.error !== null && wasReversed(fault, run)) &&
+        "firedrill undid whatever the failed injection had changed",
+    );
   const differences = said(...notRestored(run), ...goneForGood(run), unbalanced(run));
   return said(
     stateOf(run, differences.length > 0 || hasLostData(run)),
+    undoOf(run),
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
@@ -38,6 +43,18 @@ export function recoveryField(run: RunFacts): string[] {
     untilUndo(run),
     ...newSizes(run),
   );
+}
+
+/** Whether the faults are gone, where neither their durations nor the first line shows it. */
+function undoOf(run: RunFacts): Maybe {
+  const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
+  const names = listedInProse([...new Set(reversed.map((fault) => faultName(fault, run)))]);
+  if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified that";
+  if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
+  const isDown = isSeenDown(run);
+  if (reversed.length > 0)
+    return (isDown || reversed.some(({ tookMs }) => tookMs !== undefined)) && `firedrill had undone ${names}`;
+  return isDown && run.faults.some((fault) => plannedAct(fault, run)?.maySurvive) && "the fault has no undo";
 }
 
 function hasLostData({ writes = [], slos }: RunFacts): boolean {

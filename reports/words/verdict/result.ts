@@ -69,7 +69,7 @@ export function resultOf(run: RunFacts): Result {
     case "undone-later":
       return {
         says: "the run could not undo its faults, but they have been undone since",
-        why: [reasonOfEnd(run.run)],
+        why: [`before that clean-up, the run had reported ${reasonOfEnd(run.run)}`],
       };
     case "no-baseline":
       return noBaseline(notBegun[basis.of], run);

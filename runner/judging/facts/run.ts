@@ -149,6 +149,10 @@ export const probeSchema = z.object({
   errors: list(probeError)
     .optional()
     .describe("How its requests or checks failed since the first fault, most frequent first"),
+  publishes: z
+    .object({ sent: number, failed: number })
+    .optional()
+    .describe("The events that it published since the first fault, if some were never acknowledged"),
 });
 
 const asked = { probe: text, target: text.describe("The probe's stream, such as one member of etcd") };

@@ -124,7 +124,7 @@ export default defineFault({
     const what = `${spec.share === "100%" ? "" : `${spec.share} of `}requests${spec.of.length > 0 ? ` for ${spec.of.join(", ")}` : ""}`;
     plan({
       targets: picked.map((pod) => ({ ...podTarget(pod), survives: true })),
-      how: `by ${formatDuration(spec.delay)}`,
+      how: `${what === "requests" ? "" : `only ${what}, `}by ${formatDuration(spec.delay)}`,
       says: `delay ${what} by ${formatDuration(spec.delay)} in ${podNames(picked)} on ${picked.map(({ node }) => node).join(", ")} (undone by removing the delay)`,
       ...(isEveryProxy && { hitsWholeService: true }),
       objections: objections.flatMap((one) => one ?? []),
