@@ -24,7 +24,24 @@ const memoryBytes = 256e6;
 
 /** Bounded by steps rather than time, so that a history gets the same verdict on any machine. */
 export function checkOf(history: EtcdHistory): HistoryCheck {
-  return (firstFaultAt) => ({ findings: checkEtcd(history, stepsBudget()), cost: costOf(history, firstFaultAt) });
+  return (firstFaultAt) => ({
+    findings: checkEtcd(history, stepsBudget()).map((one) => withTimeBeforeFault(one, faultMs(history, firstFaultAt))),
+    cost: costOf(history, firstFaultAt),
+  });
+}
+
+/** The time of the first fault on the history's clock: infinite without a fault, and NaN if the history has no start. */
+function faultMs({ head }: EtcdHistory, firstFaultAt: string | null): number {
+  return firstFaultAt === null ? Infinity : Date.parse(firstFaultAt) - Date.parse(head.startedAt ?? "");
+}
+
+/** Only for linearizability: a watch may miss an event long after the operation that caused it. */
+function withTimeBeforeFault(finding: Finding, faultAtMs: number): Finding {
+  const { check, counterexample } = finding;
+  if (check !== "linearizability" || !counterexample) return finding;
+  const beforeFaultMs = faultAtMs - Math.max(...counterexample.operations.map(({ returnMs }) => returnMs ?? Infinity));
+  const isBefore = beforeFaultMs > 0 && beforeFaultMs < Infinity;
+  return isBefore ? { ...finding, counterexample: { ...counterexample, beforeFaultMs } } : finding;
 }
 
 function stepsBudget(): Budget {
@@ -53,7 +70,7 @@ interface WorkloadCost {
 export function costOf(history: EtcdHistory, firstFaultAt: string | null): WorkloadCost {
   const counts = { ok: 0, failed: 0, ambiguous: 0 };
   const took: number[] = [];
-  const calmMs = firstFaultAt === null ? Infinity : Date.parse(firstFaultAt) - Date.parse(history.head.startedAt ?? "");
+  const calmMs = faultMs(history, firstFaultAt);
   const tookWhileCalm: number[] = [];
   let writes = 0;
   let fromMs = Infinity;

@@ -147,6 +147,7 @@ export const counterexampleSchema = z.object({
   blamed: blameSchema.optional(),
   operations: list(shownOperation),
   stuckAtMs: number.nullable().describe("When the history can't go on, on its own clock; null if time plays no part"),
+  beforeFaultMs: number.optional().describe("How long before the first fault all its operations had returned"),
 });
 
 export const findingSchema = z.object({

@@ -55,7 +55,10 @@ describe("the verdict of a run that ended early", () => {
     const { run, fields } = await ran([powerOff, stop], { weather: { ...fair, denied: "stop" } });
     assert.equal(run.verdict.exitCode, 5);
     assert.match(fields.fault![0]!, /peer-1 .*for 3(\.\d)? s, starting at/);
-    assert.match(fields.fault![1]!, /^fault “stop” could not be injected; it may have hit etcd member peer-4/);
+    assert.match(
+      fields.fault![1]!,
+      /^fault “stop” \(instance-stop\) could not be injected; it may have hit etcd member peer-4/,
+    );
   });
 
   it("has that time after Ctrl-C", async () => {

@@ -1,4 +1,5 @@
 // The field Cause: why the run has its verdict, in the platform's own words where it gave any.
+import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { causeInWords } from "../causes.ts";
 import { reasonOfEnd } from "../endings.ts";
@@ -37,6 +38,7 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
     ...(doubts ? [] : missingEffects(run)),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).why),
     cause && causeInWords(cause),
+    violationBeforeFault(run),
     error,
     ...baselineErrors(run),
     ...(run.verdict.remedies ?? []).map((remedy) => `firedrill's guess: ${remedy.cause}`),
@@ -62,6 +64,14 @@ function missingEffects(run: RunFacts): Maybe[] {
       act.effect.saw.length > 0 &&
       `the check of ${faultName(act, run)} found: ${effectOf(act, act.effect)}`,
   );
+}
+
+/** Nobody should look for the cause of such a violation in the fault. */
+function violationBeforeFault({ consistency = [] }: RunFacts): Maybe {
+  const [ms] = consistency.flatMap(({ findings }) =>
+    findings.flatMap((one) => one.counterexample?.beforeFaultMs ?? []),
+  );
+  return ms !== undefined && `etcd was already inconsistent ${roughTime(ms)} before the fault`;
 }
 
 /** A failed undo says how to do it by hand. */

@@ -14,9 +14,10 @@ interface DataClause {
 
 export function dataOf(run: RunFacts): DataClause[] {
   const isDurable = run.slos.some((slo) =>
-    slo.verdict === "held" && slo.form === "consistent"
+    slo.form === "consistent"
       ? run.consistency?.some(
-          (one) => one.probe === slo.probe && one.findings.some(({ check }) => check === "durability"),
+          ({ probe, findings }) =>
+            probe === slo.probe && findings.some(({ check, verdict }) => check === "durability" && verdict === "held"),
         )
       : slo.verdict === "held" && slo.form === "always" && !partOf(slo) && traitsOf(slo.probe, run).provesDurability,
   );

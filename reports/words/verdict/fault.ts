@@ -34,7 +34,7 @@ export function faultField(run: RunFacts): string[] {
 function attemptOf(fault: FaultFacts, run: RunFacts): string {
   const { who } = subjectOf(mainTargets([fault]), fault, run);
   const end = fault.error === null ? "was being injected when the run ended" : "could not be injected";
-  return `fault “${fault.id}” ${end}; it may have ${who ? `hit ${who}` : "taken effect"}`;
+  return `${genericName(fault.id, fault, run)} ${end}; it may have ${who ? `hit ${who}` : "taken effect"}`;
 }
 
 /** A time or a duration that is known this closely is given as one figure. */
@@ -64,14 +64,21 @@ function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts[
   );
 }
 
+/** `fault “zone” (zone-partition)`, or with the command that it runs. */
+function genericName(id: string, fault: FaultFacts, run: RunFacts): string {
+  const runs = plannedAct(fault, run)?.runs;
+  const what = runs === undefined ? fault.kind : `the command “${truncated(runs, maxCommandLength)}”`;
+  return `${"to" in fault ? "step" : "fault"} “${id}” (${what})`;
+}
+
 function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string {
   const [first] = steps as [FaultFacts];
   const targets = mainTargets(steps);
   const { who, isOne } = subjectOf(targets, first, run);
   const at = startOf(first, run);
   const planned = plannedAct(first, run);
-  const [noun, given] = "to" in first ? ["step", "run"] : ["fault", "injected"];
-  const generic = `${noun} “${id}” (${planned?.runs === undefined ? first.kind : `the command “${truncated(planned.runs, maxCommandLength)}”`})`;
+  const given = "to" in first ? "run" : "injected";
+  const generic = genericName(id, first, run);
   const attempt = (on: string): string =>
     `${generic} was attempted${on && ` on ${on}`} at ${timeOf(run, first.intentMs)} UTC`;
   if (steps.every(({ effect }) => effect?.value === "hit-nothing")) {
@@ -224,8 +231,13 @@ function nounOf(targets: readonly Target[]): string {
   return first.external?.noun ?? nouns[first.kind];
 }
 
-function wasLeader({ name }: Target, { id }: FaultFacts, { waterfall, elections = [] }: RunFacts): boolean {
+function wasLeader({ name }: Target, fault: FaultFacts, run: RunFacts): boolean {
+  const { id, intentMs } = fault;
+  const { waterfall, elections = [] } = run;
   return (
+    // The selection is made again right before the injection.
+    run.scenario.faults.some((spec) => spec.id === idInDrill(fault) && spec.select?.leader === true) ||
+    run.leader.some(({ leader, fromMs, toMs }) => leader === name && fromMs <= intentMs && intentMs <= toMs) ||
     elections.some(({ fault, from }) => fault === id && from === name) ||
     waterfall.some(
       ({ fault, target, steps }) =>

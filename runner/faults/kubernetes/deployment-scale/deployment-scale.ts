@@ -166,6 +166,7 @@ export default defineFault({
       ...(spec.to === 0 && { hitsWholeService: true as const }),
       says: `scale ${picked.map(({ ref, namespace, desired }) => `${ref} in ${namespace} from ${desired}`).join(", ")} to ${spec.to} (undone by restoring the original count)`,
       participle: `scaled to ${spec.to}`,
+      ...(picked.length === 1 && { how: `from ${count(picked[0]!.desired, "replica")}` }),
       objections: [
         ...(changed.length > 0
           ? []

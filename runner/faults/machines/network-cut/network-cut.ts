@@ -86,6 +86,7 @@ if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
+  how: ({ peerNames = "everything", direction }) => `from ${peerNames}, ${ways[direction]}`,
   describe: ({ peerNames = "everything but the SSH connection of firedrill", direction, ports }, names) =>
     `cut ${names} off from ${peerNames}${ports ? ` on port ${ports.join(", ")}` : ""} (${ways[direction]}; undone by removing the rules, which the machine does itself if necessary)`,
 });

@@ -78,7 +78,11 @@ export class MemberWatch {
     if (lasting.some(({ isUnsure }) => !isUnsure) || (!wasHealthy && state.servedMs === undefined)) return false;
     if (!state.isKnocking) this.#knock(member, state);
     if (state.isConnected !== true) return false;
-    if (lasting[0]) this.#listUntested(member, `it took no writes, but fault ${lasting[0].fault} may have hit it`);
+    if (lasting[0])
+      this.#listUntested(
+        member,
+        `it took no writes for a time, which is no outage, as fault ${lasting[0].fault} may have hit it`,
+      );
     return lasting.length === 0;
   }
 

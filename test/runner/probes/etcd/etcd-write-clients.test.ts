@@ -113,7 +113,10 @@ describe("etcd-write, while one member takes no writes", () => {
     });
 
   for (const [why, circumstances] of [
-    ["it took no writes, but fault f may have hit it", { absence: { ...undone, isUnsure: true } }],
+    [
+      "it took no writes for a time, which is no outage, as fault f may have hit it",
+      { absence: { ...undone, isUnsure: true } },
+    ],
     ["it took no writes, which is no outage with hedge", { settings: { hedge: 200 } }],
     ["no healthy voting member was identified there at the start", { wasHealthy: false }],
   ] as const)
