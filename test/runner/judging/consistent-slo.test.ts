@@ -57,6 +57,15 @@ describe("an SLO on etcd's consistency", () => {
     assert.ok(verdictText(run.verdict).includes(cause), verdictText(run.verdict));
   });
 
+  it("says so if the operations that show it had returned before the fault", () => {
+    const stale: HistoryRecord = { c: 1, m: "b", t: [6, 7], op: "get", k: "x", kv: null, r: 1 };
+    const faultAt = Date.parse(judged(honest).run.run.firstFaultAt!);
+    const startedBefore = (ms: number): string =>
+      verdictText(judged([...honest, stale], { startedAt: new Date(faultAt - ms).toISOString() }).run.verdict);
+    assert.match(startedBefore(2_007), /^Cause: etcd was already inconsistent 2 s before the fault$/m);
+    assert.doesNotMatch(startedBefore(5), /already inconsistent/);
+  });
+
   describe("after a read with a lower revision than another member's answer", () => {
     const ahead: HistoryRecord = { c: 1, m: "a", t: [6, 7], op: "get", k: "y", kv: null, r: 9 };
     const read: HistoryRecord = { c: 2, m: "b", t: [8, 9], op: "get", k: "y", kv: null, r: 2 };
