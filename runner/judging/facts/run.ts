@@ -8,6 +8,7 @@ import {
   failedLogin,
   runNotes,
 } from "../../journal/index.ts";
+import { publishesSchema } from "./publishes.ts";
 
 export const instant = number.describe(
   "Milliseconds from the first fault, or from the start of the run if no fault was injected",
@@ -149,10 +150,7 @@ export const probeSchema = z.object({
   errors: list(probeError)
     .optional()
     .describe("How its requests or checks failed since the first fault, most frequent first"),
-  publishes: z
-    .object({ sent: number, failed: number })
-    .optional()
-    .describe("The events that it published since the first fault, if some were never acknowledged"),
+  publishes: publishesSchema,
 });
 
 const asked = { probe: text, target: text.describe("The probe's stream, such as one member of etcd") };
