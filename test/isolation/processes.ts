@@ -33,7 +33,16 @@ export function markProcesses(): void {
   mark = new RegExp(`^Max file locks +${process.pid} `, "m");
 }
 
-const commandOf = (pid: number): string => (readProc(`/proc/${pid}/cmdline`) ?? "").replaceAll(/[\0\s]+/g, " ").trim();
+/** `spawn` returns while the kernel is still loading the program, and until that ends the command line is empty. */
+function commandOf(ref: ProcessRef): string {
+  const read = (): string => (readProc(`/proc/${ref.pid}/cmdline`) ?? "").replaceAll(/[\0\s]+/g, " ").trim();
+  const deadline = performance.now() + graceMs;
+  let command = read();
+  for (; command === "" && isAlive(ref) && performance.now() < deadline; command = read())
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+  return command;
+}
+
 const parentOf = (pid: number): number => Number(/^PPid:\s+(\d+)/m.exec(readProc(`/proc/${pid}/status`) ?? "")?.[1]);
 
 /** Our running processes. New ones are given this life, unless they belong to an older one, as a server's workers do. */
@@ -56,9 +65,9 @@ function scan(life: Life): Started[] {
   };
   const ours = [...running].flatMap((pid) => lookAt(pid) ?? []);
   for (const started of ours) {
-    if (started.life !== "test") started.command ||= commandOf(started.pid);
+    if (started.life !== "test") started.command ||= commandOf(started);
     else if (ended.length > 0) {
-      const command = commandOf(started.pid);
+      const command = commandOf(started);
       const earlier = ended.findIndex((one) => one.command === command);
       if (earlier >= 0) Object.assign(started, { command, life: ended.splice(earlier, 1)[0]!.life });
     }
@@ -78,7 +87,7 @@ export async function startShared<T>(start: () => Promise<T>): Promise<T> {
     return await start();
   } finally {
     for (const started of scan("test"))
-      if (!before.has(started)) Object.assign(started, { life: "process", command: commandOf(started.pid) });
+      if (!before.has(started)) Object.assign(started, { life: "process", command: commandOf(started) });
   }
 }
 
@@ -89,7 +98,7 @@ export async function endLeftProcesses(life: "test" | "tests"): Promise<string |
   let left = findLeft();
   for (; left.length > 0 && performance.now() < deadline; left = findLeft()) await wait(20);
   if (left.length === 0) return undefined;
-  const names = left.map(({ pid }) => `\n  ${pid} ${commandOf(pid).slice(0, 300)}`);
+  const names = left.map((one) => `\n  ${one.pid} ${commandOf(one).slice(0, 300)}`);
   for (const killBy = performance.now() + graceMs; left.length > 0 && performance.now() < killBy; left = findLeft()) {
     for (const { pid } of left) kill(pid);
     await wait(20);
