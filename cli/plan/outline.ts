@@ -11,7 +11,8 @@ export function sloLines({ slos, probes }: Scenario): string[] {
   return slos.map((slo) => {
     const form = formOf(slo);
     const limit = objectiveOf({ form, slo, counts: "answers", noun: "record" }, runsOnce(probes[slo.probe]));
-    return `"${slo.name}": ${limit} (probe ${slo.probe})`;
+    const isTimedFromFault = form === "recoversWithin" && !slo.from && !runsOnce(probes[slo.probe]);
+    return `"${slo.name}": ${limit}${isTimedFromFault ? " of a fault's start" : ""} (probe ${slo.probe})`;
   });
 }
 

@@ -6,6 +6,7 @@ import { countOf, stored } from "../nouns.ts";
 import { traitsOf } from "../probes.ts";
 import { said, was } from "../sentences.ts";
 import { partOf } from "../slos.ts";
+import { harmOf } from "./harm.ts";
 
 interface DataClause {
   readonly text: string;
@@ -19,7 +20,10 @@ export function dataOf(run: RunFacts): DataClause[] {
           ({ probe, findings }) =>
             probe === slo.probe && findings.some(({ check, verdict }) => check === "durability" && verdict === "held"),
         )
-      : slo.verdict === "held" && slo.form === "always" && !partOf(slo) && traitsOf(slo.probe, run).provesDurability,
+      : slo.verdict === "held" &&
+        !partOf(slo) &&
+        traitsOf(slo.probe, run).provesDurability &&
+        harmOf(slo.probe, run).bad === 0,
   );
   const events = run.slos.flatMap((slo) =>
     slo.verdict === "held" && !slo.noun && (slo.measure.code === "lost" || slo.measure.code === "time-lost")

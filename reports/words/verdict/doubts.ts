@@ -93,8 +93,12 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
         says: `${isSeenDown(run) ? "not everything had recovered" : "the recovery was still not confirmed"} ${roughTime(doubt.afterMs, "down")} after the ${run.measured ? "start" : "fault"}`,
         why:
           doubt.unsteady &&
+          !isSeenDown(run) &&
           run.notes.some(({ fact }) => fact.code === "stalls") &&
-          "firedrill itself stalled, which may be why it saw no steady recovery",
+          "firedrill's guess: its own machine stalled, which kept it from seeing a steady recovery",
+        next:
+          run.run.ending?.code === "recovery-timeout" &&
+          `the run waited ${time(run.run.ending.timeoutMs)} for the recovery; to wait longer, raise --recovery-timeout`,
       };
     case "no-failover":
       return missedFailover(doubt, run);

@@ -77,18 +77,22 @@ export function harmInWords(harm: Harm): string {
 /** Users notice answers that take this many times as long as usual, and this much longer, if that goes on for a while. */
 const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
 
+/** The slices of each stream in which answers were noticeably slower than before the fault. */
+export function slowSpells({ streams }: JudgedProbe) {
+  return streams.flatMap(({ latency }) => {
+    const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
+    const slow = slices.filter(
+      ({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= noticeable.byMs,
+    );
+    const forMs = slow.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+    if (forMs < noticeable.forMs) return [];
+    return { usualMs, forMs, peakMs: Math.max(...slow.map(({ p50 }) => p50)), endMs: slow.at(-1)!.toMs };
+  });
+}
+
 /** Undefined unless answers were noticeably slower than before the fault, and nothing worse happened. */
 export function slownessInWords({ probe, bad, longest }: Harm): string | undefined {
-  const [worst] = probe.streams
-    .flatMap(({ latency }) => {
-      const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
-      const slow = slices.filter(
-        ({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= noticeable.byMs,
-      );
-      const forMs = slow.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-      return forMs >= noticeable.forMs ? { usualMs, forMs, peakMs: Math.max(...slow.map(({ p50 }) => p50)) } : [];
-    })
-    .toSorted((a, b) => b.peakMs - a.peakMs);
+  const [worst] = slowSpells(probe).toSorted((a, b) => b.peakMs - a.peakMs);
   // One slow answer is also measured as a stall of its own length.
   if (!worst || bad > 0 || (longest && longest.lengthMs > 2 * worst.peakMs)) return undefined;
   return `answers were slow for about ${roughTime(worst.forMs)}, but none failed: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;

@@ -26,7 +26,7 @@ import {
 import { sloClause } from "./slo.ts";
 
 /**
- * The worst first: lost data, failures, the other SLOs that were broken, and then what went well.
+ * What users saw comes first, even if it was nothing: lost data, then their requests, then the other broken SLOs.
  *
  * @param decisive the SLO that the sentence is about
  */
@@ -47,9 +47,9 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     ...harms.map(failedPublishes),
     ...splitRoles(run),
     ...(haveCallersFailed(run) ? callers : []),
-    ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
     ...unharmed(harms, run),
     failedLoad(run),
+    ...slosThat("broken").map((clause) => `${decisive ? "also broken" : "SLO broken"}: ${clause}`),
     ...kept.map(({ text }) => text),
     ...callers,
     ...injectedIntoRequests(run),
@@ -146,7 +146,7 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
     const unknown = same.flatMap(({ probe }) => probe.streams).reduce((sum, stream) => sum + stream.unknown, 0);
     // A probe that was blind for much of the time has not shown that all was well.
     if (unknown > sent / 4)
-      return `${whose}${count(sent, "check")} succeeded and none failed, but ${unknown} gave no result`;
+      return `${whose}${fine} as far as is known: ${count(sent, "check")} succeeded, but ${unknown} gave no result`;
     const slowestMs = Math.max(...same.map(({ probe }) => slowestRequestMs(probe)));
     const slowest = slowestMs > 0 ? `, but the slowest took ${roughTime(slowestMs)}` : "";
     return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}${slowest}`;

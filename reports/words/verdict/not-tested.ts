@@ -143,7 +143,7 @@ const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | 
   leader: (names) => `whether ${names} needs a leader`,
   replicas: (names) => `whether the replicas of ${names} are in sync`,
   controllers: (names) => `whether ${names} rejoined the controllers' quorum`,
-  reach: (names) => `whether any SLO depends on ${names}`,
+  reach: (names) => `whether the probes use ${names}`,
 };
 
 const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
@@ -165,7 +165,7 @@ export function uncheckedInWords({ verdict, run, callers }: RunFacts): string[] 
       return `${listed(quoted, 3)}, as no fault hit what ${names.length > 1 ? "these SLOs watch" : "this SLO watches"}`;
     }
     const subject = subjects[code](listed(names, 3));
-    if (code === "reach") return `${subject}, as no probe failed`;
+    if (code === "reach") return `${subject} at all, as they did not notice the fault`;
     if (code === "leader") return `${subject} (${one.why ?? `grant ${one.right!}`})`;
     return `${subject} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
   });

@@ -15,6 +15,7 @@ import { whyNotReplaced } from "../recoveries.ts";
 import { scalingInWords, scalingLines } from "../scaling.ts";
 import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
 import { lengthInWords } from "../times.ts";
+import { slowSpells } from "./harm.ts";
 
 const maxMissing = 2;
 const unsteady = "the probes had not passed for long enough";
@@ -28,7 +29,7 @@ export function recoveryField(run: RunFacts): string[] {
       run.faults.some((fault) => fault.error !== null && wasReversed(fault, run)) &&
         "firedrill undid whatever the failed injection had changed",
     );
-  const differences = said(...notRestored(run), ...goneForGood(run), unbalanced(run));
+  const differences = said(...notRestored(run), slowAfterwards(run), ...goneForGood(run), unbalanced(run));
   return said(
     stateOf(run, differences.length > 0 || hasLostData(run)),
     undoOf(run),
@@ -91,16 +92,17 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
     return "the real calls had stopped failing when the run ended";
   if (!after)
     return `not needed: ${hasDifferences ? "nothing else" : "nothing"} was seen to go down${run.faults.some((fault) => wasReversed(fault, run)) && !run.measured ? ", and the fault was undone" : ""}`;
-  const since = run.measured
-    ? "the start"
-    : run.faults.length > 1
-      ? "the first fault"
-      : wasReversed(run.faults[0]!, run)
-        ? `the ${run.faults[0]!.surge ? "surge" : "fault"} began`
-        : "the fault";
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
-  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${since}`;
+  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${startOf(run)}`;
+}
+
+/** The moment from which the times of a recovery are counted. */
+function startOf(run: RunFacts): string {
+  const [first, ...later] = run.faults;
+  if (run.measured || !first) return "the start";
+  if (later.length > 0) return "the first fault";
+  return wasReversed(first, run) ? `the ${first.surge ? "surge" : "fault"} began` : "the fault";
 }
 
 /** The probes that have to pass in the end. */
@@ -187,8 +189,9 @@ function failingAtEnd(run: RunFacts): Maybe[] {
   const stillBad = verdict.basis.code === "ended-early" ? (verdict.basis.stillBad ?? []) : [];
   return watchedProbes(run).map(({ name, streams }) => {
     const { still, label } = watchedBy(name, run);
-    if (streams.some((one) => stillBad.includes(one.name) || one.outages.some(({ end, late }) => !end && !late)))
-      return `${still}${aside(label)}`;
+    const open = streams.flatMap(({ outages }) => outages).find(({ end, late }) => !end && !late);
+    if (open) return `${still} (probe ${name} reported “${open.why}”)`;
+    if (streams.some((one) => stillBad.includes(one.name))) return `${still}${aside(label)}`;
     const isUnsteady =
       about.ending?.code === "recovery-timeout" ||
       slos.some(({ probe, basis }) => probe === name && basis.code === "not-recovered" && !basis.untilSurgeEnd);
@@ -217,6 +220,15 @@ function recoveredAfter(run: RunFacts): Bar | undefined {
     undone && !surge && healedWithinMs === undefined && !effect?.over ? exactly(undone.atMs) : [],
   );
   return [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
+}
+
+/** Slow answers are no outage, but users notice them, so it is not over while they go on. */
+function slowAfterwards(run: RunFacts): Maybe {
+  const endMs = Math.max(0, ...watchedProbes(run).flatMap((probe) => slowSpells(probe).map((spell) => spell.endMs)));
+  if (run.run.outcome !== "finished" || endMs <= (recoveredAfter(run)?.max ?? 0) + settlesMs) return undefined;
+  return run.run.endMs - endMs < settlesMs
+    ? "answers were still slow when the run ended"
+    : `answers were as fast as before ${roughTime(endMs, "up")} after ${startOf(run)}`;
 }
 
 function notRestored(run: RunFacts): string[] {

@@ -145,7 +145,7 @@ describe("the cause of a broken SLO", () => {
       told,
       undone: true,
     });
-    expectCause("peer-7 still does not answer after the undo", {
+    expectCause("peer-7 still does not answer firedrill's checks after the undo", {
       targets: cutOff.slice(0, 1),
       told,
       undone: true,
