@@ -9,7 +9,8 @@ import {
   isSelected,
   isUndecided,
   isWeakness,
-  strengthWords,
+  strengthLabel,
+  strengthMeanings,
   surveyAlarm,
   surveyHeadline,
   surveyTitle,
@@ -107,7 +108,7 @@ function causeCounts(findings: readonly ServiceFinding[]): Content {
 function dependencies(result: SurveyResult): Content {
   const edges = edgesOf(result);
   if (edges.length === 0) return html`<p>${surveyWords.noDependencies(result)}</p>`;
-  return html`<ul class="legend edges" aria-label="legend">${Object.entries(strengthWords).map(([strength, { label, meaning }]) => html`<li><i class="${strength}"></i><span><b>${label}</b>: ${meaning}</span></li>`)}</ul>
+  return html`<ul class="legend edges" aria-label="legend">${Object.entries(strengthMeanings).map(([strength, meaning]) => html`<li><i class="${strength}"></i><span><b>${strengthLabel(strength)}</b>: ${meaning}</span></li>`)}</ul>
 ${graphMarkup(edges)}${notes([surveyWords.openNode])}${dependencyTable(result)}`;
 }
 

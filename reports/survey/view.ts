@@ -11,7 +11,6 @@ import type {
 import { byName, listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { clauses } from "../words/sentences.ts";
 import { causeWords } from "../words/survey-causes.ts";
 import { askedLines, failedRequests, measureNotes, shallowEvidence } from "../words/survey-requests.ts";
 import {
@@ -26,7 +25,8 @@ import {
   isWeakness,
   serviceDetail,
   skipWords,
-  strengthWords,
+  strengthLabel,
+  strengthMeanings,
   surveyWords,
   symptom,
   unexplainedWords,
@@ -139,7 +139,7 @@ export function resultGrids(result: SurveyResult, explained: readonly CellFindin
         ...own.map(({ name }) => name),
       ],
       notes: own.map(({ name, strength, cell, start }) => ({
-        text: `${broken.has(cell) || broken.has(start?.cell) ? "✗ " : ""}${name} (${strengthWords[strength].label})`,
+        text: `${broken.has(cell) || broken.has(start?.cell) ? "✗ " : ""}${name} (${strengthLabel(strength)})`,
         look: strength,
         href: `#${anchorOf("service", id)}`,
       })),
@@ -223,7 +223,7 @@ function withCause(
     summary: `${symptom(service, cells)}: ${words.cause}.`,
     evidence: [words.evidence],
     steps: [
-      { label: "fix", advice: clauses(words.fix, words.warning), commands },
+      { label: "fix", advice: words.fix, commands },
       ...manifest.map(({ object, yaml }): Step => ({
         label: "yaml",
         commands: `# ${object}\n${yaml}`.trimEnd().split("\n"),
@@ -296,7 +296,7 @@ export function skipsOf(plan: SurveyPlan, maxNames = 6): CellFinding[] {
 /** Hard ones first, and none that `--only` left out. */
 export function dependenciesOf({ dependencies = [], cells }: SurveyResult): Dependency[] {
   const leftOut = new Set(cells.filter((cell) => !isSelected(cell)).map(({ id }) => id));
-  const order = Object.keys(strengthWords);
+  const order = Object.keys(strengthMeanings);
   return dependencies
     .filter(({ cell, start }) => !leftOut.has(cell) || (start !== undefined && !leftOut.has(start.cell)))
     .sort((a, b) => order.indexOf(a.strength) - order.indexOf(b.strength));
@@ -324,7 +324,7 @@ export function edgesOf(result: SurveyResult): GraphEdge[] {
       from: nodeOf(service),
       to: provider === undefined ? nodeOf(name, to.service ?? "") : nodeOf(provider),
       strength,
-      label: strengthWords[strength].label,
+      label: strengthLabel(strength),
       facts: dependencyFacts(dependency),
       href: reports.get(cell),
     };

@@ -5,13 +5,11 @@ import { said, type Maybe } from "./sentences.ts";
 export function ranBy({ by }: Pick<TestedRun, "by">): string {
   if (by === null) return "not recorded";
   const { user, host, ci, aws, kubernetes } = by;
-  return [
+  return said(
     `${user} on ${host}${ci ? `, ${ci.name}${ci.job === undefined ? "" : ` job ${ci.job}`}` : ""} (self-reported)`,
-    aws !== undefined && `AWS ${aws}`,
-    kubernetes !== undefined && `Kubernetes ${kubernetes}`,
-  ]
-    .filter(Boolean)
-    .join(", ");
+    aws && `AWS ${aws}`,
+    kubernetes && `Kubernetes ${kubernetes}`,
+  ).join(", ");
 }
 
 export function approvedBy({ approval, planHash }: Pick<TestedRun, "approval" | "planHash">): string {
@@ -25,16 +23,16 @@ export function drillFileOf({ drillFile }: Pick<TestedRun, "drillFile">): string
   return `${path}${commit === undefined ? ", not committed" : ` at ${commit}`}${changed === true ? ", changed since that commit" : ""}`;
 }
 
+const proofWords = {
+  signature: "unchanged since it was signed",
+  hashes: "its hashes match; not signed",
+  none: "no signature and no hashes: it can't be verified",
+};
+
 export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, "record">): string {
   if (changes.length > 0) return `CHANGED: ${changes.join("; ")}`;
-  switch (proof) {
-    case "signature":
-      return `signed by ${signature?.signer ?? signature?.key ?? "a key"}${signature?.expired ? ", whose key has since expired" : ""}`;
-    case "hashes":
-      return "its hashes match; not signed";
-    case "none":
-      return "no hashes, not signed";
-  }
+  if (proof !== "signature") return proofWords[proof];
+  return `signed by ${signature?.signer ?? signature?.key ?? "a key"}${signature?.expired ? ", whose key has since expired" : ""}`;
 }
 
 export const stateWords: Readonly<Record<WeaknessFound["state"], string>> = {
@@ -153,16 +151,11 @@ export function verifiedText(
   { run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun,
   folder: string,
 ): string {
-  const whole = {
-    signature: "unchanged since it was signed",
-    hashes: "its hashes match",
-    none: "no signature and no hashes: it can't be verified",
-  }[proof];
   const signer =
     signature &&
     `signed up to line ${signature.lines} by ${signature.signer === null ? "the key" : `${signature.signer}, key`} ${signature.key}`;
   return [
-    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : whole} (${lines} lines)`,
+    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : proofWords[proof]} (${lines} lines)`,
     ...changes.map((change) => `  ${change}`),
     ...(signer === null ? [] : [`  ${signer}`]),
     ...receipts.map((receipt) => `  up to line ${receipt.lines} it matches the receipt ${receipt.from}`),

@@ -31,7 +31,9 @@ export function obstacleText(
   return texts[code] + aside(detail);
 }
 
-const remedies: Readonly<Record<ScalingObstacle["code"], (scaling: ScalingFacts) => string>> = {
+type Remedy = (scaling: Pick<ScalingFacts, "autoscaler" | "namespace">) => string;
+
+export const scalingRemedies: Readonly<Record<ScalingObstacle["code"], Remedy>> = {
   paused: ({ autoscaler }) => `remove the annotation that pauses ${autoscaler}`,
   fallback: ({ autoscaler }) => `check the triggers of ${autoscaler}`,
   "unread-metric": ({ autoscaler }) => `check the source of each metric of ${autoscaler}`,
@@ -81,7 +83,7 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
     why: stoppedBy
       ? obstacleText(stoppedBy, scaling)
       : delayedBy && `scaling was held up for a time: ${obstacleText(delayedBy, scaling)}`,
-    next: stoppedBy && remedies[stoppedBy.code](scaling),
+    next: stoppedBy && scalingRemedies[stoppedBy.code](scaling),
   };
   const untested = (why: string): ScalingClauses => ({
     ...(stoppedBy && obstacle),

@@ -2,7 +2,8 @@ import type { Cause } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import { clauses } from "./sentences.ts";
-import { scalingCauseWords } from "./survey-scaling.ts";
+import { obstacleText } from "./scaling.ts";
+import { remedyFor } from "./survey-scaling.ts";
 
 /** Each is a clause without a full stop. */
 interface CauseWords {
@@ -13,16 +14,14 @@ interface CauseWords {
   readonly evidence: string;
   /** What the fix's commands do; if there are none, what the user has to do. */
   readonly fix: string;
-  /** What else the fix needs, or why it won't last. */
-  readonly warning?: string;
 }
-
-export const noCauseFound = "no cause was found";
 
 /** @param isSuspected no cell gave it a clear majority of the evidence */
 export function causeWords(cause: Cause, isSuspected = cause.suspected === true): CauseWords {
   const { overwrittenBy: by, needs = [], isJoint, commands } = cause.fix;
-  const warning = clauses(
+  const words = diagnosisWords(cause);
+  const fix = clauses(
+    words.fix,
     isJoint &&
       (commands.length > 0
         ? "the command also fixes the other cause"
@@ -30,15 +29,7 @@ export function causeWords(cause: Cause, isSuspected = cause.suspected === true)
     ...needs.map((need) => conditions[need]),
     by && `${managers[by.kind]} ${by.name} will overwrite this, so make the same change there`,
   );
-  const words = diagnosisWords(cause);
-  return {
-    ...words,
-    ...(isSuspected && {
-      cause: `one suspect is that ${words.cause}`,
-      evidence: `${words.evidence}, but that doesn't prove it`,
-    }),
-    ...(warning !== "" && { warning }),
-  };
+  return { ...words, fix, cause: isSuspected ? `it is suspected, but not proven, that ${words.cause}` : words.cause };
 }
 
 const conditions = {
@@ -56,8 +47,8 @@ const stateSigns = {
   unknown: "it isn't known to be a web service",
 };
 
-const mayHoldState = (sign: keyof typeof stateSigns): string => `${stateSigns[sign]}, and may hold state`;
-const careful = ({ fix: { state } }: Cause, so: string) => state && `${mayHoldState(state)}, so ${so}`;
+const careful = ({ fix: { state } }: Cause, so: string) =>
+  state && `${stateSigns[state]}, and may hold state, so ${so}`;
 
 /** How some servers are made to finish their requests, by the name of their process. */
 const drainHints: Readonly<Record<string, string>> = {
@@ -99,9 +90,6 @@ const alsoSleep = ({ lacksPreStop, killedAfterSeconds }: Shutdown): string | fal
   killedAfterSeconds !== undefined &&
   "add a preStop sleep of 5 s too, or it will then stop listening too early";
 
-const lacksPath = ({ fix }: Cause): string | false =>
-  !fix.manifest && "firedrill can only write one for a path that answers with 2xx, which the setting path names";
-
 function hookOf({ hookFailed, sleepSeconds }: Extract<Cause, { code: "no-prestop" }>): string {
   if (hookFailed) return "a preStop hook that failed";
   return sleepSeconds === undefined ? "no preStop hook" : `a preStop sleep of only ${sleepSeconds} s`;
@@ -109,8 +97,8 @@ function hookOf({ hookFailed, sleepSeconds }: Extract<Cause, { code: "no-prestop
 
 const blindProbes = {
   none: "no readiness probe",
-  tcp: "only a TCP probe, which a frozen process passes",
-  other: "a probe that kept passing",
+  tcp: "only a TCP probe, which passes without an answer",
+  other: "a readiness probe that passed meanwhile",
 };
 
 const callersToo =
@@ -121,13 +109,6 @@ const managers = {
   argocd: "the Argo CD application",
   flux: "the Flux Kustomization",
   operator: "the operator of",
-};
-
-const pins = {
-  nodeSelector: "its nodeSelector",
-  nodeName: "its nodeName",
-  affinity: "its affinity",
-  volumes: "its volumes",
 };
 
 function diagnosisWords(cause: Cause): CauseWords {
@@ -182,18 +163,16 @@ function diagnosisWords(cause: Cause): CauseWords {
             : "make the grace period longer than the sleep",
       };
     case "slow-start-tcp-probe":
-      return {
-        label: "slow start behind TCP probe",
-        cause: "its new pods pass their TCP probe while they are still starting",
-        evidence: `requests failed for ${roughTime(cause.forMs)} after ${count(cause.pods, "new pod")} became ready, and the probe of container ${cause.container} only connects`,
-        fix: clauses("let a probe make a request, which only a pod that has started can answer", lacksPath(cause)),
-      };
     case "ready-before-listening":
       return {
-        label: "ready before listening",
+        label: "ready too early",
         cause: "its new pods get requests before they can answer",
-        evidence: `requests failed for ${roughTime(cause.forMs)} after ${count(cause.pods, "new pod")} became ready, and container ${cause.container} has ${cause.probe === "none" ? "no readiness probe" : "a readiness probe that checks something else"}`,
-        fix: clauses("add a probe that waits until it answers what clients request", lacksPath(cause)),
+        evidence: `requests failed for ${roughTime(cause.forMs)} after ${count(cause.pods, "new pod")} became ready, and container ${cause.container} has ${blindProbes["probe" in cause ? cause.probe : "tcp"]}`,
+        fix: clauses(
+          "use a probe that waits until the pod answers what clients request",
+          !cause.fix.manifest &&
+            "firedrill can only write one for a path that answers with 2xx, which the setting path names",
+        ),
       };
     case "overloaded":
       return {
@@ -215,15 +194,17 @@ function diagnosisWords(cause: Cause): CauseWords {
         label: "one replica",
         cause: "it has only one replica",
         evidence: `no other pod can take the requests${cause.autoscaler === undefined ? "" : `, as the autoscaler ${cause.autoscaler} has a minimum of 1`}`,
-        fix: cause.fix.state
-          ? `${mayHoldState(cause.fix.state)}, so don't just scale it: set up replication or leader election first, or accept the outage with the annotation firedrill.dev/exempt`
-          : "run two replicas, if the application keeps no state of its own",
+        fix:
+          careful(
+            cause,
+            "don't just scale it: set up replication or leader election first, or accept the outage with the annotation firedrill.dev/exempt",
+          ) ?? "run two replicas, if the application keeps no state of its own",
       };
     case "one-zone":
       return {
         label: "one zone",
         cause: `all its replicas are in ${cause.zone}`,
-        evidence: `its ${cause.replicas} ready pods run there${cause.pinnedBy ? `, held by ${pins[cause.pinnedBy]}` : ""}`,
+        evidence: `its ${cause.replicas} ready pods run there${cause.pinnedBy ? `, held by its ${cause.pinnedBy}` : ""}`,
         fix:
           cause.pinnedBy === "volumes"
             ? "add a replica with a volume in another zone"
@@ -245,13 +226,8 @@ function diagnosisWords(cause: Cause): CauseWords {
         cause: "no readiness check takes a pod that hangs out of the Service",
         evidence: `requests failed for ${roughTime(cause.forMs)} while the pod counted as ready, and container ${cause.container} has ${blindProbes[cause.probe]}`,
         fix: cause.isPlainTcp
-          ? clauses(
-              "give it an exec readiness probe that waits for an answer in its own protocol, such as pg_isready or redis-cli ping",
-              callersToo,
-            )
-          : cause.probe === "other"
-            ? "let its readiness check also make a request to the application"
-            : "add a readiness probe that makes a request",
+          ? `give it an exec readiness probe that waits for an answer in its own protocol, such as pg_isready or redis-cli ping; ${callersToo}`
+          : "use a readiness probe that makes a request to the application",
       };
     case "budget-blocks":
       return {
@@ -268,7 +244,12 @@ function diagnosisWords(cause: Cause): CauseWords {
         fix: "give the application a health check that calls no dependency, and point the liveness probe at that",
       };
     case "scaling-stopped":
-      return scalingCauseWords(cause);
+      return {
+        label: "scaling stopped",
+        cause: obstacleText(cause.obstacle, cause),
+        evidence: `${cause.autoscaler} got it no further than ${count(cause.peakReady, "ready pod")}`,
+        fix: remedyFor(cause.obstacle.code, cause.autoscaler),
+      };
     case "rollout-stuck":
       return {
         label: "rollout is stuck",

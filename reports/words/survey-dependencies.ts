@@ -1,6 +1,7 @@
 import type { DependencySource, SurveyPlan, SurveyResult, UnreadSource } from "../../runner/campaigns/index.ts";
 import { count, listed } from "../../runner/core/counts.ts";
-import { quoted } from "../../scenarios/shell.ts";
+import { said } from "./sentences.ts";
+import { setOn } from "./survey-requests.ts";
 
 const sources: Readonly<Record<DependencySource, string>> = {
   list: "your list",
@@ -32,7 +33,7 @@ export function unreadSourceNotes({ dependencySearch }: SurveyPlan): string[] {
       (same) =>
         `Dependencies of ${listed(same.map(({ service }) => service))} may be missing, since ${whyUnread(same[0]!)}.`,
     ),
-    `To name them yourself, add --set ${quoted(`${unread[0]!.service}.dependencies=NAME,HOST:PORT`)}.`,
+    `To name them yourself, add ${setOn(unread[0]!.service, "dependencies=NAME,HOST:PORT")}.`,
   ];
 }
 
@@ -56,36 +57,19 @@ export function candidateRows(plan: SurveyPlan): string[][] {
 
 export function dependencyWarnings(plan: SurveyPlan): string[] {
   const planned = plannedIn(plan);
-  return [
+  return said(
     planned.some(({ isLost }) => isLost) &&
       "Each dependency is taken away from all replicas of its service. If it is a hard one, the service is down meanwhile, and so is whatever needs that service.",
     planned.some(({ restarts }) => restarts) &&
       "To see whether a pod starts without a dependency, the application in one pod is killed.",
-  ].filter((one) => one !== false);
-}
-
-/** What to do about a cell whose requests didn't use its dependency; undefined for any other cell. */
-export function notExercisedWords({ dependencies = [], services }: SurveyResult, cell: string) {
-  const dependency = dependencies.find((one) => one.cell === cell && one.strength === "not-exercised");
-  const service = services.find(({ id }) => id === dependency?.service);
-  if (!dependency || !service) return undefined;
-  const { id, kind, settings } = service;
-  const endpoint = service.kind === "workload" ? service.endpoint : undefined;
-  const asked = endpoint?.isHealthCheck ? "its health check" : (endpoint?.path ?? "it");
-  const path = quoted(`${id}.${kind === "group" ? "url=URL" : "path=/PATH"}`);
-  const ignored = quoted(
-    `${id}.dependencies=${[settings["dependencies"] ?? [], `-${dependency.name}`].flat().join(",")}`,
   );
-  return {
-    summary: `${id} may or may not need ${dependency.name}: the requests to ${asked} were not seen to use it.`,
-    advice: `request something that uses it with --set ${path}, or leave it out with --set ${ignored}`,
-  };
 }
 
 export type Dependency = NonNullable<SurveyResult["dependencies"]>[number];
-type UnknownReason = NonNullable<NonNullable<Dependency["whyUnknown"]>["strength"]>;
+type UnknownReason = NonNullable<NonNullable<Dependency["whyUnknown"]>["strength"]> | "not-exercised";
 
 const unknownReasons: Readonly<Record<UnknownReason, string>> = {
+  "not-exercised": "the requests were not seen to use it",
   "not-run": "its cell didn't run",
   "not-away": "the run doesn't prove that it was away",
   "unobserved-requests": "too many of the requests went unobserved to tell whether 99% succeeded",
@@ -103,18 +87,22 @@ const unknownReasons: Readonly<Record<UnknownReason, string>> = {
 export function unknownWords({ dependencies = [], services }: SurveyResult, cell: string) {
   const dependency = dependencies.find((one) => one.cell === cell || one.start?.cell === cell);
   const isStart = dependency?.cell !== cell;
-  const why = dependency?.whyUnknown?.[isStart ? "startsWithout" : "strength"];
+  const isUnused = !isStart && dependency.strength === "not-exercised";
+  const why = isUnused ? "not-exercised" : dependency?.whyUnknown?.[isStart ? "startsWithout" : "strength"];
   if (!dependency || !why) return undefined;
   const { service, name } = dependency;
-  // `--set` replaces the service's own exemptions.
-  const exempt = [services.find(({ id }) => id === service)?.settings["exempt"] ?? [], "starting-without"].flat();
+  const { kind, settings = {} } = services.find(({ id }) => id === service) ?? {};
+  // `--set` replaces a list in the service's settings, so the advice repeats what is in it.
+  const adding = (key: string, value: string) => setOn(service, `${key}=${said(settings[key], value).join(",")}`);
   const advice: Partial<Record<UnknownReason, string>> = {
-    "unobserved-requests": `send more with --set ${quoted(`${service}.rate=50/s`)}, or use a machine that is less busy`,
-    "other-containers": `leave these cells out with --set ${quoted(`${service}.exempt=${exempt.join(",")}`)}`,
+    "not-exercised": `request something that uses it with ${setOn(service, kind === "group" ? "url=URL" : "path=/PATH")}, or leave it out with ${adding("dependencies", `-${name}`)}`,
+    "unobserved-requests": `send more with ${setOn(service, "rate=50/s")}, or use a machine that is less busy`,
+    "other-containers": `leave these cells out with ${adding("exempt", "starting-without")}`,
   };
   return {
+    label: isUnused ? "not exercised" : "unknown",
     summary: `Whether ${service} ${isStart ? "starts without" : "needs"} ${name} is unknown: ${unknownReasons[why]}.`,
-    ...(advice[why] && { advice: advice[why] }),
+    advice: advice[why],
   };
 }
 
@@ -136,8 +124,5 @@ export function untriedStartNotes({ dependencySearch }: SurveyPlan): string[] {
 }
 
 export function pinnedWords(plan: SurveyPlan): string {
-  const { length } = plannedIn(plan);
-  return length === 0
-    ? "No dependency was soft, so the suite pins none."
-    : `The suite pins ${count(length, "soft dependency", "soft dependencies")}, and leaves out the others.`;
+  return `The suite pins ${count(plannedIn(plan).length, "soft dependency", "soft dependencies")}, and leaves out any others.`;
 }

@@ -12,6 +12,7 @@ import type {
 import { listedInProse } from "../../runner/core/counts.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { lookOf } from "./looks.ts";
+import { aside, said, type Maybe } from "./sentences.ts";
 
 /** A plan's cells have no answers yet. */
 type Cell = PlannedCell & Pick<SurveyCell, "requests" | "statuses" | "entryUrls" | "scaling" | "qualifications">;
@@ -81,11 +82,11 @@ function ownRequest(service: SurveyService): string {
   if (!endpoint) return settings["url"] ? `${settings["method"] ?? "GET"} ${settings["url"]}` : "requests";
   const { protocol, method = "GET", headers, path, isHealthCheck, route } = endpoint;
   if (protocol === "grpc") return "gRPC health check";
-  const sources = [
-    ...(route && !route.unused ? [`${route.kind} ${parseNamespacedName(route.name).name}`] : []),
-    ...(isHealthCheck ? ["health check"] : []),
-  ];
-  return `${method} ${headers?.["host"] ?? ""}${path}${sources.length > 0 ? ` (${sources.join(", ")})` : ""}`;
+  const sources = said(
+    route && !route.unused && `${route.kind} ${parseNamespacedName(route.name).name}`,
+    isHealthCheck && "health check",
+  );
+  return `${method} ${headers?.["host"] ?? ""}${path}${aside(sources.join(", "))}`;
 }
 
 /** Where a cell that held proves less than it seems to, and how to prove more. */
@@ -95,68 +96,56 @@ export function measureNotes(plan: SurveyPlan<Cell> & Pick<SurveyResult, "depend
     ({ service }) => service,
   );
   const tried = plan.services.filter(({ id }) => cellsOf.has(id));
-  const hasEntryUrls = plan.entryUrls !== undefined;
-  const notes = [measureNote, unusedRouteNote].flatMap((note) => {
-    const noteFor = (service: SurveyService, id: string, names: string) =>
-      note({ ...service, id }, names, cellsOf.get(service.id)!, hasEntryUrls);
-    return [...Map.groupBy(tried, (service) => noteFor(service, "", "")).values()].flatMap(
-      (same) => noteFor(same[0]!, same[0]!.id, listedInProse(same.map(({ id }) => id))) ?? [],
+  const notes = [noRequestsNote, shallowNote, unusedRouteNote].flatMap((noteOf) => {
+    // Services whose notes differ only in their names share one, with the remedy for the first.
+    const alike = Map.groupBy(tried, (service) => noteOf({ ...service, id: "" }, "", cellsOf.get(service.id)!));
+    return [...alike.values()].map((same) =>
+      noteOf(same[0]!, listedInProse(same.map(({ id }) => id)), cellsOf.get(same[0]!.id)!),
     );
   });
   const lacksRoute = tried.some((one) => endpointOf(one) && !endpointOf(one)!.route && !one.settings["path"]);
-  return [
+  return said(
     ...(plan.entryUrls ?? []).map(
       ({ name, method, url, host }) =>
         `Every cell also requests the entry URL ${name}: ${method} ${url}${host ? `, with host ${host}` : ""}.`,
     ),
     ...notes,
-    ...(lacksRoute && plan.unreadRoutes
-      ? [`To take hosts and paths from routes, grant the right to list ${listedInProse(plan.unreadRoutes)}.`]
-      : []),
+    !plan.entryUrls &&
+      !tried.every(getsRequests) &&
+      "To see what users get, name survey.entryUrls in the environment file.",
+    lacksRoute &&
+      plan.unreadRoutes &&
+      `To take hosts and paths from routes, grant the right to list ${listedInProse(plan.unreadRoutes)}.`,
     ...softButFailing(plan),
-  ];
+  );
 }
 
-const setOn = ({ id }: SurveyService, setting: string): string => `--set ${quoted(`${id}.${setting}`)}`;
+export const setOn = (service: string, setting: string): string => `--set ${quoted(`${service}.${setting}`)}`;
+const getsRequests = ({ measures }: SurveyService): boolean => measures === "requests" || measures === "writes";
 
-function measureNote(
-  service: SurveyService,
-  names: string,
-  cells: readonly Cell[],
-  hasEntryUrls: boolean,
-): string | undefined {
-  const { measures, noRequests } = service;
-  if (measures === "writes") return undefined;
-  if (measures === "requests") return requestNote(service, names, cells);
-  const measured = {
-    connections: "TCP connections are",
-    targets: "the health of targets is",
-    replicas: "the return of replicas is",
-  };
+function noRequestsNote(service: SurveyService, names: string): Maybe {
+  const { id, noRequests } = service;
   const remedies = {
     "no-service": "There is no Service to send them to.",
-    "not-http": `If the port speaks HTTP, add ${setOn(service, "path=/")}.`,
-    "no-url": `To send some, add ${setOn(service, "url=URL")}.`,
-    headless: `To ask a headless Service anyway, add ${setOn(service, "service=NAME")}.`,
+    "not-http": `If the port speaks HTTP, add ${setOn(id, "path=/")}.`,
+    "no-url": `To send some, add ${setOn(id, "url=URL")}.`,
+    headless: `To ask a headless Service anyway, add ${setOn(id, "service=NAME")}.`,
     "not-allowed": `To send some, add ${service.kind === "workload" ? `*.${service.namespace}.svc` : "the host"} to the environment's traffic.hosts.`,
   };
-  const remedy = noRequests ? ` ${remedies[noRequests]}` : "";
-  if (hasEntryUrls)
-    return `No requests are sent to ${names}, so only the entry URLs show what users get.${noRequests === "not-allowed" ? remedy : ""}`;
-  return `No requests are sent to ${names}, so only ${measured[measures]} measured.${remedy} To see what users get, name survey.entryUrls in the environment file.`;
+  return !getsRequests(service) && `No requests are sent to ${names}.${noRequests ? ` ${remedies[noRequests]}` : ""}`;
 }
 
-function requestNote(service: SurveyService, names: string, cells: readonly Cell[]): string | undefined {
+function shallowNote(service: SurveyService, names: string, cells: readonly Cell[]): Maybe {
   const endpoint = endpointOf(service);
-  const hostToo = endpoint?.headers?.["host"] ? "" : `, and ${setOn(service, "host=HOST")} if it routes by host`;
-  const remedy = `To request real work, add ${setOn(service, "path=/PATH")}`;
+  if (!endpoint || !getsRequests(service)) return undefined;
+  const hostToo = endpoint.headers?.["host"] ? "" : `, and ${setOn(service.id, "host=HOST")} if it routes by host`;
+  const remedy = `To request real work, add ${setOn(service.id, "path=/PATH")}`;
   const codes = codesOf(cells.map(({ statuses }) => statuses));
-  if (codes.length > 0 && !codes.some(isSuccess) && endpoint)
-    return `Requests to ${names} only got ${listedInProse(codes)}, which shows a server that answers, not one that works. ${remedy}${hostToo}.`;
-  if (endpoint?.isHealthCheck) return `Only the health check of ${names} is requested. ${remedy}.`;
-  return isGuessed(service) && codes.length === 0
-    ? `No path is known to work for ${names}, so even a 404 counts as good. ${remedy}${hostToo}.`
-    : undefined;
+  if (codes.length > 0 && !codes.some(isSuccess))
+    return `Requests to ${names} only got ${listedInProse(codes)}. ${remedy}${hostToo}.`;
+  if (endpoint.isHealthCheck) return `Only the health check of ${names} is requested. ${remedy}.`;
+  if (codes.length > 0 || !isGuessed(service)) return undefined;
+  return `No path is known to work for ${names}, so even a 404 counts as good. ${remedy}${hostToo}.`;
 }
 
 const whyUnused: Readonly<Record<NonNullable<EndpointRoute["unused"]>, string>> = {

@@ -2,7 +2,7 @@
 import type { SkipReason, SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
 import { listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
-import { sentence } from "./sentences.ts";
+import { said, sentence } from "./sentences.ts";
 import { skipWords } from "./survey.ts";
 
 /** What a plan will do to the zones, and which of them are left out. */
@@ -33,11 +33,9 @@ function planned({ zoneOutage, services, cells }: SurveyPlan): string {
     cells.flatMap(({ failure, skipped, service }) => (failure === "zone-outage" && !skipped ? service : [])),
   );
   const has = (kind: string): boolean => services.some((one) => one.kind === kind && hit.has(one.id));
-  return [
+  return said(
     `The zone outage takes ${listedInProse(zones)} away${zones.length > 1 ? " in turn" : ""}, for ${roughTime(awayMs)}, from all services of that column together.`,
     has("workload") && "The zone's nodes are cordoned for everybody, and these services' pods there are killed.",
     has("group") && "These groups' machines there are stopped, and the groups can't launch there.",
-  ]
-    .filter(Boolean)
-    .join(" ");
+  ).join(" ");
 }

@@ -15,9 +15,7 @@ import { roughTime } from "../../runner/core/durations.ts";
 import { untestedWaysInWords } from "./observers.ts";
 import { aside, clauses, said, sentence } from "./sentences.ts";
 import { retryWords } from "./retries.ts";
-import { noCauseFound } from "./survey-causes.ts";
 import {
-  notExercisedWords,
   startAnswer,
   unknownWords,
   unreadSourceNotes,
@@ -48,27 +46,6 @@ export function cellTitle({ id, service, failure }: PlannedCell, { kind }: Surve
     .slice(service.length + 1)
     .replace("-", " ")
     .replace(" without-", " without ");
-}
-
-const occasions: Readonly<Record<string, string>> = {
-  evicted: "when a pod is evicted",
-  rollout: "in a rollout",
-  "pod-killed": "when a pod is killed",
-  "pod-frozen": "when a pod freezes",
-  "zone-outage": "while a zone is away",
-  surge: "in a surge",
-  "machine-lost": "when a machine is lost",
-  "member-lost": "when a member is lost",
-  "leader-lost": "when its leader is lost",
-};
-
-/** `in a rollout and when a pod is killed` */
-function occasionsOf(cells: readonly PlannedCell[], service: SurveyService): string {
-  const inOneZone = `when its ${service.kind === "group" ? "machines in one zone are lost" : "pods in one zone are killed"}`;
-  const all = cells.map((cell) =>
-    cell.failure === "zone-lost" ? inOneZone : (occasions[cell.failure] ?? cellTitle(cell, service)),
-  );
-  return all.length > 2 ? `${all[0]} and in ${all.length - 1} other cases` : all.join(" and ");
 }
 
 /** `✓ 0 failed`, `✗ down 9 s`, `– exempt`. Only a cell that held under real requests, and lost none, has a tick. */
@@ -109,12 +86,17 @@ function impactOf(cell: SurveyCell): string | undefined {
 }
 
 /** What became of a cell, in full. */
-export function cellDescription({ skipped, forecast, headline, state, exitedEarly }: SurveyCell): string {
+export function cellDescription(cell: SurveyCell): string {
+  const { skipped, headline, state, exitedEarly } = cell;
   if (exitedEarly)
     return `A stopping pod's health check failed, and its container ${exitedEarly} had exited before the others. Real requests may have failed too. To find out, give the service a path that does real work.`;
-  if (skipped?.code === "forecast-down" && forecast)
-    return `Not run, since it would go down: ${forecastReason(forecast)}.`;
-  return skipped ? sentence(`not run: ${skipWords(skipped).reason}`) : (headline ?? sentence(state));
+  return skipped ? sentence(`not run: ${whyNotRun(cell)}`) : (headline ?? sentence(state));
+}
+
+function whyNotRun({ skipped, forecast }: SurveyCell): string {
+  return skipped?.code === "forecast-down" && forecast
+    ? `the service would go down, because ${forecastReason(forecast)}`
+    : skipWords(skipped!).reason;
 }
 
 export function skipWords(skipped: SkipReason): { readonly label: string; readonly reason: string } {
@@ -179,25 +161,21 @@ function forecastReason(outage: ForecastOutage): string {
   }
 }
 
-/** `checkout drops requests in a rollout`, for cells of one service. What was only forecast is never said to have happened. */
+/** `checkout drops requests (evicted, rollout)`, for cells of one service. */
 export function symptom(service: SurveyService, cells: readonly SurveyCell[]): string {
-  const { id, measures } = service;
-  const verbOf = ({ state, requests, entryUrls, killedPods }: SurveyCell): string => {
-    if (state === "forecast-down") return "would go down";
-    if (state !== "broken") return "is at risk";
-    if (entryUrls?.some(({ failed }) => failed > 0) && !(requests?.failed && measures === "requests"))
-      return "makes users' requests fail";
-    if (killedPods && !requests?.failed) return "doesn't stop in time";
-    return requests?.failed && measures !== "targets" ? `drops ${measures}` : "misses its limits";
-  };
-  const parts = [
-    ...Map.groupBy(
-      cells.filter(({ state }) => state !== "blocked"),
-      verbOf,
-    ),
-  ].map(([verb, own]) => `${verb} ${occasionsOf(own, service)}`);
-  if (cells.some(({ state }) => state === "blocked")) parts.push("can't be evicted");
-  return `${id} ${parts.join(", and ")}`;
+  const parts = [...Map.groupBy(cells, (cell) => symptomOf(cell, service))].map(
+    ([verb, own]) => `${verb} (${own.map((cell) => cellTitle(cell, service)).join(", ")})`,
+  );
+  return `${service.id} ${parts.join(" and ")}`;
+}
+
+/** What was only forecast is never said to have happened. */
+function symptomOf({ state, requests, entryUrls, killedPods }: SurveyCell, { measures }: SurveyService): string {
+  if (state === "forecast-down") return "would go down";
+  if (state !== "broken") return "is at risk";
+  if (entryUrls?.some(({ failed }) => failed > 0)) return "makes users' requests fail";
+  if (requests?.failed && measures !== "targets") return `drops ${measures}`;
+  return killedPods ? "doesn't stop in time" : "misses its limits";
 }
 
 /** For a cell that didn't hold and has no cause. */
@@ -205,29 +183,16 @@ export function unexplainedWords(
   result: SurveyResult,
   service: SurveyService,
   cell: SurveyCell,
-): { label: string; summary: string; advice?: string } {
-  const { id, state, skipped, forecast } = cell;
-  if (isUndecided(cell)) {
-    const unused = notExercisedWords(result, id);
-    const unknown = unknownWords(result, id);
-    if (unknown) return { label: "unknown", ...unknown };
-    return unused ? { label: "not exercised", ...unused } : { label: state, summary: `${id} was ${state}.` };
-  }
-  const explained = (label: string, reason: string) => ({ label, summary: `${symptom(service, [cell])}: ${reason}.` });
-  if (skipped)
-    return explained(
-      stateNames[state],
-      state === "forecast-down" && forecast ? forecastReason(forecast) : skipWords(skipped).reason,
-    );
+): { label: string; summary: string; advice?: string | undefined } {
+  const { id, state } = cell;
+  if (isUndecided(cell)) return unknownWords(result, id) ?? { label: state, summary: `${id} was ${state}.` };
+  if (cell.skipped) return { label: stateNames[state], summary: `${id} counts as a weakness: ${whyNotRun(cell)}.` };
   const lost = result.dependencies?.find((one) => one.cell === id);
+  const unexplained = (label: string, what: string) => ({ label, summary: `${what}: no cause was found.` });
   if (lost?.recovered === "no")
-    return {
-      label: "no recovery",
-      summary: `${service.id} doesn't recover after ${lost.name} has recovered: ${noCauseFound}.`,
-    };
-  if (lost?.restarted.length)
-    return { label: "restarts", summary: `${service.id} restarts without ${lost.name}: ${noCauseFound}.` };
-  return explained("unknown cause", noCauseFound);
+    return unexplained("no recovery", `${service.id} doesn't recover after ${lost.name} is back`);
+  if (lost?.restarted.length) return unexplained("restarts", `${service.id} restarts without ${lost.name}`);
+  return unexplained("unknown cause", symptom(service, [cell]));
 }
 
 const replicaNouns = { workload: "pod", group: "machine", etcd: "member" };
@@ -265,14 +230,15 @@ function outcomeOf(result: SurveyResult): string {
   if (all.length === 0) return "No service was found.";
   if (cells.every(({ state }) => state === "not-run")) return "No cell ran to its end, so nothing is proven.";
   if (weak.length > 0)
-    return all.length === 1
-      ? `${weak[0]} has a weakness.`
-      : `${weak.length} of ${all.length} services ${weak.length === 1 ? "has" : "have"} a weakness: ${listedInProse(weak)}.`;
+    return `A weakness was found in ${weak.length} of ${count(all.length, "service")}: ${listedInProse(weak)}.`;
   const held = cells.filter(({ state }) => state === "held");
   const caveats = aside(clauses(...qualifiedRuns(held.map((cell) => ({ ...cell, name: cell.service })))));
-  if (held.length < cells.length)
-    return `${held.length} of ${count(cells.length, "cell")} held${caveats}; the rest ended without a verdict or did not run.`;
-  return `${all.length === 1 ? all[0] : `All ${all.length} services`} held in the ${count(cells.length, "cell")} that ran${result.exitCode === 0 ? "" : ", but the survey did not pass"}${caveats}.`;
+  return `${clauses(
+    `${held.length} of ${count(cells.length, "cell")} held${caveats}`,
+    held.length < cells.length
+      ? "the rest did not run or have no verdict"
+      : result.exitCode !== 0 && "the survey still did not pass",
+  )}.`;
 }
 
 export function planWarnings(plan: SurveyPlan): string[] {
@@ -286,15 +252,14 @@ export function planWarnings(plan: SurveyPlan): string[] {
 export function surveyWarnings(result: SurveyResult): string[] {
   const { stopped, unfinished, retried = [], cells } = result;
   const ways = new Set(cells.flatMap(({ untestedWays = [] }) => untestedWays.map(untestedWaysInWords)));
-  return [
-    ...(unfinished ? ["The survey has not finished: it is still running, or it was killed."] : []),
-    ...(stopped === undefined ? [] : [sentence(`ended early: ${stopped}`)]),
+  return said(
+    unfinished && "The survey has not finished: it is still running, or it was killed.",
+    stopped && sentence(`ended early: ${stopped}`),
     ...planWarnings(result),
     ...[...ways].map((way) => `Not tested: ${way}.`),
-    ...(retried.length > 0
-      ? [`${retryWords.total(retried.length)}: ${listed([...new Set(retried.map(({ cell }) => cell))])}.`]
-      : []),
-  ];
+    retried.length > 0 &&
+      `${retryWords.total(retried.length)}: ${listed([...new Set(retried.map(({ cell }) => cell))])}.`,
+  );
 }
 
 const stateNames: Readonly<Record<CellState, string>> = {
@@ -323,12 +288,15 @@ export function planSummary({ cells, estimatedMs, zoneOutage }: SurveyPlan): str
   return `${count(drills, "drill")} on ${services} will take about ${roughTime(estimatedMs, "up")} if nothing breaks.`;
 }
 
-export const strengthWords: Readonly<Record<Dependency["strength"], { label: string; meaning: string }>> = {
-  hard: { label: "hard", meaning: "requests failed without it" },
-  soft: { label: "soft", meaning: "they succeeded without it" },
-  "not-exercised": { label: "not exercised", meaning: "they weren't seen to use it" },
-  unknown: { label: "unknown", meaning: "nothing is proven" },
+/** From the strongest to the least known. */
+export const strengthMeanings: Readonly<Record<Dependency["strength"], string>> = {
+  hard: "requests failed without it",
+  soft: "they succeeded without it",
+  "not-exercised": "they weren't seen to use it",
+  unknown: "nothing is proven",
 };
+
+export const strengthLabel = (strength: string): string => strength.replace("-", " ");
 
 export const dependencyHeads = ["service", "depends on", "strength", "callers waited", "recovered", "new pod starts"];
 
@@ -338,7 +306,7 @@ export function dependencyRow(dependency: Dependency): string[] {
   return [
     service,
     name,
-    strengthWords[strength].label,
+    strengthLabel(strength),
     waitOf(dependency),
     servedAgain ? "yes" : recovered.replace("-", " "),
     startAnswer(dependency),

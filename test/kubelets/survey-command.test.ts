@@ -41,7 +41,7 @@ describe("firedrill survey, with the admin role in one namespace", () => {
     assert.equal(reviews!.causes[0]?.code, "one-replica");
     assert.equal(await pods("--selector=app=reviews"), onlyPod);
     assert.match(textAt(user.folder, "junit.xml"), /<failure/);
-    assert.match((await user.expectExit(0, "history")).stdout, /survey .* has a weakness/);
+    assert.match((await user.expectExit(0, "history")).stdout, /survey .*A weakness was found/);
     assert.match((await user.expectExit(1, "report", result.survey)).stdout, /^reviews /m);
     assert.match((await user.expectExit(0, "history", "--coverage")).stdout, /^cart +✓ (now|\d+ min)( +– never){4}$/m);
   });

@@ -51,7 +51,7 @@ describe("a survey in the terminal", () => {
     ]);
     assert.equal(
       lines.at(-1),
-      "✗ 2 of 3 services have a weakness: checkout and reviews. 3 dependencies are hard. (exit 1)",
+      "✗ A weakness was found in 2 of 3 services: checkout and reviews. 3 dependencies are hard. (exit 1)",
     );
   });
 

@@ -163,7 +163,7 @@ describe("the fix of a broken cell", () => {
     const metadata = { annotations: { "meta.helm.sh/release-name": "shop" } };
     const [cause] = find("rollout", { minorVersion: 29, metadata }, dropped);
     assert.match(cause!.fix.commands[0]!, /"command":\["sleep","5"\]/);
-    assert.match(causeWords(cause!).warning!, /needs the program sleep.*the Helm release shop will overwrite/);
+    assert.match(causeWords(cause!).fix, /needs the program sleep.*the Helm release shop will overwrite/);
   });
 
   it("removes only the zone from a node affinity", () => {

@@ -269,7 +269,7 @@ describe("the causes of losses while pods are replaced", () => {
   it("show the lines of a sleep that isn't enough alone, and say so", () => {
     const [cause] = find("rollout", {}, stopped({}, [...refused, cut(0)]));
     assert.match(cause!.fix.manifest![0]!.yaml, /preStop:\n +sleep:\n +seconds: 5/);
-    assert.match(causeWords(cause!).warning!, /alone may not end the losses/);
+    assert.match(causeWords(cause!).fix, /alone may not end the losses/);
   });
 
   it("replace the sleep of nginx with one that is as long, and ends in SIGQUIT", () => {
