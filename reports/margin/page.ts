@@ -17,8 +17,6 @@ import {
   outcomeOf,
   qualificationsOf,
   refusedText,
-  stayedDown,
-  timesPeak,
   valueText,
   type Margin,
 } from "../words/margin.ts";
@@ -83,16 +81,15 @@ function toneOf(margin: Margin): Look["tone"] {
 }
 
 function keyFigures(margin: Margin): (readonly [called: string, value: string, detail: string])[] {
-  const { holdsUpTo, breaksFrom, peak, range, trials, proposal } = margin;
+  const { holdsUpTo, breaksFrom, range, trials, proposal } = margin;
   const text = (value: number | null): string => (value === null ? nothing : valueText(value, range.unit));
-  const ofPeak = (value: number | null): string =>
-    value === null ? "not found" : peak === null ? range.name : `${timesPeak(value, peak)} × today's peak`;
-  const down = stayedDown(margin);
+  const detail = (value: number | null): string => (value === null ? "not found" : range.name);
+  const down = brokenRuns(margin).find(({ after }) => after === "stays-down");
   const backAt = down && backAtText(down, margin);
   const held = trials.filter(({ result }) => result === "held").length;
   return [
-    ["holds up to", text(holdsUpTo), ofPeak(holdsUpTo)],
-    ["breaks from", text(breaksFrom), ofPeak(breaksFrom)],
+    ["holds up to", text(holdsUpTo), detail(holdsUpTo)],
+    ["breaks from", text(breaksFrom), detail(breaksFrom)],
     ["stays down at", text(down?.value ?? null), down ? "after the fault" : "not found"],
     ...(backAt ? [["recovers at", backAt, "with less load"] as const] : []),
     ...(proposal ? [["forecast", text(proposal.breaksFrom), missOf(margin) ?? "not settled"] as const] : []),

@@ -4,7 +4,7 @@ import { count } from "../../runner/core/counts.ts";
 import { roughTime, rounded, time } from "../../runner/core/durations.ts";
 import { lookOf, qualificationInWords } from "./looks.ts";
 import { unhealthyInWords } from "./gate.ts";
-import { aside, clauses, said, sentence } from "./sentences.ts";
+import { aside, clauses, said, sentence, type Maybe } from "./sentences.ts";
 import { inOneMessage } from "./verdict/fields.ts";
 
 /** What a margin found, with its words: the content of `margin.json`. Null where there is nothing to say. */
@@ -17,22 +17,36 @@ export interface Margin extends MarginFacts {
   readonly beyond: string | null;
   readonly gaveOut: string | null;
   readonly forecast: string;
+  /** The result in a form that can be quoted alone. */
   readonly capacity: string | null;
 }
 
 export function marginInWords(facts: MarginFacts): Margin {
+  const { loads, drill, title, range, environment, startedAt, confidence, holdsUpTo, breaksFrom } = facts;
+  const caveats = new Set(qualificationsOf(facts).map((one) => qualificationInWords(one).says));
+  const headline = sentences(findingOf(facts), caveats.size > 0 && `in runs that held, ${clauses(...caveats)}`);
+  const beyond = beyondOf(facts);
+  // A title may name the very figure that is varied.
+  const subject = loads.length > 0 ? `“${title}”` : `the drill ${drill} with varying ${range.name}`;
+  const source = `measured under ${subject} in environment ${environment} on ${startedAt.slice(0, 10)}, with ${confidence * 100}% confidence`;
+  const miss = missOf(facts);
   return {
     schemaVersion: 1,
-    headline: `${sentence(findingOf(facts))}${caveatOf(facts)}`,
+    headline,
     ending: endingOf(facts),
     certainty: certaintyOf(facts),
-    beyond: beyondOf(facts),
+    beyond,
     gaveOut: firstFailureOf(facts),
-    forecast: forecastOf(facts),
-    capacity: capacityOf(facts),
+    forecast: sentences(proposalText(facts), miss && `that was ${miss}`),
+    capacity: holdsUpTo === null && breaksFrom === null ? null : sentences(headline, beyond, source),
     ...facts,
   };
 }
+
+const sentences = (...all: Maybe[]): string =>
+  said(...all)
+    .map(sentence)
+    .join(" ");
 
 /** `2,100/s`, `2 min 10 s`, `5` */
 export function valueText(value: number, unit: Unit): string {
@@ -57,20 +71,17 @@ function intervalText(
 }
 
 function findingOf(facts: MarginFacts): string {
-  const { finding, range, allowed } = facts;
+  const { finding, range, allowed, peak, holdsUpTo, breaksFrom } = facts;
   const text = textsFor(facts);
-  const none = `no edge between ${text(range.from)} and ${text(allowed.upTo)}`;
-  const interval = intervalText(facts, text);
-  switch (finding) {
-    case "edge":
-      return interval;
-    case "holds-throughout":
-      return `${none}: it holds throughout${allowed.refusals.length > 0 ? `, and ${facts.environment} allows no more` : ""}`;
-    case "breaks-throughout":
-      return `${none}: it already breaks at ${text(range.from)}`;
-    case "unknown":
-      return `the edge was not found${interval && `; so far it ${interval}`}`;
-  }
+  const ofPeak = (value: number): string =>
+    peak === null || value !== (holdsUpTo ?? breaksFrom)
+      ? ""
+      : `${timesPeak(value, peak)} times today's peak of ${text(peak)}`;
+  const interval = intervalText(facts, (value) => text(value) + aside(ofPeak(value)));
+  if (finding === "edge") return interval;
+  if (finding === "unknown") return `the edge was not found${interval && `; so far it ${interval}`}`;
+  const isCapped = finding === "holds-throughout" && allowed.refusals.length > 0;
+  return `no edge between ${text(range.from)} and ${text(allowed.upTo)}: it ${interval}${isCapped ? `, and ${facts.environment} allows no more` : ""}`;
 }
 
 /** What the runs that held don't prove. */
@@ -78,23 +89,16 @@ export function qualificationsOf({ trials }: Pick<MarginFacts, "trials">): Quali
   return trials.flatMap(({ result, qualifications = [] }) => (result === "held" ? qualifications : []));
 }
 
-/** A sentence to append, with its space; empty if every pass was a plain one. */
-function caveatOf(facts: MarginFacts): string {
-  const each = new Map(qualificationsOf(facts).map((one) => [one.code, qualificationInWords(one).says]));
-  return each.size === 0 ? "" : ` ${sentence(`in runs that held, ${[...each.values()].join("; ")}`)}`;
-}
-
 function endingOf(facts: MarginFacts): string | null {
-  const { stopped, trials, finding } = facts;
+  const { stopped, trials } = facts;
   const text = textsFor(facts);
-  const narrower = finding === "edge" ? "narrow the interval" : "find it";
   switch (stopped.code) {
     case "settled":
       return null;
     case "out-of-runs":
-      return `All ${count(trials.length, "run")} are used up; more --runs may ${narrower}.`;
+      return `All ${count(trials.length, "run")} are used up; more --runs may narrow down the edge.`;
     case "out-of-time":
-      return `Time is up; a longer --within may ${narrower}.`;
+      return "Time is up; a longer --within may narrow down the edge.";
     case "interrupted":
       return "Interrupted, and all faults undone. The same command continues from here.";
     case "inconclusive":
@@ -120,11 +124,6 @@ function certaintyOf({ trials, tookMs, finding, confidence, mostNoise }: MarginF
   return finding === "unknown"
     ? runs
     : `${runs} The edge is where half of all runs break. Confidence: ${confidence * 100}%, if it moves by no more than ${mostNoise * 100}% from run to run.`;
-}
-
-/** The lowest run that stayed down. */
-export function stayedDown(facts: MarginFacts): Trial | undefined {
-  return brokenRuns(facts).find(({ after }) => after === "stays-down");
 }
 
 /** The load at which a run recovered; undefined if it didn't, or has no load. */
@@ -190,52 +189,26 @@ export const marginWords = {
   waiting: "waiting for the watchdog to undo the run that was killed",
 };
 
-function proposalText(question: Question, tense: "is" | "was" = "was"): string {
-  const { proposal, loads } = question;
-  if (!proposal)
-    return `the forecast proposes no edge: ${loads.length > 0 ? "a plan can't tell how much load a service takes" : "the plan expects no SLO to break in this range"}`;
+function proposalText(question: Question): string {
+  const { proposal } = question;
+  if (!proposal) return "no edge could be predicted from the plan";
   const { basis } = proposal;
-  const interval = intervalText(proposal, textsFor(question));
-  return basis.code === "plan"
-    ? `the forecast ${tense} that it ${interval}${aside(`“${basis.slo}”: ${basis.says}`)}`
-    : `the forecast ${tense} that it ${interval}, as in ${basis.margin}`;
+  const source = basis.code === "plan" ? `“${basis.slo}”: ${basis.says}` : `as in ${basis.margin}`;
+  return `predicted: it ${intervalText(proposal, textsFor(question))} (${source})`;
 }
 
-/** How far the forecast was off, in a few words; undefined where that can't be said. */
-export function missOf({ proposal, holdsUpTo, breaksFrom, finding, range }: MarginFacts): string | undefined {
+/** How the forecast compares with the result; undefined if either is missing. */
+export function missOf({ proposal, holdsUpTo, breaksFrom, finding }: MarginFacts): string | undefined {
   if (!proposal || finding === "unknown") return undefined;
   const [low, high] = [proposal.holdsUpTo ?? 0, proposal.breaksFrom!];
-  const by = (gap: number, edge: number): string =>
-    `by at least ${valueText(gap, range.unit)}${range.unit === "count" || edge === 0 ? "" : ` (${Math.round((100 * gap) / edge)}%)`}`;
-  if (breaksFrom !== null && low >= breaksFrom) return `too high, ${by(high - breaksFrom, breaksFrom)}`;
-  if (holdsUpTo !== null && high <= holdsUpTo) return `too low, ${by(holdsUpTo - low, holdsUpTo)}`;
+  if (breaksFrom !== null && low >= breaksFrom) return "too high";
+  if (holdsUpTo !== null && high <= holdsUpTo) return "too low";
   return low === holdsUpTo && high === breaksFrom ? "exactly right" : "right, within the interval";
 }
 
-function forecastOf(facts: MarginFacts): string {
-  const miss = missOf(facts);
-  return `${sentence(proposalText(facts))}${miss ? ` That was ${miss}.` : ""}`;
-}
-
 /** Rounded down: 1.99 times is not twice. */
-export function timesPeak(value: number, peak: number): number {
+function timesPeak(value: number, peak: number): number {
   return rounded(value / peak, value < peak ? 2 : 1, "down");
-}
-
-/** Makes sense when it is quoted alone. */
-function capacityOf(facts: MarginFacts): string | null {
-  const { peak, range, loads, drill, title, environment, startedAt, confidence } = facts;
-  const text = textsFor(facts);
-  const interval = intervalText(
-    facts,
-    (value) =>
-      text(value) + aside(peak === null ? "" : `${timesPeak(value, peak)} times today's peak of ${text(peak)}`),
-  );
-  if (interval === "") return null;
-  // A title may name the very figure that is varied.
-  const subject = loads.length > 0 ? `“${title}”` : `the drill ${drill} with varying ${range.name}`;
-  const down = stayedDown(facts);
-  return `Under ${subject}, environment ${environment} ${interval}, as measured on ${startedAt.slice(0, 10)} with ${confidence * 100}% confidence.${down ? ` At ${text(down.value)}, it ${outcomeOf(down, facts)}.` : ""}${caveatOf(facts)}`;
 }
 
 /** Why the range is shorter than was asked for; empty if it isn't. */
@@ -260,7 +233,7 @@ export function introOf(question: Question, mostRuns: number, plan: string): str
   return [
     `${drill} will run up to ${count(mostRuns, "time")} in ${environment}, with ${range.name} between ${text(range.from)} and ${text(allowed.upTo)}. Some runs are meant to break it.`,
     ...refusedText(question),
-    sentence(proposalText(question, "is")),
+    sentence(proposalText(question)),
     "",
     `The plan at ${text(allowed.upTo)}:`,
     plan,

@@ -32,7 +32,7 @@ describe("firedrill margin", () => {
       /instead of at 500\/s, .*maxRate of environment small is 100\/s[^]*plan at 100\/s[^]*run 1 at/,
     );
     assert.equal(Math.max(...[...stdout.matchAll(/^run \d+ at (\d+)/gm)].map(([, rate]) => Number(rate))), 100);
-    assert.match(stdout, /No edge between 20\/s and 100\/s: it holds throughout, and small allows no more/);
+    assert.match(stdout, /No edge between 20\/s and 100\/s: it holds up to 100\/s, and small allows no more/);
     assert.match((await service.expect(0, "history")).stdout, /margin.*see its report/);
   });
 

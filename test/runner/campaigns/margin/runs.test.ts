@@ -170,13 +170,16 @@ describe("a margin", () => {
     // To be back within 10 s it has to work off 30 attempts for each request a second, and does 15 + 7 × 20 by then.
     const edge = (15 + 7 * 20) / 30;
     assert.ok(found.holdsUpTo! < edge && edge < found.breaksFrom! && found.exitCode === 0, found.headline);
-    assert.match(found.headline, /^Holds up to [\d.]+\/s, breaks from [\d.]+\/s\.$/);
+    assert.match(found.headline, /^Holds up to [\d.]+\/s \(2\.\d times .*\), breaks from [\d.]+\/s\.$/);
     assert.match(
       found.beyond!,
       /it breaks, and recovers once the fault is over\. At [\d.]+\/s, it stays down after the fault is over, and recovers /,
     );
-    assert.match(found.forecast, /That was too high, by at least/);
-    assert.match(found.capacity!, /2\.\d times today's peak of 2\/s/);
+    assert.match(found.forecast, /^Predicted: it holds up to 10\/s, breaks from 12\/s .* That was too high\.$/);
+    assert.match(
+      found.capacity!,
+      /2\.\d times today's peak of 2\/s.* stays down .* in environment staging on 2026-01-02/,
+    );
     assert.match(found.gaveOut!, /^At [\d.]+\/s, probe requests failed first\.$/);
     assert.ok(marginText(found, undefined).includes(`${found.gaveOut}\n${brokenRuns(found)[0]!.says}\n  Impact `));
     const page = marginPage(found);
