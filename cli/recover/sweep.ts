@@ -116,10 +116,10 @@ function tellOfDeleted(
 ): ForHuman[] {
   const type = kind.toLowerCase();
   return left.flatMap(({ name, namespace, run, failure }) => {
-    const one = { kind, name, namespace, run };
+    const what = `${kind} ${namespace}/${name}`;
     if (failure !== undefined)
-      return [sweepWords.notDeleted(one, failure, kubectl(environment, "-n", namespace, "delete", type, name))];
-    say(sweepWords.deleted(one), { type, name, namespace, run });
+      return [sweepWords.notDeleted(what, failure, kubectl(environment, "-n", namespace, "delete", type, name))];
+    say(sweepWords.deleted(what, run), { type, name, namespace, run });
     return [];
   });
 }
@@ -166,7 +166,8 @@ async function clearRemains(world: World, sweep: string, isUndone: boolean, say:
   const { environment } = world;
   const stuck = tellOfLeases(await deleteLeftLeases(world, realClock.wall()), environment, say);
   const secrets = isUndone ? await deleteLeftSecrets(world) : [];
-  if (typeof secrets === "string") warn(sweepWords.secretsNotSearched(environment.watchdog?.job.namespace, secrets));
+  if (typeof secrets === "string")
+    warn(sweepWords.notSearched(`Secrets in namespace ${environment.watchdog?.job.namespace}`, secrets));
   else stuck.push(...tellOfDeleted("Secret", secrets, environment, say));
   const objects = [
     ["Job", await deleteLeftJobs(world)],
@@ -179,8 +180,9 @@ async function clearRemains(world: World, sweep: string, isUndone: boolean, say:
   const { tables, unseen } = await dropLeftTables(world, realClock);
   for (const why of unseen) warn(sweepWords.notSearched("tables", why));
   for (const { failure, ...table } of tables) {
-    if (failure) stuck.push(sweepWords.notDropped(table, failure));
-    else say(sweepWords.dropped(table), { type: "table", ...table });
+    const what = `table ${table.name} in database ${table.database}`;
+    if (failure) stuck.push(sweepWords.notDeleted(what, failure.why, failure.todo));
+    else say(sweepWords.deleted(what, table.run), { type: "table", ...table });
   }
   const observers = await leftObservers(world);
   for (const { what, why } of observers.unseen) warn(statusWords.notSearched({ what, why }));
@@ -193,7 +195,7 @@ async function clearRemains(world: World, sweep: string, isUndone: boolean, say:
     for (const { run, count: keys, todo } of left.slice(0, mostRuns)) warn(sweepWords.keysLeft(run, keys, todo));
     if (left.length > mostRuns) warn(sweepWords.moreWithKeys(left.length - mostRuns));
   } catch (error) {
-    warn(sweepWords.notSearched("keys", messageOf(error)));
+    warn(sweepWords.notSearched("keys in etcd", messageOf(error)));
   }
   return stuck;
 }

@@ -4,7 +4,7 @@ import { count, listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { Notice } from "../../runner/notifying/index.ts";
 import type { FoundFault, OpenFault, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
-import type { LeftTable, Undone } from "../../runner/undoing/index.ts";
+import type { Undone } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { commandLines, stepLines } from "../../runner/core/command-lines.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
@@ -139,40 +139,16 @@ export const lostWords = {
   ownEnvironment: (why: string) => `warning: ${why}; using the environment file that each run was started with`,
 };
 
-/** A Lease or a Secret that a run left behind. */
-interface Remnant {
-  readonly kind: "Lease" | "Job" | "Pod" | "Secret";
-  readonly name: string;
-  readonly namespace: string;
-  readonly run: string;
-}
-
-function ownerOf({ kind, run }: Remnant): string {
-  if (kind === "Pod") return /^\d/.test(run) ? `run ${run}` : "a command that was killed";
-  return `${kind !== "Secret" ? "a probe" : "the watchdog"} of run ${run}`;
-}
-
 export const sweepWords = {
   wouldUndo: (title: string, record: string) => `would undo ${title}: ${record}`,
   notInJournal: (howToRecover: string) => `its journal does not record this yet: ${howToRecover}`,
-  deleted: (one: Remnant) =>
-    `deleted the ${one.kind} ${one.name} in namespace ${one.namespace}, left by ${ownerOf(one)}`,
-  notDeleted: (one: Remnant, failure: string, todo: string): ForHuman => ({
-    what: `${one.kind} ${one.namespace}/${one.name}`,
-    why: `${one.kind === "Lease" || one.kind === "Job" ? "a probe" : ownerOf(one)} left it, and it could not be deleted: ${failure}`,
-    todo: `delete it with:${commandLines(todo)}`,
+  deleted: (what: string, owner: string) => `deleted ${what}, left by ${owner || "an earlier command"}`,
+  notDeleted: (what: string, failure: string, command: string): ForHuman => ({
+    what,
+    why: `firedrill left it, and it could not be deleted: ${failure}`,
+    todo: `delete it with:${commandLines(command)}`,
   }),
-  dropped: ({ name, database, run }: LeftTable) =>
-    `dropped the table ${name} in database ${database}, left by a probe of run ${run}`,
-  notDropped: ({ name, database }: LeftTable, { why, todo }: NonNullable<LeftTable["failure"]>): ForHuman => ({
-    what: `table ${name} in database ${database}`,
-    why: `a probe left it, and it could not be dropped: ${why}`,
-    todo: `drop it with:${commandLines(todo)}`,
-  }),
-  notSearched: (what: "Leases" | "Jobs" | "Pods" | "tables" | "keys", why: string) =>
-    `could not search for ${what} that ${what === "Pods" ? "firedrill" : "probes"} may have left${what === "keys" ? " in etcd" : ""}: ${why}`,
-  secretsNotSearched: (namespace: string | undefined, why: string) =>
-    `could not search for Secrets that watchdogs may have left in namespace ${namespace}: ${why}`,
+  notSearched: (what: string, why: string) => `could not search for leftover ${what}: ${why}`,
   /** A probe with other credentials may have had its Lease elsewhere. */
   searchedOnly: (namespaces: readonly string[]) =>
     `searched only ${namespaces.join(", ")} for Leases that probes may have left, as these credentials may not list them everywhere; ` +

@@ -121,7 +121,7 @@ describe("the probe postgres-writes", function () {
       if (by === "recover") assert.match(await expectExit(0, "recover", runs.newest()), /dropped the table/);
       if (by === "a sweep") {
         runs.remove();
-        assert.match(await expectExit(0, "recover", "--sweep"), /dropped the table public.firedrill_/);
+        assert.match(await expectExit(0, "recover", "--sweep"), /deleted table public.firedrill_/);
       }
       await settlesAt([], () => tablesOn(server), 60_000);
     });
