@@ -15,7 +15,7 @@ import { time } from "../../runner/core/durations.ts";
 import { differenceInWords } from "./differences.ts";
 import { howToWaive, notComparedInWords } from "./gate-selection.ts";
 import { retryWords } from "./retries.ts";
-import { capitalized, clauses, type Maybe } from "./sentences.ts";
+import { capitalized, clauses, said, type Maybe } from "./sentences.ts";
 import { exitLabel, exitMeaning, exitWords } from "./verdicts.ts";
 import { lookOf, qualifiedRuns, type Look } from "./looks.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
@@ -29,10 +29,8 @@ export function gateInWords(
 ): Pick<GateResult, "exitCode" | "headline" | "runs" | "retried" | "notRun" | "notWhole" | "comparison"> {
   return {
     exitCode: conclusion.exitCode,
-    headline: clauses(
+    headline:
       conclusion.exitCode === 0 ? passInWords(outcome, comparison) : failureInWords(outcome, conclusion, comparison),
-      outcome.retried.length > 0 && retryWords.total(outcome.retried.length),
-    ),
     retried: outcome.retried,
     runs: outcome.runs.map((run) => ({ ...run, error: errorOf(run) })),
     notRun: outcome.notRun.map((planned) => ({ ...planned, why: stopInWords(outcome.stopped!) })),
@@ -179,26 +177,21 @@ export function comparedInWords(compared: ComparedTime): string {
 
 /** Worst first: `1 broken, 3 held, 2 not run`. */
 export function tallyOf({ runs, retried, notRun }: GateResult): string {
-  const parts = byEnding(runs.toSorted((a, b) => b.exitCode - a.exitCode)).map((one) => `${one.runs} ${one.label}`);
-  return (
-    [
-      ...parts,
-      ...(retried.length > 0 ? [`${retried.length} retried`] : []),
-      ...(notRun.length > 0 ? [`${notRun.length} not run`] : []),
-    ].join(", ") || "nothing to run"
+  const parts = said(
+    ...byEnding(runs.toSorted((a, b) => b.exitCode - a.exitCode)).map((one) => `${one.runs} ${one.label}`),
+    retried.length > 0 && `${retried.length} retried`,
+    notRun.length > 0 && `${notRun.length} not run`,
   );
+  return parts.join(", ") || "nothing to run";
 }
 
 export function objectionsInWords({ notHeld, slower, tooFew }: Objections, runs: number): string[] {
-  return [
-    ...(notHeld ? [`${notHeld.count} of ${count(notHeld.of, "run")} did not hold`] : []),
+  return said(
+    notHeld && `${notHeld.count} of ${count(notHeld.of, "run")} did not hold`,
     ...slower.map((one) => `${one.slo} (${one.of}) is ${differenceInWords(one.difference, one.runs)}`),
-    ...(tooFew
-      ? [
-          `${count(runs, "run")} that held ${runs === 1 ? "is" : "are"} too few: a gate of 10 repeats could not detect a slowdown; run the gate with --repeat 20`,
-        ]
-      : []),
-  ];
+    tooFew &&
+      `too few runs held (${runs}) for a gate of 10 repeats to detect a slowdown; run the gate with --repeat 20`,
+  );
 }
 
 export const baselineWords = {

@@ -70,7 +70,7 @@ describe("a gate whose run is stopped for four seconds", () => {
       runs.map(() => true),
     );
     rmSync(join(gate, "report.html"));
-    assert.match((await expectAnswer(0, ["report", gate], folder)).stdout, /held; .*\d retr(y|ies) because firedrill/);
+    assert.match((await expectAnswer(0, ["report", gate], folder)).stdout, /^1 held, \d retried$/m);
     assert.equal(textAt(gate, "report.html"), page);
     assert.equal(
       (await expectAnswer(0, ["report", gate, "--format", "junit"], folder)).stdout,

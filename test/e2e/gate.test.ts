@@ -333,7 +333,7 @@ describe("firedrill gate, on the command line", () => {
       aGate();
       const refused = await firedrill(3, "baseline", "update");
       assert.match(refused.stdout, /^etcd-zone-plus-one: 1 of 2 runs did not hold$/m);
-      assert.match(refused.stdout, /^etcd-zone-plus-one: 1 run that held is too few: /m);
+      assert.match(refused.stdout, /^etcd-zone-plus-one: too few runs held \(1\) /m);
       assert.match(refused.stderr, /^not accepted: etcd-zone-plus-one; .*--accept-regression "<why>"$/m);
       assert.equal(existsSync(join(folder, "firedrill.baseline.json")), false);
       assert.match((await firedrill(2, "baseline", "update", "--accept-regression", " ")).stderr, /give a reason/);

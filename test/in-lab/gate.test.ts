@@ -66,7 +66,7 @@ describe("a gate in the lab", function () {
       stdout,
       /✓ held {2}leader 1\/2\b.*1 of 4\n(?:.*\n)*?✓ held {2}follower 1\/2\b.*\n(?:.*\n)*?✓ held {2}leader 2\/2\b.*\n(?:.*\n)*?✓ held {2}follower 2\/2\b/,
     );
-    assert.match(stdout, /✓ All 4 runs held(; \d+ retr.*)? \(exit 0\)/);
+    assert.match(stdout, /✓ All 4 runs held \(exit 0\)/);
     assert.equal(
       readdirSync(runs.path).filter((name) => /-(?:leader|follower)-/.test(name)).length,
       4 + (stdout.match(/↻ retry /g)?.length ?? 0),
