@@ -250,7 +250,7 @@ export class People implements Attendees {
     const untilMs = clock.now() + forMs;
     const next = this.next(then ?? step, `at ${this.timeIn(forMs)}`);
     const leftMs = (): number => Math.max(0, untilMs - clock.now());
-    conversation.say(`\n${capitalized(pauseWords.begun({ forMs, ...more }))}; ${next}`);
+    conversation.say(`\n${pauseWords.begun({ forMs, ...more })}; ${next}`);
     const pressed = await this.#waiting(
       ["continue"],
       (stop) => clock.sleep(forMs, stop),
@@ -258,7 +258,7 @@ export class People implements Attendees {
     );
     const end = { step, ...(pressed && { by: this.#lead, why: pressed.text }) };
     await journal.append("pause.ended", end);
-    conversation.say(capitalized(pauseWords.ended(end)));
+    conversation.say(pauseWords.ended(end));
   }
 
   /**

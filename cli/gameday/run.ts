@@ -111,7 +111,7 @@ export async function gamedayRunCommand(file: string | undefined, options: RunOp
       return closingText(judged, shown(folder), paths);
     };
     try {
-      conversation.say(openingText(startOf(journal.entries), shown(folder)));
+      conversation.say(openingText(startOf(journal.entries), shown(folder), again));
       const shared = { journal, clock: realClock, unattended };
       const people = new People({
         ...shared,

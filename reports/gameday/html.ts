@@ -8,14 +8,13 @@ import {
   dayEnd,
   dayExit,
   dayHeadline,
-  dayPeople,
-  dayTimes,
+  dayDetails,
+  dayFooter,
   dayLook,
   drillSays,
   drillState,
   drillLook,
   leftBroken,
-  momentText,
   momentTime,
   reportLink,
   recoverDrill,
@@ -33,22 +32,20 @@ const blankRows = [1, 2, 3, 4];
 export function dayHtml(day: JudgedDay): string {
   const look = dayLook(day);
   const end = dayEnd(day);
-  const { title, why, environment, seed, by, command, id, unattended, firedrillVersion } = day.day;
+  const { title, command, unattended } = day.day;
   return `${
     document(
       `${look.label}: ${title}`,
       html`${alarm(day)}
 <header class="top"><p class="kind">firedrill <span>game day</span></p>
 <h1>${name(title)}</h1>
-${why !== null && html`<p class="why">${name(why)}</p>`}
-<p class="when"><code>${environment}</code> · ${dayTimes(day)}</p>
-${dayPeople(day).map((line) => html`<p class="when">${name(line)}</p>`)}</header>
+${dayDetails(day).map((line) => html`<p class="when">${name(line)}</p>`)}</header>
 <main>
 <section class="hero ${look.tone}" aria-labelledby="verdict">
 ${verdictWord(look, "The day")}
 <div class="sentence"><p class="headline">${dayHeadline(day)}</p>
 ${end !== null && html`<p class="odd">${name(end)}</p>`}
-${unattended && html`<p class="odd">${nobodyAsked("--yes")}</p>`}
+${unattended && html`<p class="odd">${nobodyAsked}</p>`}
 <p class="exit">exit code <b>${day.exitCode}</b> <span>${dayExit(day)}</span></p></div>
 </section>
 ${section("drills", "Drills", drills(day))}
@@ -59,7 +56,7 @@ ${section("actions", "Action items", blanks(["what", "who", "by when"]))}
 ${day.announcement !== null && section("announcement", "Announcement", html`<div class="command">${day.announcement.split("\n").map((line) => html`<span class="row">${line === "" ? "\u00a0" : line}</span>`)}</div>`)}
 ${section("again", "Run it again", html`<pre class="command"><code>${command}</code></pre>`)}
 </main>
-<footer>firedrill ${name(firedrillVersion)} · <code>${id}</code> · seed ${seed} · started by ${name(by)}</footer>`,
+<footer>${name(dayFooter(day))}</footer>`,
     ).text
   }\n`;
 }
@@ -122,7 +119,7 @@ ${cell(figures(reason))}
 
 function timeline(day: JudgedDay): Markup {
   const { shown, more } = cut(day.timeline, mostMoments);
-  return html`<ul class="notes">${shown.map((moment) => html`<li><span class="num">${momentTime(moment)}</span><span>${name(momentText(moment))}</span></li>`)}${
+  return html`<ul class="notes">${shown.map((moment) => html`<li><span class="num">${momentTime(moment)}</span><span>${name(moment.text)}</span></li>`)}${
     more > 0 && html`<li><span></span><span>and ${more} more, in day.ndjson</span></li>`
   }</ul>`;
 }

@@ -1,21 +1,19 @@
 import type { DayDrill, JudgedDay } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import {
-  dayLine,
   nobodyAsked,
   answersText,
   dayEnd,
   dayExit,
   dayHeadline,
-  dayPeople,
-  dayTimes,
+  dayDetails,
+  dayFooter,
   dayLook,
   drillSays,
   drillState,
   drillLook,
   keptFrom,
   leftBroken,
-  momentText,
   momentTime,
   reportLink,
   recoverDrill,
@@ -83,15 +81,9 @@ function ending(day: JudgedDay): string {
   return end === null ? "" : `> ${escaped(end, mostCharacters.sentence)}`;
 }
 
-function about(judged: JudgedDay): string {
-  const { day } = judged;
-  return [
-    ...(day.why === null ? [] : [`- ${escaped(day.why, mostCharacters.sentence)}`]),
-    `- ${escaped(dayTimes(judged))}, in ${code(day.environment)}`,
-    ...dayPeople(judged).map((line) => `- ${escaped(line, mostCharacters.sentence)}`),
-    ...(day.unattended ? [`- ${nobodyAsked("`--yes`")}`] : []),
-    `- ${dayLine(judged, { code, text: escaped })}`,
-  ].join("\n");
+function about(day: JudgedDay): string {
+  const lines = [...dayDetails(day), ...(day.day.unattended ? [nobodyAsked] : []), dayFooter(day)];
+  return lines.map((line) => `- ${escaped(line, mostCharacters.sentence)}`).join("\n");
 }
 
 function drills(day: JudgedDay): string {
@@ -131,7 +123,7 @@ function objectives(drill: DayDrill): string[] {
 
 function timeline(day: JudgedDay): string {
   const lines = day.timeline.map(
-    (moment) => `- ${momentTime(moment)} ${escaped(momentText(moment), mostCharacters.sentence)}`,
+    (moment) => `- ${momentTime(moment)} ${escaped(moment.text, mostCharacters.sentence)}`,
   );
   const { shown, more } = fitting(lines, mostBytes.timeline);
   return [

@@ -1,6 +1,5 @@
-import type { DayBodies, DayDrill, DayFacts, DayWords, JudgedDay, PlannedStep } from "../../runner/campaigns/index.ts";
+import type { DayBodies, DayDrill, DayWords, JudgedDay, PlannedStep } from "../../runner/campaigns/index.ts";
 import { time } from "../../runner/core/durations.ts";
-import { listedInProse } from "../../runner/core/counts.ts";
 import {
   dayEnd,
   dayExit,
@@ -12,9 +11,10 @@ import {
   recipients,
   recoverDrill,
   drillLook,
+  stepName,
 } from "./day.ts";
 import { stopInWords } from "./gate.ts";
-import { because, was } from "./sentences.ts";
+import { because } from "./sentences.ts";
 import { fieldLines } from "../fields/render.ts";
 
 export function countdownLine(title: string, leftMs: number): string {
@@ -25,17 +25,8 @@ function drillEndLine(title: string, { code, run }: Pick<DayBodies["drill.ended"
   return `“${title}” ${code === null ? "was killed." : `ended with exit code ${code}.${run ? ` ${run.verdict.headline}` : ""}`}`;
 }
 
-/**
- * The reason for ending a day that got through all its steps. A drill that was cut off proves nothing.
- */
-function whyFinished({ drills }: DayFacts): string {
-  const died = drills.filter(({ state }) => state === "died").map(({ planned }) => `“${planned.title}”`);
-  return died.length === 0
-    ? "all planned steps are done"
-    : `nothing is left to do, but ${listedInProse(died)} ${was(died.length)} cut off and not watched to the end`;
-}
-
 export const dayReasons = {
+  finished: "no steps are left",
   noGo: "no-go for the day",
   killedMeanwhile,
   noGoAfterCutOff: "no-go after a drill that was cut off",
@@ -83,7 +74,6 @@ export const dayWords = (plan: DayWords["plan"], recoverCommand: (run: string | 
   mayBeLeft: (run) => `A fault may still be in force. Undo it, and check by hand: ${recoverCommand(run)}`,
   restored: (run) => `All faults that run ${run} had left are undone`,
   stopped: (stop) => stopInWords(stop, "game day"),
-  finished: whyFinished,
 });
 
 /** @param when such as `at 10:45`, in UTC; empty if unknown */
@@ -109,11 +99,7 @@ export function closingLines(day: JudgedDay, resumeCommand: string): string[] {
   ];
 }
 
-interface AnnouncementInput {
-  readonly gameday: DayBodies["day.started"]["gameday"];
-  readonly environment: string;
-  readonly seed: number;
-  readonly steps: readonly PlannedStep[];
+interface AnnouncementInput extends Pick<DayBodies["day.started"], "gameday" | "environment" | "seed" | "steps"> {
   /** UTC, milliseconds since 1970. */
   readonly wallMs: number;
   /** Ends a drill from any terminal. */
@@ -124,8 +110,7 @@ interface AnnouncementInput {
 function dayText(steps: readonly PlannedStep[]): string[] {
   let drills = 0;
   return steps.map((step) => {
-    if (step.kind === "pause") return `    pause of ${time(step.forMs)}`;
-    if (step.kind === "question") return `    question: ${step.ask}`;
+    if (step.kind !== "drill") return `     ${stepName(step)}`;
     drills += 1;
     const set = step.set.length > 0 ? `, ${step.set.join(", ")}` : "";
     return ` ${String(drills).padStart(2)}. ${step.title} (${step.drill}${set}${step.drawnBy === null ? "" : `; drawn by "${step.drawnBy}"`})`;
@@ -136,8 +121,7 @@ function dayText(steps: readonly PlannedStep[]): string[] {
 export function stepText(steps: readonly PlannedStep[], index: number): string {
   const step = steps[index];
   if (!step) return "the end of the day";
-  if (step.kind === "pause") return `a pause of ${time(step.forMs)}`;
-  if (step.kind === "question") return `a question: ${step.ask}`;
+  if (step.kind !== "drill") return stepName(step);
   const drills = steps.filter(({ kind }) => kind === "drill");
   return `drill ${drills.indexOf(step) + 1} of ${drills.length}, ${step.title}`;
 }
@@ -180,18 +164,12 @@ function whenText(wallMs: number, timeZone: string | undefined): string {
   return `${utc} (${there} in ${timeZone})`;
 }
 
-/** Introduces a day and its plan. */
-export function openingText(
-  { gameday, environment, seed, steps, unattended }: DayBodies["day.started"],
-  folder: string,
-): string {
+/** Introduces a day. A new day's steps are left to its announcement, which follows. */
+export function openingText(started: DayBodies["day.started"], folder: string, isResumed: boolean): string {
   return [
-    `Game day: ${gameday.title}, in ${environment}, with seed ${seed}`,
+    `Game day: ${started.gameday.title}, in ${started.environment}, with seed ${started.seed}`,
     `Journal and report: ${folder}`,
-    ...(unattended ? ["No questions are asked (--yes), and this is recorded."] : []),
-    "",
-    "Planned:",
-    ...dayText(steps),
+    ...(isResumed ? ["", "Planned:", ...dayText(started.steps)] : []),
     "",
   ].join("\n");
 }

@@ -12,8 +12,8 @@ import type {
 } from "../../runner/campaigns/index.ts";
 import { count } from "../../runner/core/counts.ts";
 import { clockTime, time } from "../../runner/core/durations.ts";
-import { aside, because, clauses, interruption, said, type Maybe, capitalized } from "./sentences.ts";
-import { utcOf } from "./times.ts";
+import { aside, because, clauses, interruption, said, type Maybe } from "./sentences.ts";
+import { offset, utcOf } from "./times.ts";
 import { exitMeaning } from "./verdicts.ts";
 import { lookOf, type Look } from "./looks.ts";
 
@@ -36,15 +36,15 @@ export function dayHeadline({ drills }: JudgedDay): string {
 /** Why the day ended early; null if it didn't. */
 export function dayEnd({ day: { outcome, outcomeReason } }: JudgedDay): string | null {
   if (outcome === null) return "The day did not end: it was killed, or is still going on";
-  return outcome === "finished" ? null : capitalized(endingOf(outcome, outcomeReason));
+  return outcome === "finished" ? null : endingOf(outcome, outcomeReason);
 }
 
 function endingOf(outcome: DayBodies["day.ended"]["outcome"], reason: string): string {
   return {
-    finished: `the day ended: ${reason}`,
-    stopped: `the day was ended early: ${reason}`,
-    interrupted: `the day was ${interruption(reason)}`,
-    failed: `the day could not go on: ${reason}`,
+    finished: `The day ended: ${reason}`,
+    stopped: `The day was ended early: ${reason}`,
+    interrupted: `The day was ${interruption(reason)}`,
+    failed: `The day could not go on: ${reason}`,
   }[outcome];
 }
 
@@ -92,14 +92,6 @@ export function momentTime({ at }: DayMoment): string {
   return Number.isNaN(Date.parse(at)) ? at : new Date(at).toISOString().slice(11, 19);
 }
 
-/** A line of the minutes: `Kim: go`. A note also says how long the fault had been in place. */
-export function momentText({ kind, who, text, tMs }: DayMoment): string {
-  if (kind === "note")
-    return `Note${tMs === null ? "" : `, ${time(Math.abs(tMs))} ${tMs < 0 ? "before" : "after"} the first fault`}: ${text}`;
-  if (kind === "question") return `Asked: ${text}`;
-  return who === null ? capitalized(text) : `${who}: ${text}`;
-}
-
 /** `no-go: Jo; go: Kim, Sam (all green)`, so it begins with the decision; null if nobody was asked. */
 export function answersText({ answers }: Pick<DayDrill, "answers">): string | null {
   const saying = (word: string, isGo: boolean): Maybe => {
@@ -109,22 +101,27 @@ export function answersText({ answers }: Pick<DayDrill, "answers">): string | nu
   return clauses(saying("no-go", false), saying("go", true)) || null;
 }
 
-/** `2026-11-24, 10:00 to 12:31 UTC`. */
-export function dayTimes({ day: { startedAt, endedAt } }: JudgedDay): string {
-  const [from, to] = [utcOf(startedAt), utcOf(endedAt)];
-  const isOneDate = from.slice(0, 10) === to.slice(0, 10);
-  return `${from.slice(0, 10)}, ${from.slice(11, 16)} to ${isOneDate ? "" : `${to.slice(0, 10)}, `}${to.slice(11, 16)} UTC`;
-}
-
-/** A line each for who led the day, who else answered, and who was to be notified. */
-export function dayPeople({ day: { by, ledBy, people, tell } }: JudgedDay): string[] {
-  const others = people.filter((name) => !ledBy.includes(name));
+/** When and where the day took place and who took part, as labelled values. */
+export function dayDetails({ day }: JudgedDay): string[] {
+  const others = day.people.filter((name) => !day.ledBy.includes(name));
   return said(
-    `Led by ${ledBy.length === 0 ? by : ledBy.join(", then ")}`,
+    day.why && `Why: ${day.why}`,
+    `When: ${minuteInUtc(day.startedAt)} to ${minuteInUtc(day.endedAt)} UTC`,
+    `Where: environment ${day.environment}`,
+    `Led by: ${day.ledBy.join(", then ") || day.by}`,
     others.length > 0 && `Also answered: ${others.join(", ")}`,
-    tell.length > 0 && `To notify: ${recipients(tell)}`,
+    day.tell.length > 0 && `To notify: ${recipients(day.tell)}`,
   );
 }
+
+const minuteInUtc = (iso: string): string => utcOf(iso).slice(0, 16);
+
+/** Identifies the day, and what it was run with. */
+export function dayFooter({ day }: JudgedDay): string {
+  return `${day.name} · ${day.id} · seed ${day.seed} · started by ${day.by} · firedrill ${day.firedrillVersion} · Node ${day.nodeVersion}`;
+}
+
+export const nobodyAsked = "Nobody was asked (--yes) for all or part of the day";
 
 export function recipients(tell: JudgedDay["day"]["tell"]): string {
   return tell.map(({ who, where }) => who + aside(where)).join(", ");
@@ -142,7 +139,13 @@ export function dayInWords({ day, end, drills, timeline, ...rest }: DayFacts): J
       const { because: _because, ...drill } = facts;
       return { ...drill, why: whyNoVerdict(facts) };
     }),
-    timeline: timeline.flatMap(minuteOf),
+    timeline: timeline.flatMap((moment) => {
+      const { entry } = moment;
+      const text = minuteOf(moment);
+      return text === null
+        ? []
+        : { at: entry.type === "drill.broke" ? entry.faultAt : entry.at, kind: entry.type, text };
+    }),
   };
 }
 
@@ -168,95 +171,67 @@ function whySkipped({ why }: DayBodies["step.skipped"], noGo: readonly Answer[])
 
 function endOf({ code, signal, said: output }: DayBodies["drill.ended"]): string {
   const how =
-    code === null
-      ? `its process was killed${signal === null ? "" : ` by ${signal}`}`
-      : `it ended with exit code ${code}`;
+    code === null ? `its process was killed${signal ? ` by ${signal}` : ""}` : `it ended with exit code ${code}`;
   return `${how}${because(output.join(" "))}`;
 }
 
-const decidedBy = {
-  people: "",
-  "--yes": ": nobody was asked (--yes)",
-  nobody: ": nobody was there to answer",
-} as const;
+const decidedBy = { people: "", "--yes": ": nobody was asked (--yes)", nobody: ": nobody was there to answer" };
 
-function minuteOf({ entry, step, noGo, tMs }: MomentFacts): DayMoment[] {
-  const minute = (kind: DayMoment["kind"], text: string, who: string | null = null): DayMoment[] => [
-    { at: entry.at, kind, text, who, tMs },
-  ];
-  const title = titleOf(step);
+/** An entry's line in the minutes; null if it has none. */
+function minuteOf({ entry, step, noGo, tMs }: MomentFacts): string | null {
+  const title = step ? stepName(step) : "the day";
   switch (entry.type) {
     case "day.started":
-      return minute(
-        "day",
-        `the day began, with seed ${entry.seed}${entry.unattended ? "; nobody is asked (--yes)" : ""}`,
-        entry.by,
-      );
     case "day.resumed":
-      return minute("day", `the game day resumed${entry.unattended ? "; nobody is asked (--yes)" : ""}`, entry.by);
+      return `${entry.by} ${entry.type === "day.started" ? "started" : "resumed"} the day${entry.unattended ? " with --yes" : ""}`;
     case "lead":
-      return minute("day", `${entry.who} leads the day`);
+      return `${entry.who} leads the day`;
     case "announcement":
-      return minute("announcement", "the announcement was made");
+      return "The announcement was made";
     case "question":
-      return minute("question", entry.text);
+      return `Asked: ${entry.text}`;
     case "answer":
-      return minute("answer", `${entry.go ? "go" : "no-go"}${because(entry.why)}`, entry.who);
+      return `${entry.who}: ${entry.go ? "go" : "no-go"}${because(entry.why)}`;
     case "decision":
-      return minute(
-        "decision",
-        `${entry.go ? "go" : "no-go"} for ${entry.about === "step" ? title : `going on after ${title}`}${decidedBy[entry.by]}`,
-      );
+      return `${entry.go ? "Go" : "No-go"} for ${entry.about === "step" ? title : `going on after ${title}`}${decidedBy[entry.by]}`;
     case "pause":
-      return minute("pause", pauseWords.begun(entry));
+      return pauseWords.begun(entry);
     case "pause.ended":
-      return minute("pause", pauseWords.ended(entry));
+      return pauseWords.ended(entry);
     case "approval":
-      return minute("answer", `approved the plan of ${title}`, entry.by);
+      return `${entry.by} approved the plan of ${title}`;
     case "drill.begun":
-      return minute("drill", `${title} began`);
+      return `${title} began`;
     case "countdown":
     case "drill.running":
-      return [];
+      return null;
     case "drill.broke":
-      return [
-        { at: entry.faultAt, kind: "fault", text: `the first fault of ${title}: ${entry.says}`, who: null, tMs: 0 },
-      ];
+      return `The first fault of ${title}: ${entry.says}`;
     case "drill.ended":
-      return minute(
-        "drill",
-        `${title} ended: ${entry.run && entry.code !== null ? entry.run.verdict.headline : endOf(entry)}`,
-      );
+      return `${title} ended: ${entry.run && entry.code !== null ? entry.run.verdict.headline : endOf(entry)}`;
     case "drill.restored":
-      return minute("drill", `all faults that ${title} had left are undone`);
+      return `All faults that ${title} had left are undone`;
     case "step.skipped":
-      return minute("skipped", `${title} was not run: ${whySkipped(entry, noGo)}`);
+      return `${title} was not run: ${whySkipped(entry, noGo)}`;
     case "note":
-      return minute("note", entry.text);
+      return `Note${tMs === null ? "" : `, ${offset(tMs)} the first fault`}: ${entry.text}`;
     case "day.ended":
-      return minute("day", endingOf(entry.outcome, reasonOf(entry, noGo)));
+      return endingOf(entry.outcome, reasonOf(entry, noGo));
   }
 }
 
 /** For the terminal and the minutes alike. */
 export const pauseWords = {
   begun({ forMs, ofMs, by }: Pick<DayBodies["pause"], "forMs" | "ofMs" | "by">): string {
-    if (ofMs !== undefined) return `the pause resumed, with ${clockTime(forMs)} of ${time(ofMs)} left`;
-    return by === undefined ? `a pause of ${time(forMs)} began` : `${by} began a pause of ${time(forMs)}`;
+    if (ofMs !== undefined) return `The pause resumed, with ${clockTime(forMs)} of ${time(ofMs)} left`;
+    return by === undefined ? `A pause of ${time(forMs)} began` : `${by} began a pause of ${time(forMs)}`;
   },
   status: (leftMs: number) => `pause: ${clockTime(leftMs)} left`,
   ended: ({ by, why }: Pick<DayBodies["pause.ended"], "by" | "why">) =>
-    by === undefined ? "the pause ended" : `${by} ended the pause early${because(why)}`,
+    by === undefined ? "The pause ended" : `${by} ended the pause early${because(why)}`,
 };
 
-function titleOf(step: PlannedStep | null): string {
-  if (!step) return "the day";
-  return step.kind === "drill" ? `“${step.title}”` : step.kind === "question" ? `“${step.ask}”` : "the pause";
-}
-
-export const nobodyAsked = (flag: string): string => `Nobody was asked (${flag}) for all or part of the day`;
-
-/** @param markup of a format: for names, and for any other text */
-export function dayLine({ day }: JudgedDay, { code, text }: Record<"code" | "text", (name: string) => string>): string {
-  return `Game day ${code(day.name)}, ${code(day.id)}, seed ${day.seed}, started by ${text(day.by)} with firedrill ${text(day.firedrillVersion)}, Node ${text(day.nodeVersion)}`;
+export function stepName(step: PlannedStep): string {
+  if (step.kind === "pause") return `a pause of ${time(step.forMs)}`;
+  return step.kind === "drill" ? `“${step.title}”` : `the question “${step.ask}”`;
 }

@@ -51,7 +51,7 @@ describe("firedrill gameday", () => {
     await terminal.sees(/Who else\?/);
     terminal.types("");
     await terminal.sees(
-      /A pause of 1 h began; next, at \d\d:\d\d UTC: a question: Is everybody back\?[\s\S]*pause: (?:1:00:00|59:59) left[\s\S]*c continue/,
+      /A pause of 1 h began; next, at \d\d:\d\d UTC: the question “Is everybody back\?”[\s\S]*pause: (?:1:00:00|59:59) left[\s\S]*c continue/,
     );
     terminal.types("the coffee is good");
     await terminal.sees(/pause: 59:5\d left/);
@@ -69,7 +69,7 @@ describe("firedrill gameday", () => {
       /Kim: go/,
       /Sam: go: all are told/,
       /Note: the coffee is good/,
-      /Led by Ann/,
+      /Led by: Ann/,
       /Also answered: Kim, Sam/,
       /Ann ended the pause early/,
       /Sam: no-go: lunch/,
@@ -109,7 +109,7 @@ describe("firedrill gameday", () => {
     const again = await firedrill("gameday", "run", "--resume", runs.newest(), "--yes");
     assert.equal(again.code, 2, again.stdout + again.stderr);
     assert.match(again.stdout, /Go: nobody is asked \(--yes\)[\s\S]*names no etcd/);
-    assert.match(report(), /Nobody was asked \(`--yes`\)[\s\S]*nobody was asked \\\(--yes\\\)/);
+    assert.match(report(), /Nobody was asked \\\(--yes\\\)[\s\S]*nobody was asked \\\(--yes\\\)/);
   });
 
   async function inPause() {

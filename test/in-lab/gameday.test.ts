@@ -69,7 +69,7 @@ describe("a game day, in the lab", () => {
       ],
     );
     const note = judged.timeline.find(({ kind }) => kind === "note");
-    assert.ok(note?.tMs !== null && note!.tMs > 0, "the note has the t of the drill");
+    assert.match(note!.text, /^Note, .* after the first fault: the graphs dip$/);
     const page = textAt(folder, "report.html");
     const links = [...page.matchAll(/<a href="([^"]*)"/g)].map((match) => match[1]!);
     assert.equal(new Set(links).size, 2);
@@ -102,7 +102,7 @@ describe("a game day, in the lab", () => {
     assert.doesNotMatch(stdout, /To resume it/);
     const report = textAt(folder, "report.md");
     for (const line of [
-      /Led by Ann/,
+      /Led by: Ann/,
       /Ann: no-go: the dashboards are red/,
       /The day was interrupted/,
       /Ann: go: green again/,

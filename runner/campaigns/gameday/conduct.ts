@@ -6,7 +6,7 @@ import type { ApprovalState, Planner, PlanReport, Reporter, RunRequest, Stop } f
 import { leftUnhealthy } from "../engine/run-source.ts";
 import { dayRunOf, startOf, type Asked, type DayBodies, type DayJournal, type DayRun, type SkippedFor } from "./day.ts";
 import type { PlannedDrill, PlannedStep } from "./draw.ts";
-import { judgeDay, restoredSince, type DayFacts } from "./judge-day.ts";
+import { restoredSince } from "./judge-day.ts";
 import { afterDrill, pauseLeftMs, progressOf } from "./progress.ts";
 
 /** Ends a day on purpose: a no-go, a key that was pressed, or nobody to answer. */
@@ -41,7 +41,7 @@ export interface Attendees {
 }
 
 export interface DayWords {
-  readonly reasons: Record<"noGo" | "noGoAfterCutOff" | "killedMeanwhile", string> &
+  readonly reasons: Record<"finished" | "noGo" | "noGoAfterCutOff" | "killedMeanwhile", string> &
     Record<"noGoTo" | "noGoFor", (what: string) => string> & { noGoAfter(title: string, wasRun: boolean): string };
   readonly questions: { day: string } & Record<"drill" | "goOn" | "goOnWithout", (what: string) => string>;
   checking(number: number, of: number, drill: PlannedDrill): string;
@@ -55,7 +55,6 @@ export interface DayWords {
   mayBeLeft(run: string | null): string;
   restored(run: string): string;
   stopped(stop: Stop): string;
-  finished(day: DayFacts): string;
 }
 
 interface ConductInput {
@@ -212,7 +211,7 @@ export async function conduct(campaign: Campaign, input: ConductInput): Promise<
     const unresolved = sinceDrill.flatMap((entry) => (entry.type === "day.ended" && entry.unhealthy) || []);
     const source = { interrupt: people.stop, isResumed, unresolved, runs };
     const { stopped } = await campaign.run(source, [input.reporter, recorder(journal, conclude)]);
-    if (!stopped) return { outcome: "finished", reason: words.finished(judgeDay(journal.entries)) };
+    if (!stopped) return { outcome: "finished", reason: reasons.finished };
     people.stop.throwIfAborted();
     const { code, exitCode } = stopped;
     // The drill's own record says it, and stops counting once what it left is restored.

@@ -76,21 +76,8 @@ export interface DayDrill {
 export interface DayMoment {
   /** UTC. */
   readonly at: string;
-  readonly kind:
-    | "day"
-    | "announcement"
-    | "question"
-    | "answer"
-    | "decision"
-    | "drill"
-    | "fault"
-    | "note"
-    | "pause"
-    | "skipped";
+  readonly kind: DayEntry["type"];
   readonly text: string;
-  readonly who: string | null;
-  /** Milliseconds since the current drill's first fault; null if no fault was injected then. */
-  readonly tMs: number | null;
 }
 
 type EntryOf<T extends DayEntry["type"]> = Extract<DayEntry, { type: T }>;
@@ -116,7 +103,7 @@ export interface MomentFacts<Entry extends DayEntry = DayEntry> {
   readonly step: PlannedStep | null;
   /** Who said no-go, if that skipped a step or ended the day. */
   readonly noGo: readonly Answer[];
-  /** As {@link DayMoment.tMs}, for a note. */
+  /** For a note, the milliseconds since the current drill's first fault; null if no fault was injected then. */
   readonly tMs: number | null;
 }
 

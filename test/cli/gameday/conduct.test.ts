@@ -53,11 +53,11 @@ describe("a game day", () => {
     );
     const said = timeline
       .filter(({ kind }) => kind === "answer" || kind === "decision")
-      .map(({ at, who, text }) => [at.slice(11, 19), who, text]);
+      .map(({ at, text }) => [at.slice(11, 19), text]);
     assert.deepEqual(said.slice(0, 3), [
-      ["03:04:05", "kim", "go: all green"],
-      ["03:05:05", "Sam", "no-go: the dashboards are red"],
-      ["03:05:05", null, "no-go for “Lose one”"],
+      ["03:04:05", "kim: go: all green"],
+      ["03:05:05", "Sam: no-go: the dashboards are red"],
+      ["03:05:05", "No-go for “Lose one”"],
     ]);
     assert.deepEqual(
       drills.map(({ state, skippedFor }) => [state, skippedFor]),
@@ -125,13 +125,13 @@ describe("a game day", () => {
     const { timeline } = await day.run("countdown: 0s\ndrills: [{ drill: one }, { pause: 10m }]\n", ...go);
     assert.deepEqual(
       timeline
-        .filter(({ kind }) => kind === "note" || kind === "fault")
-        .map(({ at, text, tMs }) => [at.slice(11, 23), text, tMs]),
+        .filter(({ kind }) => kind === "note" || kind === "drill.broke")
+        .map(({ at, text }) => [at.slice(11, 23), text]),
       [
-        ["03:04:10.000", "nothing broken yet", -5_000],
-        ["03:04:15.000", "the first fault of “Lose one”: kill peer-1", 0],
-        ["03:04:17.500", "the graphs dip", 2_500],
-        ["03:05:17.500", "coffee", null],
+        ["03:04:10.000", "Note, 5 s before the first fault: nothing broken yet"],
+        ["03:04:15.000", "The first fault of “Lose one”: kill peer-1"],
+        ["03:04:17.500", "Note, 2.5 s after the first fault: the graphs dip"],
+        ["03:05:17.500", "Note: coffee"],
       ],
     );
     const note = (await readDay(day.folder)).find((entry) => entry.type === "note");
@@ -194,7 +194,7 @@ describe("a game day", () => {
       ],
     );
     assert.deepEqual(
-      judged.timeline.filter(({ text }) => text === "all faults that “Lose one” had left are undone").length,
+      judged.timeline.filter(({ text }) => text === "All faults that “Lose one” had left are undone").length,
       1,
     );
   });
@@ -244,7 +244,7 @@ describe("a game day", () => {
         day.text(),
         /Not approved yet: nobody has approved plan hash-of-one\nA second person types:\n\n {2}firedrill approve hash-of-one one\n\n.*: runs\/hash-of-one\.approval\nApproved by sam@ops-2\n\nGo or no-go/,
       );
-      assert.ok(timeline.some(({ who, text }) => who === "sam@ops-2" && text === "approved the plan of “Lose one”"));
+      assert.ok(timeline.some(({ text }) => text === "sam@ops-2 approved the plan of “Lose one”"));
     });
 
     it("plans again if the platform has changed, and skips the drill if the lead says so", async () => {
@@ -339,10 +339,10 @@ describe("a game day", () => {
     assert.deepEqual(
       judged.timeline.filter(({ kind }) => kind === "decision").map(({ text }) => text),
       [
-        "go for the day: nobody was asked (--yes)",
-        "go for “Lose one”: nobody was asked (--yes)",
-        "go for going on after “Lose one”: nobody was asked (--yes)",
-        "go for “Lose two”: nobody was asked (--yes)",
+        "Go for the day: nobody was asked (--yes)",
+        "Go for “Lose one”: nobody was asked (--yes)",
+        "Go for going on after “Lose one”: nobody was asked (--yes)",
+        "Go for “Lose two”: nobody was asked (--yes)",
       ],
     );
   });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { dayHeadline } from "../../../reports/words/day.ts";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readDay, type JudgedDay } from "../../../runner/campaigns/index.ts";
@@ -61,8 +62,8 @@ describe("a game day", () => {
       assert.equal(day.clock.now() - began, 180_000);
       assert.deepEqual(states(judged), ["run"]);
       assert.deepEqual(
-        judged.timeline.filter(({ kind }) => kind === "note" || kind === "pause").map(({ text }) => text),
-        ["on-call is late", "Kim began a pause of 3 min", "the pause ended"],
+        judged.timeline.filter(({ kind }) => kind === "note" || kind.startsWith("pause")).map(({ text }) => text),
+        ["Note: on-call is late", "Kim began a pause of 3 min", "The pause ended"],
       );
       assert.equal(day.text().match(/^Go or no-go for “Lose one”\?/gm)?.length, 2);
     });
@@ -89,7 +90,10 @@ describe("a game day", () => {
       const { timeline } = await day.run("drills: [{ pause: 15m }, { drill: one, countdown: 0s }]\n", "g");
       assert.equal(status, "pause: 13:59 left · next, at 03:19 UTC: drill 1 of 1, Lose one");
       assert.equal(day.clock.now() - began, 61_000);
-      assert.equal(timeline.findLast(({ kind }) => kind === "pause")?.text, "Kim ended the pause early: all are back");
+      assert.equal(
+        timeline.findLast(({ kind }) => kind === "pause.ended")?.text,
+        "Kim ended the pause early: all are back",
+      );
     });
 
     it("stops at a question, in a pause or during a drill, undoes first, and records who asked", async () => {
@@ -164,7 +168,7 @@ describe("a game day", () => {
     const judged = await day.resume();
     assert.equal(day.clock.now() - began, 360_000);
     assert.match(day.text(), /The pause resumed, with 6:00 of 10 min left; next, at \d\d:\d\d UTC: the end of the day/);
-    assert.ok(judged.timeline.some(({ text }) => text === "the pause resumed, with 6:00 of 10 min left"));
+    assert.ok(judged.timeline.some(({ text }) => text === "The pause resumed, with 6:00 of 10 min left"));
   });
 
   describe("that is interrupted by Ctrl-C", () => {
@@ -257,10 +261,7 @@ describe("a game day", () => {
       assert.match(day.text(), /All faults that run run-1 had left are undone/);
       assert.doesNotMatch(day.text(), /may still be in force/);
       assert.equal(judged.exitCode, 4);
-      assert.equal(
-        judged.day.outcomeReason,
-        "nothing is left to do, but “Lose one” was cut off and not watched to the end",
-      );
+      assert.equal(dayHeadline(judged), "1 of 2 drills run: 1 killed, 1 held.");
     });
   });
 });

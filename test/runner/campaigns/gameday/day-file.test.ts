@@ -131,14 +131,10 @@ describe("a game day's journal", () => {
       [0, 75_000],
     );
     assert.deepEqual(
-      timeline.map(({ at, tMs }) => [Date.parse(at) - beganMs, tMs]),
-      [
-        [0, null],
-        [60_000, 0],
-        [65_000, 5_000],
-        [75_000, null],
-      ],
+      timeline.map(({ at }) => Date.parse(at) - beganMs),
+      [0, 60_000, 65_000, 75_000],
     );
+    assert.equal(timeline[2]!.text, "Note, 5 s after the first fault: a");
   });
 
   it("never goes back in time if it has only wall-clock times", () => {
