@@ -1,12 +1,9 @@
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import {
-  changeTable,
-  consistencySection,
   counterexampleSection,
   eventTable,
   faultCards,
-  loadTable,
   notes,
   probeTable,
   responseCards,
@@ -14,7 +11,6 @@ import {
   settings,
   workSection,
 } from "./page/facts.ts";
-import { callersSection } from "./page/callers.ts";
 import { capacitySection } from "./page/capacity.ts";
 import { chartTables, keysDialog, readingsElement, readout, scriptElement, scriptHash, tools } from "./page/explore.ts";
 import { document, patterns, section } from "./page/document.ts";
@@ -29,6 +25,12 @@ import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { utcOf, zeroOf } from "./words/times.ts";
 import { plainWords } from "./words/verdicts.ts";
 import { lookOf } from "./words/looks.ts";
+import { tableSection } from "./page/table.ts";
+import { changesTable } from "./tables/run.ts";
+import { callersTable } from "./words/callers.ts";
+import { consistencyTable } from "./words/findings.ts";
+import { comparisonTable } from "./words/recoveries.ts";
+import { requestsTable, shadowsTable } from "./words/requests.ts";
 
 export default defineFormat({
   summary:
@@ -47,16 +49,17 @@ function page(run: JudgedRun): Markup {
 <p class="when"><code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}</p></header>
 <main>
 ${hero(run)}
-${counterexampleSection(run)}${surprises(run)}${run.slos.length > 0 && section("objectives", "SLOs", objectives(run))}${callersSection(run)}${outputs(run)}
+${counterexampleSection(run)}${surprises(run)}${run.slos.length > 0 && section("objectives", "SLOs", objectives(run))}${tableSection("callers", callersTable(run), (row) => run.callers?.calls[row]?.verdict !== "held")}${outputs(run)}
 ${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${writesSection(run)}${
       run.waterfall.length > 0 &&
       section("recovery", "Recovery of each target", [html`<p class="faint">${plainWords.bars}</p>`, waterfalls(run)])
     }
 ${capacitySection(run)}${section("events", "Events", eventTable(run))}
-${run.measured ? workSection(run) : run.faults.length > 0 && section("faults", "Faults", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run, run.responses))}
+${run.measured ? workSection(run) : run.faults.length > 0 && section("faults", "Faults", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run.responses))}${tableSection("comparison", comparisonTable(run))}
 ${section("probes", "What the probes saw", probeTable(run))}
-${consistencySection(run)}${run.loads && run.loads.length > 0 && section("loads", "Background load", loadTable(run))}${run.changes && run.changes.length > 0 && section("changes", "Calls that changed something", changeTable(run.changes))}
+${tableSection("consistency", consistencyTable(run))}${tableSection("requests", requestsTable(run))}
+${tableSection("shadows", shadowsTable(run))}${tableSection("changes", changesTable(run))}
 ${notesBesides(run).length > 0 && section("notes", "Notes", notes(run))}
 <div class="columns">
 ${section("run", "The run", runFacts(run))}

@@ -1,11 +1,11 @@
 import { count } from "../runner/core/counts.ts";
 import { time } from "../runner/core/durations.ts";
-import type { JudgedChange, JudgedFault, JudgedResponses, JudgedRun, Recovery } from "../runner/judging/index.ts";
+import type { JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
-import { callOf, notesBesides, outagesByStep, purposeOf } from "./words/events.ts";
-import { consistencyInWords, counterexamples, operationLines } from "./words/findings.ts";
+import { notesBesides } from "./words/events.ts";
+import { consistencyTable, counterexamples, operationLines } from "./words/findings.ts";
 import { fieldMarkdown } from "./fields/render.ts";
-import { requestHeads, requestRows, shadowsInWords } from "./words/requests.ts";
+import { requestsTable, shadowsTable } from "./words/requests.ts";
 import {
   code,
   codeBlock,
@@ -17,23 +17,16 @@ import {
   table,
   textBlock,
 } from "./escaping/markdown.ts";
-import {
-  criticalPath,
-  inForceInWords,
-  recoveryName,
-  recoveryTime,
-  unseenWay,
-  worthInWords,
-  stepName,
-} from "./words/recoveries.ts";
+import { recoveryName, comparisonTable, stepName } from "./words/recoveries.ts";
 import { exitMeaning, plainWords, responsibility, runLine, tally } from "./words/verdicts.ts";
-import { alsoHitInWords, targetsInWords } from "./words/faults.ts";
-import { callersHeads, callersTable, callersTitle } from "./words/callers.ts";
-import { capacityHeads, capacityTable, capacityTitle } from "./words/capacity.ts";
+import { callersTable } from "./words/callers.ts";
+import { capacityTable } from "./words/capacity.ts";
 import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
 import { writesInLines, writesTitle } from "./words/writes.ts";
 import { lookOf, signs } from "./words/looks.ts";
+import { changesTable, faultsTable, outagesTable, recoveriesTable, responsesTable } from "./tables/run.ts";
+import { headsOf, type Table } from "./tables/table.ts";
 
 /** Keeps any report under the limit of a pull request comment (65 536 characters): each part gets a share in bytes. */
 const mostBytes = {
@@ -50,7 +43,7 @@ const mostBytes = {
   notes: 3_000,
   outputs: 4_000,
   counterexample: 1_500,
-  consistency: 500,
+  consistency: 1_500,
 };
 
 export default defineFormat({
@@ -85,17 +78,20 @@ function sections(run: JudgedRun): string[] {
     about(run),
     "## SLOs",
     objectives(run),
-    ...callers(run),
-    ...(run.measured ? work(run) : faults(run)),
-    ...(run.responses ? ["## What was done about it", responses(run, run.responses)] : []),
-    ...(run.waterfall.length > 0 ? ["## Recovery of each target", overview(run), ...waterfalls(run)] : []),
-    ...capacity(run),
-    ...writes(run),
+    ...tableSection(callersTable(run), mostBytes.callers),
+    ...tableSection(outagesTable(run), mostBytes.faults),
+    ...tableSection(faultsTable(run), mostBytes.faults),
+    ...tableSection(responsesTable(run), mostBytes.notes),
+    ...tableSection(comparisonTable(run), mostBytes.notes),
+    ...tableSection(recoveriesTable(run), mostBytes.overview),
+    ...waterfalls(run),
+    ...tableSection(capacityTable(run), mostBytes.capacity),
+    ...tableSection({ title: writesTitle, rows: [], notes: writesInLines(run, 5) }, mostBytes.writes),
     ...outputs(run),
-    ...consistency(run),
-    ...requests(run),
-    ...shadows(run),
-    ...(run.changes?.length ? ["## Calls that changed something", changes(run.changes)] : []),
+    ...tableSection(consistencyTable(run), mostBytes.consistency),
+    ...tableSection(requestsTable(run), mostBytes.requests),
+    ...tableSection(shadowsTable(run), mostBytes.shadows),
+    ...tableSection(changesTable(run), mostBytes.changes),
     ...(notesBesides(run).length > 0 ? ["## Notes", notes(run)] : []),
     ...(run.run.by ? ["## Who ran what", whoRanWhat(run)] : []),
     "## Run it again",
@@ -108,29 +104,19 @@ function headline({ verdict: { summary, exitCode } }: JudgedRun): string {
   return `${text}${text.includes("\n") ? "\n\n" : " "}Exit code ${exitCode} (${exitMeaning(exitCode)}).`;
 }
 
-function writes(run: JudgedRun): string[] {
-  const lines = writesInLines(run, 5).map((line) => `- ${escaped(line, mostCharacters.sentence)}`);
-  const { shown, more } = fitting(lines, mostBytes.writes);
-  const rest = more === 0 ? [] : [`- … and ${count(more, "more line")}`];
-  return lines.length > 0 ? [`## ${writesTitle}`, [...shown, ...rest].join("\n")] : [];
-}
-
-function callers(run: JudgedRun): string[] {
-  const found = callersTable(run);
-  if (!found) return [];
-  const rows = found.rows.map(({ cells }) => cells.map((text) => escaped(text)));
-  return [`## ${callersTitle}`, found.caption, rows.length > 0 ? table(callersHeads, rows, mostBytes.callers) : ""];
-}
-
-function capacity(run: JudgedRun): string[] {
-  const groups = capacityTable(run);
-  if (!groups) return [];
-  const rows = groups.rows.map(({ cells }) => cells.map((text) => escaped(text)));
-  return [
-    `## ${capacityTitle}`,
-    escaped(groups.caption, mostCharacters.sentence),
-    table(capacityHeads, rows, mostBytes.capacity),
+function tableSection(part: Table, limitBytes: number): string[] {
+  const heads = headsOf(part);
+  const text = (one: string): string => escaped(one, mostCharacters.sentence);
+  const rows = part.rows.map((row) =>
+    heads.map((head) => (row[head] && part.code?.includes(head) ? code(row[head]) : text(row[head]!))),
+  );
+  const { shown, more } = fitting((part.notes ?? []).map(text), limitBytes);
+  const blocks = [
+    ...(rows.length > 0 ? [table(heads, rows, limitBytes)] : []),
+    ...shown,
+    ...(more > 0 ? [`… and ${count(more, "more line")}, in report.json.`] : []),
   ];
+  return blocks.length > 0 ? [`## ${part.title}`, blocks.join("\n\n")] : [];
 }
 
 function outputs(run: JudgedRun): string[] {
@@ -179,70 +165,6 @@ function objectives(run: JudgedRun): string {
   return `${tally(run)}\n\n${table(["", "SLO", "probe", "limit", "measured", "margin", "why"], rows, mostBytes.objectives)}`;
 }
 
-function work(run: JudgedRun): string[] {
-  const outages = outagesByStep(run).map(({ atMs, stream, lasted, why, after }) => [
-    moment(atMs),
-    code(stream),
-    escaped(lasted),
-    escaped(why),
-    after === undefined ? nothing : code(after),
-  ]);
-  const heads = ["from", "what was down", "for", "reason", "after this line of output"];
-  return outages.length === 0 ? [] : ["## Outages", table(heads, outages, mostBytes.faults)];
-}
-
-function faults(run: JudgedRun): string[] {
-  if (run.faults.length === 0) return [];
-  const rows = run.faults.map((fault) => [
-    fault.injectedMs === null ? "not injected" : moment(fault.injectedMs),
-    code(fault.id),
-    code(fault.kind),
-    `${escaped(targetsInWords(fault))}${escaped(alsoHitInWords(fault, run), mostCharacters.sentence)}`,
-    escaped(undoState(fault)),
-    escaped(fault.sum),
-  ]);
-  return ["## Faults", table(["when", "fault", "kind", "targets", "undo", "quorum"], rows, mostBytes.faults)];
-}
-
-function responses(run: JudgedRun, { given, leftOut }: JudgedResponses): string {
-  const lines = [
-    ...(leftOut ? [plainWords.noResponses] : []),
-    ...worthInWords(run).map((text) => escaped(text, mostCharacters.sentence)),
-    ...given.map(
-      (one) =>
-        `${code(one.id)} (${code(one.kind)}) ${escaped(`${inForceInWords(one)}; ${undoState(one)}`, mostCharacters.sentence)}`,
-    ),
-  ];
-  return fitting(
-    lines.map((line) => `- ${line}`),
-    mostBytes.notes,
-  ).shown.join("\n");
-}
-
-function undoState(fault: JudgedFault): string {
-  const failed = fault.error === null ? "" : `failed: ${fault.error}; `;
-  if (fault.undone !== null) {
-    const how = fault.undone.verified ? "undone" : "NOT verified as undone";
-    return `${failed}${how} at ${moment(fault.undone.atMs)}: ${fault.undone.said}`;
-  }
-  if (fault.open) return `${failed}NOT UNDONE`;
-  return fault.error === null ? "nothing to undo" : `failed: ${fault.error}`;
-}
-
-function overview(run: JudgedRun): string {
-  return table(
-    ["target", "zone", "fault", "recovery", "slowest step"],
-    run.waterfall.map((recovery) => [
-      escaped(recoveryName(recovery)),
-      escaped(recovery.zone),
-      code(recovery.fault),
-      wayBack(recovery, (text) => `**${text}**`),
-      escaped(criticalPath(recovery) ?? nothing),
-    ]),
-    mostBytes.overview,
-  );
-}
-
 function waterfalls(run: JudgedRun): readonly string[] {
   const parts = run.waterfall.map((recovery) => {
     const rows = recovery.steps.map((step) => [
@@ -252,34 +174,11 @@ function waterfalls(run: JudgedRun): readonly string[] {
       escaped(step.source),
       escaped(step.note),
     ]);
-    return details(title(recovery), table(["step", "at", "took", "source", "note"], rows, mostBytes.waterfalls));
+    const title = `The steps of ${escaped(recoveryName(recovery))}, after fault ${escaped(recovery.fault)}`;
+    return details(title, table(["step", "at", "took", "source", "note"], rows, mostBytes.waterfalls));
   });
   const { shown, more } = fitting(parts, mostBytes.waterfalls);
   return more === 0 ? shown : [...shown, `… and ${count(more, "more target")}, in report.json.`];
-}
-
-function title(recovery: Recovery): string {
-  const zone = recovery.zone === "" ? "" : ` (${escaped(recovery.zone)})`;
-  return `${escaped(recoveryName(recovery))}${zone}: ${wayBack(recovery)}`;
-}
-
-function wayBack(recovery: Recovery, marked = (text: string): string => text): string {
-  const time = recoveryTime(recovery);
-  return time === null ? marked(escaped(unseenWay(recovery))) : escaped(time);
-}
-
-function requests(run: JudgedRun): readonly string[] {
-  const rows = requestRows(run).map((row) => row.map((text) => escaped(text)));
-  return rows.length === 0 ? [] : ["## Requests", table(requestHeads, rows, mostBytes.requests)];
-}
-
-function shadows(run: JudgedRun): readonly string[] {
-  const lines = shadowsInWords(run).flatMap(({ sentence, differences }) => [
-    `- ${escaped(sentence, mostCharacters.sentence)}`,
-    ...differences.map((one) => `  - ${escaped(one, mostCharacters.sentence)}`),
-  ]);
-  const { shown, more } = fitting(lines, mostBytes.shadows);
-  return [(more === 0 ? shown : [...shown, `- … and ${count(more, "more line")}, in report.json`]).join("\n")];
 }
 
 /** Only the first: the others are in report.json. */
@@ -293,30 +192,6 @@ function counterexample(run: JudgedRun): readonly string[] {
     escaped(first.shown.says, mostCharacters.sentence),
     codeBlock(rows.join("\n")),
   ];
-}
-
-function consistency(run: JudgedRun): readonly string[] {
-  if (!run.consistency?.length) return [];
-  const lines = run.consistency.flatMap((one) => {
-    const { verdict, cost } = consistencyInWords(one);
-    return [
-      `- ${code(one.probe)}: ${escaped(verdict, mostCharacters.sentence)}`,
-      ...(cost === null ? [] : [`  - ${escaped(cost)}`]),
-    ];
-  });
-  return ["## Consistency", fitting(lines, mostBytes.consistency).shown.join("\n")];
-}
-
-function changes(all: readonly JudgedChange[]): string {
-  const rows = all.map((change) => [
-    moment(change.atMs),
-    code(callOf(change)),
-    escaped(change.target),
-    escaped(purposeOf(change)),
-    change.requestId === null ? nothing : code(change.requestId),
-    escaped(change.outcome),
-  ]);
-  return table(["when", "call", "on", "for", "request id", "outcome"], rows, mostBytes.changes);
 }
 
 function notes(run: JudgedRun): string {

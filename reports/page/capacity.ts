@@ -1,8 +1,9 @@
 import type { JudgedRun } from "../../runner/judging/index.ts";
-import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
+import { capacityTable } from "../words/capacity.ts";
 import { cut } from "../data/cut.ts";
 import { section } from "./document.ts";
 import { andMore, html, name, type Markup } from "./markup.ts";
+import { headsOf } from "../tables/table.ts";
 
 const maxGroups = 50;
 const barPx = { width: 15, step: 22, height: 28, empty: 2 };
@@ -10,9 +11,10 @@ const barPx = { width: 15, step: 22, height: 28, empty: 2 };
 /** A row for each group, with a bar for each zone: before, at worst and at the end. */
 export function capacitySection(run: JudgedRun): Markup | false {
   const table = capacityTable(run);
-  if (!table) return false;
-  const { shown, more } = cut(table.rows, maxGroups);
-  const rows = shown.map(({ group, cells: [label = "", short, ...rest] }) => {
+  if (table.rows.length === 0) return false;
+  const { shown, more } = cut(table.groups, maxGroups);
+  const rows = shown.map((group, row) => {
+    const [label = "", short, ...rest] = Object.values(table.rows[row]!);
     const spreads = [group.before, group.worst, group.end];
     const scale = Math.max(1, ...spreads.flatMap((spread) => Object.values(spread)));
     const charts = spreads.map(
@@ -26,10 +28,10 @@ export function capacitySection(run: JudgedRun): Markup | false {
   });
   return section(
     "capacity",
-    capacityTitle,
-    html`<p class="faint">${name(table.caption)}</p>
+    table.title,
+    html`<p class="faint">${table.notes?.map(name)}</p>
 <div class="scroll" tabindex="0" role="region" aria-label="groups"><table class="plain">
-<thead><tr>${capacityHeads.map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
+<thead><tr>${headsOf(table).map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
 <tbody>${rows}</tbody></table></div>${andMore(more, "group")}`,
   );
 }

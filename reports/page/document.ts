@@ -264,7 +264,6 @@ td.why { color: var(--bad-text); }
 .plain { font-size: 13.5px; }
 .plain td, .plain th { padding-top: 6px; padding-bottom: 6px; }
 .plain:not(.slos) th[scope='row'] { white-space: nowrap; } .plain:not(.slos) th[scope='row'] small { white-space: normal; min-width: 12rem; }
-.differences { font-size: 13px; padding-left: 18px; }
 .row { display: block; }
 details { margin-top: 12px; }
 summary { cursor: pointer; color: var(--accent); font-weight: 550; }

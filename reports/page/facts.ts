@@ -1,29 +1,19 @@
 import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
-import type {
-  JudgedChange,
-  JudgedFault,
-  JudgedProbe,
-  JudgedResponses,
-  JudgedRun,
-  JudgedStream,
-} from "../../runner/judging/index.ts";
+import type { JudgedFault, JudgedResponses, JudgedRun, JudgedStream } from "../../runner/judging/index.ts";
 import { affectedBy } from "../words/affected.ts";
 import {
-  callOf,
   cutEvents,
   eventKinds,
   eventsOf,
   notesBesides,
   outagesByStep,
   outputOf,
-  purposeOf,
   type RunEvent,
 } from "../words/events.ts";
-import { consistencyInWords, counterexamples } from "../words/findings.ts";
-import { inForceInWords, worthInWords } from "../words/recoveries.ts";
-import { loadRow, percentiles, percentilesOfTotal, rateOf, requestHeads, shadowsInWords } from "../words/requests.ts";
+import { counterexamples } from "../words/findings.ts";
+import { inForceInWords } from "../words/recoveries.ts";
 import { totalRequests } from "../data/request-totals.ts";
 import { calledOf, firstLabel } from "../words/sentences.ts";
 import { flattened } from "../data/flattened.ts";
@@ -44,8 +34,6 @@ const most = {
   notes: 200,
   settings: 120,
   values: 40,
-  changes: 100,
-  loads: 60,
   events: 1_500,
   lines: 300,
 };
@@ -55,9 +43,8 @@ export function faultCards({ plan, faults }: JudgedRun): Markup {
 <div class="cards">${faults.map(faultCard)}</div>`;
 }
 
-export function responseCards(run: JudgedRun, { given, leftOut }: JudgedResponses): Markup {
+export function responseCards({ given, leftOut }: JudgedResponses): Markup {
   return html`${leftOut && html`<p>${plainWords.noResponses}</p>`}
-${worthInWords(run).map((text) => html`<p>${name(text)}</p>`)}
 ${given.map((one) => html`<p><b>${name(one.id)}</b> ${name(inForceInWords(one))}.</p>`)}
 ${given.length > 0 && html`<div class="cards">${given.map(faultCard)}</div>`}`;
 }
@@ -105,27 +92,15 @@ function undo(fault: JudgedFault): Content {
 export function probeTable(run: JudgedRun): Markup {
   const rows = run.probes.flatMap((probe) => {
     const total = totalRequests(probe);
-    const ofTotal = total
-      ? [
-          {
-            of: total,
-            called: rowName(
-              probe,
-              total.name,
-              `${rateOf(total.slices)}, p50 / p99 / p99.9: ${percentilesOfTotal(total)}`,
-            ),
-          },
-        ]
-      : [];
-    return [...ofTotal, ...probe.streams.map((stream) => ({ of: stream, called: streamName(probe, stream) }))];
+    return [...(total ? [total] : []), ...probe.streams].map((of) => ({ of, stands: probe.stands }));
   });
   if (rows.length === 0) return html`<p>${plainWords.noAnswer}</p>`;
   const { shown, more } = cut(rows, most.streams);
   return html`<div class="scroll" tabindex="0" role="region" aria-label="probes"><table class="plain">
 ${tableHead([["stream"], ["good", "num"], ["bad", "num"], ["unknown", "num"], ["outages", "num"], ["longest outage"], ["reasons"]])}
-<tbody>${shown.map(({ of, called }) => {
+<tbody>${shown.map(({ of, stands }) => {
     const longest = longestOutage(of.outages);
-    return html`<tr>${rowHead(called)}
+    return html`<tr>${rowHead([name(of.name), stands !== undefined && html`<small>${name(stands)}</small>`])}
 ${[of.good, of.bad, of.unknown, outageCount(of)].map((count) => cell(count, "num"))}
 ${cell(longest ? outageLength(longest) : nothing, "num left")}${cell(reasons(of))}</tr>`;
   })}</tbody></table></div>
@@ -138,18 +113,6 @@ function outageCount({ outages }: Pick<JudgedStream, "outages">): Content {
   const possible = outages.length - certain;
   const counted = possible === 0 ? certain : html`${certain} <small>and ${possible} possible</small>`;
   return [counted, areOnlyStalls(outages) && html`<small>${plainWords.onlyStalls}</small>`];
-}
-
-function streamName(probe: JudgedProbe, { name: called, requests }: JudgedStream): Markup {
-  return rowName(
-    probe,
-    called,
-    requests && `${rateOf(requests.slices)}, p50 / p99 / p99.9: ${percentiles(requests.latency)}`,
-  );
-}
-
-function rowName({ stands }: JudgedProbe, called: string, requests: string | undefined): Markup {
-  return html`${name(called)}${stands !== undefined && html`<small>${name(stands)}</small>`}${requests !== undefined && html`<small>${requests}</small>`}`;
 }
 
 function reasons(stream: Pick<JudgedStream, "reasons">): Content {
@@ -254,34 +217,6 @@ ${tableHead([["at"], ["UTC"], ["kind"], ["what happened"]])}
   )}</tbody></table></div>`;
 }
 
-/** Each call that changed something, with its id in the platform's audit log. */
-export function changeTable(changes: readonly JudgedChange[]): Markup {
-  const { shown, more } = cut(changes, most.changes);
-  return html`<details><summary>${count(changes.length, "call")}, each with the request id by which CloudTrail or the Kubernetes audit log knows it</summary>
-<div class="scroll" tabindex="0" role="region" aria-label="calls that changed something"><table class="plain">
-${tableHead([["call"], ["when"], ["on"], ["for"], ["request id"], ["outcome"]])}
-<tbody>${shown.map(
-    (change) => html`<tr>${rowHead(html`<code>${callOf(change)}</code>`)}${cell(moment(change.atMs), "num left")}
-${cell(name(change.target))}${cell(name(purposeOf(change)))}
-${cell(change.requestId === null ? nothing : html`<code>${change.requestId}</code>`)}${cell(name(change.outcome))}</tr>`,
-  )}</tbody></table></div>${andMore(more, "call")}</details>`;
-}
-
-export function loadTable(run: JudgedRun): Markup {
-  const { shown, more } = cut(run.loads ?? [], most.loads);
-  return html`<div class="scroll" tabindex="0" role="region" aria-label="loads"><table class="plain">
-${tableHead(requestHeads.map((head) => [head] as const))}
-<tbody>${shown.map((load) => {
-    const [first, ...rest] = loadRow(load);
-    return html`<tr>${rowHead(name(first))}${rest.map((text) => cell(name(text), "num left"))}</tr>`;
-  })}</tbody></table></div>
-${andMore(more, "endpoint")}
-${shadowsInWords(run).map(
-  ({ sentence, differences }) => html`<p class="more">${name(sentence)}</p>
-${differences.length > 0 && html`<ul class="differences">${differences.map((one) => html`<li>${name(one)}</li>`)}</ul>`}`,
-)}`;
-}
-
 export function workSection(run: JudgedRun): Markup | null {
   const outages = cut(outagesByStep(run), most.outages);
   const output = cut(outputOf(run), most.lines);
@@ -316,17 +251,5 @@ export function counterexampleSection(run: JudgedRun): Markup | null {
 <p>${name(shown.says)}</p>
 ${counterexampleDrawing(shown)}`,
     ),
-  );
-}
-
-export function consistencySection(run: JudgedRun): Markup | null {
-  if (!run.consistency?.length) return null;
-  return section(
-    "consistency",
-    "Consistency",
-    html`<ul>${run.consistency.map((one) => {
-      const { verdict, cost } = consistencyInWords(one);
-      return html`<li><b>${name(one.probe)}</b>: ${name(verdict)}${cost !== null && html`<br/>${cost}`}</li>`;
-    })}</ul>`,
   );
 }

@@ -81,7 +81,7 @@ function priorities(run: JudgedRun): (readonly [Section, number])[] {
     ["work", 3],
     ...evidence.map((name) => [name, 8] as const),
     ["slos", judged.length],
-    ...(["surprises", "responses", "notes", "work"] as const).map((name) => [name, 6] as const),
+    ...(["surprises", "comparison", "responses", "notes", "work"] as const).map((name) => [name, 6] as const),
   ];
 }
 

@@ -1,24 +1,15 @@
 /** The parts of a run's result in a terminal. Each returns its lines, and lists at most `max` items. */
-import { count, listed } from "../../runner/core/counts.ts";
-import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
+import { count } from "../../runner/core/counts.ts";
+import type { JudgedRun } from "../../runner/judging/index.ts";
 import type { Style } from "../format.ts";
-import { indentedTable, tableLines, sentenceLines, titleLines, type Table } from "./columns.ts";
-import { consistencyInWords, counterexamples, operationLines } from "../words/findings.ts";
-import { alsoHitInWords, targetsInWords } from "../words/faults.ts";
+import { indentedTable, tableLines, sentenceLines, titleLines } from "./columns.ts";
+import { consistencyTable, counterexamples, operationLines } from "../words/findings.ts";
 import { cut } from "../data/cut.ts";
-import { requestHeads, requestRows, shadowsInWords } from "../words/requests.ts";
-import {
-  criticalPath,
-  inForceInWords,
-  recoveryName,
-  recoveryTime,
-  unseenWay,
-  worthInWords,
-  stepName,
-} from "../words/recoveries.ts";
-import { plainWords, reasonOf, responsibility, tally } from "../words/verdicts.ts";
-import { notesBesides, outagesByStep } from "../words/events.ts";
-import { capacityHeads, capacityTable, capacityTitle } from "../words/capacity.ts";
+import { requestsTable, shadowsTable } from "../words/requests.ts";
+import { comparisonTable } from "../words/recoveries.ts";
+import { reasonOf, responsibility, tally } from "../words/verdicts.ts";
+import { notesBesides } from "../words/events.ts";
+import { capacityTable } from "../words/capacity.ts";
 import { outputsInWords, outputsTitle } from "../words/outputs.ts";
 import { moment, nothing, zeroOf } from "../words/times.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
@@ -26,8 +17,10 @@ import { writesInLines, writesTitle } from "../words/writes.ts";
 import { messageParts } from "../../runner/core/command-lines.ts";
 import { fieldLines } from "../fields/render.ts";
 import { lookOf, signs } from "../words/looks.ts";
+import { faultsTable, outagesTable, recoveriesTable, responsesTable } from "../tables/run.ts";
+import { headsOf, type Table } from "../tables/table.ts";
 
-const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3 };
+const maxOf = { notes: 5, outputs: 3, lines: 8, ids: 3, sentences: 20 };
 
 const widest = 60;
 
@@ -35,13 +28,15 @@ const signWidth = 18;
 
 /** What comes between the title and the verdict, in order. */
 export const details = {
-  work,
-  faults,
-  responses,
-  recoveries,
-  capacity,
-  writes,
-  requests,
+  work: tableOf(outagesTable),
+  faults: tableOf(faultsTable),
+  responses: tableOf(responsesTable),
+  comparison: tableOf(comparisonTable),
+  recoveries: tableOf(recoveriesTable),
+  capacity: tableOf(capacityTable),
+  writes: tableOf((run) => ({ title: writesTitle, rows: [], notes: writesInLines(run, maxOf.ids) })),
+  requests: tableOf(requestsTable),
+  shadows: tableOf(shadowsTable),
   notes,
   outputs,
   consistency,
@@ -61,133 +56,23 @@ export function provenance(run: JudgedRun, style: Style): string[] {
   return sentences([`t counts from ${zeroOf(run)}`, ...facts], style, 0).map(style.faint);
 }
 
-function work(run: JudgedRun, style: Style, max: number): string[] {
-  if (!run.measured) return [];
-  const { shown, more } = cut(outagesByStep(run), max);
-  const rows = shown.map(({ atMs, stream, lasted, after }) => [
-    moment(atMs),
-    visible(stream),
-    lasted,
-    after === undefined ? "" : `after: ${visible(after)}`,
-  ]);
-  return rows.length === 0 ? [] : [style.strong("Outages"), ...indented(rows, style), ...rest(more, "time")];
-}
-
-function faults(run: JudgedRun, style: Style, max: number): string[] {
-  if (run.faults.length === 0 || run.measured) return [];
-  const { shown, more } = cut(run.faults, max);
-  const rows = shown.map((fault) => [
-    fault.injectedMs === null ? "not done" : moment(fault.injectedMs),
-    visible(fault.id),
-    visible(fault.kind),
-    `${visible(targetsInWords(fault))}${visible(alsoHitInWords(fault, run))}${faultState(fault)}`,
-  ]);
-  return [style.strong("Injected"), ...indented(rows, style, [[3, ""]]), ...rest(more, "fault")];
-}
-
-function responses(run: JudgedRun, style: Style): string[] {
-  if (!run.responses) return [];
-  const given = run.responses.given.map((one) => [
-    one.injectedMs === null ? "not done" : moment(one.injectedMs),
-    visible(one.id),
-    visible(one.kind),
-    `${visible(inForceInWords(one))}${one.open ? ", NOT UNDONE" : ""}`,
-  ]);
-  const worth = worthInWords(run);
-  return [
-    style.strong(run.responses.leftOut ? plainWords.noResponses : "Responses"),
-    ...indented(given, style),
-    ...sentences(worth, style),
-  ];
-}
-
-function faultState(fault: JudgedFault): string {
-  const failed = fault.error === null ? "" : `, failed: ${visibleMessage(fault.error)}`;
-  if (fault.open) return `${failed}, NOT UNDONE`;
-  return fault.undone === null ? failed : `${failed}, undone at ${moment(fault.undone.atMs)}`;
-}
-
-function recoveries(run: JudgedRun, style: Style, max: number): string[] {
-  if (run.waterfall.length === 0) return [];
-  const { shown, more } = cut(run.waterfall, max);
-  const rows = shown.map((recovery) => {
-    const slowest = criticalPath(recovery);
-    const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
-    const missing = recovery.steps
-      .filter((step) => step.at === null && step !== check && step.step !== "SLO met")
-      .map(({ step }) => stepName(step));
-    return [
-      visible(recoveryName(recovery)),
-      visible(recovery.zone),
-      visible(recoveryTime(recovery) ?? unseenWay(recovery)),
-      missing.length > 0
-        ? `not seen: ${visible(listed(missing, 3))}`
-        : check || slowest === null
-          ? visible(check?.note ?? "")
-          : `slowest: ${visible(slowest)}`,
+function tableOf(build: (run: JudgedRun) => Table) {
+  return (run: JudgedRun, style: Style, max: number): string[] => {
+    const table = build(run);
+    const { shown, more } = cut(table.rows, max);
+    const heads = headsOf({ ...table, rows: shown }).filter((head) => !table.filesOnly?.includes(head));
+    const rows = shown.map((row) => heads.map((head) => visibleMessage(row[head]!)));
+    // On a narrow terminal, columns move below their row, the last one first.
+    const spare = [...heads.entries()].slice(1).reverse();
+    const below = cut(table.notes ?? [], maxOf.sentences);
+    const lines = [
+      ...(rows.length > 0 ? indentedTable({ heads, rows, spare }, style.columns, widest) : []),
+      ...rest(more, "row"),
+      ...sentences(below.shown, style),
+      ...rest(below.more, "line"),
     ];
-  });
-  return [style.strong("Recovery"), ...indented(rows, style, [[3, ""]]), ...rest(more, "target")];
-}
-
-function writes(run: JudgedRun, style: Style): string[] {
-  const lines = sentences(writesInLines(run, maxOf.ids), style);
-  return lines.length > 0 ? [style.strong(writesTitle), ...lines] : [];
-}
-
-function capacity(run: JudgedRun, style: Style, max: number): string[] {
-  const table = capacityTable(run);
-  if (!table) return [];
-  const { shown, more } = cut(table.rows, max);
-  const rows = shown.map(({ cells }) => cells.map(visible));
-  const spare = [
-    [5, ""],
-    [1, capacityHeads[1]],
-  ] as const;
-  return [
-    style.strong(capacityTitle),
-    ...indentedTable({ heads: capacityHeads, rows, spare }, style.columns, widest),
-    ...rest(more, "group"),
-    ...sentenceLines(visibleMessage(table.caption), style.columns && style.columns - 2).map(
-      (line) => `  ${style.faint(line)}`,
-    ),
-  ];
-}
-
-function requests(run: JudgedRun, style: Style, max: number): string[] {
-  const rows = requestRows(run);
-  if (rows.length === 0) return [];
-  const { shown, more } = cut(rows, max);
-  return [
-    style.strong("Requests"),
-    ...indentedTable(
-      {
-        heads: requestHeads,
-        rows: shown.map((row) => row.map(visible)),
-        spare: [
-          [4, "failed"],
-          [1, requestHeads[1]],
-          [3, "p50 / p99 / p99.9"],
-        ],
-      },
-      style.columns,
-      widest,
-    ),
-    ...rest(more, "stream"),
-    ...shadows(run, style, max),
-  ];
-}
-
-/** Shows only the first difference; the other formats have the rest. */
-function shadows(run: JudgedRun, style: Style, max: number): string[] {
-  const { shown, more } = cut(shadowsInWords(run), max);
-  return [
-    ...shown.flatMap(({ sentence, differences }) => [
-      ...sentences([sentence], style),
-      ...sentences(differences.slice(0, 1), style, 4),
-    ]),
-    ...rest(more, "shadow"),
-  ];
+    return lines.length > 0 ? [style.strong(table.title), ...lines] : [];
+  };
 }
 
 function notes(run: JudgedRun, style: Style, max: number): string[] {
@@ -211,21 +96,16 @@ function outputs(run: JudgedRun, style: Style, max: number): string[] {
 }
 
 function consistency(run: JudgedRun, style: Style, max: number): string[] {
-  if (!run.consistency?.length) return [];
+  const table = tableOf(consistencyTable)(run, style, max);
   const [first] = counterexamples(run);
-  const lines = run.consistency.flatMap((one) => {
-    const words = consistencyInWords(one);
-    return [`${one.probe}: ${words.verdict}`, ...(words.cost === null ? [] : [words.cost])];
-  });
-  const { shown, more } = cut(first ? operationLines(first.shown) : [], max);
-  const counterexample = first
-    ? [
-        ...sentences([first.shown.says], style).map(style.broken),
-        ...sentences(shown, style, 4),
-        ...rest(more, "operation"),
-      ]
-    : [];
-  return [style.strong("Consistency"), ...counterexample, ...sentences(lines, style)];
+  if (!first) return table;
+  const { shown, more } = cut(operationLines(first.shown), max);
+  return [
+    ...table,
+    ...sentences([first.shown.says], style).map(style.broken),
+    ...sentences(shown, style, 4),
+    ...rest(more, "operation"),
+  ];
 }
 
 /** Surprises are what drills are run for, so they go right above the verdicts. */
@@ -294,8 +174,8 @@ export function sentences(texts: readonly string[], { columns }: Style, indent =
     .map((line) => `${" ".repeat(indent)}${line}`);
 }
 
-function indented(rows: Table["rows"], { columns }: Style, spare: Table["spare"] = []): string[] {
-  return indentedTable({ rows, spare }, columns, widest);
+function indented(rows: readonly (readonly string[])[], { columns }: Style): string[] {
+  return indentedTable({ rows }, columns, widest);
 }
 
 function rest(more: number, what: string): string[] {

@@ -1,11 +1,9 @@
 /** What the proxies of real callers counted. */
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import type { CallerFacts, CallersFacts, RunFacts } from "../../runner/judging/index.ts";
+import type { Table } from "../tables/table.ts";
 
 type Tally = CallerFacts["before"];
-
-export const callersTitle = "Real callers";
-export const callersHeads = ["caller", "Service", "failed before", "failed since", "with", "result"] as const;
 
 export const failuresIn = ({ failed }: Tally): number => Object.values(failed).reduce((all, n) => all + n, 0);
 const shareOf = (tally: Tally): string => `${failuresIn(tally)} of ${tally.sent}`;
@@ -31,20 +29,20 @@ function resultOf(caller: CallerFacts): string {
   }
 }
 
-/** Undefined if no proxy was read. */
-export function callersTable({ callers }: Pick<RunFacts, "callers">) {
-  if (!callers?.proxies) return undefined;
-  const proxies = `the ${callers.proxies === 1 ? "proxy" : "proxies"} of ${count(callers.proxies, "pod")}`;
-  return {
-    caption:
-      callers.calls.length === 0
-        ? `According to ${proxies}, none of them called what was hit or probed.`
-        : `As counted by ${proxies}, before and since the first fault, without firedrill's own requests.`,
-    rows: callers.calls.map((one) => ({
-      verdict: one.verdict,
-      cells: [one.pod, one.service, shareOf(one.before), shareOf(one), kindsOf(one), resultOf(one)],
-    })),
-  };
+/** A row for each pod and each Service that it called. Empty if no proxy was read. */
+export function callersTable({ callers }: Pick<RunFacts, "callers">): Table {
+  const rows = (callers?.calls ?? []).map((one) => ({
+    caller: one.pod,
+    Service: one.service,
+    "failed before": shareOf(one.before),
+    "failed since": shareOf(one),
+    with: kindsOf(one),
+    result: resultOf(one),
+  }));
+  const found =
+    rows.length === 0 ? "no calls to what was hit or probed" : "these calls before and since the first fault";
+  const note = `Apart from firedrill's own requests, ${count(callers?.proxies ?? 0, "mesh proxy", "mesh proxies")} counted ${found}.`;
+  return { title: "Real callers", rows, notes: callers?.proxies ? [note] : [] };
 }
 
 /** Clauses for the line on what was not checked. */

@@ -1,10 +1,8 @@
 import { measuredTime } from "../../runner/core/counts.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
+import type { Table } from "../tables/table.ts";
 
 type Capacity = NonNullable<JudgedRun["capacity"]>[number];
-
-export const capacityTitle = "Capacity of each group";
-export const capacityHeads = ["group", "below capacity for", "before", "at worst", "at the end", "outcome"] as const;
 
 /** Worst first. */
 const outcomes: Readonly<Record<Capacity["state"], (group: Capacity) => string>> = {
@@ -15,28 +13,22 @@ const outcomes: Readonly<Record<Capacity["state"], (group: Capacity) => string>>
   full: () => "at full capacity again",
 };
 
-interface CapacityTable {
-  readonly caption: string;
-  readonly zones: readonly string[];
-  readonly rows: readonly { readonly group: Capacity; readonly cells: readonly string[] }[];
-}
-
-/** A row for each group, worst first; undefined if no group's capacity changed. */
-export function capacityTable({ capacity = [] }: Pick<JudgedRun, "capacity">): CapacityTable | undefined {
-  if (capacity.length === 0) return undefined;
+/** A row for each group whose capacity changed, worst first. A page draws `groups` by `zones` in the same order. */
+export function capacityTable({ capacity = [] }: JudgedRun): Table & { groups: Capacity[]; zones: string[] } {
   const zones = [
     ...new Set(capacity.flatMap(({ before, worst, end }) => Object.keys({ ...before, ...worst, ...end }))),
   ].sort();
+  const byZone = (spread: Capacity["before"]): string => zones.map((zone) => spread[zone] ?? "–").join(" / ");
   const rank = ({ state }: Capacity): number => Object.keys(outcomes).indexOf(state);
-  const cellsOf = (group: Capacity): string[] => [
-    `${group.group}${group.weighted ? " (capacity units)" : ""}`,
-    group.short ? measuredTime(group.short) : "not seen",
-    ...[group.before, group.worst, group.end].map((spread) => zones.map((zone) => spread[zone] ?? "–").join(" / ")),
-    outcomes[group.state](group),
-  ];
-  return {
-    caption: `Instances in service in ${zones.join(" / ")}, as AWS reported them.`,
-    zones,
-    rows: capacity.toSorted((a, b) => rank(a) - rank(b)).map((group) => ({ group, cells: cellsOf(group) })),
-  };
+  const groups = capacity.toSorted((a, b) => rank(a) - rank(b));
+  const rows = groups.map((group) => ({
+    group: `${group.group}${group.weighted ? " (capacity units)" : ""}`,
+    "below capacity for": group.short ? measuredTime(group.short) : "not seen",
+    before: byZone(group.before),
+    "at worst": byZone(group.worst),
+    "at the end": byZone(group.end),
+    outcome: outcomes[group.state](group),
+  }));
+  const notes = rows.length > 0 ? [`Instances in service in ${zones.join(" / ")}, as AWS reported them.`] : [];
+  return { title: "Capacity of each group", rows, notes, groups, zones };
 }

@@ -4,7 +4,7 @@ import type { Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { because, calledOf } from "./sentences.ts";
 import { cut, type Cut } from "../data/cut.ts";
-import { moment, nothing, outageLength } from "./times.ts";
+import { moment, outageLength } from "./times.ts";
 import { certainOutages } from "../data/outages.ts";
 
 /** In order of priority, for when there are too many to show. */
@@ -164,7 +164,7 @@ export function callOf({ service, action }: JudgedChange): string {
 
 /** What a call was made for, such as `undo of zone`. */
 export function purposeOf({ fault, during }: JudgedChange): string {
-  if (fault === null) return nothing;
+  if (fault === null) return "";
   return during === "inject" ? fault : `${during} of ${fault}`;
 }
 

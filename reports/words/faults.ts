@@ -62,18 +62,9 @@ export function sparedInPart({ targets, spared }: FaultFacts): string {
 
 /** What a fault aimed at, for a table. */
 export function targetsInWords({ targets, surge }: Pick<FaultFacts, "targets" | "surge">): string {
-  if (surge) return `probe ${surge.probe}, ${riseOf(surge)} requests a second`;
+  if (surge)
+    return `probe ${surge.probe}, from ${Number(surge.baseRate.toFixed(2))} to ${Number(surge.peakRate.toFixed(2))} requests a second`;
   return targets.length > 0 ? targetsByZone(targets) : "no named target";
-}
-
-function riseOf({ baseRate, peakRate }: NonNullable<FaultFacts["surge"]>): string {
-  return `from ${Number(baseRate.toFixed(2))} to ${Number(peakRate.toFixed(2))}`;
-}
-
-/** What a fault hit besides its targets, to follow their names; empty if nothing. */
-export function alsoHitInWords({ id }: Pick<FaultFacts, "id">, { plan }: Pick<RunFacts, "plan">): string {
-  const names = plan?.faults.find((fault) => fault.id === id)?.alsoHit ?? [];
-  return names.length === 0 ? "" : `; also ${listed(names, 10)}`;
 }
 
 /** An id such as `zone` reads badly in a sentence: it is quoted, or left out if there is only one fault. */

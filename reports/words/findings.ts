@@ -9,6 +9,7 @@ import { count, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedCounterexample, JudgedFinding, JudgedRun } from "../../runner/judging/index.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
+import type { Table } from "../tables/table.ts";
 
 /** Adds the words to a consistency finding. */
 export function findingInWords({ counterexample, ...finding }: Finding): JudgedFinding {
@@ -172,26 +173,21 @@ function onKey(key: string): string {
   return key === "" ? "" : `key ${JSON.stringify(key)}: `;
 }
 
-/** One sentence on the findings in a probe's history, and one on what recording it cost the cluster. */
-export function consistencyInWords({ findings, cost }: NonNullable<JudgedRun["consistency"]>[number]): {
-  readonly verdict: string;
-  readonly cost: string | null;
-} {
-  const told = findings.filter(({ verdict }) => verdict !== "held");
-  const verdict =
-    told.length === 0
-      ? `consistent: ${count(findings.length, "check")} held`
-      : told.map(({ check, verdict: value, says }) => `${check} ${value}: ${says}`).join("; ");
-  if (!cost) return { verdict, cost: null };
-  const { operations, ok, failed, ambiguous, writesPerSecond, operationsPerSecond, latency, writes } = cost;
-  const took = latency ? `; answers took ${time(latency.p50)} (p50), ${time(latency.p99)} (p99)` : "";
-  const added = writes
-    ? `; an etcd write took ${time(writes.aloneMs)} before, ${time(writes.besideMs)} beside it until the first fault (p50)`
-    : "";
-  return {
-    verdict,
-    cost: `${count(operations, "operation")} (${ok} ok, ${failed} failed, ${ambiguous} without an answer), ${operationsPerSecond}/s, of them ${writesPerSecond} writes/s${took}${added}`,
-  };
+/** The findings in each probe's history, and what recording it cost the cluster. */
+export function consistencyTable({ consistency = [] }: JudgedRun): Table {
+  const rows = consistency.map(({ probe, findings, cost }) => ({
+    probe,
+    result:
+      clauses(...findings.map(({ check, verdict, says }) => verdict !== "held" && `${check} ${verdict}: ${says}`)) ||
+      `${count(findings.length, "check")} held`,
+    operations: cost ? `${cost.ok} ok, ${cost.failed} failed, ${cost.ambiguous} unanswered` : "",
+    rate: cost ? `${cost.operationsPerSecond}/s (${cost.writesPerSecond} writes/s)` : "",
+    "p50 / p99": cost?.latency ? `${time(cost.latency.p50)} / ${time(cost.latency.p99)}` : "",
+    "etcd write p50 without / with it": cost?.writes
+      ? `${time(cost.writes.aloneMs)} / ${time(cost.writes.besideMs)}`
+      : "",
+  }));
+  return { title: "Consistency", rows, code: ["probe"] };
 }
 
 export function counterexamples(

@@ -1,16 +1,10 @@
 import { time } from "../../runner/core/durations.ts";
-import { measuredTime } from "../../runner/core/counts.ts";
-import type { Bar, Counterpart, WellAgain } from "../../runner/core/index.ts";
-import type {
-  JudgedResponse,
-  JudgedResponses,
-  JudgedRun,
-  Recovery,
-  RecoveryFacts,
-  Remark,
-} from "../../runner/judging/index.ts";
+import { count, measuredTime } from "../../runner/core/counts.ts";
+import type { Bar, WellAgain } from "../../runner/core/index.ts";
+import type { JudgedResponse, JudgedRun, Recovery, RecoveryFacts, Remark } from "../../runner/judging/index.ts";
 import { absenceInWords } from "./endings.ts";
 import { because, calledOf, firstClauses } from "./sentences.ts";
+import type { Table } from "../tables/table.ts";
 
 export const whyNotReplaced: Readonly<Record<NonNullable<RecoveryFacts["notReplaced"]>, string>> = {
   "no-group": "its machine is in no Auto Scaling Group",
@@ -122,50 +116,40 @@ export function inForceInWords({ to, inForce, effect, error, injectedMs }: Judge
   return effect ? `was not seen to take effect: ${effect.says}` : "was not given";
 }
 
-/**
- * Compares the recovery time with and without the responses, or says how to get a run to compare with. Empty for a run
- * that ended early.
- */
-export function worthInWords(run: JudgedRun): string[] {
-  const { responses } = run;
-  if (!responses || responses.well.length === 0 || run.run.outcome !== "finished") return [];
+/** Compares each probe's recovery with and without the responses. Empty for a run that ended early. */
+export function comparisonTable({ responses, run }: JudgedRun): Table {
+  const title = "With and without the response";
+  if (!responses?.well.length || run.outcome !== "finished") return { title, rows: [] };
   const { leftOut, well } = responses;
-  const counterparts = responses.counterparts.filter((one) => one.well.length > 0);
-  const [own, others] = leftOut ? ["without the response", "with it"] : ["with the response", "without it"];
-  const all = wellOf(well);
-  const said = `The service ${wellInWords(all)} ${own}`;
-  if (counterparts.length === 0)
-    return [
-      `${said}. There is nothing to compare that with yet, as there is no run ${others} here; ${leftOut ? "to make one, run the same command without --without-responses" : `make one: ${run.run.command} --without-responses`}`,
-    ];
-  const other = together(counterparts.map((one) => wellOf(one.well)));
-  const runs =
-    counterparts.length === 1
-      ? `run ${counterparts[0]!.run}`
-      : `${counterparts.length} runs, the last ${counterparts[0]!.run}`;
-  return [
-    `${said}, and ${wellInWords(other)} ${others} (${runs}): ${leftOut ? soonerInWords(other, all) : soonerInWords(all, other)}`,
-    ...eachProbe(responses),
-  ];
+  const others = responses.counterparts.filter((one) => one.well.length > 0);
+  const rows = well.map((own) => {
+    const other = together(others.flatMap((one) => one.well.filter(({ probe }) => probe === own.probe)));
+    const [given, withheld] = leftOut ? [other, own] : [own, other];
+    return {
+      probe: own.probe,
+      with: given ? wellInWords(given) : "",
+      without: withheld ? wellInWords(withheld) : "",
+      difference: given && withheld ? soonerInWords(given, withheld) : "",
+    };
+  });
+  const note = others[0]
+    ? `Compared with ${count(others.length, "earlier run")}; the latest is ${others[0].run}.`
+    : `There is no run to compare with yet. To make one: ${leftOut ? "run the same command without" : run.command} --without-responses`;
+  return { title, rows, notes: [note], code: ["probe"] };
 }
 
 type Well = Omit<WellAgain, "probe">;
 
-/** @param earliest picks the lower end of the result */
-function combined(all: readonly Well[], earliest: (...minMs: number[]) => number): Well {
-  const open = all.some(({ maxMs }) => maxMs === undefined);
+/** The next run could fall anywhere within the intervals of these. */
+function together(runs: readonly Well[]): Well | undefined {
+  if (runs.length === 0) return undefined;
+  const maxMs = Math.max(...runs.map((one) => one.maxMs ?? Infinity));
   return {
-    minMs: earliest(...all.map(({ minMs }) => minMs)),
-    ...(open ? {} : { maxMs: Math.max(...all.map(({ maxMs }) => maxMs!)) }),
-    ...(all.some(({ onceUndone }) => onceUndone) ? { onceUndone: true as const } : {}),
+    minMs: Math.min(...runs.map(({ minMs }) => minMs)),
+    ...(maxMs < Infinity && { maxMs }),
+    ...(runs.some(({ onceUndone }) => onceUndone) && { onceUndone: true }),
   };
 }
-
-/** The last probe to recover decides. */
-const wellOf = (probes: Counterpart["well"]): Well => combined(probes, Math.max);
-
-/** The next run could fall anywhere within the intervals of these. */
-const together = (runs: readonly Well[]): Well => combined(runs, Math.min);
 
 function wellInWords({ minMs, maxMs, onceUndone }: Well): string {
   if (maxMs === undefined) return "did not recover";
@@ -181,18 +165,4 @@ function soonerInWords(response: Well, nothing: Well): string {
   if (least > 0) return `${measuredTime({ min: least, max: most })} sooner`;
   if (most < 0) return `${measuredTime({ min: -most, max: -least })} later`;
   return "no measurable difference";
-}
-
-/** Where several probes suffered, the response may have helped only some. */
-function eachProbe({ well, counterparts, leftOut }: JudgedResponses): string[] {
-  const suffered = well.flatMap((one) => {
-    const same = counterparts.flatMap((run) => run.well.filter(({ probe }) => probe === one.probe));
-    const other = same.length > 0 ? together(same) : undefined;
-    return other && (one.maxMs !== 0 || other.maxMs !== 0) ? [{ one, other }] : [];
-  });
-  if (suffered.length < 2) return [];
-  return suffered.map(
-    ({ one, other }) =>
-      `${one.probe}: ${wellInWords(one)}, and ${wellInWords(other)} ${leftOut ? "with the response" : "without it"}: ${leftOut ? soonerInWords(other, one) : soonerInWords(one, other)}`,
-  );
 }

@@ -1,66 +1,51 @@
-import { count } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { LatencySummary } from "../../runner/core/index.ts";
 import type { JudgedLoad, JudgedProbe, JudgedRun, JudgedStream, RequestSlice } from "../../runner/judging/index.ts";
-import { totalRequests, type TotalRequests } from "../data/request-totals.ts";
+import { totalRequests } from "../data/request-totals.ts";
 import { nothing } from "./times.ts";
+import type { Table } from "../tables/table.ts";
+import { because, clauses } from "./sentences.ts";
 
-type Row = readonly [whose: string, stands: string, rate: string, latency: string, failed: string];
-
-export const requestHeads = ["requests of", "location", "rate", "p50 / p99 / p99.9", "failed"] as const;
-
-/**
- * A row per stream: name, origin, rate, latency, failures by kind. Similar streams come after their total, those with
- * the most failures first, and the endpoints of background loads come last.
- */
-export function requestRows({ probes, loads = [] }: JudgedRun): readonly Row[] {
-  return [...probes.flatMap(probeRows), ...loads.map(loadRow)];
+/** Similar streams come after their total, those with the most failures first. Background loads come last. */
+export function requestsTable({ probes, loads = [] }: JudgedRun): Table {
+  return { title: "Requests", rows: [...probes.flatMap(probeRows), ...loads.map(loadRow)] };
 }
 
-function probeRows(probe: JudgedProbe): Row[] {
-  const { stands = nothing } = probe;
+function probeRows(probe: JudgedProbe): Table["rows"] {
   const total = totalRequests(probe);
   const streams = total ? probe.streams.toSorted((a, b) => b.bad - a.bad) : probe.streams;
-  const rows = streams.flatMap(({ name, requests, ...counts }): Row[] =>
-    requests
-      ? [[name, stands, rateOf(requests.slices), percentiles(requests.latency), failuresOf(counts, requests.slices)]]
-      : [],
+  const rows = streams.flatMap(({ requests, ...stream }) =>
+    requests ? [row(stream, probe.stands, requests.slices, percentiles(requests.latency))] : [],
   );
   if (!total) return rows;
-  return [
-    [total.name, stands, rateOf(total.slices), percentilesOfTotal(total), failuresOf(total, total.slices)],
-    ...rows,
-  ];
+  const latency = total.latency ? `at most ${percentiles(total.latency)}` : nothing;
+  return [row(total, probe.stands, total.slices, latency), ...rows];
 }
 
-export function percentilesOfTotal({ latency }: TotalRequests): string {
-  return latency === null ? nothing : `at most ${percentiles(latency)}`;
-}
-
-function failuresOf(
-  { good, bad, unknown, reasons }: Pick<JudgedStream, "good" | "bad" | "unknown" | "reasons">,
-  slices: readonly RequestSlice[],
-): string {
-  const failed = reasons.filter(({ why }) => slices.some((slice) => Object.hasOwn(slice.failed, why)));
-  return failures(
-    good + bad + unknown,
-    bad,
-    unknown,
-    failed.map(({ why, count }) => `${count} × ${why}`),
-  );
-}
-
-export function loadRow(load: JudgedLoad): Row {
+function loadRow(load: JudgedLoad): Table["rows"][number] {
   const { ok, failed, unknown, slices, latency } = load;
-  const bad = sum(failed);
-  const kinds = Object.entries(failed).map(([kind, count]) => `${count} × ${kind}`);
-  return [
-    `load ${loadName(load)}`,
-    nothing,
-    rateOf(slices),
-    percentiles(latency),
-    failures(ok + bad + unknown, bad, unknown, kinds),
-  ];
+  const reasons = Object.entries(failed).map(([why, count]) => ({ why, count }));
+  const counts = { name: `load ${loadName(load)}`, good: ok, bad: sum(failed), unknown, reasons };
+  return row(counts, undefined, slices, percentiles(latency));
+}
+
+function row(
+  { name, good, bad, unknown, reasons }: Pick<JudgedStream, "name" | "good" | "bad" | "unknown" | "reasons">,
+  location: string | undefined,
+  slices: readonly RequestSlice[],
+  latency: string,
+): Table["rows"][number] {
+  const kinds = reasons
+    .filter(({ why }) => slices.some((slice) => Object.hasOwn(slice.failed, why)))
+    .map(({ why, count }) => `${count} × ${why}`);
+  const failed = `${bad || "none"} of ${good + bad + unknown}${because(kinds.join(", "))}`;
+  return {
+    "requests of": name,
+    location: location ?? "",
+    rate: rateOf(slices),
+    "p50 / p99 / p99.9": latency,
+    failed: clauses(failed, unknown > 0 && `${unknown} ${notSent}`),
+  };
 }
 
 /** A load's endpoint in one name: `shop/read`, `shop/read, copied to http://shop-next`. */
@@ -70,20 +55,15 @@ export function loadName({ load, endpoint, copiedTo }: Pick<JudgedLoad, "load" |
 
 export const notSent = "skipped or unobserved";
 
-function failures(all: number, bad: number, unknown: number, kinds: readonly string[]): string {
-  const failed = bad === 0 ? `none of ${all}` : `${bad} of ${all}: ${kinds.join(", ")}`;
-  return unknown === 0 ? failed : `${failed}; ${unknown} ${notSent}`;
-}
-
 /** Requests due per second, over the whole run. */
-export function rateOf(slices: readonly RequestSlice[]): string {
+function rateOf(slices: readonly RequestSlice[]): string {
   const due = slices.reduce((total, { ok, failed, unknown }) => total + ok + unknown + sum(failed), 0);
   const forMs = slices.reduce((total, slice) => total + slice.forMs, 0);
   return forMs > 0 ? `${Number(((due / forMs) * 1_000).toPrecision(3))}/s` : nothing;
 }
 
 /** `4.8 ms / 92 ms / 250 ms`: the median, the 99th percentile and the 99.9th. */
-export function percentiles(latency: LatencySummary | null): string {
+function percentiles(latency: LatencySummary | null): string {
   return latency === null
     ? nothing
     : [latency.p50, latency.p99, latency["p99.9"]].map((ms) => (ms === undefined ? nothing : time(ms))).join(" / ");
@@ -93,21 +73,19 @@ function sum(counts: Readonly<Record<string, number>>): number {
   return Object.values(counts).reduce((total, count) => total + count, 0);
 }
 
-/** A sentence per endpoint on how the answers to copied requests compared, and the first difference. */
-export function shadowsInWords(
-  run: JudgedRun,
-): readonly { readonly sentence: string; readonly differences: readonly string[] }[] {
-  return (run.loads ?? []).flatMap((load) => (load.shadow ? [inWords(load, load.shadow)] : []));
-}
-
-function inWords(load: JudgedLoad, { to, same, different, unanswered, told }: NonNullable<JudgedLoad["shadow"]>) {
-  const missing =
-    unanswered === 0 ? "" : `; ${unanswered} more could not be compared, as one of the two gave no answer`;
-  const compared = `${count(same + different, "answer")} of load ${loadName(load)} compared with those of ${to}`;
-  const first = different > told.length ? `, the first ${told.length} here` : "";
+/** How the answers to copied requests compared with the original ones, and the first differences. */
+export function shadowsTable({ loads = [] }: JudgedRun): Table {
+  const copied = loads.flatMap((load) => (load.shadow ? [{ ...load.shadow, name: loadName(load) }] : []));
   return {
-    sentence: `${compared}: ${different === 0 ? "none differs" : `${count(different, "differs", "differ")}${first}`}${missing}`,
-    differences: told.map(({ n, what }) => `request ${n + 1}: ${what}`),
+    title: "Answers to copied requests",
+    rows: copied.map(({ name, to, same, different, unanswered }) => ({
+      load: name,
+      "copied to": to,
+      same: String(same),
+      different: String(different),
+      "not compared": String(unanswered),
+    })),
+    notes: copied.flatMap(({ name, told }) => told.map(({ n, what }) => `${name}, request ${n + 1}: ${what}`)),
   };
 }
 

@@ -1,16 +1,10 @@
 import { count, listed, measuredTime } from "../../runner/core/counts.ts";
 import type { JudgedRun, WriteFacts, WriteList } from "../../runner/judging/index.ts";
-import { countOf, plural, stored } from "./nouns.ts";
+import { countOf, stored } from "./nouns.ts";
 import { aside, clauses } from "./sentences.ts";
 import { moment } from "./times.ts";
 
 export const writesTitle = "What became of the writes";
-
-type Stretch = WriteFacts["stretches"][number];
-
-function notReadBack({ noun, readBack, error }: WriteFacts): string {
-  return `${readBack === "none" ? `no ${noun} was` : `not all ${plural(noun)} were`} read back${aside(error)}`;
-}
 
 /** The kinds of writes that are listed by id, the worst first; only those that occurred. */
 export function writeLists(writes: WriteFacts): (WriteList & { readonly title: string; readonly isHarm: boolean })[] {
@@ -33,20 +27,20 @@ export function writesSummary(writes: WriteFacts): string[] {
     clauses(
       `probe ${probe}: ${countOf(acknowledged, noun)} acknowledged, ${refused} refused, ${unanswered} unanswered${found}`,
       retried > 0 && `${retried} retried`,
-      readBack !== "complete" && notReadBack(writes),
+      readBack !== "complete" && `${readBack === "none" ? "none" : "not all"} read back${aside(writes.error)}`,
       readBack === "complete" && writes.lost.count + writes.missing.count === 0 && "none lost",
       readBack === "complete" && !writes.countsCopies && "duplicates may not show",
     ),
-    ...stretches.slice(0, maxStretches).map((stretch) => stretchInWords(stretch, noun)),
+    ...stretches
+      .slice(0, maxStretches)
+      .map(
+        ({ length, bestMs, fromMs, toMs, count: n }) =>
+          `time lost: ${measuredTime(length, bestMs)}, with ${countOf(n, noun)} sent from ${moment(fromMs)} to ${moment(toMs)}`,
+      ),
     ...(stretches.length > maxStretches
       ? [`and ${count(stretches.length - maxStretches, "more stretch", "more stretches")}`]
       : []),
   ];
-}
-
-function stretchInWords({ length, bestMs, fromMs, toMs, count: n }: Stretch, noun: string): string {
-  const when = n === 1 ? `at ${moment(fromMs)}` : `from ${moment(fromMs)} to ${moment(toMs)}`;
-  return `time lost: ${measuredTime(length, bestMs)}, with ${countOf(n, noun)} sent ${when}`;
 }
 
 /** For formats without a chart: the summary and the first ids of each probe. */

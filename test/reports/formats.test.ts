@@ -119,15 +119,15 @@ describe("the Markdown report", () => {
         string,
       ];
       assert.doesNotMatch(markdown, /<(?!\/?(?:details|summary|code)>)[a-z/!]/i);
-      assert.deepEqual(columnCounts(markdown), [5, 6, 7]);
+      assert.deepEqual(columnCounts(markdown), [4, 5, 6, 7]);
       assert.doesNotMatch(markdown, /^- and a list|^# a heading|(?<!\\)!\[|@everyone/m);
       assert.match(command, /^(`{3,})sh\n.*\n\1\n$/);
     }
   });
 
-  it("has no empty brackets for a target without a zone", () => {
+  it("has no column for zones if no target has one", () => {
     const waterfall = heldRun.waterfall.map((recovery) => ({ ...recovery, zone: "" }));
-    assert.match(render("markdown", { ...heldRun, waterfall }), /<summary>[\w-]+: /);
+    assert.match(render("markdown", { ...heldRun, waterfall }), /^\| target \| fault \| recovery \|/m);
   });
 
   it("mentions nobody, links to nothing, and renders as intended", () => {
@@ -184,7 +184,7 @@ describe("the text on the terminal", () => {
       lines[0]!,
       /^ {2}pay +outside the platform +50\/s +4\.7 ms \/ 158 ms \/ 339 ms +187 of 1340: 65 × refused, .*, 12 × reset; 19 skipped or unobserved$/,
     );
-    assert.match(lines[1]!, /^ {2}load shop\/read +– +20\/s +18 ms \/ 114 ms \/ 146 ms +18 of 540: 18 × timeout$/);
+    assert.match(lines[1]!, /^ {2}load shop\/read +20\/s +18 ms \/ 114 ms \/ 146 ms +18 of 540: 18 × timeout$/);
     assert.match(
       render("markdown", requestsRun),
       /\n\| pay \| outside the platform \| 50\/s \| 4\.7 ms \/ 158 ms \/ 339 ms \| 187 of 1340: /,

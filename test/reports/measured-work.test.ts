@@ -10,7 +10,10 @@ describe("the report of a measured command", () => {
   it("says how it ended, what was down, and after which line of its output", () => {
     for (const rendered of [text.render(run), markdown.render(run)])
       assert.match(rendered, /your command “\.\/upgrade\.sh” ran for 9 s from .*, and failed with exit code 3/);
-    assert.match(text.render(run), /^Outages\n  t\+2\.\d+ s {2}writes {2}1\.\d+ s.* {2}after: replacing peer-1$/m);
+    assert.match(
+      text.render(run),
+      /^Outages\n.* after the output\n  t\+2\.\d+ s {2}writes +1\.\d+ s.* {2}replacing peer-1$/m,
+    );
     assert.match(
       markdown.render(run),
       /## Outages\n\n.*\n.*\n\| t\+2\.\d+ s \| <code>writes<\/code> \| 1\.\d+ s.*<code>replacing peer-1<\/code> \|/,

@@ -165,7 +165,10 @@ describe("the timeline of the page", () => {
 describe("the rest of the page", () => {
   it("has only the sections for which the run has something to show", () => {
     const sections = (run: JudgedRun): string => all(format.render(run), /<h2 id="(\w+)"/g).join(" ");
-    assert.equal(sections(requestsRun), "verdict objectives timeline events faults probes loads run environment again");
+    assert.equal(
+      sections(requestsRun),
+      "verdict objectives timeline events faults probes requests shadows run environment again",
+    );
     assert.equal(
       sections(sampleRuns["node-loss"]!),
       "verdict objectives timeline recovery events faults probes notes run environment again",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import text from "../../../reports/text.ts";
-import { requestRows } from "../../../reports/words/requests.ts";
+import { requestsTable } from "../../../reports/words/requests.ts";
 import { totalRequests } from "../../../reports/data/request-totals.ts";
 import { outageLength } from "../../../reports/words/times.ts";
 import { nodes, nodesRun } from "../sample/requests.ts";
@@ -27,9 +27,9 @@ describe("requests from several nodes", () => {
   });
 
   it("have their total first in the table, then the node that failed", () => {
-    const rows = requestRows(nodesRun);
+    const { rows } = requestsTable(nodesRun);
     assert.deepEqual(
-      rows.slice(0, 2).map(([whose, , rate]) => [whose, rate]),
+      rows.slice(0, 2).map((row) => [row["requests of"], row["rate"]]),
       [
         ["pay, all 6", "120/s"],
         [down.name, "20/s"],

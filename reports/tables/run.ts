@@ -1,0 +1,85 @@
+// The tables of what firedrill did in a run, and of what followed.
+import { listed } from "../../runner/core/counts.ts";
+import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
+import { callOf, outagesByStep, purposeOf } from "../words/events.ts";
+import { targetsInWords } from "../words/faults.ts";
+import { criticalPath, inForceInWords, recoveryName, recoveryTime, stepName, unseenWay } from "../words/recoveries.ts";
+import { clauses } from "../words/sentences.ts";
+import { moment } from "../words/times.ts";
+import { plainWords } from "../words/verdicts.ts";
+import type { Table } from "./table.ts";
+
+/** For a run that measures a command instead of injecting faults. */
+export function outagesTable(run: JudgedRun): Table {
+  const rows = (run.measured ? outagesByStep(run) : []).map(({ atMs, stream, lasted, why, after = "" }) => ({
+    from: moment(atMs),
+    "what was down": stream,
+    for: lasted,
+    reason: why,
+    "after the output": after,
+  }));
+  return { title: "Outages", rows, code: ["what was down", "after the output"], filesOnly: ["reason"] };
+}
+
+export function faultsTable({ faults, measured, plan }: JudgedRun): Table {
+  const rows = (measured ? [] : faults).map((fault) => {
+    const alsoHit = plan?.faults.find(({ id }) => id === fault.id)?.alsoHit ?? [];
+    const targets = clauses(targetsInWords(fault), alsoHit.length > 0 && `also ${listed(alsoHit, 10)}`);
+    return { when: injectedAt(fault), fault: fault.id, kind: fault.kind, targets, ...undoOf(fault), quorum: fault.sum };
+  });
+  return { title: "Faults", rows, code: ["fault", "kind"], filesOnly: ["undo", "quorum"] };
+}
+
+export function responsesTable({ responses }: JudgedRun): Table {
+  const rows = (responses?.given ?? []).map((one) => ({
+    when: injectedAt(one),
+    response: one.id,
+    kind: one.kind,
+    effect: one.error === null ? inForceInWords(one) : "",
+    ...undoOf(one),
+  }));
+  const notes = responses?.leftOut ? [plainWords.noResponses] : [];
+  return { title: "Responses", rows, notes, code: ["response", "kind"], filesOnly: ["undo"] };
+}
+
+function injectedAt({ injectedMs }: JudgedFault): string {
+  return injectedMs === null ? "not injected" : moment(injectedMs);
+}
+
+function undoOf({ error, open, undone }: JudgedFault): { state: string; undo: string } {
+  const ended = undone && `${undone.verified ? "undone" : "NOT verified as undone"} at ${moment(undone.atMs)}`;
+  return {
+    state: clauses(error !== null && `failed: ${error}`, open ? "NOT UNDONE" : ended),
+    undo: clauses(open && ended, undone?.said),
+  };
+}
+
+export function recoveriesTable({ waterfall }: JudgedRun): Table {
+  const rows = waterfall.map((recovery) => {
+    const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
+    const unseen = recovery.steps
+      .filter((step) => step.at === null && step !== check && step.step !== "SLO met")
+      .map(({ step }) => stepName(step));
+    return {
+      target: recoveryName(recovery),
+      zone: recovery.zone,
+      fault: recovery.fault,
+      recovery: recoveryTime(recovery) ?? unseenWay(recovery),
+      "slowest step": (unseen.length === 0 && !check && criticalPath(recovery)) || "",
+      note: unseen.length > 0 ? `not seen: ${listed(unseen, 3)}` : (check?.note ?? ""),
+    };
+  });
+  return { title: "Recovery of each target", rows, code: ["fault"], filesOnly: ["fault"] };
+}
+
+export function changesTable({ changes = [] }: JudgedRun): Table {
+  const rows = changes.map((change) => ({
+    when: moment(change.atMs),
+    call: callOf(change),
+    on: change.target,
+    for: purposeOf(change),
+    "request id in the audit log": change.requestId ?? "",
+    outcome: change.outcome,
+  }));
+  return { title: "Calls that changed something", rows, code: ["call", "request id in the audit log"] };
+}
