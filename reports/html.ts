@@ -49,7 +49,7 @@ function page(run: JudgedRun): Markup {
 <p class="when"><code>${run.run.drill}</code> in <code>${run.environment.name}</code> · ${utcOf(run.run.startedAt)}</p></header>
 <main>
 ${hero(run)}
-${counterexampleSection(run)}${surprises(run)}${run.slos.length > 0 && section("objectives", "SLOs", objectives(run))}${tableSection("callers", callersTable(run), (row) => run.callers?.calls[row]?.verdict !== "held")}${outputs(run)}
+${counterexampleSection(run)}${surprises(run)}${run.slos.length > 0 && section("objectives", "SLOs", objectives(run))}${tableSection("callers", callersTable(run), { isBad: (row) => run.callers?.calls[row]?.verdict !== "held" })}${outputs(run)}
 ${run.observers && section("observers", "Who could reach whom", observerMap(run, run.observers))}${section("timeline", "What happened", [html`<p class="faint">All times count from ${zeroOf(run)}.</p>`, legend(run), tools, timelines(run), readout, chartTables(run)])}
 ${writesSection(run)}${
       run.waterfall.length > 0 &&
@@ -59,7 +59,7 @@ ${capacitySection(run)}${section("events", "Events", eventTable(run))}
 ${run.measured ? workSection(run) : run.faults.length > 0 && section("faults", "Faults", faultCards(run))}${run.responses && section("responses", "What was done about it", responseCards(run.responses))}${tableSection("comparison", comparisonTable(run))}
 ${section("probes", "What the probes saw", probeTable(run))}
 ${tableSection("consistency", consistencyTable(run))}${tableSection("requests", requestsTable(run))}
-${tableSection("shadows", shadowsTable(run))}${tableSection("changes", changesTable(run))}
+${tableSection("shadows", shadowsTable(run))}${tableSection("changes", changesTable(run), { isCollapsed: true })}
 ${notesBesides(run).length > 0 && section("notes", "Notes", notes(run))}
 <div class="columns">
 ${section("run", "The run", runFacts(run))}

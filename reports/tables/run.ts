@@ -66,7 +66,8 @@ export function recoveriesTable({ waterfall }: JudgedRun): Table {
       fault: recovery.fault,
       recovery: recoveryTime(recovery) ?? unseenWay(recovery),
       "slowest step": (unseen.length === 0 && !check && criticalPath(recovery)) || "",
-      note: unseen.length > 0 ? `not seen: ${listed(unseen, 3)}` : (check?.note ?? ""),
+      "steps not seen": unseen.length > 0 ? listed(unseen, 3) : "",
+      missing: check?.note ?? "",
     };
   });
   return { title: "Recovery of each target", rows, code: ["fault"], filesOnly: ["fault"] };

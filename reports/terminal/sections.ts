@@ -63,10 +63,12 @@ function tableOf(build: (run: JudgedRun) => Table) {
     const heads = headsOf({ ...table, rows: shown }).filter((head) => !table.filesOnly?.includes(head));
     const rows = shown.map((row) => heads.map((head) => visibleMessage(row[head]!)));
     // On a narrow terminal, columns move below their row, the last one first.
-    const spare = [...heads.entries()].slice(1).reverse();
+    const spare = heads.map((head, column) => [column, `${head}:`] as const);
     const below = cut(table.notes ?? [], maxOf.sentences);
     const lines = [
-      ...(rows.length > 0 ? indentedTable({ heads, rows, spare }, style.columns, widest) : []),
+      ...(rows.length > 0
+        ? indentedTable({ heads, rows, spare: spare.slice(1).reverse() }, style.columns, widest)
+        : []),
       ...rest(more, "row"),
       ...sentences(below.shown, style),
       ...rest(below.more, "line"),

@@ -183,7 +183,7 @@ export function consistencyTable({ consistency = [] }: JudgedRun): Table {
     operations: cost ? `${cost.ok} ok, ${cost.failed} failed, ${cost.ambiguous} unanswered` : "",
     rate: cost ? `${cost.operationsPerSecond}/s (${cost.writesPerSecond} writes/s)` : "",
     "p50 / p99": cost?.latency ? `${time(cost.latency.p50)} / ${time(cost.latency.p99)}` : "",
-    "etcd write p50 without / with it": cost?.writes
+    "write p50 before / while recording": cost?.writes
       ? `${time(cost.writes.aloneMs)} / ${time(cost.writes.besideMs)}`
       : "",
   }));

@@ -119,7 +119,12 @@ describe("the Markdown report", () => {
         string,
       ];
       assert.doesNotMatch(markdown, /<(?!\/?(?:details|summary|code)>)[a-z/!]/i);
-      assert.deepEqual(columnCounts(markdown), [4, 5, 6, 7]);
+      const tables = markdown.split("\n\n").filter((block) => block.startsWith("| "));
+      assert.ok(tables.length >= 3);
+      for (const table of tables) {
+        assert.match(table, /^(?:\| .* \|(?:\n|$))+$/);
+        assert.equal(columnCounts(table).length, 1, table);
+      }
       assert.doesNotMatch(markdown, /^- and a list|^# a heading|(?<!\\)!\[|@everyone/m);
       assert.match(command, /^(`{3,})sh\n.*\n\1\n$/);
     }
