@@ -174,7 +174,7 @@ function waterfalls(run: JudgedRun): readonly string[] {
       escaped(step.source),
       escaped(step.note),
     ]);
-    const title = `The steps of ${escaped(recoveryName(recovery))}, after fault ${escaped(recovery.fault)}`;
+    const title = `${escaped(recoveryName(recovery))}: steps`;
     return details(title, table(["step", "at", "took", "source", "note"], rows, mostBytes.waterfalls));
   });
   const { shown, more } = fitting(parts, mostBytes.waterfalls);
