@@ -284,7 +284,8 @@ function refusedLaunch(_said: RegExpExecArray, lived: Lived): string | false {
 }
 
 function lastedUntilUndo(_said: RegExpExecArray, lived: Lived): string | false {
-  const outages = [...troublesOf(lived), ...(lived.late ? damagesOf(lived) : [])];
+  const failed = lived.requests.filter(({ outcome }) => outcome !== "ok");
+  const outages = [...troublesOf(lived), ...failed, ...(lived.late ? damagesOf(lived) : [])];
   const isCovered = ({ toMs: undoneMs }: Damage): boolean =>
     outages.some(({ fromMs, toMs }) => fromMs <= undoneMs && toMs >= Math.min(undoneMs, lived.tookMs) - roundingOf(0));
   return (
