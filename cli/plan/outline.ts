@@ -44,10 +44,9 @@ export function undoLines(scenario: Scenario, { faults }: Plan): string[] {
   return [...byEnd].map(([end, some]) => `${some.map(({ id }) => id).join(", ")}: ${end}`);
 }
 
-export function abortLines({ abort }: Scenario): string[] {
-  return abort.map(
-    ({ probe, badFor }) => `if probe ${probe} fails for ${time(badFor)}; all faults are then undone at once`,
-  );
+export function abortLines({ abort }: Scenario, { faults }: Plan): string[] {
+  const then = faults.every(isKill) ? "the run then stops" : "all faults are then undone at once";
+  return abort.map(({ probe, badFor }) => `if probe ${probe} fails for ${time(badFor)}; ${then}`);
 }
 
 export function earlyUndoLines(scenario: Scenario): string[] {

@@ -341,7 +341,7 @@ export function planText(
       failover: failoverLines(failovers),
       undo: undoLines(resolved, plan),
       "early undo": earlyUndoLines(resolved),
-      abort: abortLines(resolved),
+      abort: abortLines(resolved, plan),
       duration: [durationLine(resolved, plan, lagMs), ...plan.faults.flatMap((fault) => toleranceInWords(fault) ?? [])],
     }),
     "",

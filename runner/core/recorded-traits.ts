@@ -172,7 +172,7 @@ const legacy: KindTraits = {
   },
   faults: {
     "asg-launch-failure": { wording: { clause: "instance launches were blocked" } },
-    "asg-suspend": { wording: { clause: "Auto Scaling was suspended" } },
+    "asg-suspend": { wording: { clause: "Auto Scaling processes were suspended" } },
     "chaos-mesh": { wording: { clause: "Chaos Mesh disrupted {targets}" } },
     "clock-skew": { wording: { clause: "{targets} had {its clock|their clocks} skewed" } },
     "container-signal": { wording: { clause: "a signal was sent to {targets}", lastingParticiple: "frozen" } },

@@ -276,7 +276,7 @@ function recoveredOnlyAfterUndo(run: JudgedRun): string[] {
 
 /** Nothing replaces a node without a group, or what a smaller size made redundant, and nothing is missing then. */
 function lossIsNotCalledRecovered({ targets, verdict }: JudgedRun): string[] {
-  const isWhole = /^(everything had recovered|not needed: nothing was)/.test(verdict.fields?.recovery?.[0] ?? "");
+  const isWhole = /^(everything had recovered|no outage was seen, and all)/.test(verdict.fields?.recovery?.[0] ?? "");
   return targets
     .filter(({ notReplaced }) => notReplaced !== "node-without-group" && notReplaced !== "scaled-down")
     .filter(({ state }) => isWhole && state === "gone-for-good")

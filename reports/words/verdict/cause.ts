@@ -55,11 +55,12 @@ function reportedState({ probe, basis }: SloFacts): Maybe {
   return "why" in basis && basis.why && `probe ${probe} reported “${basis.why}”`;
 }
 
-/** Such as why a response did not help. A run that died had no time to see an effect. */
+/** Such as why a response did not help. A run that died or was interrupted had no time to see an effect. */
 function missingEffects(run: RunFacts): Maybe[] {
   return actsOf(run).map(
     (act) =>
       run.run.outcome !== null &&
+      run.run.outcome !== "interrupted" &&
       act.effect?.value === "not-seen" &&
       act.effect.saw.length > 0 &&
       `the check of ${faultName(act, run)} found: ${effectOf(act, act.effect)}`,

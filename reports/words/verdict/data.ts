@@ -1,7 +1,7 @@
 // What became of the writes and events that the platform acknowledged.
 import { count } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
-import type { RunFacts, WriteFacts } from "../../../runner/judging/index.ts";
+import type { RunFacts, SloFacts, WriteFacts } from "../../../runner/judging/index.ts";
 import { countOf, stored } from "../nouns.ts";
 import { traitsOf } from "../probes.ts";
 import { said, was } from "../sentences.ts";
@@ -11,6 +11,13 @@ import { harmOf } from "./harm.ts";
 interface DataClause {
   readonly text: string;
   readonly isHarm: boolean;
+}
+
+const notYetLost = "had been lost when the run ended";
+
+/** Everything was read back, but the platform could still have lost something later. */
+function endedTooSoon({ basis }: SloFacts): boolean {
+  return basis.code === "not-at-rest" || basis.code === "unwatched";
 }
 
 export function dataOf(run: RunFacts): DataClause[] {
@@ -25,18 +32,19 @@ export function dataOf(run: RunFacts): DataClause[] {
         traitsOf(slo.probe, run).provesDurability &&
         harmOf(slo.probe, run).bad === 0,
   );
-  const events = run.slos.flatMap((slo) =>
-    slo.verdict === "held" && !slo.noun && (slo.measure.code === "lost" || slo.measure.code === "time-lost")
-      ? `${slo.measure.events || "none"} of ${count(slo.measure.of, "acknowledged event")} ${was(slo.measure.events || 1)} lost${partOf(slo)}`
-      : [],
-  );
+  const events = run.slos.flatMap((slo) => {
+    const { verdict, measure, noun } = slo;
+    if (verdict === "broken" || noun || (measure.code !== "lost" && measure.code !== "time-lost")) return [];
+    if (verdict === "inconclusive" && (measure.events > 0 || !endedTooSoon(slo))) return [];
+    return `${measure.events || "none"} of ${count(measure.of, "acknowledged event")} ${verdict === "held" ? `${was(measure.events || 1)} lost` : notYetLost}${partOf(slo)}`;
+  });
   return [
     ...(run.writes ?? []).flatMap((writes) => writesOf(writes, run)),
     ...said(...events, isDurable && "no acknowledged etcd write was lost").map((text) => ({ text, isHarm: false })),
   ];
 }
 
-/** Harm is always stated. That there was none is only stated if every write was read back from a platform at rest. */
+/** Harm is always stated. That there was none is only certain if every write was read back from a platform at rest. */
 function writesOf(writes: WriteFacts, { writes: all = [], slos, verdict }: RunFacts): DataClause[] {
   const { probe, noun, acknowledged, readBack, lost, missing, duplicated, refusedButFound: refused } = writes;
   const whose = all.length > 1 ? `probe ${probe}: ` : "";
@@ -48,15 +56,20 @@ function writesOf(writes: WriteFacts, { writes: all = [], slos, verdict }: RunFa
     duplicated.count > 0 && `${countOf(duplicated.count, noun)} ${was(duplicated.count)} ${stored(noun)} twice`,
     refused.count > 0 && `${countOf(refused.count, `refused ${noun}`)} ${was(refused.count)} ${stored(noun)} anyway`,
   );
-  const isSure =
-    (verdict.basis.code === "held" || verdict.basis.code === "slo") &&
-    isComplete &&
-    acknowledged > 0 &&
-    !slos.some((slo) => slo.probe === probe && slo.noun && slo.verdict === "inconclusive" && slo.form !== "duplicates");
+  const undecided = slos.filter(
+    (slo) => slo.probe === probe && slo.noun && slo.verdict === "inconclusive" && slo.form !== "duplicates",
+  );
+  const isSure = (verdict.basis.code === "held" || verdict.basis.code === "slo") && undecided.length === 0;
   const twice = writes.countsCopies && duplicated.count === 0 ? ` or ${stored(noun)} twice` : "";
   return [
     ...harm.map((text) => ({ text: whose + text, isHarm: true })),
-    ...(isSure && lost.count === 0 ? [{ text: `${whose}none of ${ofAll} was lost${twice}`, isHarm: false }] : []),
+    ...said(
+      isComplete &&
+        acknowledged > 0 &&
+        lost.count === 0 &&
+        undecided.every(endedTooSoon) &&
+        `${whose}none of ${ofAll} ${isSure ? `was lost${twice}` : notYetLost}`,
+    ).map((text) => ({ text, isHarm: false })),
   ];
 }
 

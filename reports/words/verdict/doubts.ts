@@ -149,6 +149,6 @@ function missedFailover({ fault, role }: Extract<Doubt, { code: "no-failover" }>
   return {
     says: `no failover of the ${role} was seen while the fault was in force`,
     why: !isSeen && `firedrill could not see who was the ${role}`,
-    next: `check that a failover can happen in that time, ${isByPolicy ? "and that the network plugin also cuts open connections" : "or give the fault failover: optional"}`,
+    next: `find out why no other server took over; ${isByPolicy ? "the network plugin may not cut open connections" : "if none is meant to, set “failover: optional” on the fault"}`,
   };
 }

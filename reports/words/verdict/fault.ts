@@ -51,7 +51,13 @@ function startOf(
     : `between ${timeOf(run, min)} and ${timeOf(run, max)} UTC`;
 }
 
-const maxCommandLength = 60;
+const maxCommandLength = 80;
+
+/** A long command often begins with how it reaches a machine, and ends with what it does there. */
+function shortCommand(command: string): string {
+  if (command.length <= maxCommandLength) return command;
+  return `${truncated(command, maxCommandLength / 4)}${command.slice((-3 * maxCommandLength) / 4)}`;
+}
 
 function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts["measured"]>, run: RunFacts): string[] {
   const lasted = `${toMs === null ? "" : `for ${roughTime(toMs - fromMs)} `}from ${timeOf(run, fromMs)} UTC`;
@@ -59,7 +65,7 @@ function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts[
     exitCode === undefined ? "" : exitCode === 0 ? ", and succeeded" : `, and failed with exit code ${exitCode}`;
   const removed = run.faults.flatMap(({ targets }) => targets.map(calledOf));
   return said(
-    `none was injected; ${of === "command" ? `your command “${truncated(says, maxCommandLength)}” ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
+    `none was injected; ${of === "command" ? `your command “${shortCommand(says)}” ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
     removed.length > 0 && `${listedInProse(removed)} ${was(removed.length)} removed meanwhile`,
   );
 }
@@ -67,7 +73,7 @@ function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts[
 /** `fault “zone” (zone-partition)`, or with the command that it runs. */
 function genericName(id: string, fault: FaultFacts, run: RunFacts): string {
   const runs = plannedAct(fault, run)?.runs;
-  const what = runs === undefined ? fault.kind : `the command “${truncated(runs, maxCommandLength)}”`;
+  const what = runs === undefined ? fault.kind : `the command “${shortCommand(runs)}”`;
   return `${"to" in fault ? "step" : "fault"} “${id}” (${what})`;
 }
 
@@ -86,7 +92,8 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
     return `${attempt(subjectOf(spared, first, run).who)}, but found nothing to hit`;
   }
   const isUnseen = steps.some(({ effect }) => effect?.value === "not-seen");
-  if (isUnseen && run.run.outcome !== null) return `${attempt(who)}, but its effect was not seen`;
+  if (isUnseen && run.run.outcome !== null)
+    return `${attempt(who)}, but ${run.run.outcome === "interrupted" ? "the run was interrupted before it could see an effect" : "its effect was not seen"}`;
   if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
@@ -112,7 +119,7 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
     const all = steps.flatMap((step) => of(step) ?? []);
     return all.length > 0 ? Math.max(...all) : undefined;
   };
-  const start = `${steps.length > 1 ? "starting " : ""}${at}`;
+  const start = `${steps.length > 1 ? "the first " : ""}${at}`;
   const each = steps.length > 1 ? "each " : "";
   const tookMs = longest((step) => step.tookMs);
   const healedMs = longest((step) => step.healedWithinMs);
@@ -137,8 +144,8 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
     undone ? undone.atMs - Math.max(0, began?.min ?? intentMs) : undefined,
   );
   if (undoneMs === undefined) return start;
-  // Older journals only say when the undo was done.
-  if (lastedMs === undefined || lastedMs < undoneMs / 10)
+  // Older journals only say when the undo was done, and a slow undo may be most of the time.
+  if (lastedMs === undefined || lastedMs < undoneMs / 2)
     return `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
   // It was also in force for an unknown part of its injection and of its undo.
   const isExact = undoneMs - lastedMs <= Math.max(exactWithinMs, lastedMs / 10);

@@ -6,7 +6,6 @@ import { slowdowns } from "../../data/slowdowns.ts";
 import { fractionInWords } from "../affected.ts";
 import { observerName } from "../observers.ts";
 import { total, watchedBy } from "../probes.ts";
-import { was } from "../sentences.ts";
 import { lengthInWords } from "../times.ts";
 
 export interface Harm extends ReturnType<typeof watchedBy> {
@@ -119,7 +118,7 @@ export function affectedInWords({ probe, longest }: Harm, { observers }: RunFact
   const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
   if (totalMs !== undefined) return `nobody was served for at least ${roughTime(totalMs)} of that time`;
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
-  if (clients) return `only ${listedInProse(clients)} ${was(clients.length)} affected`;
+  if (clients) return `that outage was limited to ${listedInProse(clients)}`;
   const seenBy = new Set(
     observers?.outages.flatMap((one) => (one.probe === probe.name && one.length.min > 0 ? one.by : [])),
   );

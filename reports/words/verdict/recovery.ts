@@ -1,5 +1,5 @@
 // The field Recovery: whether it is over, and how the platform got there.
-import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
@@ -36,6 +36,7 @@ export function recoveryField(run: RunFacts): string[] {
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
+    replacedMachines(run),
     slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
     ...scalingLines(run).map((line) => `time for each step: ${line}`),
@@ -49,13 +50,20 @@ export function recoveryField(run: RunFacts): string[] {
 /** Whether the faults are gone, where neither their durations nor the first line shows it. */
 function undoOf(run: RunFacts): Maybe {
   const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
-  const names = listedInProse([...new Set(reversed.map((fault) => faultName(fault, run)))]);
   if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified that";
   if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
   const isDown = isSeenDown(run);
   if (reversed.length > 0)
-    return (isDown || reversed.some(({ tookMs }) => tookMs !== undefined)) && `firedrill had undone ${names}`;
+    return (
+      (isDown || reversed.some(({ tookMs }) => tookMs !== undefined)) &&
+      `firedrill had undone ${undoneNames(run)}, and verified that`
+    );
   return isDown && run.faults.some((fault) => plannedAct(fault, run)?.maySurvive) && "the fault has no undo";
+}
+
+function undoneNames(run: RunFacts): string {
+  const undone = actsOf(run).filter((act) => !act.open && wasReversed(act, run));
+  return listedInProse([...new Set(undone.map((act) => faultName(act, run)))]);
 }
 
 function hasLostData({ writes = [], slos }: RunFacts): boolean {
@@ -77,7 +85,7 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
       : `not confirmed: ${cleaner} left no fault in force, but nobody watched the recovery`;
   const missing = missingAtEnd(run);
   if (missing.length > 0 && endedWithUndo(run) && !isSeenDown(run))
-    return "not confirmed: the fault was undone, but the run ended before it could see a recovery";
+    return `not confirmed: firedrill undid ${undoneNames(run)}, but the run ended before it could see a recovery`;
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
     return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
@@ -90,8 +98,12 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
   const after = recoveredAfter(run);
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
-  if (!after)
-    return `not needed: ${hasDifferences ? "nothing else" : "nothing"} was seen to go down${run.faults.some((fault) => wasReversed(fault, run)) && !run.measured ? ", and the fault was undone" : ""}`;
+  if (!after) {
+    const wasUndone = run.faults.some((fault) => wasReversed(fault, run)) && !run.measured;
+    const wereBack =
+      !hasDifferences && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
+    return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
+  }
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
   return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${startOf(run)}`;
@@ -267,6 +279,15 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
         : `${workload} had no leader for ${lengthInWords(leaderless)} (Lease ${lease})`;
     }),
   ];
+}
+
+/** A fault that was undone sounds as if its machines had come back. */
+function replacedMachines(run: RunFacts): Maybe {
+  const undone = new Set(run.faults.flatMap((fault) => (wasReversed(fault, run) ? fault.id : [])));
+  const names = run.waterfall.flatMap(({ fault, target, steps }) =>
+    undone.has(fault) && steps.some(({ step }) => step === "new instance running") ? target : [],
+  );
+  return names.length > 0 && `${count(names.length, "new machine")} replaced ${listed([...new Set(names)], 3)}`;
 }
 
 /** The time since the first fault says little about a fault that hit one target after the other. */

@@ -42,7 +42,7 @@ export default defineFault({
         processes.some((one) => replacingProcesses.includes(one)),
     },
   ],
-  wording: { clause: "Auto Scaling was suspended" },
+  wording: { clause: "Auto Scaling processes were suspended" },
   isSelfVerifying: true,
 
   async prepare(spec, context) {
