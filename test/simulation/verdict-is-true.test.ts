@@ -73,6 +73,19 @@ describe("the verdict of a run that ended early", () => {
   });
 });
 
+describe("the verdict of a power loss that was undone", () => {
+  const power = { id: "power", kind: "zone-power-loss", for: "5s", select: { role: "etcd", zone: "any" } };
+  const recoveryWith = async (sabotage: readonly string[]): Promise<string> =>
+    (await ran([power], { platform: { ...quickPlatform, cluster: quickCluster, sabotage } })).fields.recovery!.join(
+      "\n",
+    );
+
+  it("says that new machines replaced the lost ones only if they did", async () => {
+    assert.match(await recoveryWith([]), /^3 new machines replaced peer-\d, peer-\d, peer-\d$/m);
+    assert.doesNotMatch(await recoveryWith(["no-replacement"]), /new machines? replaced/);
+  });
+});
+
 describe("the verdict of a run with a slow injection", () => {
   it("gives bounds for when the fault began and how long it lasted", async () => {
     const platform = { ...quickPlatform, cluster: quickCluster, lateEffects: { injectionsMs: [20_000] } };

@@ -21,17 +21,17 @@ function endedTooSoon({ basis }: SloFacts): boolean {
 }
 
 export function dataOf(run: RunFacts): DataClause[] {
-  const isDurable = run.slos.some((slo) =>
-    slo.form === "consistent"
-      ? run.consistency?.some(
+  // The consistency check only covers a few keys, so it does not speak for a ledger that could not be read.
+  const ledgers = run.slos.filter(({ probe }) => traitsOf(probe, run).provesDurability);
+  const isDurable =
+    ledgers.length > 0
+      ? ledgers.every(({ verdict, probe }) => verdict === "held" && harmOf(probe, run).bad === 0) &&
+        ledgers.some((slo) => !partOf(slo))
+      : run.consistency?.some(
           ({ probe, findings }) =>
-            probe === slo.probe && findings.some(({ check, verdict }) => check === "durability" && verdict === "held"),
-        )
-      : slo.verdict === "held" &&
-        !partOf(slo) &&
-        traitsOf(slo.probe, run).provesDurability &&
-        harmOf(slo.probe, run).bad === 0,
-  );
+            run.slos.some((slo) => slo.form === "consistent" && slo.probe === probe) &&
+            findings.some(({ check, verdict }) => check === "durability" && verdict === "held"),
+        );
   const events = run.slos.flatMap((slo) => {
     const { verdict, measure, noun } = slo;
     if (verdict === "broken" || noun || (measure.code !== "lost" && measure.code !== "time-lost")) return [];

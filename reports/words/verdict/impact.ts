@@ -155,7 +155,9 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
 
 function failedPublishes(harm: Harm): string | undefined {
   const { publishes } = harm.probe;
-  return publishes && labelled(harm, `${publishes.failed} of ${publishes.sent} events were not acknowledged`);
+  return (
+    publishes && labelled(harm, `${publishes.failed} of ${publishes.sent} events since the fault were not acknowledged`)
+  );
 }
 
 /** Retries can hide such a fault from the probes. Its own check shows that there was something to hide. */

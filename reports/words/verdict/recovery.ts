@@ -104,9 +104,10 @@ function stateOf(run: RunFacts, hasDifferences: boolean): string {
       !hasDifferences && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
     return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
   }
+  const isUnchecked = run.verdict.unchecked.some(({ code }) => code === "health");
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
-  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${startOf(run)}`;
+  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${startOf(run)}${isUnchecked ? ", as far as could be checked" : ""}`;
 }
 
 /** The moment from which the times of a recovery are counted. */
@@ -285,7 +286,7 @@ function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): M
 function replacedMachines(run: RunFacts): Maybe {
   const undone = new Set(run.faults.flatMap((fault) => (wasReversed(fault, run) ? fault.id : [])));
   const names = run.waterfall.flatMap(({ fault, target, steps }) =>
-    undone.has(fault) && steps.some(({ step }) => step === "new instance running") ? target : [],
+    undone.has(fault) && steps.some(({ step, at }) => step === "new instance running" && at !== null) ? target : [],
   );
   return names.length > 0 && `${count(names.length, "new machine")} replaced ${listed([...new Set(names)], 3)}`;
 }

@@ -40,7 +40,7 @@ describe("an outage of one partition of twelve", () => {
       verdictText(run.verdict),
       /About a tenth of the events failed or were held up.*was limited to partition 7/s,
     );
-    assert.match(verdictText(run.verdict), /^Impact: 20 of \d+ events were not acknowledged$/m);
+    assert.match(verdictText(run.verdict), /^Impact: 20 of \d+ events since the fault were not acknowledged$/m);
     const [outage, ...others] = run.probes[0]!.streams.find(({ name }) => name === "p")!.outages;
     assert.deepEqual([outage!.partial!.clients, others], [["partition 7"], []]);
     assert.ok(outage!.length.min <= 10_000 && 10_000 <= outage!.length.max, JSON.stringify(outage!.length));
