@@ -36,7 +36,10 @@ function withRemedy(answer: TrialAnswer, timeoutMs: number): TrialAnswer & { rea
 
 /** The `probes` of `plan --json`. */
 export function withRemedies(trials: readonly ProbeTrial[]): object[] {
-  return trials.map((trial) => ({
+  return trials.map(({ probe, kind, addresses, ...trial }) => ({
+    probe,
+    kind,
+    address: addresses.length > 0 ? addresses.join(", ") : undefined,
     ...trial,
     answers: trial.answers.map((answer) => withRemedy(answer, trial.timeoutMs)),
   }));
@@ -50,8 +53,8 @@ export function trialLines(trials: readonly ProbeTrial[]): string[] {
   ];
 }
 
-function linesOf({ probe, address, timeoutMs, skipped, sideEffect = "writes", answers }: ProbeTrial): string[] {
-  const at = address === undefined ? "" : ` (${listed(address.split(/, (?=https?:)/), 1)})`;
+function linesOf({ probe, addresses, timeoutMs, skipped, sideEffect = "writes", answers }: ProbeTrial): string[] {
+  const at = addresses.length === 0 ? "" : ` (${listed(addresses, 1)})`;
   if (skipped) {
     const why = {
       writes: `it ${sideEffect}`,

@@ -39,7 +39,8 @@ export interface TrialAnswer extends Pick<Answer, "value" | "why" | "detail"> {
 export interface ProbeTrial {
   readonly probe: string;
   readonly kind: string;
-  readonly address: string | undefined;
+  /** What the probe connects to. Only etcd has more than one address. */
+  readonly addresses: readonly string[];
   readonly timeoutMs: number;
   readonly skipped?: "writes" | "observers" | "refused" | "unapproved";
   readonly sideEffect?: string;
@@ -82,7 +83,7 @@ export async function tryProbes(input: TrialInput): Promise<ProbeTrial[]> {
   async function tryProbe([name, spec]: [string, ProbeSpec]): Promise<ProbeTrial> {
     const kind = kinds.probes[spec.kind]!;
     const { timeout: timeoutMs = runsOnce(spec) ? onceTimeoutMs : kind.defaults.timeoutMs } = spec;
-    const about = { probe: name, kind: spec.kind, address: addressOf(spec, input), timeoutMs };
+    const about = { probe: name, kind: spec.kind, addresses: addressesOf(spec, input), timeoutMs };
     const skipped = whySkipped(name, spec, input);
     if (skipped) return { ...about, ...skipped, answers: [] };
     const usesAws = environment.aws && callsAws(kind, spec);
@@ -124,13 +125,13 @@ function whySkipped(
   return !isApproved && needsApproval(spec, kinds, world.environment) ? { skipped: "unapproved" } : undefined;
 }
 
-function addressOf(spec: ProbeSpec, { kinds, world: { environment } }: TrialInput): string | undefined {
+function addressesOf(spec: ProbeSpec, { kinds, world: { environment } }: TrialInput): readonly string[] {
   const kind = kinds.probes[spec.kind]!;
   const own = kind.address?.(spec, environment) ?? kind.traffic?.(spec)?.hosts.join(", ");
-  if (own) return own;
-  if (kind.needs?.includes("etcd")) return environment.etcd?.endpoints?.join(", ");
-  if ((kind.needs ?? kind.requirements?.(spec).needs)?.includes("kubernetes")) return "Kubernetes API";
-  return environment.aws && callsAws(kind, spec) ? `AWS ${environment.aws.region}` : undefined;
+  if (own) return [own];
+  if (kind.needs?.includes("etcd")) return environment.etcd?.endpoints ?? [];
+  if ((kind.needs ?? kind.requirements?.(spec).needs)?.includes("kubernetes")) return ["Kubernetes API"];
+  return environment.aws && callsAws(kind, spec) ? [`AWS ${environment.aws.region}`] : [];
 }
 
 function callsAws(kind: Probe, spec: ProbeSpec): boolean {
