@@ -228,16 +228,16 @@ export const wallsSchema = z.record(
 /** The timeout allows for a busy machine; the next check waits for the previous one. */
 const pace = { every: 5_000, timeout: 30_000 };
 
-/**
- * What every run watches besides its drill: a probe and an SLO for each wall. No probe of a drill has a space in its
- * name.
- */
+/** No probe of a drill has a space in its name, so this can't collide with one. */
+export const wallProbeName = (wall: string): string => `wall ${wall}`;
+
+/** What every run watches besides its drill: a probe and an SLO for each wall. */
 export function wallsOf({
   walls = {},
 }: {
   readonly walls?: z.output<typeof wallsSchema> | undefined;
 }): Pick<Scenario, "probes" | "slos"> {
-  const named = Object.entries(walls).map(([name, wall]) => ({ probe: `wall ${name}`, wall }));
+  const named = Object.entries(walls).map(([name, wall]) => ({ probe: wallProbeName(name), wall }));
   return {
     probes: Object.fromEntries(
       named.map(({ probe, wall: { from: select, ...outOfReach } }): [string, ProbeSpec] => [

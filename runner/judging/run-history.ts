@@ -288,6 +288,11 @@ export function whySpared(recorded: string): string {
   );
 }
 
+/** The status of an Auto Scaling activity, which is recorded only in the state of a group's milestone. */
+export function activityStatus(state: string): string | undefined {
+  return /^activity: (.*)/.exec(state)?.[1];
+}
+
 /** Why a pod waits was recorded only as `Reason: message`. */
 export function waitIn({ why, reason, finalizers = "" }: Detail = {}): { reason: string; finalizers: string[] } {
   if (reason !== undefined) return { reason: String(reason), finalizers: String(finalizers).split(",") };

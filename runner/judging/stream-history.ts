@@ -9,7 +9,7 @@ import {
   type Bar,
   type ConnectionFailure,
 } from "../core/index.ts";
-import { wallsOf } from "../environment/index.ts";
+import { wallProbeName, wallsOf } from "../environment/index.ts";
 import { valueOf, type EntryBodies, type RawObservation } from "../journal/index.ts";
 import { describeLocation, destinationOf, routeOf } from "../kinds/index.ts";
 import { connectionFailureOf, spacingOf } from "../platform/index.ts";
@@ -107,8 +107,8 @@ export function probesOf(
 ): ProbeHistory[] {
   const [raised] = notes.flatMap(({ fact }) => (fact.code === "slow-api" && fact.raised) || []);
   const watchingMs = notes.find(({ fact }) => fact.code === "watching")?.atMs ?? Infinity;
-  const walls = wallsOf(environment).probes;
-  const specs = { ...scenario.probes, ...walls };
+  const wallNames = new Map(Object.keys(environment.walls ?? {}).map((wall) => [wallProbeName(wall), wall]));
+  const specs = { ...scenario.probes, ...wallsOf(environment).probes };
   const names = new Set([...Object.keys(specs).filter((name) => !runsOnce(specs[name])), ...raw.keys()]);
   return [...names].map((name) => {
     const spec = specs[name];
@@ -133,7 +133,7 @@ export function probesOf(
       timeoutMs,
       ...(delayMs > 0 ? { delayMs } : {}),
       ...(expectsAlert(scenario, name) && { expectsAlert: true }),
-      ...(name in walls ? { wall: name.slice(name.indexOf(" ") + 1) } : {}),
+      ...(wallNames.has(name) && { wall: wallNames.get(name)! }),
       streams: streams.map(([stream, read]) => {
         const { observations: all, settled, windows, members, told, indirect, isLost, loneSkips, failures, by } = read;
         const historyOf = (observations: ObservationColumns): StreamHistory =>

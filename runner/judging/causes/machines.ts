@@ -1,12 +1,15 @@
 import type { Milestone } from "../../journal/index.ts";
+import { activityStatus } from "../run-history.ts";
 import { eachHeldUp, gistOf, type FindCause, type Missed, type Trouble } from "./trouble.ts";
+
+const unsuccessful = new Set<string | undefined>(["Failed", "Cancelled"]);
 
 /** A group could not launch a machine: its activity has EC2's reason. */
 export const launchRefused: FindCause = (trouble) => {
   const found = eachHeldUp(trouble, ({ target, news }) => {
     const last = news.findLast(
       ({ facet, state, detail }) =>
-        facet === "group" && /^activity: (Failed|Cancelled)$/.test(state) && detail?.["message"] !== undefined,
+        facet === "group" && unsuccessful.has(activityStatus(state)) && detail?.["message"] !== undefined,
     );
     if (!last) return undefined;
     const launched = news.find(
@@ -37,7 +40,7 @@ export const replacementEnded: FindCause = (trouble) => {
       .filter((id) => !wasHit(id, trouble));
     const ended = missed.news.findLast(
       ({ state, detail: { description = "", cause = "" } = {} }) =>
-        state.startsWith("activity: ") &&
+        activityStatus(state) !== undefined &&
         String(cause).includes("health check") &&
         ids.includes(/^Terminating EC2 instance: (\S+)/.exec(String(description))?.[1] ?? ""),
     );

@@ -3,7 +3,7 @@ import type { Milestone } from "../../journal/index.ts";
 import type { Remark } from "../facts/run.ts";
 import { faultBar } from "../fault-times.ts";
 import type { Outage } from "../judged-run.ts";
-import type { FaultHistory, StreamHistory } from "../run-history.ts";
+import { activityStatus, type FaultHistory, type StreamHistory } from "../run-history.ts";
 import { undoBeganMs } from "../until-undo.ts";
 import {
   barOf,
@@ -23,7 +23,8 @@ export function replacementSteps(target: Target, own: readonly Milestone[], begu
     own.find((milestone) => milestone.facet === facet && matches(milestone));
   const noticed = find(
     "group",
-    ({ state, detail }) => state.startsWith("activity: ") || (detail?.["id"] === target.id && state !== "InService"),
+    ({ state, detail }) =>
+      activityStatus(state) !== undefined || (detail?.["id"] === target.id && state !== "InService"),
   );
   const gone = find("instance", ({ state, detail }) => state === "terminated" && detail?.["id"] === target.id);
   const newcomer = newcomersOf(input).get(lossKey(target, begun));

@@ -146,10 +146,13 @@ export function isIpv6(cidr: string): boolean {
 }
 
 /** A rule as one line, in canonical form. */
-export function ruleText({ number, egress, action, cidr, only = {} }: AclRule): string {
+export const ruleText = (rule: AclRule): string => ruleEntry(rule).join(" ");
+
+/** The direction and number that identify a rule, such as `in 100`, and what the rule does. */
+export function ruleEntry({ number, egress, action, cidr, only = {} }: AclRule): [key: string, effect: string] {
   const { Protocol = allProtocols, PortRange } = only;
   const ports = PortRange ? ` ports ${PortRange.From}-${PortRange.To}` : "";
-  return `${egress ? "out" : "in"} ${number} ${action} ${cidr} protocol ${Protocol}${ports}`;
+  return [`${egress ? "out" : "in"} ${number}`, `${action} ${cidr} protocol ${Protocol}${ports}`];
 }
 
 /** For a target group that doesn't report its `noticedMs`: AWS's default of two checks, 30 seconds apart. */

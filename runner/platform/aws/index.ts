@@ -8,6 +8,7 @@ export {
   missingRight,
   readOnlyInWebAcl,
   replacingProcesses,
+  ruleEntry,
   ruleText,
   turnOf,
   unlessDenied,

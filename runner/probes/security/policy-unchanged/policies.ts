@@ -1,5 +1,5 @@
 import { shortName, type Instance } from "../../../core/index.ts";
-import { codeOf, ruleText, type Ec2Client, type NetworkAcl, type World } from "../../../platform/index.ts";
+import { codeOf, ruleEntry, type Ec2Client, type NetworkAcl, type World } from "../../../platform/index.ts";
 import { isOfExperiment } from "../../../undoing/index.ts";
 
 type GroupRules = Awaited<ReturnType<Ec2Client["groupRules"]>>[number];
@@ -125,15 +125,7 @@ function tableOf(subnet: string, { tables, acls }: PacketPolicies): RouteTable |
 /** Keyed by direction and number, which identify a rule: `in 100`. */
 function aclFields({ acls }: PacketPolicies, id: string | undefined): Record<string, string> | undefined {
   const rules = acls.find((one) => one.id === id)?.rules;
-  return (
-    rules &&
-    Object.fromEntries(
-      rules.map((rule) => {
-        const [way, number, ...rest] = ruleText(rule).split(" ");
-        return [`${way} ${number}`, rest.join(" ")];
-      }),
-    )
-  );
+  return rules && Object.fromEntries(rules.map(ruleEntry));
 }
 
 const groupFields = (group: GroupRules | undefined): Record<string, string> | undefined =>
