@@ -1,3 +1,4 @@
+import { formatStreamName, parseStreamName } from "../runner/core/stream-name.ts";
 import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { lookOf } from "./words/looks.ts";
@@ -41,7 +42,11 @@ function tracked(sample: Sample, { scenario }: JudgedRun): Sample {
   const probe = scenario.probes?.[name]?.formerly ?? name;
   return {
     ...sample,
-    labels: { ...sample.labels, probe, ...(stream && { stream: stream.replace(name, () => probe) }) },
+    labels: {
+      ...sample.labels,
+      probe,
+      ...(stream && { stream: formatStreamName(probe, ...parseStreamName(stream).path) }),
+    },
   };
 }
 

@@ -22,7 +22,7 @@ import { hasLatencyLane, inTimes } from "./latency.ts";
 import { andMore, cell, html, Markup, name, rowHead, tableHead } from "./markup.ts";
 import { answeredIn, dueIn, spanOf } from "./requests.ts";
 import { pageScript } from "./script.ts";
-import { drawnStreams, withoutPrefix } from "./timeline.ts";
+import { drawnStreams, streamLabel } from "./timeline.ts";
 import { holderLanes } from "../words/roles.ts";
 
 /** Implemented in `browser/controls.ts`. */
@@ -71,6 +71,8 @@ interface Said {
   readonly fromMs: number;
   readonly toMs: number;
   readonly text: string;
+  /** The value is bad, late, unknown or missing. */
+  readonly isUnusual?: boolean;
 }
 
 interface Spoken {
@@ -86,14 +88,18 @@ export function readingsElement(run: JudgedRun): Markup {
 
 export function readingsOf(run: JudgedRun): Readings {
   const places = new Map<string, number>();
-  const lanes = spokenLanes(run)
+  const spoken = spokenLanes(run);
+  const lanes = spoken
     .map((lane): LaneReading => ({
       group: visible(lane.group),
       name: visible(lane.name),
       spans: spansOf(lane.said, places),
     }))
     .filter(({ spans }) => spans.length > 0);
-  return { zeroMs: zeroTimeOf(run), texts: [...places.keys()], lanes };
+  const unusual = spoken
+    .flatMap(({ said }) => said)
+    .flatMap(({ text, isUnusual }) => (isUnusual ? (places.get(visible(text)) ?? []) : []));
+  return { zeroMs: zeroTimeOf(run), texts: [...places.keys()], unusual: [...new Set(unusual)], lanes };
 }
 
 /** Sorted and without overlap, as they are looked up by binary search. */
@@ -136,7 +142,11 @@ function spokenLanes(run: JudgedRun): Spoken[] {
     ...cut(run.loads ?? [], most.loads).shown.flatMap((load) =>
       ofRequests(`load ${loadName(load)}`, load.slices, load.latencies),
     ),
-    ...holderLanes(run).map((lane) => ({ group: lane.name, name: lane.name, said: lane.segments })),
+    ...holderLanes(run).map((lane) => ({
+      group: lane.name,
+      name: lane.name,
+      said: lane.segments.map((one) => ({ ...one, isUnusual: one.holders.length === 0 })),
+    })),
     ...cut(run.lives, most.lives).shown.map((life): Spoken => ({
       group: life.kind === undefined ? "instances" : `${life.kind}s`,
       name: life.kind === "node" ? firstLabel(life.name) : life.name,
@@ -169,8 +179,13 @@ function ofProbe(run: JudgedRun, probe: JudgedProbe): Spoken[] {
     ...shown.flatMap((stream) => {
       const values: Spoken = {
         group: probe.name,
-        name: withoutPrefix(stream.name, probe.name),
-        said: stream.segments.map((one) => ({ fromMs: one.fromMs, toMs: one.toMs, text: segmentInWords(one) })),
+        name: streamLabel(stream),
+        said: stream.segments.map((one) => ({
+          fromMs: one.fromMs,
+          toMs: one.toMs,
+          text: segmentInWords(one),
+          isUnusual: !one.firing && !one.partial && (one.late === true || one.value !== "good"),
+        })),
       };
       return [values, ...figuresOf(probe, stream, judged, withRequests.has(stream))];
     }),

@@ -1,4 +1,5 @@
 import { roughTime } from "../../runner/core/durations.ts";
+import { parseStreamName } from "../../runner/core/stream-name.ts";
 import type { JudgedObserver, JudgedRun } from "../../runner/judging/index.ts";
 import { aboutObserver, mapCaption } from "../words/observers.ts";
 import { cut } from "../data/cut.ts";
@@ -33,13 +34,15 @@ export function observerMap(run: JudgedRun, { all }: NonNullable<JudgedRun["obse
     )}</tr>`;
   return html`<p class="faint">${mapCaption(axis)}</p>
 <table class="reach">
-<thead><tr><th scope="col">observer</th>${targets.shown.map((target) => html`<th scope="col">${name(target.split("/").at(-1)!)}</th>`)}</tr></thead>
+<thead><tr><th scope="col">observer</th>${targets.shown.map((target) => html`<th scope="col">${name(shortLabel(target))}</th>`)}</tr></thead>
 <tbody>${all.filter((one) => shown.includes(one)).map(row)}</tbody></table>
 ${andMore(more, "observer")}${andMore(targets.more, "target")}`;
 }
 
+const shortLabel = (stream: string): string => parseStreamName(stream).path.at(-1) ?? stream;
+
 function cell({ faults }: JudgedRun, axis: Axis, target: string, seen: Seen | undefined): Markup {
-  if (!seen) return html`<td data-to="${target.split("/").at(-1)}" class="idle"></td>`;
+  if (!seen) return html`<td data-to="${shortLabel(target)}" class="idle"></td>`;
   const longest = longestOutage(certainOutages(seen.outages));
   const hasFailed = seen.segments.some(({ value }) => value === "bad");
   const said = longest
@@ -49,7 +52,7 @@ function cell({ faults }: JudgedRun, axis: Axis, target: string, seen: Seen | un
       : seen.unknownMs > 0 && "partly unknown";
   // What no answer covers is unknown, too.
   const ground = { fromMs: 0, toMs: axis.toMs, look: "unknown", hint: "unknown" };
-  return html`<td data-to="${target.split("/").at(-1)}"><svg role="img" aria-label="${said || "reached throughout"}" width="100%" height="24">${[
+  return html`<td data-to="${shortLabel(target)}"><svg role="img" aria-label="${said || "reached throughout"}" width="100%" height="24">${[
     seen.unknownMs > 0 && block(axis, ground, 3, 18),
     strip(axis, seen.segments, 3, 18),
     cut(faults, 12).shown.map(({ injectedMs }) => injectedMs !== null && upright(axis, injectedMs, 0, 24, "injection")),

@@ -1,5 +1,6 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
+import { parseStreamName } from "../../runner/core/stream-name.ts";
 import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { tickName } from "../words/lengths.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";
@@ -229,7 +230,7 @@ ${slowdownLane(view, probe.name, only.latency)}`;
   const left = probe.streams.length - shown.length;
   const total = totalRequests(probe);
   const lanes = shown.map((stream) => [
-    streamLane(view, stream, name(withoutPrefix(stream.name, probe.name)), `${stream.name}: ${streamInWords(stream)}`),
+    streamLane(view, stream, name(streamLabel(stream)), `${stream.name}: ${streamInWords(stream)}`),
     stream.requests
       ? !total && withRequests.has(stream) && streamRequests(view, stream, slos)
       : latencyLane(view, probe, stream, judged),
@@ -399,6 +400,6 @@ export function drawnStreams({ streams }: JudgedProbe): {
 }
 
 /** `peer-1` for `members/peer-1`. */
-export function withoutPrefix(stream: string, probe: string): string {
-  return stream.startsWith(`${probe}/`) ? stream.slice(probe.length + 1) : stream;
+export function streamLabel({ name: stream }: JudgedStream): string {
+  return parseStreamName(stream).path.join("/") || stream;
 }

@@ -1,5 +1,6 @@
 import { time } from "../../runner/core/durations.ts";
 import { listed } from "../../runner/core/counts.ts";
+import { parseStreamName } from "../../runner/core/stream-name.ts";
 import type { Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { because, calledOf } from "./sentences.ts";
@@ -69,7 +70,7 @@ function ofFault({ id, kind, says, targets, intentMs, injectedMs, error, undone,
 }
 
 function ofOutages({ name, outages }: JudgedStream): RunEvent[] {
-  const subjects = name.split("/").slice(1);
+  const subjects = parseStreamName(name).path;
   return outages.flatMap((outage) => {
     const { start, end, length, why } = outage;
     const down = event(

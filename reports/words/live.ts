@@ -70,7 +70,7 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
     case "abort":
       return `stop condition: ${entry.reason}`;
     case "note":
-      return entry.text.startsWith("warning: ") ? entry.text : `note: ${entry.text}`;
+      return entry.fact?.code === "warning" ? entry.text : `note: ${entry.text}`;
     case "blind":
       return entry.to - entry.from < worthALineMs
         ? undefined

@@ -15,6 +15,23 @@ export function traitsOf(name: string, run: RunFacts): ProbeTraits {
   return probe ? probeTraits(probe.kind, run) : {};
 }
 
+/** The probe that a stream belongs to. */
+export function probeOfStream(stream: string, { probes }: RunFacts): JudgedProbe | undefined {
+  return probes.find(({ streams }) => streams.some(({ name }) => name === stream));
+}
+
+/**
+ * What a wording says has failed: checks that can be counted (`3 writes failed`), things that only a share can be given
+ * of (`half of the pods were not ready`), or a single thing (`the API was down`).
+ */
+export type Subject = "checks" | "things" | "single";
+
+/** Plugins and journals give a wording only as text, so this is the one place that derives its subject. */
+export function subjectOf({ failed }: ProbeWording): Subject {
+  if (/^(the|there|an?) /.test(failed)) return "single";
+  return failed.endsWith("s failed") ? "checks" : "things";
+}
+
 /** Adds a label if the kind alone doesn't identify the probe. A probe without a bad answer is never said to have failed. */
 export function watchedBy(
   name: string,

@@ -200,7 +200,7 @@ export function showCrosshair(explorer: Explorer): void {
   const [offset, utc] = instantNames(atMs, readings.zeroMs);
   need("#readout-instant").textContent = offset;
   need("#readout-utc").textContent = utc;
-  need("#readout-values").replaceChildren(...readAll(readings, atMs).map(readingRow));
+  need("#readout-values").replaceChildren(...readAll(readings, atMs).map((one) => readingRow(one, readings)));
   if (holds(window, atMs)) placeLine(explorer, atMs, offset);
 }
 
@@ -214,11 +214,11 @@ export function placeLine(explorer: Explorer, atMs: number, named: string): void
   chart.line.hidden = false;
 }
 
-export function readingRow({ group, said }: GroupReading): HTMLElement {
+export function readingRow({ group, said }: GroupReading, { texts, unusual }: Readings): HTMLElement {
   const row = made("div", "");
   const values = made("dd", "");
   for (const { text, lanes } of said) {
-    const value = made("span", /^(bad|unknown|none|answered late)\b/.test(text) ? "odd" : "");
+    const value = made("span", unusual.includes(texts.indexOf(text)) ? "odd" : "");
     if (lanes.length > 1 || lanes[0] !== group)
       lanes.forEach((lane, index) => value.append(index === 0 ? "" : ", ", made("span", "lane-said", lane)));
     value.append(value.hasChildNodes() ? ": " : "", made("b", "", text));

@@ -106,6 +106,8 @@ export interface Readings {
   readonly zeroMs: number | null;
   /** Spans refer to these by index, as most repeat often. */
   readonly texts: readonly string[];
+  /** The indexes of the texts that are highlighted. */
+  readonly unusual: readonly number[];
   readonly lanes: readonly LaneReading[];
 }
 

@@ -6,6 +6,7 @@ import { reasonOfEnd } from "../endings.ts";
 import { commonErrorInWords } from "../errors.ts";
 import { actsOf } from "../../data/faults.ts";
 import { effectOf, faultName } from "../faults.ts";
+import { probeOfStream } from "../probes.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";
@@ -85,13 +86,15 @@ function failedUndos(run: RunFacts): Maybe[] {
 }
 
 /** The original errors of the first probes that found no baseline. */
-function baselineErrors({ run: { ending }, notes, verdict }: RunFacts): string[] {
+function baselineErrors(run: RunFacts): string[] {
+  const { notes, verdict } = run;
+  const { ending } = run.run;
   if (ending?.code !== "no-baseline" || ending.denied || verdict.doubts.some(({ code }) => code === "login-failed"))
     return [];
   return notes
     .flatMap(({ fact }) => (fact.code === "request-error" && fact.of === "probe" ? fact : []))
     .filter(({ name, kind }) =>
-      ending.troubles.some(({ stream, why }) => stream.split("/")[0] === name && why?.startsWith(kind)),
+      ending.troubles.some(({ stream, why }) => probeOfStream(stream, run)?.name === name && why?.startsWith(kind)),
     )
     .slice(0, 2)
     .map(({ name, error }) => `probe ${name}: ${error}`);

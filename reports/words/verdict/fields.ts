@@ -33,7 +33,7 @@ export function fieldsOf(fields: VerdictFields | undefined, maxLines = Infinity)
   return Object.entries(fieldLabels).flatMap(([key, label]) => {
     const lines = fields?.[key as keyof VerdictFields] ?? [];
     if (lines.length === 0) return [];
-    if (key === "next") return { label, items: lines.flatMap(stepOf) };
+    if (key === "next") return { label, items: lines.flatMap(messageParts) };
     const shown = lines.filter((line, index) => index < maxLines || lines.length === maxLines + 1 || hasCommand(line));
     const more = shown.length < lines.length ? [`and ${lines.length - shown.length} more in the report`] : [];
     const maxLength = maxLines === Infinity ? Infinity : briefLength;
@@ -48,10 +48,6 @@ export function inOneMessage(sentence: string, fields: VerdictFields | undefined
     ({ label, items }) => `${label}: ${items.map(({ text, commands }) => text + commandLines(...commands)).join("; ")}`,
   );
   return [sentence, ...parts.map((part) => (/[.\n]$/.test(part) ? part : `${part}.`))].join(" ");
-}
-
-function stepOf(line: string): MessagePart[] {
-  return line.startsWith("firedrill ") ? [{ text: "", commands: [line] }] : messageParts(line);
 }
 
 function hasCommand(line: string): boolean {

@@ -5,11 +5,12 @@ import type { JudgedProbe, Outage, RunFacts } from "../../../runner/judging/inde
 import { slowdowns } from "../../data/slowdowns.ts";
 import { fractionInWords } from "../affected.ts";
 import { observerName } from "../observers.ts";
-import { total, watchedBy } from "../probes.ts";
+import { subjectOf, total, watchedBy, type Subject } from "../probes.ts";
 import { lengthInWords } from "../times.ts";
 
 export interface Harm extends ReturnType<typeof watchedBy> {
   readonly probe: JudgedProbe;
+  readonly subject: Subject;
   readonly bad: number;
   /** The most that one of its streams had. */
   readonly outages: number;
@@ -41,7 +42,8 @@ export function harmOf(name: string, run: RunFacts, part = { fromMs: 0, toMs: In
         !stream.outages.some(({ start, end }) => start.min <= toMs && fromMs <= (end?.max ?? Infinity)),
     ),
   );
-  return { ...watchedBy(name, run), probe, bad: total(probe, "bad"), outages, longest, isScattered };
+  const wording = watchedBy(name, run);
+  return { ...wording, subject: subjectOf(wording), probe, bad: total(probe, "bad"), outages, longest, isScattered };
 }
 
 export function isHarmed({ bad, longest }: Harm): boolean {
@@ -49,25 +51,24 @@ export function isHarmed({ bad, longest }: Harm): boolean {
 }
 
 /** `requests failed`, or `a third of the requests failed` if its longest outage was partial. */
-export function whoFailed({ failed, longest }: Harm): string {
+export function whoFailed({ failed, subject, longest }: Harm): string {
   const partial = longest?.partial;
-  // A wording with its own article, such as "the API was down", has no plural to take a share of.
-  if (!partial || partial.totalMs !== undefined || /^(the|there|an?) /.test(failed)) return failed;
+  if (!partial || partial.totalMs !== undefined || subject === "single") return failed;
   return `${partial.of < minSample ? "some" : `${fractionInWords(partial.share)} of the`} ${failed}`;
 }
 
 /** Such as `70 of 214 requests failed`. */
-export function failuresInWords({ probe, failed, bad }: Harm): string {
+export function failuresInWords({ probe, failed, subject, bad }: Harm): string {
   const all = total(probe, "good") + bad;
-  return isCountable(failed) ? `${bad} of ${all} ${failed}` : `${failed} in ${bad} of ${count(all, "check")}`;
+  return subject === "checks" ? `${bad} of ${all} ${failed}` : `${failed} in ${bad} of ${count(all, "check")}`;
 }
 
 /** The same, with the longest outage. */
 export function harmInWords(harm: Harm): string {
-  const { failed, bad, outages, longest, isScattered } = harm;
+  const { failed, subject, bad, outages, longest, isScattered } = harm;
   if (!longest || (isScattered && longest.length.min === 0)) return failuresInWords(harm);
   const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and was not seen to end"}`;
-  if (bad === 0 || !isCountable(failed))
+  if (bad === 0 || subject !== "checks")
     return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}${bad === 0 && longest.end ? "; answers were late, but none failed" : ""}`;
   const which = outages > 1 ? `the longest of ${outages} outages` : isScattered ? "the longest outage" : "the outage";
   return `${failuresInWords(harm)}; ${which} lasted ${length}`;
@@ -106,11 +107,6 @@ export function slowestRequestMs({ streams }: JudgedProbe): number {
   const slowest = (isAfter: boolean): number =>
     slices.reduce((most, { atMs, max }) => (atMs > 0 === isAfter ? Math.max(most, max) : most), 0);
   return slowest(true) >= Math.max(slowRequestMs, noticeable.factor * slowest(false)) ? slowest(true) : 0;
-}
-
-/** Whether a number can go before a probe's wording, as in `3 writes failed`, but not `3 the API was down`. */
-export function isCountable(failed: string): boolean {
-  return /s failed$/.test(failed) && !failed.startsWith("the ");
 }
 
 /** Who had the longest outage, if others were served meanwhile. */

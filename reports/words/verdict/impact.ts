@@ -6,7 +6,7 @@ import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/in
 import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
-import { total, traitsOf } from "../probes.ts";
+import { subjectOf, total, traitsOf } from "../probes.ts";
 import { aside, clauses, said, was } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
 import { lengthInWords } from "../times.ts";
@@ -16,7 +16,6 @@ import {
   failuresInWords,
   harmInWords,
   harmOf,
-  isCountable,
   isHarmed,
   slowestRequestMs,
   slownessInWords,
@@ -139,10 +138,10 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
     const own = haveCallersFailed(run) ? "firedrill's own probes: " : "";
     const whose = names.length > 0 ? `${names.length > 1 ? "probes" : "probe"} ${listedInProse(names)}: ` : own;
     // The line about lost writes has their number.
-    const isCounted = same.every(
-      ({ probe }) =>
-        isCountable(traitsOf(probe.name, run).wording?.failed ?? "") && !writes.some((one) => one.probe === probe.name),
-    );
+    const isCounted = same.every(({ probe }) => {
+      const { wording } = traitsOf(probe.name, run);
+      return wording && subjectOf(wording) === "checks" && !writes.some((one) => one.probe === probe.name);
+    });
     const unknown = same.flatMap(({ probe }) => probe.streams).reduce((sum, stream) => sum + stream.unknown, 0);
     // A probe that was blind for much of the time has not shown that all was well.
     if (unknown > sent / 4)

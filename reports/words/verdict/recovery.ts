@@ -18,7 +18,6 @@ import { lengthInWords } from "../times.ts";
 import { slowSpells } from "./harm.ts";
 
 const maxMissing = 2;
-const unsteady = "the probes had not passed for long enough";
 
 /** The first line says whether it is over. */
 export function recoveryField(run: RunFacts): string[] {
@@ -170,9 +169,7 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
     absent.filter(({ code }) => isAll || !unknowns.has(code)).map(absenceInWords),
     absent.length > 0 ? [] : (doubt?.missing ?? []),
     troubles.filter(({ value }) => isAll || value === "bad").map((one) => troubleInWords(one, "still")),
-    said(...(absent.length + troubles.length > 0 ? [] : failingAtEnd(run))).filter(
-      (text) => isAll || (text !== unsteady && !endedWithUndo(run)),
-    ),
+    absent.length + troubles.length > 0 || (!isAll && endedWithUndo(run)) ? [] : said(...failingAtEnd(run, which)),
     said(
       ...(run.callers?.calls ?? []).map(
         ({ pod, failsAtEnd }) => failsAtEnd && `calls from pod ${pod} were still failing`,
@@ -196,7 +193,7 @@ function endedWithUndo(run: RunFacts): boolean {
 }
 
 /** For a run that did not record why it stopped waiting. */
-function failingAtEnd(run: RunFacts): Maybe[] {
+function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
   const { verdict, run: about, slos } = run;
   if (verdict.value === "held" || about.ending?.code === "recovered") return [];
   const stillBad = verdict.basis.code === "ended-early" ? (verdict.basis.stillBad ?? []) : [];
@@ -208,7 +205,7 @@ function failingAtEnd(run: RunFacts): Maybe[] {
     const isUnsteady =
       about.ending?.code === "recovery-timeout" ||
       slos.some(({ probe, basis }) => probe === name && basis.code === "not-recovered" && !basis.untilSurgeEnd);
-    return isUnsteady && unsteady;
+    return isUnsteady && which === "all" && "the probes had not passed for long enough";
   });
 }
 

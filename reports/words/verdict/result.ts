@@ -5,7 +5,7 @@ import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts
 import { partsOfEnding, reasonOfEnd } from "../endings.ts";
 import { cleanedUpBy } from "../../data/faults.ts";
 import { qualificationInWords } from "../looks.ts";
-import { wordingOf } from "../probes.ts";
+import { probeOfStream, wordingOf } from "../probes.ts";
 import { because, interruption, type Maybe } from "../sentences.ts";
 import { measuredOf } from "../slo-measures.ts";
 import { adviceFor, whyOf } from "../slo-results.ts";
@@ -148,17 +148,18 @@ function endedEarly({ run }: RunFacts): Result {
 }
 
 /** What to try if there was no baseline because requests did not arrive. */
-function routeAdvice({ run: { ending }, probes }: RunFacts): string[] | undefined {
+function routeAdvice(run: RunFacts): string[] | undefined {
+  const { ending } = run.run;
   if (ending?.code !== "no-baseline") return undefined;
-  const denied = probes.find(({ name }) => ending.denied?.includes(name));
+  const denied = run.probes.find(({ name }) => ending.denied?.includes(name));
   if (denied)
     return [
       `if a policy of the mesh denies these requests, admit the observers' service account to Service ${denied.service}; with the right to read Linkerd's policies, firedrill plan prints what to apply`,
     ];
   for (const { stream, why = "" } of ending.troubles) {
-    const { service, internalHost } = probes.find(({ name }) => name === stream.split("/")[0]) ?? {};
+    const { name: probe, service, internalHost } = probeOfStream(stream, run) ?? {};
     if (!/^dns|timeout|timed out|unreachable|no answer|no address|ENOTFOUND|UNREACH/.test(why)) continue;
-    if (service !== undefined && stream.includes("/"))
+    if (service !== undefined && stream !== probe)
       return [
         `if a NetworkPolicy applies, allow pods labelled app.kubernetes.io/component=observer to reach DNS and Service ${service}`,
       ];
