@@ -17,7 +17,7 @@ import {
   checkFault,
   injectFault,
   storedState,
-  undoOf,
+  undoFromRecord,
   type Fault,
   type HitMachine,
   type JournalingContext,
@@ -233,7 +233,7 @@ export class Injection {
     const beganMs = clock.now();
     const undone = await undoFault({
       id: spec.id,
-      undo: undoOf(this.kind, this.record),
+      undo: undoFromRecord(this.kind, this.record),
       world,
       clock,
       run,

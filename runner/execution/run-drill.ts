@@ -32,7 +32,7 @@ import {
   type RunNote,
 } from "../journal/index.ts";
 import { judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
-import { undoOf, type Kinds } from "../kinds/index.ts";
+import { undoFromRecord, type Kinds } from "../kinds/index.ts";
 import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from "../notifying/index.ts";
 import {
   notGranted,
@@ -336,7 +336,7 @@ function untaggedOf(
     scenario,
     environment,
   );
-  const commands = undoOf(kinds.faults[kind]!, undo)!.byHand({
+  const commands = undoFromRecord(kinds.faults[kind]!, undo)!.byHand({
     environment,
     run: { id, drill },
     isPending: () => true,

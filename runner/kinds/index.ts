@@ -40,7 +40,7 @@ export { injectFault } from "./lifecycle/inject.ts";
 export { prepareFault } from "./lifecycle/plan.ts";
 export { claimedBy, protectedGroups, reachedBy, recordFromTags, reducedToPlan } from "./lifecycle/record.ts";
 export { argumentsFor, storedState, undoMs } from "./lifecycle/steps.ts";
-export { notBegun, undoOf, type Undo } from "./lifecycle/undo.ts";
+export { notBegun, undoFromRecord, type Undo } from "./lifecycle/undo.ts";
 export { releasedLayoutOf } from "./released/layouts.ts";
 export { machinesOrPods } from "./target-sources.ts";
 export { hasDefaultInterval, keepDefaultInterval, loadKinds, needsOf, withDefaults, type Kinds } from "./kinds.ts";

@@ -25,7 +25,7 @@ import {
   type JournalOptions,
   type RunNote,
 } from "../journal/index.ts";
-import { undoOf, leftByPlugin, needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
+import { undoFromRecord, leftByPlugin, needsOf, type HitMachine, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
   awsRefusals,
@@ -382,7 +382,7 @@ async function goingOn(
         };
       return undoFault({
         id,
-        undo: fault ? undoOf(fault, record) : cleanupOf(probe!, record),
+        undo: fault ? undoFromRecord(fault, record) : cleanupOf(probe!, record),
         world,
         clock,
         run: { id: started.run, drill: started.scenario.name },

@@ -1,5 +1,5 @@
 import { messageOf, singleLine, type UndoRecord } from "../core/index.ts";
-import { reachedBy, checkRecordedFault, undoOf, type Fault } from "../kinds/index.ts";
+import { reachedBy, checkRecordedFault, undoFromRecord, type Fault } from "../kinds/index.ts";
 import { expiryGraceMs, undoFault, whyNotToReach } from "../undoing/index.ts";
 import type { untaggedBy } from "./lock/record.ts";
 import { upgradedRecord, type FoundFault, type SweepInput, type Swept } from "./sweep.ts";
@@ -34,7 +34,7 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
       const here =
         planned &&
         fault &&
-        undoOf(fault, record)
+        undoFromRecord(fault, record)
           ?.byHand({ environment: world.environment, run: { id: run, drill: planned.drill }, isPending: () => true })
           .map(singleLine)
           .join("\n");
@@ -45,7 +45,7 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
     const found: FoundFault = { run, drill, fault: id, kind, since: renewed, things: [] };
     const result = await undoFault({
       id,
-      undo: undoOf(fault, record),
+      undo: undoFromRecord(fault, record),
       world,
       clock,
       run: { id: run, drill },

@@ -12,7 +12,7 @@ import {
 } from "../undoing/index.ts";
 import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { recordFromTags, releasedLayoutOf, undoOf, leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
+import { recordFromTags, releasedLayoutOf, undoFromRecord, leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { expiryOf } from "./marks.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
@@ -145,7 +145,7 @@ export async function sweep({
       const run = { id: found.run, drill: found.drill };
       const result = await undoFault({
         id: found.fault,
-        undo: undoOf(fault, await upgradedRecord(fault, record, found.run, environmentOfRun)),
+        undo: undoFromRecord(fault, await upgradedRecord(fault, record, found.run, environmentOfRun)),
         world,
         clock,
         run,

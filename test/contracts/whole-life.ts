@@ -15,7 +15,7 @@ import {
   type RawObservation,
 } from "../../runner/journal/index.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/judged-run.ts";
-import { defineFault, undoOf, type Fault, type Kinds } from "../../runner/kinds/index.ts";
+import { defineFault, undoFromRecord, type Fault, type Kinds } from "../../runner/kinds/index.ts";
 import { makePlan } from "../../runner/planning/plan.ts";
 import type { World } from "../../runner/platform/world.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -178,7 +178,7 @@ export async function liveThrough({
       (entry.type === "fault.intent" || entry.type === "fault.amended") && entry.undo ? [entry.undo] : [],
     );
     const context = { world, clock, run, signal: stopping.signal, note: () => {}, spareTargets: () => {} };
-    await undoOf(kind, records.at(-1)!)!.attempt(context);
+    await undoFromRecord(kind, records.at(-1)!)!.attempt(context);
   };
   if (endedMeanwhile) clock.schedule(clock.now() + lastsMs / 2, () => void end().then(ended.resolve, ended.reject));
   journal.append("phase", { phase: "inject" });

@@ -13,7 +13,7 @@ import type { Environment } from "../../runner/environment/environment.ts";
 import {
   injectFault,
   prepareFault,
-  undoOf,
+  undoFromRecord,
   type JournalingContext,
   type PlanContext,
 } from "../../runner/kinds/index.ts";
@@ -149,7 +149,7 @@ describe("the resize of running pods on a real API server", () => {
       name: "here",
       kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
     } as unknown as Environment;
-    const [command] = undoOf(cpuThrottle, { fault: "slow", lastsMs: 0, pods: [one] })!.byHand({
+    const [command] = undoFromRecord(cpuThrottle, { fault: "slow", lastsMs: 0, pods: [one] })!.byHand({
       environment,
       run: { id: "run-1", drill: "d" },
       isPending: () => true,
@@ -194,7 +194,7 @@ describe("the resize of running pods on a real API server", () => {
       });
       assert.equal((await live()).metadata.annotations["firedrill.dev/run"], "run-1");
       assert.equal(
-        await undoOf(cpuThrottle, plan.undo!)!.attempt(context),
+        await undoFromRecord(cpuThrottle, plan.undo!)!.attempt(context),
         "restored the CPU limit of throttled to 500m",
       );
     } finally {

@@ -10,6 +10,7 @@ import {
   inMemory,
   keyOf,
   plannedRecord,
+  settingsAmong,
   splitState,
   stepsFor,
   type Prepared,
@@ -30,8 +31,7 @@ export function prepareFault(kind: Fault, spec: FaultSpec, context: PlanContext)
 async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext): Promise<FaultPlan> {
   const { signal = new AbortController().signal } = planContext;
   const context = { ...planContext, signal, run: { id: "plan", drill: "" }, fault: spec.id };
-  const own = Object.entries(spec).filter(([key]) => Object.hasOwn(kind.schema.shape, key));
-  const settings = asJson(Object.fromEntries(own), `a setting of fault ${spec.id}`) as Settings;
+  const settings = asJson(settingsAmong(spec, kind.schema.shape), `a setting of fault ${spec.id}`) as Settings;
 
   const { details, found, ...selected }: Selection = (await kind.pick?.(spec, planContext)) ?? { targets: [] };
   const prepared = await Promise.all(

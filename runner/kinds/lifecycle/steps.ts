@@ -8,6 +8,11 @@ import { releasedLayoutOf } from "../released/layouts.ts";
 
 export type Settings = Record<string, unknown>;
 
+/** Picks the keys that a kind defines itself out of its entry in a drill. */
+export function settingsAmong(spec: object, shape: z.ZodRawShape): Settings {
+  return Object.fromEntries(Object.entries(spec).filter(([key]) => Object.hasOwn(shape, key)));
+}
+
 /** What one call of a fault's function is about: one target, or all if it hits them `together`. */
 export interface Step {
   /** As the plan has them. Those of a fault's own targets may differ from the ids that it listed. */

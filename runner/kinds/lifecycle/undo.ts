@@ -33,7 +33,7 @@ export interface Undo {
 }
 
 /** Undefined for a kind that has no undo. */
-export function undoOf(kind: Fault, record: UndoRecord): Undo | undefined {
+export function undoFromRecord(kind: Fault, record: UndoRecord): Undo | undefined {
   if (!kind.undo) return undefined;
   return {
     timeoutMs: () => undoMs(kind, record),

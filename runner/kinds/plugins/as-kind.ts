@@ -21,7 +21,8 @@ import { defineWritesProbe, writesDefaults } from "../writes/define.ts";
 import { asStore, type OpenPlugin } from "./as-store.ts";
 import { credentialSource, type CredentialSource, type IssuedCredentials } from "./credentials.ts";
 import { askingEachAddress } from "./each-address.ts";
-import { settingsAmong, type Description } from "./protocol.ts";
+import { settingsAmong } from "../lifecycle/steps.ts";
+import type { Description } from "./protocol.ts";
 import {
   inspect,
   openSession,

@@ -9,7 +9,8 @@ import { writesShape } from "../writes/define.ts";
 import { asKind } from "./as-kind.ts";
 import { pluginFault } from "./faults/kind.ts";
 import { queryPlugin, startPlugin } from "./plugin-process.ts";
-import { settingsAmong, shapeOf, type Description, type FaultDescription, type PluginFile } from "./protocol.ts";
+import { settingsAmong } from "../lifecycle/steps.ts";
+import { shapeOf, type Description, type FaultDescription, type PluginFile } from "./protocol.ts";
 import type { Inspection, Settings } from "./session.ts";
 
 /** Keys that the engine reads from any probe. */

@@ -54,11 +54,6 @@ export function shapeOf({ properties = {}, required = [] }: JsonSchema): z.ZodRa
   return Object.fromEntries(keys);
 }
 
-/** A kind's own keys of its entry in a drill. */
-export function settingsAmong(spec: object, shape: z.ZodRawShape): Settings {
-  return Object.fromEntries(Object.entries(spec).filter(([key]) => Object.hasOwn(shape, key)));
-}
-
 /** Given on standard input. The first two are answered on {@link replyFd}; `serve` goes on over IPC. */
 export type Task =
   | { readonly type: "describe" }

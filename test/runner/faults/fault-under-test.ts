@@ -12,7 +12,7 @@ import {
   checkFault,
   injectFault,
   prepareFault,
-  undoOf,
+  undoFromRecord,
   type EffectCheck,
   type Fault,
   type IsPending,
@@ -120,7 +120,7 @@ export function underTest(
     },
     amend: async (record) => void amended.set(plan, new Map([...(amended.get(plan) ?? []), [run, record]])),
   });
-  const undoFor = (plan: FaultPlan, run: string) => undoOf(fault, amended.get(plan)?.get(run) ?? plan.undo!)!;
+  const undoFor = (plan: FaultPlan, run: string) => undoFromRecord(fault, amended.get(plan)?.get(run) ?? plan.undo!)!;
   const observe = (plan: FaultPlan) => clock.until(checkFault(fault, plan, context("run-1", plan)));
   return {
     aws,

@@ -4,7 +4,7 @@ import {
   argumentsFor,
   injectFault,
   prepareFault,
-  undoOf,
+  undoFromRecord,
   type Fault,
   type JournalingContext,
 } from "../../../runner/kinds/index.ts";
@@ -47,5 +47,5 @@ export async function injectOn(
   };
   await fault.preflight?.(...argumentsFor(fault, plan, { ...context, aws: { hitMachines: [] } }));
   await injectFault(fault, plan, context);
-  return () => undoOf(fault, record)!.attempt(context);
+  return () => undoFromRecord(fault, record)!.attempt(context);
 }

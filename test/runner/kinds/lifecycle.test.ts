@@ -5,7 +5,7 @@ import {
   defineFault as defineBuiltIn,
   loadKinds,
   releasedLayoutOf,
-  undoOf,
+  undoFromRecord,
   type Fault,
 } from "../../../runner/kinds/index.ts";
 import { defineFault, z, type FaultPlugin } from "../../../runner/kinds/plugin.ts";
@@ -44,7 +44,7 @@ async function setUp(change: (sound: Definition) => Partial<Definition> = () => 
     clock.until(
       undoFault({
         id: "f",
-        undo: undoOf(fault, structuredClone(journal.at(-1)?.record ?? plan.undo!)),
+        undo: undoFromRecord(fault, structuredClone(journal.at(-1)?.record ?? plan.undo!)),
         world: one.aws.world(),
         clock,
         run: { id: "run-1", drill: "d" },

@@ -2,7 +2,8 @@ import { z } from "zod";
 import type { World } from "../../../platform/index.ts";
 import { defineFault, type Fault, type FaultDefinition } from "../../fault.ts";
 import type { OwnTarget } from "../../plugin.ts";
-import { settingsAmong, shapeOf, type FaultDescription, type FaultMethod } from "../protocol.ts";
+import { settingsAmong } from "../../lifecycle/steps.ts";
+import { shapeOf, type FaultDescription, type FaultMethod } from "../protocol.ts";
 import type { Settings } from "../session.ts";
 import type { CallContext, RemoteFault } from "./remote.ts";
 

@@ -4,7 +4,7 @@ import { ExpectedError, isProcessAlive, killGroup, messageOf, type UndoRecord } 
 import type { FaultContext } from "../../fault-context.ts";
 import type { Fault } from "../../fault.ts";
 import { checkRecordedFault } from "../../lifecycle/check.ts";
-import { notBegun, undoOf } from "../../lifecycle/undo.ts";
+import { notBegun, undoFromRecord } from "../../lifecycle/undo.ts";
 import type { FaultTarget } from "../../plugin.ts";
 import { describePlugin } from "../plugin-process.ts";
 import { copyOf, readCode, whatChanged } from "./code.ts";
@@ -54,7 +54,7 @@ async function undoWith(remote: RemoteFault, record: UndoRecord, context: FaultC
   try {
     // Loading must not use up the time of the check before the undo.
     await remote.start("read");
-    return await undoOf(
+    return await undoFromRecord(
       defineRemoteFault(remote.description, () => remote),
       record,
     )!.attempt(context);

@@ -5,7 +5,7 @@ import type { FaultPlan, MeshKind } from "../../../../runner/core/index.ts";
 import containerSignal from "../../../../runner/faults/kubernetes/container-signal/container-signal.ts";
 import deploymentScale from "../../../../runner/faults/kubernetes/deployment-scale/deployment-scale.ts";
 import rolloutRestart from "../../../../runner/faults/kubernetes/rollout-restart/rollout-restart.ts";
-import { undoOf, type Fault } from "../../../../runner/kinds/index.ts";
+import { undoFromRecord, type Fault } from "../../../../runner/kinds/index.ts";
 import { refusalsFor } from "../../../../runner/planning/index.ts";
 import { reachOf } from "../../../../runner/planning/plan.ts";
 import { undoFault } from "../../../../runner/undoing/index.ts";
@@ -31,7 +31,7 @@ function inMesh(kind: MeshKind, fault: Fault, settings: object = {}) {
       clock.until(
         undoFault({
           id: "f",
-          undo: undoOf(fault, undo!),
+          undo: undoFromRecord(fault, undo!),
           world,
           clock,
           run: { id: "run-1", drill: "d" },
