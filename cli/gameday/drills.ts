@@ -36,7 +36,8 @@ export async function drillsOf(
       });
       requireParameters(read, settingTexts(set));
       const names = secretParameters(scenario).flatMap((one) => [one, scenario.parameters[one]!.formerly]);
-      for (const text of settingTexts(set)) if (names.includes(text.split("=")[0])) secrets.add(text);
+      const secretSet = Object.entries(set ?? {}).filter(([key]) => names.includes(key));
+      for (const text of settingTexts(Object.fromEntries(secretSet))) secrets.add(text);
       byName.set(name, { drill: path, title: scenario.title, tags: scenario.tags });
     }
   }

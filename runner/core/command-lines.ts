@@ -38,7 +38,7 @@ export function singleLine(command: string): string {
   return unprintable.test(command) ? shellCommand("sh", "-c", command) : command;
 }
 
-/** The same as {@link commandLines} for a fault's `byHand`. A plugin's steps are sentences, and stay in the text. */
+/** Lays out a lock's `byHand`, whose format only marks a plugin's sentences by their first word. Other steps are commands. */
 export function stepLines(steps: readonly string[]): string {
   return steps.some((step) => step.startsWith("undo ")) ? ` ${steps.join("; ")}` : commandLines(...steps);
 }

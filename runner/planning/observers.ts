@@ -56,7 +56,7 @@ export function placeObservers(
     };
     for (const node of ways?.fromNodes ?? [])
       join(`node ${node} ${route}`, () => {
-        const { length } = [...groups.keys()].filter((key) => key.startsWith(`node ${node} `));
+        const { length } = [...groups.values()].filter((group) => group.in === "pods" && group.node === node);
         const names = [length === 0 ? clientsOf(node) : `${clientsOf(node)} (${length + 1})`];
         return { in: "pods", node, names, probes: [], ...beside };
       });
@@ -65,7 +65,7 @@ export function placeObservers(
       else if (place === "each-zone" || "zone" in place)
         for (const zone of zonesOf(place, probe, inventory))
           join(`zone ${zone} ${route}`, () => {
-            const { length } = [...groups.keys()].filter((key) => key.startsWith(`zone ${zone} `));
+            const { length } = [...groups.values()].filter((group) => group.in === "pods" && group.zone === zone);
             return { in: "pods", zone, names: [length === 0 ? zone : `${zone}-${length + 1}`], probes: [], ...beside };
           });
       else if ("pods" in place)

@@ -1,7 +1,7 @@
 // The only place that writes kubectl, aws and etcdctl commands. Each names the platform that firedrill works on, as the
 // shell that it is pasted into may point at another. A message includes them with `commandLines`.
 import { delimiter } from "node:path";
-import { shellCommand, stepLines, type Word } from "../core/index.ts";
+import { commandLines, shellCommand, type Word } from "../core/index.ts";
 import { inCluster, type Environment } from "../environment/index.ts";
 
 type Aws = Pick<NonNullable<Environment["aws"]>, "profile" | "endpoint">;
@@ -69,11 +69,12 @@ export function etcdctl({ etcd }: Pick<Environment, "etcd">, ...words: readonly 
  * The end of the message of a failed undo; empty without commands. Keys and roles have no profile that a command could
  * name, so then the text names the account.
  */
-export function byHandText({ aws }: Pick<Environment, "aws">, commands: readonly string[]): string {
+export function byHandText({ aws }: Pick<Environment, "aws">, commands: readonly string[], isInWords = false): string {
   if (commands.length === 0) return "";
+  if (isInWords) return `; by hand: ${commands.join("; ")}`;
   const { profile, endpoint } = accessOf(aws);
   const isUnnamed = aws && (profile ?? endpoint) === undefined && commands.some((one) => one.startsWith("aws "));
-  return `; ${isUnnamed ? `with credentials for AWS account ${aws.accountId}, ` : ""}by hand:${stepLines(commands)}`;
+  return `; ${isUnnamed ? `with credentials for AWS account ${aws.accountId}, ` : ""}by hand:${commandLines(...commands)}`;
 }
 
 function flag(name: string, value: string | undefined): string[] {

@@ -12,7 +12,14 @@ import {
 } from "../undoing/index.ts";
 import { messageOf, type Clock, type UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { recordFromTags, releasedLayoutOf, undoFromRecord, leftByPlugin, type Fault, type Kinds } from "../kinds/index.ts";
+import {
+  recordFromTags,
+  releasedLayoutOf,
+  undoFromRecord,
+  leftByPlugin,
+  type Fault,
+  type Kinds,
+} from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { expiryOf } from "./marks.ts";
 import { checkCluster, requireAccount } from "./recover.ts";

@@ -213,7 +213,7 @@ export async function undoFault({
     await clock.sleep(retryAfterMs);
   }
   const commandsFor = (isPending: IsPending) => undo.byHand({ environment: world.environment, run, isPending });
-  const byHand = byHandText(world.environment, commandsFor(progress.isPending));
+  const byHand = byHandText(world.environment, commandsFor(progress.isPending), undo.isInWords);
   const isNoneLeft = byHand === "" && commandsFor(() => true).length > 0;
   return { verified: false, said: failure + (isNoneLeft ? "; no command is left to run by hand" : byHand), ...found() };
 }

@@ -6,7 +6,13 @@ import { healthCheck } from "../../cli/platform/health.ts";
 import { pods, startInformer } from "../../lab/kubernetes/client/index.ts";
 import { realClock, seeded, type UndoRecord } from "../../runner/core/index.ts";
 import { delayKeys } from "../../runner/faults/mesh/mesh-latency/mesh-latency.ts";
-import { injectFault, loadKinds, prepareFault, undoFromRecord, type JournalingContext } from "../../runner/kinds/index.ts";
+import {
+  injectFault,
+  loadKinds,
+  prepareFault,
+  undoFromRecord,
+  type JournalingContext,
+} from "../../runner/kinds/index.ts";
 import { bindingsFor, examine, namespacesHit, rightsOf, rolesFor, type Role } from "../../runner/planning/index.ts";
 import { mayWe } from "../../runner/platform/kubernetes/api.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";

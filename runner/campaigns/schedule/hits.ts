@@ -19,7 +19,8 @@ const longestRunMs = 24 * 3_600_000;
  */
 export function groupOf({ kind, group, workload, namespace, name, managed }: Target): string {
   if (managed?.service) return `service ${managed.service.name} in ${managed.service.cluster}`;
-  if (kind === "cache") return `cache ${name.split("/")[0]!}`;
+  // A shard's members are listed with tags, and its replication group without.
+  if (kind === "cache") return `cache ${managed?.related.find(({ tags }) => !tags)?.name ?? name}`;
   if (group !== undefined) return `group ${group}`;
   if (workload !== undefined) return `${workload} in ${namespace ?? "(unknown)"}`;
   return `${kind} ${name}`;

@@ -30,6 +30,8 @@ export interface Undo {
    */
   attempt(context: FaultContext): Promise<string>;
   byHand(context: Omit<ByHandContext, "fault">): readonly string[];
+  /** Whether `byHand` returns sentences instead of commands. */
+  readonly isInWords?: boolean;
 }
 
 /** Undefined for a kind that has no undo. */
@@ -44,10 +46,11 @@ export function undoFromRecord(kind: Fault, record: UndoRecord): Undo | undefine
     byHand: (context) =>
       kind.byHand?.(storedState(kind, record), { ...context, fault: String(record["fault"]) }) ??
       (kind.record ? [] : describeSteps(kind, record, context)),
+    isInWords: !kind.byHand,
   };
 }
 
-/** A plugin has no commands to offer, so each step is described in words, which `stepLines` knows by "undo". */
+/** A plugin has no commands to offer, so each step is described in words. Locks mark such a step by its "undo". */
 function describeSteps(kind: Fault, record: UndoRecord, { isPending }: Pick<ByHandContext, "isPending">): string[] {
   const by = kind.undoneBy === defaultUndoneBy ? "" : ` by ${kind.undoneBy}`;
   // The record in a lock is from before the injection.

@@ -75,10 +75,11 @@ export async function zoneDrill(
     const own = <T extends { readonly probe: string }>(all: readonly T[]): T[] =>
       all.filter(({ probe }) => !omitted.has(probe)).map((one) => ({ ...one, probe: nameOf(one.probe) }));
     const waitingForZone = (tree.value as Written).slos.filter((slo) => slo.recoversWithin === "$recovers-within");
+    const kept = Object.entries(probes).filter(([name]) => !omitted.has(name));
+    const renamed = (some: typeof kept) => some.map(([name, spec]) => [nameOf(name), spec] as const);
     return {
-      probes: Object.entries(probes).flatMap(([name, spec]) =>
-        omitted.has(name) ? [] : [[nameOf(name), spec] as const],
-      ),
+      probes: renamed(kept),
+      ownProbes: renamed(kept.filter(([name]) => !Object.hasOwn(shared, name))),
       slos: own(
         slos.map((slo) => ({
           ...slo,
@@ -96,8 +97,7 @@ export async function zoneDrill(
     const part = partOf(cell);
     parts.push(part);
     // Writing out hundreds of services would take most of a plan's time. As YAML, these are longer still.
-    const ownProbes = part.probes.filter(([name]) => name.startsWith(probePrefix(cell)));
-    minSizeBytes += JSON.stringify([ownProbes, part.slos, part.abort]).replaceAll("\\", "").length;
+    minSizeBytes += JSON.stringify([part.ownProbes, part.slos, part.abort]).replaceAll("\\", "").length;
     if (minSizeBytes > sizeLimitBytes) return undefined;
   }
 

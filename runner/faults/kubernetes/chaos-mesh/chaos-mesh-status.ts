@@ -39,17 +39,15 @@ export function readChaos(object: unknown): ChaosObject {
 export function phaseOf(
   { status }: ChaosObject,
   { namespace = "", name }: { readonly namespace?: string | undefined; readonly name: string },
-): { readonly isInjected: boolean; readonly says: string } | undefined {
+): { readonly isInjected: boolean; readonly phase: string; readonly says: string } | undefined {
   const records = status.experiment.containerRecords.filter(
     ({ id }) => id === `${namespace}/${name}` || id.startsWith(`${namespace}/${name}/`),
   );
   if (records.length === 0) return undefined;
   const open = records.find(({ phase }) => phase !== "Injected");
   const why = open?.events.findLast(({ type }) => type === "Failed")?.message ?? "";
-  return {
-    isInjected: open === undefined,
-    says: open === undefined ? "Injected" : `${open.phase}${why && `: ${why}`}`,
-  };
+  const phase = open?.phase ?? "Injected";
+  return { isInjected: open === undefined, phase, says: `${phase}${why && `: ${why}`}` };
 }
 
 /** `AllInjected` is also true before anything was selected, and while everything is stopped. */

@@ -357,7 +357,7 @@ async function inTheWay(client: KubernetesClient, chaos: ChaosKind, pods: readon
         (object) => ({ name: object.metadata?.name ?? "", object: readChaos(object) }),
       );
       for (const { name, object } of others) {
-        const busy = pods.filter((pod) => phaseOf(object, pod)?.says.startsWith("Injected"));
+        const busy = pods.filter((pod) => phaseOf(object, pod)?.phase.startsWith("Injected"));
         if (busy.length > 0)
           objections.push(
             `${chaos} ${name} in ${namespace} is already active on ${podNames(busy)}; delete it, or wait until it ends`,

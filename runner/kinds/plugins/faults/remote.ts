@@ -22,6 +22,8 @@ export type CallContext = Partial<InjectContext<unknown> & PrepareContext> & {
   readonly isUndoing?: boolean;
 };
 
+type Job = "read" | "inject" | "undo";
+
 const defaultReadMs = 20_000;
 const idleMs = 30_000;
 const maxUndoProcesses = 8;
@@ -40,7 +42,11 @@ export class RemoteFault {
   note: ((text: string) => void) | undefined;
   /** The ids that `targets` last returned. */
   listed: ReadonlySet<string> = new Set();
-  readonly #processes = new Map<string, Promise<PluginSession>>();
+  readonly #processes: Record<Job, Map<number, Promise<PluginSession>>> = {
+    read: new Map(),
+    inject: new Map(),
+    undo: new Map(),
+  };
   readonly #ending = new Set<Promise<unknown>>();
   #undos = 0;
   #reads = 0;
@@ -52,11 +58,13 @@ export class RemoteFault {
     this.secrets = secrets;
   }
 
-  /** @param job `read`, `inject` or `undo <n>` */
-  start(job: string): Promise<PluginSession> {
-    const known = this.#processes.get(job);
+  /** Undos take turns among several processes. Each other job has one. */
+  start(job: Job): Promise<PluginSession> {
+    const processes = this.#processes[job];
+    const slot = job === "undo" ? this.#undos++ % maxUndoProcesses : 0;
+    const known = processes.get(slot);
     if (known) return known;
-    const forget = (): void => void (this.#processes.get(job) === started && this.#processes.delete(job));
+    const forget = (): void => void (processes.get(slot) === started && processes.delete(slot));
     const started = startPlugin(this.plugin, {
       clock: realClock,
       name: this.description.name,
@@ -69,16 +77,15 @@ export class RemoteFault {
       // A second injector would not be in the marker.
       onFailure: job === "inject" ? () => {} : forget,
     });
-    this.#processes.set(job, started);
+    processes.set(slot, started);
     started.catch(forget);
     return started;
   }
 
   /** Kills the processes of a job, with what they have started. Resolves once all that were ever killed have exited. */
-  async end(job: "read" | "inject" | "undo"): Promise<void> {
-    for (const [key, started] of this.#processes) {
-      if (!key.startsWith(job)) continue;
-      this.#processes.delete(key);
+  async end(job: Job): Promise<void> {
+    for (const [slot, started] of this.#processes[job]) {
+      this.#processes[job].delete(slot);
       const ending: Promise<unknown> = Promise.allSettled([started.then((one) => one.kill())]).then(() =>
         this.#ending.delete(ending),
       );
@@ -92,10 +99,9 @@ export class RemoteFault {
     const { name, timeouts } = this.description;
     const { signal = new AbortController().signal } = context;
     const limitMs = Math.max(defaultReadMs, timeouts?.checkMs ?? 0);
-    const send = (job: string, until: AbortSignal) => this.#send(job, method, settings, { ...context, signal: until });
+    const send = (job: Job, until: AbortSignal) => this.#send(job, method, settings, { ...context, signal: until });
     try {
-      if (method === "inject") return await send(method, signal);
-      if (method === "undo") return await send(`undo ${this.#undos++ % maxUndoProcesses}`, signal);
+      if (method === "inject" || method === "undo") return await send(method, signal);
       return await this.#read(() => withDeadline(realClock, limitMs, method, (until) => send("read", until), signal));
     } catch (error) {
       signal.throwIfAborted();
@@ -121,7 +127,7 @@ export class RemoteFault {
   }
 
   async #send(
-    job: string,
+    job: Job,
     method: FaultMethod,
     settings: Settings,
     given: CallContext & { readonly signal: AbortSignal },
@@ -136,7 +142,7 @@ export class RemoteFault {
     const session = await this.start(job);
     signal.throwIfAborted();
     // It may be in a loop, and must change nothing once the engine has given up on it.
-    const onAbort = (): void => void this.end(method === "inject" || method === "undo" ? method : "read");
+    const onAbort = (): void => void this.end(job);
     signal.addEventListener("abort", onAbort);
     const services = {
       note: async (text: unknown) => given.note!(this.#shown(text)),
