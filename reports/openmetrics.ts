@@ -1,4 +1,4 @@
-import { formatStreamName, parseStreamName } from "../runner/core/stream-name.ts";
+import { formatStreamName, parseStreamName } from "./data/stream-name.ts";
 import type { JudgedRun, JudgedSlo } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { lookOf } from "./words/looks.ts";

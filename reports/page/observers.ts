@@ -1,5 +1,5 @@
 import { roughTime } from "../../runner/core/durations.ts";
-import { parseStreamName } from "../../runner/core/stream-name.ts";
+import { parseStreamName } from "../data/stream-name.ts";
 import type { JudgedObserver, JudgedRun } from "../../runner/judging/index.ts";
 import { aboutObserver, mapCaption } from "../words/observers.ts";
 import { cut } from "../data/cut.ts";

@@ -1,6 +1,6 @@
 import { count, listed } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { parseStreamName } from "../../runner/core/stream-name.ts";
+import { parseStreamName } from "../data/stream-name.ts";
 import type { JudgedFault, JudgedProbe, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { tickName } from "../words/lengths.ts";
 import { endOfWork, outputOf, phaseCalled, type OutputLine } from "../words/events.ts";

@@ -1,6 +1,6 @@
 import { time } from "../../runner/core/durations.ts";
 import { listed } from "../../runner/core/counts.ts";
-import { parseStreamName } from "../../runner/core/stream-name.ts";
+import { parseStreamName } from "../data/stream-name.ts";
 import type { Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork } from "../../runner/judging/index.ts";
 import { because, calledOf } from "./sentences.ts";

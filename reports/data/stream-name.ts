@@ -1,5 +1,5 @@
 /** The name of a probe's stream. Journals and `report.json` hold it only as text, such as `members/peer-1`. */
-export interface StreamName {
+interface StreamName {
   readonly probe: string;
   /** Tells the streams of one probe apart: a target, an observer, or both. It is empty for a probe's only stream. */
   readonly path: readonly string[];
