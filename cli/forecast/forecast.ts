@@ -107,7 +107,7 @@ async function forecastOfChange(paths: readonly string[], options: ForecastOptio
     [sarif, async () => (await import("../../reports/forecast/sarif.ts")).changeSarif(change)],
     [markdown, async () => changeMarkdown(change)],
   ]);
-  if (json) printJson({ schemaVersion: 1, ...after, compared: compareForecasts(made.before, after), change });
+  if (json) printForecastJson({ ...after, compared: compareForecasts(made.before, after), change });
   else process.stdout.write(changeText(change, await styleFor(process.stdout)));
   appendStepSummary(process.env, () => changeMarkdown(change));
   if (process.env["GITHUB_ACTIONS"] === "true")
@@ -166,8 +166,15 @@ async function tell(
     [junit, async () => (await import("../../reports/forecast/junit.ts")).forecastJunit(made)],
     [sarif, async () => (await import("../../reports/forecast/sarif.ts")).forecastSarif(made)],
   ]);
-  if (json) printJson({ schemaVersion: 1, ...made, ...(compared && { compared }) });
+  if (json) printForecastJson({ ...made, ...(compared && { compared }) });
   else process.stdout.write(forecastText(made, await styleFor(process.stdout), compared));
+}
+
+/** Risks, findings and edits have these keys for firedrill's own use. They are not part of the JSON format. */
+const internalKeys = new Set(["subject", "listedAs", "lostZone", "zoneMove", "restatesCause"]);
+
+function printForecastJson(made: object): void {
+  printJson({ schemaVersion: 1, ...made }, (key, value) => (internalKeys.has(key) ? undefined : value));
 }
 
 async function writeReports(

@@ -66,8 +66,8 @@ export function warnOnce(text: string): void {
   warned.add(text);
 }
 
-export function printJson(value: unknown): void {
-  process.stdout.write(`${visibleJson(mask.text(JSON.stringify(value, null, 2)))}\n`);
+export function printJson(value: unknown, replacer?: (key: string, value: unknown) => unknown): void {
+  process.stdout.write(`${visibleJson(mask.text(JSON.stringify(value, replacer, 2)))}\n`);
 }
 
 /** Turns a failed write into an ExpectedError that names the path. */

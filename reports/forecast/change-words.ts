@@ -15,6 +15,9 @@ export interface Section {
   readonly sentence: (finding: ChangeFinding) => string;
 }
 
+/** The kinds of note that describe the time while a change is applied. */
+const transientKinds = new Set(["weaker-during", "every-rollout", "rollout-may-stall"]);
+
 /** The findings of a change as every format shows them, the most important first. */
 export function sectionsOf({ worse, during, unknowns, better, notes }: ChangeForecast): Section[] {
   const [after, meanwhile] = [sentenceWith("After this change, "), sentenceWith("While it is applied, ")];
@@ -48,7 +51,7 @@ export function sectionsOf({ worse, during, unknowns, better, notes }: ChangeFor
       label: "note",
       title: "Notes",
       findings: notes,
-      sentence: (one) => (/during|rollout/.test(one.kind) ? meanwhile : after)(one),
+      sentence: (one) => (transientKinds.has(one.kind) ? meanwhile : after)(one),
     },
   ];
 }
@@ -59,14 +62,12 @@ function openFirst(findings: readonly ChangeFinding[]): ChangeFinding[] {
 
 /** A single cause is part of the sentence; several are in {@link detailsOf}. */
 function sentenceWith(opening: string): Section["sentence"] {
-  return ({ says, causes }) => {
+  return ({ says, causes, lostZone, restatesCause }) => {
     const [cause] = causes;
     if (!cause || causes.length > 1) return `${opening}${says}.`;
-    if (says === `${cause.source.address} ${cause.description}`) return `${opening}${causeText(cause)}.`;
-    const zone = /if (\S+) is lost$/.exec(says)?.[1];
-    const description = cause.description.replace(/^(?:.*, and )?moves from (\S+) to (\S+)$/, (whole, from, to) =>
-      to === zone ? `moves there from ${from}` : whole,
-    );
+    if (restatesCause) return `${opening}${causeText(cause)}.`;
+    const { zoneMove } = cause;
+    const description = zoneMove && zoneMove.to === lostZone ? `moves there from ${zoneMove.from}` : cause.description;
     return `${opening}${says}: ${causeText({ ...cause, description })}.`;
   };
 }

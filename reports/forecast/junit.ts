@@ -7,10 +7,10 @@ import { drillCommand, headline } from "./words.ts";
 export function forecastJunit(forecast: Forecast): string {
   const { environment, seenAt, services, risks } = forecast;
   const open = risks.filter((risk) => risk.open && risk.takesDown);
-  // A database has a risk, but no row.
+  // A database has a risk, but no row, so it is named after the object in its evidence.
   const rows = new Set(services.map(({ id }) => id));
-  const others = risks.flatMap(({ service: id }) =>
-    id === undefined || rows.has(id) ? [] : [{ id, name: id.replace("/", " ") }],
+  const others = risks.flatMap(({ service: id, evidence }) =>
+    id === undefined || rows.has(id) ? [] : [{ id, name: evidence[0]!.object }],
   );
   return junitDocument([
     {

@@ -22,13 +22,28 @@ export interface Proof {
   readonly slo?: string;
 }
 
-export interface Finding {
-  /** Stable for the same risk: its kind, then its subject after a space. */
+export interface Identity {
+  /** The same risk always has the same id: its kind, then its subject after a space. */
   readonly id: string;
+  readonly kind: string;
+  /** What is at risk. A kind of risk that a platform can have only once is its own subject. */
+  readonly subject: string;
+  /** The service or resource under which the edits of a change list the subject, if that has another name. */
+  readonly listedAs?: string;
+}
+
+export function identify(kind: string, subject?: string, listedAs?: string): Identity {
+  const id = subject === undefined ? kind : `${kind} ${subject}`;
+  return { id, kind, subject: subject ?? kind, ...(listedAs !== undefined && { listedAs }) };
+}
+
+export interface Finding extends Identity {
   readonly severity: Severity;
   /** The id of the service that it takes down. */
   readonly service?: string;
   readonly says: string;
+  /** The zone whose loss `says` ends with, so that a cause can refer to it as "there". */
+  readonly lostZone?: string;
   readonly evidence: readonly Evidence[];
   readonly leads: string;
   readonly fix: string;
@@ -38,7 +53,6 @@ export interface Finding {
 }
 
 export interface Risk extends Finding {
-  readonly kind: string;
   /** One failure takes a service down, or it is down now. */
   readonly takesDown: boolean;
   /** Nobody has accepted it. */

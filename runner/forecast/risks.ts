@@ -59,11 +59,6 @@ export function risksOf(snapshot: Snapshot, outlook: Outlook): Risk[] {
   const forecasts = outlook.services.map((service, index) => ({ service, forecast: outlook.forecasts[index]! }));
   const found = rules
     .flatMap((rule) => rule({ snapshot, outlook, forecasts }))
-    .map((finding): Risk => ({
-      ...finding,
-      kind: finding.id.split(" ")[0]!,
-      takesDown: finding.service !== undefined,
-      open: true,
-    }));
+    .map(({ kind, ...rest }): Risk => ({ ...rest, kind, takesDown: rest.service !== undefined, open: true }));
   return severities.flatMap((severity) => found.filter((risk) => risk.severity === severity));
 }

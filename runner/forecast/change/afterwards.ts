@@ -1,7 +1,7 @@
 import { fewestOf, missingIn } from "../compare.ts";
 import type { ServiceForecast } from "../forecast.ts";
 import type { Forecast } from "../report.ts";
-import { severities, type Finding, type Risk } from "../risk.ts";
+import { identify, severities, type Risk } from "../risk.ts";
 import { afterwards, fallsOf } from "../risks/workloads.ts";
 import { finding, type ChangeFinding, type EditsOf } from "./finding.ts";
 import type { Edit, Revealed } from "./overlay.ts";
@@ -55,7 +55,7 @@ export function differencesOf(
     ...revealed.filter(({ isOld }) => isOld).map(({ id }) => id),
     ...edits
       .flatMap((edit) => (edit.isStandalone ? edit.services : []))
-      .flatMap((id) => ["one-machine", "one-zone", "no-readiness"].map((kind) => `${kind} ${id}`)),
+      .flatMap((id) => ["one-machine", "one-zone", "no-readiness"].map((kind) => identify(kind, id).id)),
   ]);
   const found = [...services.worse, ...risks.worse];
   return {
@@ -66,7 +66,8 @@ export function differencesOf(
 }
 
 /** These risks are compared by service: going from `one-machine` to `one-zone` is a new risk, but no regression. */
-const isFall = ({ kind }: Risk): boolean => /^(etcd-)?(down|one-machine|one-zone)$/.test(kind);
+const fallKinds = new Set(["down", "one-machine", "one-zone", "etcd-down", "etcd-one-machine", "etcd-one-zone"]);
+const isFall = ({ kind }: Risk): boolean => fallKinds.has(kind);
 
 /** For each group and lone machine, whether the number of its machines changes in any zone. */
 function movedIn(before: Forecast, after: Forecast): Map<string, boolean> {
@@ -96,7 +97,9 @@ function serviceDifferences({ before, after, editsOf }: Forecasts, pairs: readon
     const { id, name } = (now ?? old)!;
     const causes = decisive(editsOf(id, old?.id), moved);
     if (!now) {
-      found.worse.push(finding(`removed ${id}`, `${name} no longer runs`, causes, { severity: "high", service: id }));
+      found.worse.push(
+        finding(identify("removed", id), `${name} no longer runs`, causes, { severity: "high", service: id }),
+      );
       continue;
     }
     if (now.unknown !== undefined) continue;
@@ -108,7 +111,7 @@ function serviceDifferences({ before, after, editsOf }: Forecasts, pairs: readon
         // What is no longer known to go down has not got better.
         if (isWorse || doubtAbout(now) === undefined)
           found[isWorse ? "worse" : "better"].push(
-            finding(`${kind} ${id}`, `${name} ${says}`, causes, { service: id }),
+            finding(identify(kind, id), `${name} ${says}`, causes, { service: id }),
           );
       }
     }
@@ -133,26 +136,30 @@ function fallFindings(service: ServiceForecast, risks: readonly Risk[], causes: 
   const base = { severity: "high", service: id } as const;
   return fallsOf(service).map((fall, index) => {
     const risk = risks[index];
-    const riskId = risk?.id ?? `${fall.kind} ${id}`;
+    const identity = risk ?? identify(fall.kind, id);
     if (fall.kind === "down")
-      return finding(riskId, `${name} is down, with ${works} of ${wants} ${replicasOf(service)} working`, causes, base);
+      return finding(
+        identity,
+        `${name} is down, with ${works} of ${wants} ${replicaNouns[service.kind]}s working`,
+        causes,
+        base,
+      );
     // Which machine it will be is up to the scheduler or the group.
-    const lost = fall.kind === "one-zone" ? fall.name : "one machine";
+    const lostZone = fall.kind === "one-zone" ? fall.name : undefined;
+    const says = `${name} goes down if ${lostZone ?? "one machine"} is lost`;
     const advice = risk ? { leads: risk.leads, fix: risk.fix } : { leads: afterwards(fall.cell) };
-    return finding(riskId, `${name} goes down if ${lost} is lost`, causes, { ...base, ...advice });
+    return finding(identity, says, causes, { ...base, ...advice, lostZone });
   });
 }
 
-export function replicasOf({ kind }: Pick<ServiceForecast, "kind">): string {
-  return {
-    etcd: "machines",
-    group: "machines",
-    workload: "pods",
-    subset: "pods",
-    targets: "targets",
-    topic: "replicas",
-  }[kind];
-}
+export const replicaNouns = {
+  etcd: "machine",
+  group: "machine",
+  workload: "pod",
+  subset: "pod",
+  targets: "target",
+  topic: "replica",
+} as const;
 
 interface Difference {
   readonly kind: string;
@@ -208,39 +215,34 @@ function riskDifferences(
   pairs: readonly Pair[],
   worsened: ReadonlySet<string | undefined>,
 ): Differences {
-  const subjectOf = ({ id }: Finding): string => id.slice(id.indexOf(" ") + 1);
   // A service that is renamed takes its risks along.
   const successors = new Map(pairs.map(({ old, now }) => [old?.id, now?.id]));
-  const idAfter = (risk: Risk): string => risk.id.replace(subjectOf(risk), (own) => successors.get(own) ?? own);
-  const ranks = new Map(before.risks.map((risk) => [idAfter(risk), severities.indexOf(risk.severity)]));
+  const carried = before.risks.map((risk): Risk => {
+    const successor = successors.get(risk.subject);
+    return successor === undefined ? risk : { ...risk, ...identify(risk.kind, successor) };
+  });
+  const ranks = new Map(carried.map(({ id, severity }) => [id, severities.indexOf(severity)]));
   const causesOf = (risk: Revealed): readonly Edit[] => {
     if (risk.causes) return risk.causes;
-    const subject = subjectOf(risk);
-    const own = editsOf(
-      subject,
-      subject.slice(subject.indexOf("/") + 1),
-      subject.replace("/", "/daemonset/"),
-      risk.service,
-      risk.id.split("-")[0],
-    );
-    const closest = own.filter(({ explains }) => explains?.includes(risk.id.split(" ", 1)[0]!));
+    const own = editsOf(risk.subject, risk.listedAs, risk.service);
+    const closest = own.filter(({ explains }) => explains?.includes(risk.kind));
     if (closest.length > 0) return closest;
     return own.length === 0 && edits.length === 1 ? edits : own;
   };
   const risen = after.risks.filter(
     (risk) => !isFall(risk) && severities.indexOf(risk.severity) < (ranks.get(risk.id) ?? Infinity),
   );
-  const overtaken = new Set([...worsened, ...risen.map(subjectOf)]);
+  const overtaken = new Set([...worsened, ...risen.map(({ subject }) => subject)]);
   return {
-    worse: [...risen, ...revealed].map((risk) =>
-      finding(risk.id, risk.says, causesOf(risk), { severity: risk.severity, leads: risk.leads, fix: risk.fix }),
-    ),
-    better: missingIn(
-      after,
-      before.risks.map((risk) => ({ ...risk, id: idAfter(risk) })),
-    )
-      .filter((risk) => !isFall(risk) && !overtaken.has(subjectOf(risk)))
+    worse: [...risen, ...revealed].map((risk: Revealed) => {
+      const { says, severity, leads, fix, lostZone, restatesCause } = risk;
+      return finding(risk, says, causesOf(risk), { severity, leads, fix, lostZone, restatesCause });
+    }),
+    better: missingIn(after, carried)
+      .filter((risk) => !isFall(risk) && !overtaken.has(risk.subject))
       .filter((risk) => !causesOf(risk).some(({ action }) => action === "delete"))
-      .map((risk) => finding(risk.id, `it is no longer true that ${risk.says}`, causesOf(risk))),
+      .map((risk) =>
+        finding(risk, `it is no longer true that ${risk.says}`, causesOf(risk), { lostZone: risk.lostZone }),
+      ),
   };
 }

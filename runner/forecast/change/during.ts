@@ -2,9 +2,10 @@ import { formatWorkloadId, parseWorkloadId } from "../../core/index.ts";
 import { worstFirst } from "../effect.ts";
 import type { Outlook } from "../forecast.ts";
 import { placeAsThing, type Place } from "../places.ts";
+import { identify } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { Snapshot } from "../snapshot.ts";
-import { replicasOf } from "./afterwards.ts";
+import { replicaNouns } from "./afterwards.ts";
 import { finding, indexBy, type ChangeFinding } from "./finding.ts";
 import type { Disruption } from "./overlay.ts";
 
@@ -29,12 +30,12 @@ export function impactsOf(disruptions: readonly Disruption[], snapshot: Snapshot
     ({ machines }) => machines?.ids.flatMap((id) => outlook.places.byKey.get(id) ?? []) ?? [],
   );
   const byWorkload = indexBy(disruptions, ({ pods }) => (pods && pods.count > 0 ? [pods.workload] : []));
-  const byResource = indexBy(disruptions, ({ resource }) => (resource === undefined ? [] : [idOf(resource)]));
+  const byResource = indexBy(disruptions, ({ resource }) => (resource ? [resource.id] : []));
   const services = [...outlook.services, ...otherServices(snapshot, outlook, byWorkload)];
   const names = new Map(services.map(({ id, name }) => [id, name]));
   const whole = [...byResource].map(([id, causes]): Impact => {
-    const says = `${names.get(id) ?? causes[0]!.resource} may be unavailable`;
-    return { state: "down", finding: finding(`during ${id}`, says, causes, { severity: "high", service: id }) };
+    const says = `${names.get(id) ?? causes[0]!.resource!.name} may be unavailable`;
+    return { state: "down", finding: finding(identify("during", id), says, causes, { severity: "high", service: id }) };
   });
   const partial = services
     .filter(({ id, replicas, needs }) => replicas.length >= needs && !byResource.has(id))
@@ -47,14 +48,6 @@ export function impactsOf(disruptions: readonly Disruption[], snapshot: Snapshot
         .slice(0, 1);
     });
   return [...partial, ...whole];
-}
-
-/** `target group web` is the service `target-group/web`. */
-function idOf(resource: string): string {
-  return resource.replace(
-    /^(target group|group|database|cache|volume) /,
-    (_, kind: string) => `${kind.replace(" ", "-")}/`,
-  );
 }
 
 /** What a forecast has no row for, but a change can take down: the control plane, and DaemonSets that roll out. */
@@ -97,15 +90,16 @@ function impactOn(
   const causes = [...new Set([...lost.values(), ...rollouts])].sort((a, b) =>
     a.source.address < b.source.address ? -1 : 1,
   );
-  const subject = id === "etcd" ? "etcd machines" : `${replicasOf(service)} of ${name}`;
+  const noun = replicaNouns[service.kind];
+  const [singular, plural] = [noun, `${noun}s`].map((word) => (id === "etcd" ? `etcd ${word}` : `${word} of ${name}`));
   const fate = causes.every(({ machines }) => machines?.isFinal) ? "terminated" : "replaced";
   const says =
     wants === 1
-      ? `the only ${subject.replace(/s\b/, "")} may be ${fate}`
-      : `${replicas.length - left} of ${wants} ${subject} may be ${fate} at once`;
+      ? `the only ${singular} may be ${fate}`
+      : `${replicas.length - left} of ${wants} ${plural} may be ${fate} at once`;
   const impact = (state: Impact["state"], leads: string): Impact => ({
     state,
-    finding: finding(`${state === "down" ? "during" : `${state}-during`} ${id}`, says, causes, {
+    finding: finding(identify(state === "down" ? "during" : `${state}-during`, id), says, causes, {
       service: id,
       leads,
       severity: state === "down" ? "high" : "low",
@@ -117,7 +111,7 @@ function impactOn(
       needs === 1 ? "It is down until one is back." : `It needs ${needs}, and is down until they are back.`,
     );
     if (!causes.every(({ routine }) => routine)) return down;
-    const routine = finding(`every-rollout ${id}`, `${name} may be down, as in every rollout`, causes, {
+    const routine = finding(identify("every-rollout", id), `${name} may be down, as in every rollout`, causes, {
       service: id,
       ...causes[0]!.routine,
     });

@@ -1,17 +1,13 @@
-import type { Risk } from "../risk.ts";
-import type { Action, Edit, Source } from "./overlay.ts";
+import type { Identity, Risk } from "../risk.ts";
+import type { Action, Edit, Revealed } from "./overlay.ts";
 
-export interface Cause {
-  readonly source: Source;
-  /** Follows the address in a sentence. */
-  readonly description: string;
-}
+export type Cause = Pick<Edit, "source" | "description" | "zoneMove">;
+
+type Details = Partial<Pick<Revealed, "severity" | "service" | "leads" | "fix" | "lostZone" | "restatesCause">>;
 
 /** One consequence of a change. */
-export interface ChangeFinding
-  extends
-    Pick<Risk, "id" | "kind" | "severity" | "service" | "says" | "open" | "accepted">,
-    Partial<Pick<Risk, "leads" | "fix">> {
+export interface ChangeFinding extends Identity, Details, Pick<Risk, "says" | "open" | "accepted"> {
+  readonly severity: Risk["severity"];
   /** Empty if it can't be traced to particular resources. */
   readonly causes: readonly Cause[];
   /** Those of its causes. Only a finding that counts against the change has these three. */
@@ -22,18 +18,19 @@ export interface ChangeFinding
 }
 
 export function finding(
-  id: string,
+  { id, kind, subject }: Identity,
   says: string,
   causes: readonly Cause[],
-  rest: Partial<Pick<ChangeFinding, "severity" | "service" | "leads" | "fix">> = {},
+  rest: Details = {},
 ): ChangeFinding {
   return {
     id,
-    kind: id.split(" ", 1)[0]!,
+    kind,
+    subject,
     severity: "medium",
     says,
     ...rest,
-    causes: causes.map(({ source, description }) => ({ source, description })),
+    causes: causes.map(({ source, description, zoneMove }) => ({ source, description, ...(zoneMove && { zoneMove }) })),
     open: true,
   };
 }

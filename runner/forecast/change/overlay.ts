@@ -17,12 +17,19 @@ export interface Source {
   readonly template?: string;
 }
 
+export interface ZoneMove {
+  readonly from: string;
+  readonly to: string;
+}
+
 /** One understood change to one resource. */
 export interface Edit {
   readonly source: Source;
   readonly action: Action;
   /** Follows the address in a sentence: `moves from eu-west-1c to eu-west-1a`. It never holds a sensitive value. */
   readonly description: string;
+  /** The move from one zone to another that the description ends with, if any. */
+  readonly zoneMove?: ZoneMove;
   /** The ids of the forecast's services that it bears on, before or after the change. */
   readonly services: readonly string[];
   /** Whatever else it bears on, as the snapshot names it: groups, subnets, databases, budgets, webhooks. */
@@ -43,7 +50,7 @@ export interface Disruption {
   /** Any `count` of a workload's pods: `shop/deployment/web`. */
   readonly pods?: { readonly workload: string; readonly count: number };
   /** Something that is unavailable as a whole, such as a database or a target group. */
-  readonly resource?: string;
+  readonly resource?: { readonly id: string; readonly name: string };
   /** Set if every rollout did the same before this change. */
   readonly routine?: { readonly fix: string };
 }
@@ -71,6 +78,8 @@ export interface Revealed extends Finding {
   readonly causes?: readonly Edit[];
   /** The change shows it, but hasn't caused it. */
   readonly isOld?: boolean;
+  /** Its sentence consists of the address and the description of its only cause. */
+  readonly restatesCause?: boolean;
 }
 
 /** A change, laid over a snapshot. */
@@ -80,6 +89,6 @@ export interface Overlay {
   readonly edits: readonly Edit[];
   readonly disruptions: readonly Disruption[];
   readonly unknowns: readonly Unknown[];
-  /** Risks that only a change reveals, such as a deleted budget. Each id's subject is a service or resource of an edit. */
+  /** Risks that only a change reveals, such as a deleted budget. Each subject is a service or resource of an edit. */
   readonly risks?: readonly Revealed[];
 }

@@ -33,8 +33,8 @@ export function withScope(
     digest: scopeOf(byAddress.keys()).digest,
   };
   return findings.map((finding) => {
-    const { id, kind, service, causes } = finding;
-    const deletions = editsOf(service, id.slice(kind.length + 1)).filter(({ action }) => isDestructive(action));
+    const { id, subject, service, causes } = finding;
+    const deletions = editsOf(service, subject).filter(({ action }) => isDestructive(action));
     const scope =
       whole && causes.length === 0 ? whole : scopeOf([...causes, ...deletions].map(({ source }) => source.address));
     return { ...finding, ...scope, acceptAs: entryFor(id, scope) };

@@ -1,6 +1,7 @@
 import { count, listed } from "../../core/index.ts";
 import { optionalParts } from "../compare.ts";
 import type { Places } from "../places.ts";
+import { identify } from "../risk.ts";
 import { parts } from "../snapshot.ts";
 import { doubtAbout, type Forecasts, type Pair } from "./afterwards.ts";
 import { finding, indexBy, type ChangeFinding } from "./finding.ts";
@@ -38,18 +39,16 @@ export function unknownsOf(
 }
 
 function unknownResources(unknowns: readonly Unknown[]): ChangeFinding[] {
-  return [...Map.groupBy(unknowns, ({ reason, source }) => `${reason} ${source.address}`)].map(([id, same]) => {
-    const { source } = same[0]!;
+  return [...Map.groupBy(unknowns, ({ reason, source }) => `${reason} ${source.address}`).values()].map((same) => {
+    const { reason, source } = same[0]!;
     const attributes = [...new Set(same.flatMap((one) => one.attributes))];
     const details = [...new Set(same.flatMap(({ detail }) => detail ?? []))].map((detail) => `; ${detail}`);
     const description = `${describe(same[0]!)}${attributes.length > 0 ? `: ${listed(attributes, 6)}` : ""}${details.join("")}`;
     const services = [...new Set(same.flatMap((one) => one.services))];
-    return finding(
-      id,
-      `${source.address} ${description}`,
-      [{ source, description }],
-      services.length > 0 ? { leads: `It may affect ${listed(services, 4)}.` } : { severity: "low" },
-    );
+    return finding(identify(reason, source.address), `${source.address} ${description}`, [{ source, description }], {
+      ...(services.length > 0 ? { leads: `It may affect ${listed(services, 4)}.` } : { severity: "low" }),
+      restatesCause: true,
+    });
   });
 }
 
@@ -57,16 +56,21 @@ function notCompared(unknowns: readonly Unknown[]): ChangeFinding[] {
   if (unknowns.length === 0) return [];
   const causes = unknowns.map(({ source, reason }) => ({ source, description: reasons[reason] }));
   return [
-    finding("not-compared manifests", `${count(causes.length, "object")} can't be compared with the platform`, causes, {
-      fix: "Give the old manifests with --previous.",
-    }),
+    finding(
+      identify("not-compared", "manifests"),
+      `${count(causes.length, "object")} can't be compared with the platform`,
+      causes,
+      {
+        fix: "Give the old manifests with --previous.",
+      },
+    ),
   ];
 }
 
 function unreadParts({ before: { unread } }: Forecasts): ChangeFinding[] {
   return parts
     .filter((part) => unread[part] !== undefined && part !== "certificates" && !optionalParts.includes(part))
-    .map((part) => finding(`unread ${part}`, `${part} could not be read: ${unread[part]}`, []));
+    .map((part) => finding(identify("unread", part), `${part} could not be read: ${unread[part]}`, []));
 }
 
 /** A doubt that was there before only counts if the change touches that service. */
@@ -78,7 +82,7 @@ function uncertainServices({ editsOf }: Forecasts, pairs: readonly Pair[]): Chan
     const isNew = !old || doubtAbout(old) === undefined;
     if (!isNew && (causes.length === 0 || (now.unknown ?? now.incomplete) === undefined)) return [];
     return [
-      finding(`uncertain ${now.id}`, `It is not known what takes ${now.name} down after this change`, causes, {
+      finding(identify("uncertain", now.id), `It is not known what takes ${now.name} down after this change`, causes, {
         service: now.id,
         leads: `That is because ${doubt}.`,
       }),
@@ -99,7 +103,7 @@ function unjudgedMachines(
     .filter(([id, { name }]) => unjudged.has(name) && (disrupted.has(id) || !kept.has(id)))
     .map(([id, { name }]) =>
       finding(
-        `unjudged ${name}`,
+        identify("unjudged", name),
         `It is not known what runs on machine ${name}`,
         disrupted.get(id) ?? editsOf(id, name),
       ),

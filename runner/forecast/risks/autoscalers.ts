@@ -1,5 +1,5 @@
 import { stuckAutoscalerWords } from "../../platform/index.ts";
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 
 export function autoscalersThatCannotScale({ snapshot: { autoscalers = [], stuckAutoscalers = [] } }: Seen): Finding[] {
   const byName = new Map(autoscalers.map((one) => [`${one.namespace}/${one.name}`, one]));
@@ -13,7 +13,7 @@ export function autoscalersThatCannotScale({ snapshot: { autoscalers = [], stuck
     const { says, field, value, fix } = stuckAutoscalerWords(obstacle, { ref, max: now.max });
     return [
       {
-        id: `autoscaler-${code === "at-maximum" ? code : "inactive"} ${id}`,
+        ...identify(`autoscaler-${code === "at-maximum" ? code : "inactive"}`, id),
         severity: "medium",
         part: "autoscalers",
         says: `the autoscaler ${id} ${says}`,

@@ -1,4 +1,4 @@
-import type { Finding, Seen, Severity } from "../risk.ts";
+import { identify, type Finding, type Seen, type Severity } from "../risk.ts";
 import type { Part, Snapshot, Validity } from "../snapshot.ts";
 
 interface Certificate extends Validity {
@@ -86,7 +86,7 @@ export function certificatesThatExpire({ snapshot }: Seen): Finding[] {
     const days = Math.floor(leftMs / dayMs);
     const { name, leads, fix } = kinds[of];
     return {
-      id: `certificate-expires ${of}`,
+      ...identify("certificate-expires", of),
       severity: severityOf(ending[0]!, leftMs),
       part: ending[0]!.part,
       says: `${name} ${leftMs < 0 ? "has expired" : days === 0 ? "expires within a day" : `expires in ${days} ${days === 1 ? "day" : "days"}`}`,

@@ -1,5 +1,5 @@
 import { lossOf } from "../effect.ts";
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 import { fallsOf, objectOf } from "./workloads.ts";
 
 const drill = "control-plane-quorum-loss";
@@ -29,7 +29,7 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
       ? [
           {
             ...base,
-            id: "control-plane-one-machine",
+            ...identify("control-plane-one-machine"),
             says: `the control plane loses its majority if ${node.name} is lost`,
             evidence,
           },
@@ -37,7 +37,8 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
       : []),
     ...zones.map((zone) => ({
       ...base,
-      id: `control-plane-one-zone ${zone}`,
+      ...identify("control-plane-one-zone", zone),
+      lostZone: zone,
       says: `the control plane loses its majority if ${zone} is lost`,
       evidence: [
         ...evidence,
@@ -59,7 +60,7 @@ export function controlPlaneMajority({ outlook: { control, places }, forecasts }
       const { namespace = "", workload } = service.pod ?? {};
       return [
         {
-          id: `with-control-plane ${id}`,
+          ...identify("with-control-plane", id),
           severity: "medium",
           says: `${name} goes down if a majority of the control plane is lost`,
           evidence: [

@@ -1,4 +1,4 @@
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 
 /** etcd's default database quota (--quota-backend-bytes). */
 const defaultQuotaBytes = 2 * 1024 ** 3;
@@ -20,7 +20,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
   if (works < needs) {
     return [
       {
-        id: "etcd-down",
+        ...identify("etcd-down"),
         severity: "high",
         service: "etcd",
         says: `etcd is down: ${works} of ${wants} members are healthy, and it needs ${needs}`,
@@ -33,7 +33,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
   const risks: Finding[] = [];
   if (worst?.state === "down") {
     risks.push({
-      id: "etcd-one-machine",
+      ...identify("etcd-one-machine"),
       severity: "high",
       service: "etcd",
       says: `etcd goes down if ${worst.things[0]!.name} is lost`,
@@ -50,7 +50,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
       if (state !== "down") continue;
       const zone = things[0]!.name;
       risks.push({
-        id: `etcd-one-zone ${zone}`,
+        ...identify("etcd-one-zone", zone),
         severity: "high",
         service: "etcd",
         says: `etcd goes down if ${zone} is lost`,
@@ -65,7 +65,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
     }
     if (sick.length > 0) {
       risks.push({
-        id: "etcd-member-down",
+        ...identify("etcd-member-down", undefined, "etcd"),
         severity: "medium",
         says: `${sick.length} of ${wants} etcd members ${sick.length === 1 ? "is" : "are"} not healthy`,
         evidence: silent,
@@ -91,7 +91,7 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
 
   if (alarmed.length > 0) {
     risks.push({
-      id: "etcd-alarm",
+      ...identify("etcd-alarm", undefined, "etcd"),
       severity: "high",
       says: "etcd has raised an alarm",
       evidence: alarmed.map(({ name, alarms }) => ({
@@ -105,7 +105,7 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
   }
   if (full.length > 0) {
     risks.push({
-      id: "etcd-space",
+      ...identify("etcd-space", undefined, "etcd"),
       severity: "medium",
       says: `the etcd database is near ${isQuotaKnown ? "its" : "the default"} quota`,
       evidence: full.map(({ name, dbSizeBytes = 0, quotaBytes }) => ({
@@ -119,7 +119,7 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
   }
   if (versions.size > 1) {
     risks.push({
-      id: "etcd-versions",
+      ...identify("etcd-versions", undefined, "etcd"),
       severity: "low",
       says: "etcd members run different versions",
       evidence: members.map(({ name, version = "not known" }) => ({
@@ -134,7 +134,7 @@ export function etcdUpkeep({ snapshot: { etcd } }: Seen): Finding[] {
   }
   if (voters.length > 0 && voters.length % 2 === 0) {
     risks.push({
-      id: "etcd-even",
+      ...identify("etcd-even", undefined, "etcd"),
       severity: "low",
       says: `etcd has an even number of members: ${voters.length}`,
       evidence: [{ object: "etcd", field: "voters", value: String(voters.length) }],

@@ -1,6 +1,6 @@
 import { advice } from "../../core/index.ts";
 import { whyNoLaunch } from "../effect.ts";
-import type { Evidence, Finding, Seen } from "../risk.ts";
+import { identify, type Evidence, type Finding, type Seen } from "../risk.ts";
 import { unreadOf } from "../services.ts";
 import { afterwards, fallsOf } from "./workloads.ts";
 
@@ -25,7 +25,7 @@ export function groupsThatFall({ snapshot, outlook: { places }, forecasts }: See
     const { id, name, works, wants } = forecast;
     if (kind !== "group" || (works > 0 && replicas.every((place) => judgedElsewhere.has(place)))) return [];
     return fallsOf(forecast).map((fall) => ({
-      id: `${fall.kind} ${id}`,
+      ...identify(fall.kind, id),
       severity: "high",
       service: id,
       part: "groups",
@@ -54,7 +54,7 @@ export function groupsThatCannotReplace({ snapshot: { groups, etcd } }: Seen): F
     const hasMember = machines.some((id) => members.has(id));
     return [
       {
-        id: `group-no-launch ${name}`,
+        ...identify("group-no-launch", name),
         severity: hasMember ? "high" : "medium",
         says: `group ${name} would not replace a lost machine`,
         evidence: [
@@ -85,7 +85,7 @@ export function disksThatDie({ snapshot: { machines, etcd } }: Seen): Finding[] 
     if (member === undefined || diesWithIt.length === 0) return [];
     return [
       {
-        id: `etcd-disk-dies ${name}`,
+        ...identify("etcd-disk-dies", name, "etcd"),
         severity: "high",
         says: `the data of etcd member ${member} is deleted with its machine`,
         evidence: diesWithIt.map((disk) => ({
@@ -130,7 +130,8 @@ export function subnetsWithoutAddresses({ snapshot: { groups, subnets = [], mach
     const zone = short[0]?.zone ?? full[0]!.zone;
     return [
       {
-        id: `subnet-full ${name}`,
+        ...identify("subnet-full", name),
+        ...(short.length > 0 && { lostZone: zone }),
         severity: "medium",
         part: "subnets",
         says: `group ${name} has ${short.length > 0 ? `too few free addresses if ${zone} is lost` : `no free address in ${zone}`}`,
@@ -160,7 +161,7 @@ export function groupsThatCannotGrow({ snapshot: { groups, nodes } }: Seen): Fin
   return groups
     .filter(({ min, max, desired, machines }) => min < max && desired >= max && machines.some((id) => ofNodes.has(id)))
     .map(({ name, max }) => ({
-      id: `group-at-maximum ${name}`,
+      ...identify("group-at-maximum", name),
       severity: "low",
       says: `group ${name} has reached its maximum of ${max}`,
       evidence: [{ object: `Auto Scaling Group ${name}`, field: "MaxSize", value: String(max) }],

@@ -1,4 +1,4 @@
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 
 export function dataStoresInOneZone({ snapshot }: Seen): Finding[] {
   return (snapshot.dataStores ?? []).flatMap(({ type, name, zones }): Finding[] => {
@@ -6,7 +6,8 @@ export function dataStoresInOneZone({ snapshot }: Seen): Finding[] {
     if (zone === undefined || zones.length > 1) return [];
     return [
       {
-        id: `single-zone ${type}/${name}`,
+        ...identify("single-zone", `${type}/${name}`, name),
+        lostZone: zone,
         severity: type === "database" ? "high" : "medium",
         ...(type === "database" && { service: `${type}/${name}` }),
         part: "databases",

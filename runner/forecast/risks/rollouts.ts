@@ -1,6 +1,6 @@
 import { count, formatWorkloadId, parseRef } from "../../core/index.ts";
 import { whatBlocksSurge, workloadIdOf } from "../../kubernetes-model/index.ts";
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 
 export function rolloutsThatGetStuck({ snapshot }: Seen): Finding[] {
   const podsOf = Map.groupBy(snapshot.pods, workloadIdOf);
@@ -13,7 +13,7 @@ export function rolloutsThatGetStuck({ snapshot }: Seen): Finding[] {
     const object = `Deployment ${name}`;
     return [
       {
-        id: `rollout-stuck ${namespace}/${ref}`,
+        ...identify("rollout-stuck", `${namespace}/${ref}`),
         severity: "medium",
         says: `a rollout of ${name} finds no node for its extra pod`,
         evidence: [

@@ -1,5 +1,5 @@
 import { blocksEvictions, lacksScale, stopsAllPods, strategyOf } from "../../kubernetes-model/index.ts";
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 import { objectOf } from "./workloads.ts";
 import { formatWorkloadId, isDaemon, parseRef } from "../../core/index.ts";
 
@@ -11,7 +11,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
     if (pods === 0 && !isUncounted) {
       return [
         {
-          id: `budget-empty ${namespace}/${name}`,
+          ...identify("budget-empty", `${namespace}/${name}`),
           severity: "low",
           says: `the disruption budget ${namespace}/${name} protects nothing`,
           evidence: [{ object, field: "status.expectedPods", value: "0" }],
@@ -23,7 +23,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
     if (isUncounted)
       return [
         {
-          id: `budget-blocks ${namespace}/${name}`,
+          ...identify("budget-blocks", `${namespace}/${name}`),
           severity: "low",
           says: `the disruption budget ${namespace}/${name} allows no eviction`,
           evidence: [
@@ -36,7 +36,7 @@ export function budgets({ snapshot }: Seen): Finding[] {
     if (!blocksEvictions(budget)) return [];
     return [
       {
-        id: `budget-blocks ${namespace}/${name}`,
+        ...identify("budget-blocks", `${namespace}/${name}`),
         severity: "medium",
         says: `the disruption budget ${namespace}/${name} blocks every drain`,
         evidence: [
@@ -65,7 +65,7 @@ export function withoutReadinessCheck({ snapshot, forecasts }: Seen): Finding[] 
   return forecasts
     .filter(({ service: { id } }) => served.has(id) && unchecked.has(id))
     .map(({ service }) => ({
-      id: `no-readiness ${service.id}`,
+      ...identify("no-readiness", service.id),
       severity: "medium",
       says: `${service.name} has no readiness check`,
       evidence: [{ object: objectOf(service), field: "spec.template.spec.containers[].readinessProbe", value: "none" }],
@@ -78,7 +78,7 @@ export function servicesWithoutAddresses({ snapshot: { services } }: Seen): Find
   return services
     .filter(({ ready }) => ready === 0)
     .map(({ namespace, name }) => ({
-      id: `no-addresses ${namespace}/${name}`,
+      ...identify("no-addresses", `${namespace}/${name}`),
       severity: "low",
       says: `the Service ${namespace}/${name} has no ready address`,
       evidence: [{ object: `Service ${namespace}/${name}`, field: "ready endpoints", value: "0" }],
@@ -98,7 +98,7 @@ export function daemonsAllAtOnce({ snapshot: { workloads } }: Seen): Finding[] {
     .map(({ namespace, ref, wants, maxUnavailable = "" }) => {
       const name = `${namespace}/${parseRef(ref).name}`;
       return {
-        id: `daemon-at-once ${name}`,
+        ...identify("daemon-at-once", name, formatWorkloadId(namespace, ref)),
         severity: "medium",
         says: `a rollout of the DaemonSet ${name} replaces it on all ${wants} nodes at once`,
         evidence: [
@@ -138,7 +138,7 @@ export function daemonsThatOthersNeed({ snapshot: { workloads }, outlook: { mesh
         : { field: "env valueFrom status.hostIP", value: "set" };
       return [
         {
-          id: `node-daemon ${name}`,
+          ...identify("node-daemon", name, formatWorkloadId(namespace, ref)),
           severity: "medium",
           says: `${needing.length} ${needing.length === 1 ? "workload" : "workloads"} ${isSure ? (needing.length === 1 ? "sends through" : "send through") : "may need"} ${name} on their own node`,
           evidence: [

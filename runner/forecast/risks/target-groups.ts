@@ -1,4 +1,4 @@
-import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
+import { identify, type Evidence, type Finding, type Proof, type Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { SeenTargetGroup, Snapshot } from "../snapshot.ts";
 import { afterwards, fallsOf, proofOf } from "./workloads.ts";
@@ -15,7 +15,7 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
       if (fall.kind === "down") {
         return {
           ...base,
-          id: `down ${id}`,
+          ...identify("down", id),
           says: `${name} is down: none of its ${wants} targets is healthy`,
           evidence: [healthy],
           leads: `${inFront(group, "L")} may send requests to all of them, healthy or not.`,
@@ -26,7 +26,7 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
       const zone = isMachine ? outlook.places.all.find((place) => place.name === fall.name)?.zone : fall.name;
       return {
         ...base,
-        id: `${fall.kind} ${id}`,
+        ...identify(fall.kind, id),
         says: `${name} goes down if ${fall.name} is lost`,
         evidence: [
           healthy,
@@ -62,7 +62,7 @@ export function zonesWithFewTargets({ snapshot, forecasts }: Seen): Finding[] {
     if (few.length === 0) return [];
     return [
       {
-        id: `few-in-zone ${forecast.id}`,
+        ...identify("few-in-zone", forecast.id),
         severity: "medium",
         part: "balancers",
         says: `${forecast.name} has at most one machine in ${few.length === 1 ? "a zone" : `each of ${few.length} zones`} of ${inFront(group, "l")}`,

@@ -1,6 +1,6 @@
 import { quoted } from "../../../scenarios/shell.ts";
 import { lossOf } from "../effect.ts";
-import type { Finding, Proof, Seen } from "../risk.ts";
+import { identify, type Finding, type Proof, type Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { SeenTopic } from "../snapshot.ts";
 import { afterwards, fallsOf, type Fall } from "./workloads.ts";
@@ -42,7 +42,7 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
             : `${name} is down: ${works} of its ${copies} copies are up to date, and it needs ${needs}`;
         return {
           ...base,
-          id: `down ${id}`,
+          ...identify("down", id),
           says,
           evidence,
           leads: kind === "quorum" ? withoutQuorum : "Nothing can be published to it now.",
@@ -51,7 +51,7 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
       }
       return {
         ...base,
-        id: `${fall.kind} ${id}`,
+        ...identify(fall.kind, id),
         says: `${name} goes down if ${fall.name} is lost`,
         evidence,
         leads: `${kind === "quorum" ? withoutQuorum : "Nothing could be published to it."} ${afterwards(fall.cell)}`,

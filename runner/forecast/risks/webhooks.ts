@@ -1,7 +1,7 @@
 import { count, parseNamespacedName, parseWorkloadId } from "../../core/index.ts";
 import { deadlocked, isDownWith, webhooksIn, type Webhook } from "../admission.ts";
 import { placeAsThing, zoneOf, type Thing } from "../places.ts";
-import type { Finding, Seen } from "../risk.ts";
+import { identify, type Finding, type Seen } from "../risk.ts";
 
 const spread = "Run at least two replicas of it, on nodes in different zones.";
 
@@ -25,7 +25,7 @@ export function webhooksThatBlock({ outlook: { room } }: Seen): Finding[] {
       return [
         {
           ...base,
-          id: `webhook-down ${service}`,
+          ...identify("webhook-down", service),
           severity: "high",
           says: `the admission webhook ${name} is down`,
           leads: `No pod of ${workloads} can be created.`,
@@ -41,7 +41,7 @@ export function webhooksThatBlock({ outlook: { room } }: Seen): Finding[] {
       return [
         {
           ...base,
-          id: `webhook-deadlock ${service}`,
+          ...identify("webhook-deadlock", service),
           severity: isClose ? "high" : "medium",
           says: `the admission webhook ${name} ${own || !other ? "blocks its own replacement" : `can't be replaced without ${other.name}, which can get stuck`}`,
           leads: `If ${lost} lost, no pod of ${workloads} can be created until somebody removes the webhook.`,
@@ -53,7 +53,8 @@ export function webhooksThatBlock({ outlook: { room } }: Seen): Finding[] {
     return [
       {
         ...base,
-        id: `webhook-single ${service}`,
+        ...identify("webhook-single", service),
+        ...(failure.kind === "zone" && { lostZone: failure.name }),
         severity: "medium",
         says: `the admission webhook ${name} goes down if ${failure.name} is lost`,
         leads: `Until it is back, no pod of ${workloads} can be created, not even to replace those lost with it.`,
@@ -72,7 +73,7 @@ export function injectorsThatFailOpen({ snapshot: { meshes = [] }, outlook: { ro
     const { namespace, ref } = parseWorkloadId(example);
     return [
       {
-        id: `injector-fails-open ${webhook.service}`,
+        ...identify("injector-fails-open", webhook.service),
         severity: "medium",
         part: "webhooks",
         says: `pods start without their ${title} proxy while the injector is down`,

@@ -1,7 +1,7 @@
 import { inMinutes, parseWorkloadId } from "../../core/index.ts";
 import type { Cell } from "../effect.ts";
 import type { ServiceForecast } from "../forecast.ts";
-import type { Evidence, Finding, Proof, Seen } from "../risk.ts";
+import { identify, type Evidence, type Finding, type Proof, type Seen } from "../risk.ts";
 import type { Service } from "../services.ts";
 import type { Snapshot } from "../snapshot.ts";
 
@@ -30,7 +30,7 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
       return [
         {
           ...base,
-          id: `down ${id}`,
+          ...identify("down", id),
           says: `${name} is down: none of its ${wants} pods is ready`,
           evidence: [{ object, field: "status.readyReplicas", value: "0" }],
           leads: "It is not serving any requests.",
@@ -43,7 +43,7 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
       return [
         {
           ...base,
-          id: `one-machine ${id}`,
+          ...identify("one-machine", id),
           says: `${name} goes down if ${at[0]} is lost`,
           evidence: [
             replicas,
@@ -68,7 +68,7 @@ export function workloadsThatFall({ snapshot, outlook, forecasts }: Seen): Findi
         const zone = cell.things[0]!.name;
         return {
           ...base,
-          id: `one-zone ${id}`,
+          ...identify("one-zone", id),
           says: `${name} goes down if ${zone} is lost`,
           evidence: [replicas, { object, field: `zone of all its ${works} ready pods`, value: zone }],
           leads: afterwards(cell),
@@ -84,7 +84,7 @@ export function partialServicesThatFall({ forecasts }: Seen): Finding[] {
     .filter(({ service }) => service.kind === "subset")
     .flatMap(({ service: { id, name, pod }, forecast }) =>
       fallsOf(forecast).map((fall): Finding => ({
-        id: `${fall.kind} ${id}`,
+        ...identify(fall.kind, id),
         severity: "high",
         service: id,
         part: "services",
@@ -161,7 +161,7 @@ export function zonesWithoutRoom({ outlook: { room, places } }: Seen): Finding[]
     if (lacks.length === 0) return [];
     return [
       {
-        id: `no-room ${zone}`,
+        ...identify("no-room", zone),
         severity: "medium",
         says: `the pods of ${zone} don't all fit elsewhere`,
         evidence: lacks,

@@ -13,10 +13,13 @@ export interface Link {
   /** Addresses: `Service shop/web`. */
   readonly from: string;
   readonly to: string;
+  /** The object that `to` names, whether or not it exists. */
+  readonly target: Pick<LinkedObject, "kind" | "namespace">;
   /** The Service's port (`80/TCP` in `selects`), the key, the requested resource, or the direction of traffic. */
   readonly part?: string | undefined;
-  /** For `selects`, the pods' port. */
+  /** For `selects`, the pods' port and its protocol. */
   readonly targetPort?: number | undefined;
+  readonly protocol?: string;
   readonly optional?: boolean | undefined;
   /** `no-object`: `to` is not in the set. `no-part`: it lacks the key or request, or shows no sign of the port. */
   readonly problem?: "no-object" | "no-part" | undefined;
@@ -25,7 +28,8 @@ export interface Link {
 export const servicePortId = ({ port, protocol }: { port: number; protocol: string }): string => `${port}/${protocol}`;
 
 /** Kubernetes puts these into every namespace. */
-const builtIn = /^(ConfigMap .*\/kube-root-ca\.crt|ServiceAccount .*\/default)$/;
+const isBuiltIn = ({ kind, name }: LinkedObject): boolean =>
+  (kind === "ConfigMap" && name === "kube-root-ca.crt") || (kind === "ServiceAccount" && name === "default");
 
 export function linksAmong(objects: readonly LinkedObject[]): Link[] {
   const made = objects.flatMap(({ namespace, makesSecret: name }) =>
@@ -53,9 +57,9 @@ function* linksByName(object: LinkedObject, byAddress: ReadonlyMap<string, Linke
     has: (found: LinkedObject) => boolean,
   ): Link => {
     const to = objectAddress(target);
-    const found = byAddress.get(to) ?? (builtIn.test(to) ? target : undefined);
+    const found = byAddress.get(to) ?? (isBuiltIn(target) ? target : undefined);
     const problem = found ? (has(found) ? undefined : "no-part") : "no-object";
-    return { type, from: objectAddress(object), to, part, problem };
+    return { type, from: objectAddress(object), to, target, part, problem };
   };
   for (const { kind, name, key, optional } of uses)
     yield {
@@ -84,7 +88,7 @@ function* linksByName(object: LinkedObject, byAddress: ReadonlyMap<string, Linke
 function linksByLabels(object: LinkedObject, workload: LinkedObject): Link[] {
   const { service, policy } = object;
   const { labels, ports } = workload.pods!;
-  const ends = () => ({ from: objectAddress(object), to: objectAddress(workload) });
+  const ends = () => ({ from: objectAddress(object), to: objectAddress(workload), target: workload });
   if (policy)
     return (["Ingress", "Egress"] as const)
       .filter((part) => policyIsolates(policy, part, labels))
@@ -95,6 +99,6 @@ function linksByLabels(object: LinkedObject, workload: LinkedObject): Link[] {
     const own = ports.filter(({ protocol }) => protocol === port.protocol);
     const targetPort = targetPortOf(port, own);
     const problem = own.some(({ containerPort }) => containerPort === targetPort) ? undefined : "no-part";
-    return { type: "selects", ...ends(), part: servicePortId(port), targetPort, problem };
+    return { type: "selects", ...ends(), part: servicePortId(port), targetPort, protocol: port.protocol, problem };
   });
 }

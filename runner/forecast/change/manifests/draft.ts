@@ -1,11 +1,12 @@
 import { objectAddress } from "../../../kubernetes-model/index.ts";
+import { identify, type Identity } from "../../risk.ts";
 import type { Part, Snapshot } from "../../snapshot.ts";
 import type { Disruption, Edit, Revealed, Unknown } from "../overlay.ts";
 import type { Change } from "./changes.ts";
 import type { Graphs } from "./links/graph.ts";
 
 /** Its severity is high by default. */
-export type Harm = Pick<Revealed, "leads" | "fix" | "isOld"> & Partial<Pick<Revealed, "severity">>;
+export type Harm = Pick<Revealed, "leads" | "fix" | "isOld" | "restatesCause"> & Partial<Pick<Revealed, "severity">>;
 
 /** An overlay while it is built. The lists of `after` are replaced, never modified, but for `needs` and `podLabels`. */
 export class Draft {
@@ -24,9 +25,9 @@ export class Draft {
   }
 
   /** Records a risk and the edits that cause it, unless it is known already. */
-  addRisk(id: string, says: string, harm: Harm, causes: readonly Edit[]): void {
-    if (this.risks.some((one) => one.id === id)) return;
-    this.risks.push({ id, says, severity: "high", evidence: [], ...harm, causes });
+  addRisk(identity: Identity, says: string, harm: Harm, causes: readonly Edit[]): void {
+    if (this.risks.some((one) => one.id === identity.id)) return;
+    this.risks.push({ ...identity, says, severity: "high", evidence: [], ...harm, causes });
     const isListed = ({ source, action }: Edit): boolean =>
       this.edits.some((one) => one.source.address === source.address && one.action === action);
     this.edits.push(...causes.filter((cause) => !isListed(cause)));
@@ -48,7 +49,7 @@ export class Draft {
       worse: (kind, path, description, harm) => {
         const [source, address] = [change.sourceOf(path), objectAddress(change)];
         const cause = { source, action: source.action ?? "update", description, services, resources };
-        this.addRisk(`${kind} ${address}`, `${address} ${description}`, harm, [cause]);
+        this.addRisk(identify(kind, address), `${address} ${description}`, { ...harm, restatesCause: true }, [cause]);
       },
       refused(path, reason) {
         this.worse("refused", path, `is refused by Kubernetes, because ${reason}`, {

@@ -8,7 +8,7 @@ import {
   stopsAllPods,
   workloadIdOf,
 } from "../../../kubernetes-model/index.ts";
-import type { Finding } from "../../risk.ts";
+import { identify, type Finding } from "../../risk.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
 import { serviceIdOf, type Graphs } from "./links/graph.ts";
 import { carriesTraffic } from "./links/traffic.ts";
@@ -165,7 +165,7 @@ export function lostSafeguards(before: Snapshot, after: Snapshot, links?: Graphs
       const object = `${state.workload.namespace}/${parseRef(state.workload.ref).name}`;
       return [
         {
-          id: `${kind} ${id}`,
+          ...identify(kind, id),
           severity: "medium",
           says: `${object} ${says}`,
           evidence: [{ object, field, value }],
@@ -189,7 +189,7 @@ function deletedInUse(before: Snapshot, after: Snapshot, links: Graphs | undefin
       .filter(({ namespace, name, ready }) => ready > 0 && !services.has(`${namespace}/${name}`))
       .filter(({ namespace, name }) => !links || carriesTraffic(links.before, `Service ${namespace}/${name}`))
       .map(({ namespace, name, ready }): Finding => ({
-        id: `service-deleted ${namespace}/${name}`,
+        ...identify("service-deleted", `${namespace}/${name}`),
         severity: "high",
         says: `the Service ${namespace}/${name} no longer exists`,
         evidence: [{ object: `Service ${namespace}/${name}`, field: "ready endpoints before", value: String(ready) }],
@@ -200,7 +200,7 @@ function deletedInUse(before: Snapshot, after: Snapshot, links: Graphs | undefin
       .map(({ namespace, claim }) => `${namespace}/${claim}`)
       .filter((name) => !claims.has(name))
       .map((name): Finding => ({
-        id: `claim-deleted ${name}`,
+        ...identify("claim-deleted", name),
         severity: "high",
         says: `the claim ${name}${used.has(name) ? ", which is in use," : ""} is deleted`,
         evidence: [

@@ -1,4 +1,5 @@
 /** Judges resources that a snapshot doesn't have, by their type and what the plan does to them. */
+import { identify } from "../../risk.ts";
 import { compareRules, keepsAccess } from "./access.ts";
 import { isAlarm, isHarmlessCreation, onlyNotifies } from "./creations.ts";
 import { carriesTraffic, displays, harmlessSettings, holdsData, placeholders } from "./resource-types.ts";
@@ -13,7 +14,7 @@ export function judgeByAction(step: Step, changed: readonly string[]): void {
     const strange = changed.filter((attribute) => !isHarmlessUpdate(step, attribute));
     const removed = strange.filter((one) => inlineRules.has(`${type}.${one}`) && onlyLoses(step, one));
     if (removed.length > 0) {
-      step.phrases.push(`loses a part of its ${removed.join(" and ")}`);
+      step.say(`loses a part of its ${removed.join(" and ")}`);
       cutTraffic(step);
     }
     if (strange.length > removed.length)
@@ -76,7 +77,7 @@ function cutTraffic({ address, resource, resources, risks }: Step): void {
   const isReplaced = resource.action === "replace";
   resources.push(address);
   risks.push({
-    id: `traffic-cut ${address}`,
+    ...identify("traffic-cut", address),
     severity: "high",
     says: `traffic is ${isReplaced ? "interrupted" : "cut off"}`,
     evidence: [],

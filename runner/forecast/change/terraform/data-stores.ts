@@ -16,7 +16,7 @@ const upkeep = names(`apply_immediately auto_minor_version_upgrade allow_major_v
   enabled_cloudwatch_logs_exports log_delivery_configuration notification_topic_arn engine_version_actual`);
 
 function interrupt(step: Step, { type, name }: StoreMembers, description: string): void {
-  step.disruptions.push({ description, resource: `${type} ${name}` });
+  step.disruptions.push({ description, resource: { id: storeKey({ type, name }), name: `${type} ${name}` } });
 }
 
 /** @param zone undefined if it can fail over to another */
@@ -82,11 +82,9 @@ export const database: Handler = {
       const isMultiAz = step.sets("multi_az") && planned(resource, "multi_az") === true;
       setOnlyZone(step, store, isMultiAz ? undefined : zoneOf(step, store));
       if (resource.action === "replace" && isMultiAz === before.multi_az) continue;
-      step.phrases.push(
-        isNew(resource)
-          ? `is ${resource.action}d ${isMultiAz ? "with" : "without"} Multi-AZ`
-          : `turns Multi-AZ ${isMultiAz ? "on" : "off"}`,
-      );
+      const action = resource.action === "create" ? "create" : "replace";
+      if (isNew(resource)) step.say(`is ${action}d ${isMultiAz ? "with" : "without"} Multi-AZ`, action);
+      else step.say(`turns Multi-AZ ${isMultiAz ? "on" : "off"}`);
     }
   },
 };
@@ -181,7 +179,7 @@ export const replicationGroup: Handler = {
           ...failover.filter((one) => resource.after[one] !== true),
         );
       setOnlyZone(step, store, zoneOf(step, store));
-      step.phrases.push("has no replica");
+      step.say("has no replica");
     }
   },
 };

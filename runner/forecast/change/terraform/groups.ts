@@ -75,7 +75,7 @@ function plannedGroup(step: Step, old: SeenGroup): SeenGroup {
   if (!isUpdate || step.changes("suspended_processes")) {
     next.suspended = texts("suspended_processes");
     const paused = next.suspended.filter((one) => !old.suspended.includes(one));
-    if (paused.length > 0) step.phrases.push(`suspends ${paused.join(", ")}`);
+    if (paused.length > 0) step.say(`suspends ${paused.join(", ")}`);
     // The forecast takes a new machine to be registered, and has no risk for this.
     if (paused.includes("AddToLoadBalancer"))
       step.undetermined("its new machines won't be registered as targets", "suspended_processes");
@@ -115,7 +115,7 @@ function refresh(step: Step, { machines }: SeenGroup): void {
   const isOccupied = machines.some((id) => draft.isOccupied(id));
   const share = (isOccupied ? max : 100) - min;
   const count = Math.max(Math.ceil((machines.length * share) / 100), max > 100 ? 0 : 1);
-  step.phrases.push("starts an instance refresh");
+  step.say("starts an instance refresh");
   const description = `starts an instance refresh that replaces ${count} at a time`;
   if (count === machines.length && !isOccupied && isRoutine(step, machines))
     step.disruptions.push({
@@ -175,10 +175,10 @@ function updateTargets(step: Step, old: SeenGroup, added: readonly string[]): vo
     if (!after.includes(name)) {
       draft.deregister(name, old.machines);
       // An attachment may register a replacement again.
-      if (step.sets("target_group_arns")) step.phrases.push(`leaves target group ${name}`);
+      if (step.sets("target_group_arns")) step.say(`leaves target group ${name}`);
     } else if (!before.includes(name)) {
       draft.register(name, machines);
-      step.phrases.push(`joins target group ${name}`);
+      step.say(`joins target group ${name}`);
     } else if (!suspended.includes("AddToLoadBalancer")) draft.register(name, added);
     else
       draft.deregister(

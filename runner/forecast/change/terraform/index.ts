@@ -43,13 +43,15 @@ export function overlayPlan(snapshot: Snapshot, json: unknown): Overlay {
     const services = [...found];
     for (const disruption of step.disruptions) disruptions.push({ source, ...disruption });
     for (const unknown of step.unknowns) unknowns.push({ source, services, ...unknown });
+    const zoneMove = [...step.phrases.values()].at(-1)?.zoneMove;
     const isUnderstood =
-      step.unknowns.length === 0 || step.phrases.length + step.disruptions.length + step.risks.length > 0;
+      step.unknowns.length === 0 || step.phrases.size + step.disruptions.length + step.risks.length > 0;
     if (action && action !== "none" && isUnderstood)
       edits.push({
         source,
         action,
         description: describe(step),
+        ...(zoneMove && { zoneMove }),
         services,
         resources: [...new Set(step.resources)],
         ...(isUnusedGroup(step, services) && { isStandalone: true }),
@@ -61,7 +63,8 @@ export function overlayPlan(snapshot: Snapshot, json: unknown): Overlay {
 function isUnusedGroup({ resource, resources: [name], draft }: Step, services: readonly string[]): boolean {
   return (
     resource.action === "create" &&
-    services.join() === `group/${name}` &&
+    services.length === 1 &&
+    services[0] === `group/${name}` &&
     !draft.before.groups.some((one) => one.name === name)
   );
 }
@@ -75,8 +78,8 @@ function sourceOf({ address, resource, changed, secrets }: Step): Source {
 
 function describe({ phrases, changed, resource: { action, forcedBy } }: Step): string {
   const verb = action === "delete" ? "is destroyed" : `is ${action}d`;
-  const parts = [...new Set(phrases)];
-  if (action !== "update" && !parts.some((one) => one.startsWith(verb)))
+  const parts = [...phrases.keys()];
+  if (action !== "update" && ![...phrases.values()].some((one) => one.action === action))
     parts.unshift(forcedBy.length > 0 ? `${verb} to change its ${forcedBy.join(" and ")}` : verb);
   if (parts.length > 0) return parts.join(", and ");
   const attributes = new Set(changed.map((one) => (one === "tags_all" || one === "tag" ? "tags" : one)));

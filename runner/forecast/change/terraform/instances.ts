@@ -4,7 +4,7 @@ import type { Machine } from "./draft.ts";
 import { fieldsOf, listOf, textOf, Undecided } from "./plan.ts";
 import { checkProfile } from "./safeguards.ts";
 import { existing, names, type Handler, type Step } from "./step.ts";
-import { describeZones, plannedZone } from "./subnets.ts";
+import { plannedZone } from "./subnets.ts";
 import { isMarked, tagsIn } from "./values.ts";
 
 export const unknownRoom = "the plan doesn't show how much room the new nodes have for pods";
@@ -45,7 +45,7 @@ function create(step: Step): void {
   const name = step.nameOrAddress(tagsIn(step.resource.after).Name);
   draft.addMachine({ id, name, zone, roles: plannedRoles(step), diesWithIt: disksThatDie(step) });
   step.machines.push(id);
-  step.phrases.push(`is created in ${zone}`);
+  step.say(`is created in ${zone}`, "create");
 }
 
 function replace(step: Step, machine: Machine): void {
@@ -57,7 +57,7 @@ function replace(step: Step, machine: Machine): void {
   if (step.changes("ebs_block_device")) draft.machines.set(id, { ...machine, diesWithIt: disksThatDie(step) });
   const zone = step.sets("subnet_id") && !step.changes("subnet_id") ? machine.zone : zoneOf(step);
   draft.moveMachine(id, zone);
-  step.phrases.push(...describeZones([machine.zone], [zone]));
+  step.sayZones([machine.zone], [zone]);
 }
 
 /** A member is taken to rejoin from its new machine, unless its data disk is deleted with the old one. */

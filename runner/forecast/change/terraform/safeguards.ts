@@ -1,5 +1,6 @@
 /** Settings whose loss does its harm some time after the apply. */
 import { count } from "../../../core/index.ts";
+import { identify } from "../../risk.ts";
 import type { SeenGroup } from "../../snapshot.ts";
 import { at } from "./plan.ts";
 import type { Step } from "./step.ts";
@@ -17,7 +18,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
   const isInOneZone = new Set(machines.map((id) => draft.machines.get(id)?.zone)).size === 1;
   if (isInOneZone && old.zones.length > 1 && next.zones.length === 1)
     step.risks.push({
-      id: `spread-dropped group/${name}`,
+      ...identify("spread-dropped", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} can only launch in ${next.zones[0]}`,
       evidence: [],
@@ -28,7 +29,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
   const hasNodes = machines.some((id) => draft.nodes.has(id));
   if (!hasNodes && old.min > 1 && next.min < 2 && Math.min(next.desired, next.max) > 1)
     step.risks.push({
-      id: `scales-to-one group/${name}`,
+      ...identify("scales-to-one", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} may be scaled down to ${count(next.min, "machine")}`,
       evidence: [],
@@ -43,7 +44,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
     plannedCount(resource, minHealthy) === 0
   )
     step.risks.push({
-      id: `rollout-at-once group/${name}`,
+      ...identify("rollout-at-once", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} goes down in every instance refresh from now on`,
       evidence: [],
@@ -56,7 +57,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
 export function checkCapacity(step: Step, { name, desired: was }: SeenGroup, desired: number): void {
   if (desired > 1 && desired * 2 < was)
     step.risks.push({
-      id: `capacity-cut group/${name}`,
+      ...identify("capacity-cut", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} has lost ${was - desired} of its ${was} machines`,
       evidence: [],
@@ -72,7 +73,7 @@ export function checkProfile({ resource, address, resources, risks }: Step): voi
   if (action === "delete" || isEmpty(before[profile]) || !isEmpty(after[profile]) || isMarked(unknown, profile)) return;
   resources.push(address);
   risks.push({
-    id: `role-dropped ${address}`,
+    ...identify("role-dropped", address),
     severity: "high",
     says: "machines run without their IAM role",
     evidence: [],
@@ -86,7 +87,7 @@ export function checkBackups(step: Step, name: string): void {
   const retention = "backup_retention_period";
   if (step.changes(retention) && resource.before[retention] && plannedCount(resource, retention) === 0)
     step.risks.push({
-      id: `backups-dropped database/${name}`,
+      ...identify("backups-dropped", `database/${name}`, name),
       severity: "high",
       says: `database ${name} has no automated backups`,
       evidence: [],

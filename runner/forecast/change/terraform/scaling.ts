@@ -4,7 +4,6 @@ import { markReplaced, plannedRoles } from "./instances.ts";
 import { Undecided } from "./plan.ts";
 import { checkCapacity } from "./safeguards.ts";
 import type { Step } from "./step.ts";
-import { describeZones } from "./subnets.ts";
 
 export function emptyGroup(name: string): SeenGroup {
   return { name, min: 0, max: 0, desired: 0, zones: [], suspended: [], machines: [] };
@@ -32,9 +31,12 @@ export function settleGroup(step: Step, old: SeenGroup, wanted: SeenGroup): stri
   const group = { ...wanted, desired: Math.min(Math.max(wanted.desired, wanted.min), wanted.max) };
   const { zones, desired, suspended } = group;
   if (zones.length === 0) throw Undecided.because("the plan shows no zones for it", "availability_zones");
-  const moves = describeZones(old.zones, zones);
-  if (resource.action === "create") step.phrases.push(`is created with a size of ${desired} in ${zones.join(", ")}`);
-  else step.phrases.push(...moves, ...describeSize(old, group));
+  const moves = old.zones.some((zone) => !zones.includes(zone)) || zones.some((zone) => !old.zones.includes(zone));
+  if (resource.action === "create") step.say(`is created with a size of ${desired} in ${zones.join(", ")}`, "create");
+  else {
+    step.sayZones(old.zones, zones);
+    saySize(step, old, group);
+  }
   checkCapacity(step, old, desired);
 
   const isFresh = resource.action !== "update";
@@ -47,7 +49,7 @@ export function settleGroup(step: Step, old: SeenGroup, wanted: SeenGroup): stri
   const surplus = resizes ? old.machines.length - desired : 0;
   const removed = surplus > 0 && runs("Terminate") ? scaleIn(step, group, spread, surplus) : new Set();
   const added = -surplus > missing && runs("Launch") ? scaleOut(step, group, spread, -surplus - missing) : [];
-  if (isFresh || moves.length > 0 || resumes("AZRebalance")) {
+  if (isFresh || moves || resumes("AZRebalance")) {
     if (["AZRebalance", "Launch", "Terminate"].every(runs)) rebalance(step, group, spread, added);
     else if (!zones.includes(spread.fullest()))
       step.undetermined("it has machines in a zone that it leaves, and can't rebalance", "suspended_processes");
@@ -65,11 +67,11 @@ export function settleGroup(step: Step, old: SeenGroup, wanted: SeenGroup): stri
   return added;
 }
 
-function describeSize(old: SeenGroup, { desired, max }: SeenGroup): string[] {
-  if (desired === old.desired) return max === old.max ? [] : [`changes its maximum from ${old.max} to ${max}`];
-  return [
-    `${desired < old.desired ? "shrinks" : "grows"} from ${old.desired} to ${desired} ${desired === 1 ? "machine" : "machines"}`,
-  ];
+function saySize(step: Step, old: SeenGroup, { desired, max }: SeenGroup): void {
+  const size = `${desired} ${desired === 1 ? "machine" : "machines"}`;
+  if (desired !== old.desired)
+    step.say(`${desired < old.desired ? "shrinks" : "grows"} from ${old.desired} to ${size}`);
+  else if (max !== old.max) step.say(`changes its maximum from ${old.max} to ${max}`);
 }
 
 type Spread = ReturnType<typeof spreadOf>;

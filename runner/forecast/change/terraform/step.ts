@@ -1,5 +1,5 @@
-import type { Finding } from "../../risk.ts";
-import type { Disruption, Unknown } from "../overlay.ts";
+import { identify, type Finding } from "../../risk.ts";
+import type { Disruption, Edit, Unknown } from "../overlay.ts";
 import type { Draft } from "./draft.ts";
 import { textOf, Undecided, type Resource } from "./plan.ts";
 import type { References } from "./references.ts";
@@ -38,8 +38,8 @@ export class Step implements Context {
   /** Safe to show. It is also the id of what the resource creates. */
   readonly address: string;
   readonly changed: readonly string[];
-  /** The parts of its description. */
-  readonly phrases: string[] = [];
+  /** The parts of its description, each with the action or the move that it states. */
+  readonly phrases = new Map<string, Partial<Pick<Edit, "action" | "zoneMove">>>();
   readonly disruptions: Omit<Disruption, "source">[] = [];
   readonly unknowns: Pick<Unknown, "reason" | "attributes" | "detail">[] = [];
   readonly risks: Finding[] = [];
@@ -91,6 +91,21 @@ export class Step implements Context {
     return typeof name === "string" && name !== "" && !this.secrets.occurIn(name) ? name : this.address;
   }
 
+  say(phrase: string, action?: Edit["action"]): void {
+    this.phrases.set(phrase, { action });
+  }
+
+  /** Describes a change of zones, as in `moves from eu-west-1c to eu-west-1a`. */
+  sayZones(before: readonly string[], after: readonly string[]): void {
+    const left = before.filter((zone) => !after.includes(zone)).sort();
+    const added = after.filter((zone) => !before.includes(zone));
+    const [from, to] = [left.join(" and "), added.join(" and ")];
+    const isSingle = left.length === 1 && added.length === 1;
+    if (from && to) this.phrases.set(`moves from ${from} to ${to}`, isSingle ? { zoneMove: { from, to } } : {});
+    else if (from) this.say(`leaves ${from}`);
+    else if (to) this.say(`extends to ${to}`);
+  }
+
   doubt(reason: Unknown["reason"], ...attributes: string[]): void {
     this.unknowns.push({ reason, attributes });
   }
@@ -110,7 +125,7 @@ export class Step implements Context {
   loseData(store?: { readonly type: string; readonly name: string }): void {
     this.resources.push(store?.name ?? this.address);
     this.risks.push({
-      id: `data-destroyed ${store ? `${store.type}/${store.name}` : this.address}`,
+      ...identify("data-destroyed", store ? `${store.type}/${store.name}` : this.address, store?.name),
       severity: "high",
       says: store ? `${store.type} ${store.name} is destroyed with its data` : "stored data is destroyed",
       evidence: [],

@@ -23,7 +23,7 @@ export const subnet: Handler = {
     const zone = step.text("availability_zone");
     draft.subnetZones.set(id, zone);
     step.resources.push(id);
-    step.phrases.push(`is ${old ? "replaced" : "created"} in ${zone}`);
+    step.say(`is ${old ? "replaced" : "created"} in ${zone}`, old ? "replace" : "create");
     const bits = /\/(\d\d)$/.exec(textOf(planned(resource, "cidr_block")))?.[1];
     if (bits) draft.subnets.set(id, { id, zone, freeAddresses: 2 ** (32 - Number(bits)) - reservedAddresses });
   },
@@ -78,16 +78,4 @@ export function plannedZone(step: Step, attribute: string): string {
   const zones = zonesOf(step, ids, attribute);
   if (zones.length !== 1) throw new Undecided("known-after-apply", attribute);
   return zones[0]!;
-}
-
-/** `moves from eu-west-1c to eu-west-1a`; nothing if the zones stay. */
-export function describeZones(before: readonly string[], after: readonly string[]): string[] {
-  const left = before
-    .filter((zone) => !after.includes(zone))
-    .sort()
-    .join(" and ");
-  const added = after.filter((zone) => !before.includes(zone)).join(" and ");
-  if (left && added) return [`moves from ${left} to ${added}`];
-  if (left) return [`leaves ${left}`];
-  return added ? [`extends to ${added}`] : [];
 }

@@ -2,10 +2,12 @@
 import type { SeenTargetGroup } from "../../snapshot.ts";
 import { listOf, textOf, textsOf, Undecided, type Resource } from "./plan.ts";
 import { existing, names, type Handler, type Step } from "./step.ts";
-import { describeZones, plannedSubnets, zonesOf } from "./subnets.ts";
+import { plannedSubnets, zonesOf } from "./subnets.ts";
 import { isMarked, planned } from "./values.ts";
 
 export const nameInArn = (arn: string): string => arn.split("/")[1] ?? "";
+
+const asResource = (name: string) => ({ id: `target-group/${name}`, name: `target group ${name}` });
 
 function concern(step: Step, { name }: SeenTargetGroup): void {
   step.resources.push(name);
@@ -14,7 +16,7 @@ function concern(step: Step, { name }: SeenTargetGroup): void {
 
 /** Only listeners, which are not understood, put a replacement back in service. */
 function destroy(step: Step, { name }: SeenTargetGroup): void {
-  step.disruptions.push({ description: step.destruction, resource: `target group ${name}` });
+  step.disruptions.push({ description: step.destruction, resource: asResource(name) });
   if (step.resource.action === "delete") step.draft.targetGroups.delete(name);
   else step.undetermined("its listeners decide whether the replacement is in service");
 }
@@ -30,7 +32,7 @@ export const balancer: Handler = {
     for (const group of groups) concern(step, group);
     if (resource.action !== "update") return groups.forEach((group) => destroy(step, group));
     const zones = step.changes("subnets", "subnet_mapping") ? plannedZones(step) : old;
-    step.phrases.push(...describeZones(old, zones));
+    step.sayZones(old, zones);
     const setting = "enable_cross_zone_load_balancing";
     const crossing = step.changes(setting) &&
       resource.after.load_balancer_type !== "application" && { crossZone: planned(resource, setting) === true };
@@ -116,7 +118,7 @@ function attachment({ groupAttribute, memberAttribute, memberType, targetsOf }: 
       const ids = targetsOf(step, step.old(memberAttribute)) ?? [step.old(memberAttribute)];
       draft.deregister(name, ids);
       if (resource.action === "delete")
-        step.phrases.push(`takes its ${ids.length === 1 ? "target" : "targets"} out of target group ${name}`);
+        step.say(`takes its ${ids.length === 1 ? "target" : "targets"} out of target group ${name}`);
       // For a machine that does nothing else, this is an outage, which may coincide with that of the other targets.
       const isOnlyTarget = (id: string) =>
         draft.machines.has(id) &&
@@ -132,7 +134,7 @@ function attachment({ groupAttribute, memberAttribute, memberType, targetsOf }: 
       if (serves(group) && !serves(draft.targetGroups.get(name)!))
         step.disruptions.push({
           description: "deregisters the last of the present targets",
-          resource: `target group ${name}`,
+          resource: asResource(name),
         });
     },
     apply(step) {

@@ -105,7 +105,12 @@ describe("the forecast of a change", () => {
     const moved: Mutation = (after) => [threeMembers(after), (after.machines[2]!.zone = "eu-west-1a")];
     const edits = [
       edit({ services: ["etcd"], resources: ["peer-0"] }),
-      edit({ services: ["etcd"], resources: ["peer-2"], description: "moves from eu-west-1c to eu-west-1a" }),
+      edit({
+        services: ["etcd"],
+        resources: ["peer-2"],
+        description: "moves from eu-west-1c to eu-west-1a",
+        zoneMove: { from: "eu-west-1c", to: "eu-west-1a" },
+      }),
     ];
     const text = changeText(
       changed(threeMembers, moved, { edits, disruptions: [0, 1, 2].map((n) => machines(1, `i-${n}`)) }).change,

@@ -1,9 +1,10 @@
+import type { Identity } from "../../../risk.ts";
 import type { Edit } from "../../overlay.ts";
 import type { Draft, Harm } from "../draft.ts";
 import { serviceIdOf } from "./graph.ts";
 
 export interface Blame {
-  worse(id: string, says: string, harm: Harm, action?: Edit["action"]): void;
+  worse(identity: Identity, says: string, harm: Harm, action?: Edit["action"]): void;
   unknown(detail: string): void;
 }
 
@@ -25,7 +26,7 @@ export function blame(draft: Draft, addresses: readonly string[], fields: RegExp
   const closest = changed.filter(({ change, path }) => path !== undefined || change.paths.length === 0);
   const culprits = closest.length > 0 ? closest : changed;
   return {
-    worse(id, says, harm, action) {
+    worse(identity, says, harm, action) {
       if (culprits.length === 0) return;
       const causes = culprits.map(({ change, path }): Edit => {
         const source = change.sourceOf(path);
@@ -33,7 +34,7 @@ export function blame(draft: Draft, addresses: readonly string[], fields: RegExp
         const description = path === undefined ? `is ${own}d` : `changes ${path}`;
         return { source, action: action ?? own, description, services: [], resources: [] };
       });
-      draft.addRisk(id, says, harm, causes);
+      draft.addRisk(identity, says, harm, causes);
     },
     unknown(detail) {
       for (const { change, path } of culprits)

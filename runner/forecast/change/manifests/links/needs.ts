@@ -1,5 +1,6 @@
 /** Whether workloads keep their data and their configuration, and autoscalers what they measure. */
 import type { Link } from "../../../../kubernetes-model/index.ts";
+import { identify } from "../../../risk.ts";
 import type { Draft } from "../draft.ts";
 import { blame } from "./blame.ts";
 import { pairsWith, serviceIdOf, type Pair } from "./graph.ts";
@@ -16,7 +17,7 @@ export function checkStores(draft: Draft): void {
         if (kept.length === 0 && written.length > 0) report.unknown(`its pods lose what they wrote to the ${name}`);
       } else if (kept.length === 0)
         report.worse(
-          `volume-lost ${serviceIdOf(is)}`,
+          identify("volume-lost", serviceIdOf(is)),
           `${address} no longer mounts the ${name}`,
           {
             leads: "Its new pods start without the data on that volume.",
@@ -35,7 +36,7 @@ export function checkUses(draft: Draft): void {
   for (const pair of pairsWith("uses", draft.links))
     for (const link of draft.links.after.from(pair.address, "uses")) {
       // For these kinds, a missing claim shows as pods that can't be scheduled.
-      if (link.to.startsWith("PersistentVolumeClaim ") && /^(Deployment|\w+Set)$/.test(pair.is.kind)) continue;
+      if (link.target.kind === "PersistentVolumeClaim" && /^(Deployment|\w+Set)$/.test(pair.is.kind)) continue;
       if (link.problem) checkMissing(link, pair, draft);
       else if (link.part === undefined) checkKeys(link, draft);
     }
@@ -72,7 +73,7 @@ function checkMissing({ to, part, problem, optional }: Link, { address, oldAddre
     problem === "no-object" ||
     !old.some((one) => one.part === part && one.problem === problem && !one.optional)
   )
-    report.worse(`reference-broken ${address}`, `${address} needs ${what}, which doesn't exist`, {
+    report.worse(identify("reference-broken", address), `${address} needs ${what}, which doesn't exist`, {
       leads: "Running pods go on, but no new one can start.",
       fix: "Keep or add what it refers to, or correct the reference.",
     });
@@ -90,11 +91,12 @@ function checkKeys({ from, to }: Link, draft: Draft): void {
 export function checkAutoscalers(draft: Draft): void {
   const { before, after, changes } = draft.links;
   for (const { address, is } of pairsWith("scales", draft.links))
-    for (const { to, part, problem } of after.from(address, "scales")) {
+    for (const { to, target, part, problem } of after.from(address, "scales")) {
       const isOld = before.from(address, "scales").some((one) => one.to === to && one.part === part && one.problem);
       // A target that never was known may be a custom resource.
       const isBroken =
-        problem === "no-part" || (problem && (before.objects.has(to) || /^(Deployment|StatefulSet) /.test(to)));
+        problem === "no-part" ||
+        (problem && (before.objects.has(to) || ["Deployment", "StatefulSet"].includes(target.kind)));
       if (isOld || !isBroken) continue;
       const [says, fix] =
         problem === "no-part"
@@ -104,7 +106,7 @@ export function checkAutoscalers(draft: Draft): void {
             ]
           : [`scales ${to}, which doesn't exist`, "Correct its scaleTargetRef, or delete it."];
       blame(draft, [address, to], /\.(resources|metrics|scaleTargetRef)/).worse(
-        `autoscaler-inactive ${is.namespace}/${is.name}`,
+        identify("autoscaler-inactive", `${is.namespace}/${is.name}`),
         `${address} ${says}`,
         { leads: "No pod is added when the load rises.", fix, severity: "medium" },
       );
@@ -114,7 +116,7 @@ export function checkAutoscalers(draft: Draft): void {
       const workload = after.objects.get(to);
       if (workload && after.to(to, "scales").length === 0)
         blame(draft, [address], /scaleTargetRef/).worse(
-          `autoscaler-dropped ${serviceIdOf(workload)}`,
+          identify("autoscaler-dropped", serviceIdOf(workload)),
           `${to} has no autoscaler any more`,
           {
             leads: "No pod is added when the load rises.",

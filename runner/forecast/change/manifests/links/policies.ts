@@ -13,6 +13,7 @@ import {
   type PolicyType,
   type SeenPod,
 } from "../../../../kubernetes-model/index.ts";
+import { identify } from "../../../risk.ts";
 import type { Draft } from "../draft.ts";
 import { isReleaseLabel } from "../metadata.ts";
 import { blame } from "./blame.ts";
@@ -39,7 +40,10 @@ export function checkPolicies(draft: Draft): void {
   for (const { address, was, is } of changed) {
     const [had, has] = [was!.pods!.labels, is.pods!.labels];
     const lost = Object.keys(had).find((key) => had[key] !== has[key] && !isReleaseLabel(key));
-    if (lost !== undefined && !draft.risks.some(({ id }) => id === `cut-off ${serviceIdOf(is)}`))
+    if (
+      lost !== undefined &&
+      !draft.risks.some(({ kind, subject }) => kind === "cut-off" && subject === serviceIdOf(is))
+    )
       blame(draft, [address], fields).unknown(
         `a NetworkPolicy may select its label ${lost}, and the platform's were not read`,
       );
@@ -94,10 +98,10 @@ function checkDirection(
   const [old, now] = [rulesFor(draft.links.before, oldAddress, type), rulesFor(draft.links.after, address, type)];
   if (now.policies.length === 0) return;
   const report = (...others: string[]) => blame(draft, [address, ...old.policies, ...now.policies, ...others], fields);
-  const id = `cut-off ${serviceIdOf(is)}`;
+  const identity = identify("cut-off", serviceIdOf(is));
   const cut =
     type === "Ingress" ? closedPort(pair, old.allowed, now.allowed, draft) : closedEgress(old.allowed, now.allowed);
-  if (cut !== undefined) return report().worse(id, `no NetworkPolicy allows ${address} ${cut}`, harm);
+  if (cut !== undefined) return report().worse(identity, `no NetworkPolicy allows ${address} ${cut}`, harm);
   const candidates = isDeepStrictEqual(old.allowed, now.allowed) ? peers.changed : peers.workloads;
   const admits = (allowance: Allowance, { namespace, pods }: LinkedObject): boolean =>
     mayAllowPeer(allowance, is.namespace, { namespace, labels: pods!.labels });
@@ -114,7 +118,7 @@ function checkDirection(
     if (lost) {
       const [client, server] = type === "Ingress" ? [lost.address, address] : [address, lost.address];
       const where = port?.port === undefined ? "" : ` on port ${port.port}`;
-      return report(lost.address).worse(id, `no NetworkPolicy allows ${client} to reach ${server}${where}`, harm);
+      return report(lost.address).worse(identity, `no NetworkPolicy allows ${client} to reach ${server}${where}`, harm);
     }
     const isAccountedFor = members.length > 0 && !peer?.namespaceSelector;
     if (!isAccountedFor && !heirs.some((one) => !one.peer || isDeepStrictEqual(one.peer, peer)))
@@ -129,7 +133,7 @@ function usedIngress({ address, was, is }: Pair, allowed: readonly Allowance[], 
   const served = links.after.to(address, "selects");
   const ports = [
     ...is.pods!.ports.map(({ containerPort, protocol }) => ({ port: containerPort, protocol })),
-    ...served.flatMap((link) => (link.targetPort ? [{ port: link.targetPort, protocol: protocolOf(link) }] : [])),
+    ...served.flatMap(({ targetPort: port, protocol = "TCP" }) => (port ? [{ port, protocol }] : [])),
   ];
   if (ports.length === 0) return allowed.filter(({ peer, port }) => peer || port || served.length > 0);
   return allowed.flatMap((one) => {
@@ -142,18 +146,14 @@ function usedIngress({ address, was, is }: Pair, allowed: readonly Allowance[], 
   });
 }
 
-const protocolOf = ({ part = "/TCP" }: Link): string => part.split("/")[1]!;
-
 function closedPort(
   { address, oldAddress, was, is }: Pair,
   old: Allowance[],
   now: Allowance[],
   { links }: Draft,
 ): string | undefined {
-  const isOpen = (link: Link, allowed: Allowance[], object: LinkedObject): boolean =>
-    allowed.some(
-      (one) => link.targetPort === undefined || allowsPort(one, aliasesOf(link.targetPort, object), protocolOf(link)),
-    );
+  const isOpen = ({ targetPort, protocol = "TCP" }: Link, allowed: Allowance[], object: LinkedObject): boolean =>
+    allowed.some((one) => targetPort === undefined || allowsPort(one, aliasesOf(targetPort, object), protocol));
   const open = trafficTo(links.before, oldAddress).filter((link) => isOpen(link, old, was!));
   const closed = trafficTo(links.after, address).find(
     (link) => !isOpen(link, now, is) && open.some(({ from, part }) => from === link.from && part === link.part),

@@ -1,6 +1,7 @@
 /** Whether workloads keep the rights that the manifests give to their service accounts. */
 import { isDeepStrictEqual } from "node:util";
 import { apiGroupOf, objectAddress } from "../../../../kubernetes-model/index.ts";
+import { identify } from "../../../risk.ts";
 import type { Draft } from "../draft.ts";
 import { isDescriptive } from "../metadata.ts";
 import { itemsAt, textAt, valueAt } from "../values.ts";
@@ -78,7 +79,7 @@ function lostOf(old: readonly Grant[] = [], now: readonly Grant[] = []): Grant[]
 }
 
 const accountOf = (graph: Graph, workload: string): string | undefined =>
-  graph.from(workload, "uses").find(({ to }) => to.startsWith("ServiceAccount "))?.to;
+  graph.from(workload, "uses").find(({ target }) => target.kind === "ServiceAccount")?.to;
 
 export function checkRights(draft: Draft): void {
   const { before, after } = draft.links;
@@ -93,8 +94,7 @@ export function checkRights(draft: Draft): void {
     [...old].flatMap(([subject, own]) => own.map(({ through }) => through[0]).filter((role) => role !== subject)),
   );
   for (const [subject, grants] of old) {
-    const isDeletedAccount =
-      subject.startsWith("ServiceAccount ") && before.objects.has(subject) && !after.objects.has(subject);
+    const isDeletedAccount = before.objects.get(subject)?.kind === "ServiceAccount" && !after.objects.has(subject);
     if (bound.has(subject) || isDeletedAccount || before.to(subject, "uses").length > 0) continue;
     const [lost] = lostOf(grants, now.get(subject));
     if (lost)
@@ -107,10 +107,14 @@ function checkGrants({ address, is }: Pair, old: readonly Grant[], now: readonly
   if (lost.length === 0) return;
   const report = blame(draft, [address, ...lost.flatMap(({ through }) => through)], fields);
   if (now.length === 0)
-    return report.worse(`rights-lost ${serviceIdOf(is)}`, `${address} has none of its rights in the Kubernetes API`, {
-      leads: `Its calls are refused, such as those to ${lost[0]!.description}.`,
-      fix: "Keep its role, and a binding that names its service account.",
-    });
+    return report.worse(
+      identify("rights-lost", serviceIdOf(is)),
+      `${address} has none of its rights in the Kubernetes API`,
+      {
+        leads: `Its calls are refused, such as those to ${lost[0]!.description}.`,
+        fix: "Keep its role, and a binding that names its service account.",
+      },
+    );
   // A new version is taken to need no more than the roles that it comes with, as long as they all stay bound.
   const hasNewImage = draft.links.changes.get(address)?.paths.some((path) => path.endsWith(".image"));
   const roles = new Set(now.map(({ through }) => through.join()));
@@ -120,10 +124,13 @@ function checkGrants({ address, is }: Pair, old: readonly Grant[], now: readonly
 }
 
 /** A service account may also have a cloud role, pull secrets, and bindings that the manifests don't show. */
-function checkAccount({ address, oldAddress }: Pair, was: string, is: string, hasGrants: boolean, draft: Draft): void {
+function checkAccount(pair: Pair, was: string, is: string, hasGrants: boolean, draft: Draft): void {
+  const { address, oldAddress } = pair;
+  const { namespace } = pair.was!;
   const { before, after } = draft.links;
   const report = blame(draft, [address, is], fields);
-  const isForeign = !before.manifests.has(was) && !was.endsWith("/default");
+  const isForeign =
+    !before.manifests.has(was) && was !== objectAddress({ kind: "ServiceAccount", namespace, name: "default" });
   const extrasOf = ({ manifests }: Graph, account: string): unknown[] => [
     ...Object.entries(manifests.get(account)?.metadata.annotations ?? {}).filter(([key]) => !isDescriptive(key)),
     ...itemsAt(manifests.get(account), "imagePullSecrets"),

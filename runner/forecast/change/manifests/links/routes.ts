@@ -6,6 +6,7 @@ import {
   servicePortId,
   type LinkedObject,
 } from "../../../../kubernetes-model/index.ts";
+import { identify } from "../../../risk.ts";
 import { findIn, type Draft } from "../draft.ts";
 import { blame } from "./blame.ts";
 import { pairsWith, type Graph } from "./graph.ts";
@@ -18,17 +19,17 @@ export function checkRoutes(draft: Draft): void {
   const { before, after } = draft.links;
   const broken = new Set<string>();
   for (const { address } of pairsWith("backends", draft.links))
-    for (const { to, part, problem } of after.from(address, "routes")) {
+    for (const { to, target, part, problem } of after.from(address, "routes")) {
       if (!problem || before.from(address, "routes").some((one) => one.problem && one.to === to && one.part === part))
         continue;
       broken.add(address);
       const report = blame(draft, [address, to], fields);
-      const doubt = draft.blindSpot({ namespace: to.split(/[ /]/)[1]! }, ["services"]);
+      const doubt = draft.blindSpot(target, ["services"]);
       if (doubt !== undefined && problem === "no-object" && !before.objects.has(to))
         report.unknown(`it leads to ${to}, and ${doubt}`);
       else
         report.worse(
-          `route-broken ${address}`,
+          identify("route-broken", address),
           `${address} leads to ${problem === "no-part" ? `port ${part} of ` : ""}${to}, which doesn't exist`,
           { leads: "Its requests fail.", fix: "Name a Service that exists, and one of its ports." },
         );
@@ -78,7 +79,7 @@ function checkEntries(draft: Draft, broken: ReadonlySet<string>): void {
     const lost = new Set(own.filter((was) => heirsOf(was).length === 0).map(requestsOf));
     const report = blame(draft, [route], fields);
     if (lost.size > 0)
-      report.worse(`route-dropped ${route}`, `${route} no longer routes ${listed([...lost], 3)}`, {
+      report.worse(identify("route-dropped", route), `${route} no longer routes ${listed([...lost], 3)}`, {
         leads: "Those requests no longer reach their Service.",
         fix: "Keep the rule, or accept this risk if nobody uses it any more.",
       });

@@ -1,6 +1,7 @@
 /** Whether each Service still leads to pods that listen on its ports. */
 import { servicePortId, targetPortOf, type Link, type LinkedObject } from "../../../../kubernetes-model/index.ts";
 import { isAuxiliaryName } from "../../../../platform/index.ts";
+import { identify } from "../../../risk.ts";
 import { findIn, type Draft } from "../draft.ts";
 import { blame } from "./blame.ts";
 import { pairsWith, serviceIdOf, type Graph, type Pair } from "./graph.ts";
@@ -39,7 +40,7 @@ export function checkServices(draft: Draft): void {
       if (port) checkPort(pair, old, port, draft);
       else
         blame(draft, [address], fields).worse(
-          `port-closed ${is.namespace}/${is.name}`,
+          identify("port-closed", `${is.namespace}/${is.name}`),
           `${address} no longer has port ${id}`,
           {
             leads: "Whatever still calls that port fails.",
@@ -51,7 +52,7 @@ export function checkServices(draft: Draft): void {
   }
 }
 
-const isBatch = (address: string): boolean => /^(Job|CronJob|Pod) /.test(address);
+const isBatch = ({ target }: Link): boolean => ["Job", "CronJob", "Pod"].includes(target.kind);
 
 function checkPort({ address, is }: Pair, oldPort: Port, port: Port, draft: Draft): void {
   const { before, after, renamed, changes } = draft.links;
@@ -61,9 +62,10 @@ function checkPort({ address, is }: Pair, oldPort: Port, port: Port, draft: Draf
   const isRetargeted = target !== (oldPort.targetPort || oldPort.port);
   if (isRetargeted && now.length === 0)
     blame(draft, [address], fields).unknown(`it is not known whether its pods listen on port ${target}`);
-  for (const { to, targetPort, problem } of now) {
+  for (const link of now) {
+    const { to, targetPort, problem } = link;
     // A Job often has a new name in each release.
-    const same = old.find((one) => one.to === (renamed.get(to) ?? to) || (isBatch(to) && isBatch(one.to)));
+    const same = old.find((one) => one.to === (renamed.get(to) ?? to) || (isBatch(link) && isBatch(one)));
     const report = blame(draft, [address, to], fields);
     const workload = after.objects.get(to)!;
     if (!problem) {
@@ -87,7 +89,7 @@ function checkPort({ address, is }: Pair, oldPort: Port, port: Port, draft: Draf
       old.every((one) => one.problem) || (same?.targetPort === targetPort && workload.pods!.ports.length === 0);
     if (targetPort !== undefined && mayListen) report.unknown(says);
     else
-      report.worse(`wrong-port ${is.namespace}/${is.name}`, says, {
+      report.worse(identify("wrong-port", `${is.namespace}/${is.name}`), says, {
         leads: `${now.every((one) => one.problem) ? "All" : "Some"} requests to its port ${port.port} fail.`,
         fix: "Make its selector and targetPort fit the pods that serve it. If these do listen there, declare the containerPort.",
       });
@@ -100,7 +102,7 @@ function checkMembers({ address, was, is }: Pair, draft: Draft): void {
     ...new Set(
       graph
         .from(address, "selects")
-        .filter(({ to, problem, targetPort }) => !isBatch(to) && (!problem || targetPort !== undefined))
+        .filter((link) => !isBatch(link) && (!link.problem || link.targetPort !== undefined))
         .map(({ to }) => to),
     ),
   ];
