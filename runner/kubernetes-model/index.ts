@@ -22,7 +22,7 @@ export {
   staysOnLostNodeMs,
   toleratesCordon,
 } from "./nodes.ts";
-export { constraintsOf, podNeedsOf, termsOf } from "./pod-needs.ts";
+export { constraintsOf, hasUnclearResource, podNeedsOf, termsOf } from "./pod-needs.ts";
 export { amountOf } from "./quantities.ts";
 export {
   isActivePod,

@@ -83,6 +83,10 @@ function unclearIn(spec: V1PodSpec | undefined, labels: Readonly<Record<string, 
   return isOwn ? undefined : "required anti-affinity to other pods";
 }
 
+/** Saved snapshots hold only the words of {@link unclearIn}, so this is the one place that decodes them. */
+export const hasUnclearResource = ({ unclear = "" }: PodNeeds): boolean =>
+  /^(request for|resource claim)/.test(unclear);
+
 export function constraintsOf(pod: V1PodSpec | undefined, namespace: string): Constraints {
   const ports = [...(pod?.containers ?? []), ...(pod?.initContainers ?? [])].flatMap((one) => one.ports ?? []);
   return {

@@ -73,7 +73,7 @@ export interface Unknown {
   readonly services: readonly string[];
 }
 
-export interface Revealed extends Finding {
+export interface Revealed extends Omit<Finding, "evidence"> {
   /** By default, the edits that bear on its subject. */
   readonly causes?: readonly Edit[];
   /** The change shows it, but hasn't caused it. */

@@ -16,13 +16,13 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
     field: "status",
     value: silence ?? "does not follow the leader",
   }));
+  const outage = { severity: "high", service: "etcd" } as const;
   const proof = { drill: "etcd-quorum-loss", set: {} };
   if (works < needs) {
     return [
       {
         ...identify("etcd-down"),
-        severity: "high",
-        service: "etcd",
+        ...outage,
         says: `etcd is down: ${works} of ${wants} members are healthy, and it needs ${needs}`,
         evidence: silent,
         leads: "Nothing can be written, and Kubernetes on top of it cannot change anything.",
@@ -34,8 +34,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
   if (worst?.state === "down") {
     risks.push({
       ...identify("etcd-one-machine"),
-      severity: "high",
-      service: "etcd",
+      ...outage,
       says: `etcd goes down if ${worst.things[0]!.name} is lost`,
       evidence: [{ object: "etcd", field: "healthy voters", value: `${works} of ${wants}` }, ...silent],
       leads: "Nothing can be written until it is back.",
@@ -51,8 +50,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
       const zone = things[0]!.name;
       risks.push({
         ...identify("etcd-one-zone", zone),
-        severity: "high",
-        service: "etcd",
+        ...outage,
         says: `etcd goes down if ${zone} is lost`,
         evidence: [
           { object: "etcd", field: `healthy voters in ${zone}`, value: `${works - left} of ${works}` },

@@ -27,7 +27,7 @@ export class Draft {
   /** Records a risk and the edits that cause it, unless it is known already. */
   addRisk(identity: Identity, says: string, harm: Harm, causes: readonly Edit[]): void {
     if (this.risks.some((one) => one.id === identity.id)) return;
-    this.risks.push({ ...identity, says, severity: "high", evidence: [], ...harm, causes });
+    this.risks.push({ ...identity, says, severity: "high", ...harm, causes });
     const isListed = ({ source, action }: Edit): boolean =>
       this.edits.some((one) => one.source.address === source.address && one.action === action);
     this.edits.push(...causes.filter((cause) => !isListed(cause)));

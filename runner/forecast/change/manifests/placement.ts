@@ -2,6 +2,7 @@
 import { hashOf, isDaemon } from "../../../core/index.ts";
 import {
   belongsOn,
+  hasUnclearResource,
   isMetByNewNode,
   rollDaemonSet,
   rollDeployment,
@@ -124,8 +125,7 @@ function unevaluated({ next: { namespace, spec } }: Update, { before, links }: D
   const field = spec.rules.find(({ required, unclear }) => required && unclear !== undefined)?.unclear;
   if (field !== undefined) return `the ${field} of its placement rules is not evaluated`;
   // The other constraints that a plain forecast finds unclear are among the rules.
-  if (/^(request for|resource claim)/.test(spec.needs.unclear ?? ""))
-    return `its ${spec.needs.unclear} is not evaluated`;
+  if (hasUnclearResource(spec.needs)) return `its ${spec.needs.unclear} is not evaluated`;
   const other = ["schedulerName", "nodeName", "schedulingGates", "runtimeClassName"].find(
     (key) => `spec.template.spec.${key}` in spec.digests,
   );

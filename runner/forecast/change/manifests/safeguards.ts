@@ -8,8 +8,9 @@ import {
   stopsAllPods,
   workloadIdOf,
 } from "../../../kubernetes-model/index.ts";
-import { identify, type Finding } from "../../risk.ts";
+import { identify } from "../../risk.ts";
 import type { SeenPod, Snapshot } from "../../snapshot.ts";
+import type { Revealed } from "../overlay.ts";
 import { serviceIdOf, type Graphs } from "./links/graph.ts";
 import { carriesTraffic } from "./links/traffic.ts";
 import { idOf, type Workload } from "./pods.ts";
@@ -37,18 +38,16 @@ interface State {
   readonly min: number;
 }
 
-type Loss = Pick<Finding, "says" | "leads" | "fix"> & { readonly field: string; readonly value: string };
+type Loss = Pick<Revealed, "says" | "leads" | "fix">;
 type Check = (was: State | undefined, is: State) => Loss | false;
 
 /** By the kind of risk. Each `says` follows the workload's name. */
 const checks: Readonly<Record<string, Check>> = {
-  unschedulable(was, { pods, workload }) {
+  unschedulable(was, { pods }) {
     const pendingIn = (some: readonly SeenPod[] = []): number => some.filter(({ node }) => node === undefined).length;
     return (
       pendingIn(pods) > pendingIn(was?.pods) && {
         says: "gets pods that no node can take",
-        field: "pods",
-        value: `${pendingIn(pods)} Pending, ${pods.filter(({ ready }) => ready).length} of ${workload.wants} ready`,
         leads: "They stay Pending, and its rollout doesn't finish, until a suitable node is added.",
         fix: "Check its requests, claims and placement rules. If only the extra pod of a rollout has no place, set maxUnavailable to 1.",
       }
@@ -56,14 +55,11 @@ const checks: Readonly<Record<string, Check>> = {
   },
   "budget-dropped"(was, is) {
     const protecting = (state?: State) => state?.budgets.find((budget) => minHealthy(budget) > 0);
-    const lost = protecting(was);
     return (
-      lost !== undefined &&
+      protecting(was) !== undefined &&
       is.workload.wants > 1 &&
       !protecting(is) && {
         says: "is no longer protected by a disruption budget",
-        field: `budget ${lost.name}`,
-        value: `was ${lost.says}`,
         leads: "Draining nodes may evict all its pods at once.",
         fix: "Keep a PodDisruptionBudget that selects its pods and leaves at least one running.",
       }
@@ -72,11 +68,6 @@ const checks: Readonly<Record<string, Check>> = {
   "budgets-overlap": (was, { budgets }) =>
     budgets.length > Math.max(1, was?.budgets.length ?? 0) && {
       says: `is covered by ${budgets.length} disruption budgets`,
-      field: "budgets",
-      value: budgets
-        .map(({ name }) => name)
-        .sort()
-        .join(", "),
       leads: "Kubernetes refuses to evict a pod with more than one, so its nodes can't be drained.",
       fix: "Keep only one of them.",
     },
@@ -90,15 +81,12 @@ const checks: Readonly<Record<string, Check>> = {
     const domains = { [zoneKey]: "zones", [hostnameKey]: "nodes" }[key] ?? key;
     return {
       says: `is no longer ${isPreferred ? "required to" : "configured to"} spread over ${domains}`,
-      field: `spread by ${key}`,
-      value: isPreferred ? "only preferred" : "none",
       leads: "This rollout, or any later one, may put all its pods in one place.",
       fix: "Keep its topology spread constraint or pod anti-affinity, with a selector that matches its pods.",
     };
   },
   "rollout-at-once"(was, { workload }) {
     const stopsAll = ({ ref, spec, wants }: Workload): boolean => stopsAllPods(ref, spec.strategy, wants);
-    const { type, maxUnavailable } = workload.spec.strategy;
     return (
       was !== undefined &&
       workload.wants > 0 &&
@@ -106,9 +94,6 @@ const checks: Readonly<Record<string, Check>> = {
       stopsAll(workload) &&
       !stopsAll(was.workload) && {
         says: "goes down in every rollout from now on",
-        field: "strategy",
-        value:
-          type === "Recreate" ? type : `maxUnavailable: ${maxUnavailable}, with ${count(workload.wants, "replica")}`,
         leads: "All its pods are stopped before a new one is ready.",
         fix: "Use RollingUpdate, with maxUnavailable below the number of replicas.",
       }
@@ -120,8 +105,6 @@ const checks: Readonly<Record<string, Check>> = {
     min < 2 &&
     workload.wants > 1 && {
       says: `may be scaled down to ${count(min, "replica")}`,
-      field: "minReplicas of its autoscaler",
-      value: String(min),
       leads: "Whenever its load is low, the loss of one node takes it down.",
       fix: "Set minReplicas to at least 2.",
     },
@@ -151,34 +134,24 @@ function statesOf(snapshot: Snapshot): Map<string, State> {
 }
 
 /** What has got worse between two snapshots, beyond what their forecasts show. */
-export function lostSafeguards(before: Snapshot, after: Snapshot, links?: Graphs): Finding[] {
+export function lostSafeguards(before: Snapshot, after: Snapshot, links?: Graphs): Revealed[] {
   const old = statesOf(before);
   for (const [is, was] of links?.renamed ?? []) {
     const state = old.get(serviceIdOf(links!.before.objects.get(was)!));
     if (state) old.set(serviceIdOf(links!.after.objects.get(is)!), state);
   }
   const ofWorkloads = [...statesOf(after)].flatMap(([id, state]) =>
-    Object.entries(checks).flatMap(([kind, check]): Finding[] => {
+    Object.entries(checks).flatMap(([kind, check]): Revealed[] => {
       const loss = check(old.get(id), state);
       if (!loss) return [];
-      const { says, leads, fix, field, value } = loss;
       const object = `${state.workload.namespace}/${parseRef(state.workload.ref).name}`;
-      return [
-        {
-          ...identify(kind, id),
-          severity: "medium",
-          says: `${object} ${says}`,
-          evidence: [{ object, field, value }],
-          leads,
-          fix,
-        },
-      ];
+      return [{ ...identify(kind, id), ...loss, severity: "medium", says: `${object} ${loss.says}` }];
     }),
   );
   return [...deletedInUse(before, after, links), ...ofWorkloads];
 }
 
-function deletedInUse(before: Snapshot, after: Snapshot, links: Graphs | undefined): Finding[] {
+function deletedInUse(before: Snapshot, after: Snapshot, links: Graphs | undefined): Revealed[] {
   const services = new Set(after.services.map(({ namespace, name }) => `${namespace}/${name}`));
   const claims = new Set(after.volumes.map(({ namespace, claim }) => `${namespace}/${claim}`));
   const used = new Set(
@@ -188,24 +161,20 @@ function deletedInUse(before: Snapshot, after: Snapshot, links: Graphs | undefin
     ...before.services
       .filter(({ namespace, name, ready }) => ready > 0 && !services.has(`${namespace}/${name}`))
       .filter(({ namespace, name }) => !links || carriesTraffic(links.before, `Service ${namespace}/${name}`))
-      .map(({ namespace, name, ready }): Finding => ({
+      .map(({ namespace, name }): Revealed => ({
         ...identify("service-deleted", `${namespace}/${name}`),
         severity: "high",
         says: `the Service ${namespace}/${name} no longer exists`,
-        evidence: [{ object: `Service ${namespace}/${name}`, field: "ready endpoints before", value: String(ready) }],
         leads: "Whatever still calls it fails.",
         fix: "Keep it, or accept this risk if nothing calls it any more.",
       })),
     ...before.volumes
       .map(({ namespace, claim }) => `${namespace}/${claim}`)
       .filter((name) => !claims.has(name))
-      .map((name): Finding => ({
+      .map((name): Revealed => ({
         ...identify("claim-deleted", name),
         severity: "high",
         says: `the claim ${name}${used.has(name) ? ", which is in use," : ""} is deleted`,
-        evidence: [
-          { object: `PersistentVolumeClaim ${name}`, field: "used by", value: used.has(name) ? "a pod" : "no pod" },
-        ],
         leads: "No new pod can mount it, and its data may be deleted with it.",
         fix: "Keep it, or accept this risk if its data is no longer needed.",
       })),

@@ -80,7 +80,6 @@ function cutTraffic({ address, resource, resources, risks }: Step): void {
     ...identify("traffic-cut", address),
     severity: "high",
     says: `traffic is ${isReplaced ? "interrupted" : "cut off"}`,
-    evidence: [],
     leads: `Whatever relies on it fails${isReplaced ? " until it has moved to the replacement" : ""}.`,
     fix: isReplaced
       ? "Add the new one beside it, move the traffic, and remove the old one in a later change."

@@ -21,7 +21,6 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
       ...identify("spread-dropped", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} can only launch in ${next.zones[0]}`,
-      evidence: [],
       leads: "If that zone is lost, it can't replace its machines elsewhere.",
       fix: "Keep subnets in at least two zones.",
     });
@@ -32,7 +31,6 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
       ...identify("scales-to-one", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} may be scaled down to ${count(next.min, "machine")}`,
-      evidence: [],
       leads: "If a policy or a schedule scales it in, no machine is left to spare.",
       fix: "Set min_size to at least 2.",
     });
@@ -47,7 +45,6 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
       ...identify("rollout-at-once", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} goes down in every instance refresh from now on`,
-      evidence: [],
       leads: "All its machines are terminated before a new one is ready.",
       fix: "Raise min_healthy_percentage.",
     });
@@ -60,7 +57,6 @@ export function checkCapacity(step: Step, { name, desired: was }: SeenGroup, des
       ...identify("capacity-cut", `group/${name}`, name),
       severity: "medium",
       says: `group ${name} has lost ${was - desired} of its ${was} machines`,
-      evidence: [],
       leads: `Each of the others has to carry ${Number((was / desired).toFixed(1))} times its load.`,
       fix: "If an autoscaler sets its size, put the desired size in ignore_changes. Otherwise, shrink it by at most half at a time.",
     });
@@ -76,7 +72,6 @@ export function checkProfile({ resource, address, resources, risks }: Step): voi
     ...identify("role-dropped", address),
     severity: "high",
     says: "machines run without their IAM role",
-    evidence: [],
     leads: "Their calls to AWS fail for want of credentials.",
     fix: `Keep ${profile}.`,
   });
@@ -90,7 +85,6 @@ export function checkBackups(step: Step, name: string): void {
       ...identify("backups-dropped", `database/${name}`, name),
       severity: "high",
       says: `database ${name} has no automated backups`,
-      evidence: [],
       leads: "RDS deletes the existing ones, so it can't be restored to a point in time.",
       fix: "Keep backup_retention_period above 0.",
     });

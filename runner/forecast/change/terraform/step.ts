@@ -1,5 +1,5 @@
-import { identify, type Finding } from "../../risk.ts";
-import type { Disruption, Edit, Unknown } from "../overlay.ts";
+import { identify } from "../../risk.ts";
+import type { Disruption, Edit, Revealed, Unknown } from "../overlay.ts";
 import type { Draft } from "./draft.ts";
 import { textOf, Undecided, type Resource } from "./plan.ts";
 import type { References } from "./references.ts";
@@ -42,7 +42,7 @@ export class Step implements Context {
   readonly phrases = new Map<string, Partial<Pick<Edit, "action" | "zoneMove">>>();
   readonly disruptions: Omit<Disruption, "source">[] = [];
   readonly unknowns: Pick<Unknown, "reason" | "attributes" | "detail">[] = [];
-  readonly risks: Finding[] = [];
+  readonly risks: Revealed[] = [];
   /** What it bears on. The services on its machines are added later. */
   readonly machines: string[] = [];
   readonly services: string[] = [];
@@ -128,7 +128,6 @@ export class Step implements Context {
       ...identify("data-destroyed", store ? `${store.type}/${store.name}` : this.address, store?.name),
       severity: "high",
       says: store ? `${store.type} ${store.name} is destroyed with its data` : "stored data is destroyed",
-      evidence: [],
       leads: "Whatever needs that data fails until it is restored.",
       fix: "If it only gets another address, add a moved block. Otherwise, make sure that nothing needs it or that it has a backup.",
     });
