@@ -55,16 +55,9 @@ function unknownResources(unknowns: readonly Unknown[]): ChangeFinding[] {
 function notCompared(unknowns: readonly Unknown[]): ChangeFinding[] {
   if (unknowns.length === 0) return [];
   const causes = unknowns.map(({ source, reason }) => ({ source, description: reasons[reason] }));
-  return [
-    finding(
-      identify("not-compared", "manifests"),
-      `${count(causes.length, "object")} can't be compared with the platform`,
-      causes,
-      {
-        fix: "Give the old manifests with --previous.",
-      },
-    ),
-  ];
+  const says = `${count(causes.length, "object")} can't be compared with the platform`;
+  const fix = "Give the old manifests with --previous.";
+  return [finding(identify("not-compared", "manifests"), says, causes, { fix })];
 }
 
 function unreadParts({ before: { unread } }: Forecasts): ChangeFinding[] {

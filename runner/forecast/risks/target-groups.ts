@@ -9,13 +9,12 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
     const group = groups.get(service.id);
     if (!group) return [];
     const { id, name, works, wants } = forecast;
-    const base = { severity: "high", service: id, part: "balancers" } as const;
     const healthy = { object: name, field: "healthy targets (TargetHealth)", value: `${works} of ${wants}` };
     return fallsOf(forecast).map((fall): Finding => {
+      const base = { severity: "high", service: id, part: "balancers", ...identify(fall.kind, id) } as const;
       if (fall.kind === "down") {
         return {
           ...base,
-          ...identify("down", id),
           says: `${name} is down: none of its ${wants} targets is healthy`,
           evidence: [healthy],
           leads: `${inFront(group, "L")} may send requests to all of them, healthy or not.`,
@@ -26,7 +25,6 @@ export function targetGroupsThatFall({ snapshot, outlook, forecasts }: Seen): Fi
       const zone = isMachine ? outlook.places.all.find((place) => place.name === fall.name)?.zone : fall.name;
       return {
         ...base,
-        ...identify(fall.kind, id),
         says: `${name} goes down if ${fall.name} is lost`,
         evidence: [
           healthy,

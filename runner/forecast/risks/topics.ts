@@ -19,7 +19,6 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
     const topic = service.kind === "topic" ? byId.get(id) : undefined;
     if (!topic) return [];
     const { kind, copies, needs, inSync } = topic;
-    const base = { severity: "high", service: id, part: "topics" } as const;
     const least = inSync.toSorted((a, b) => a.length - b.length)[0] ?? [];
     const wanted = {
       stream: { field: "num_replicas", value: String(copies) },
@@ -35,6 +34,7 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
       (fall) => fall.kind === "down" || lossOf({ ...service, quorum: undefined }, fall.cell.things).state === "down",
     );
     return falls.map((fall): Finding => {
+      const base = { severity: "high", service: id, part: "topics", ...identify(fall.kind, id) } as const;
       if (fall.kind === "down") {
         const says =
           kind === "topic" && works === 0
@@ -42,7 +42,6 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
             : `${name} is down: ${works} of its ${copies} copies are up to date, and it needs ${needs}`;
         return {
           ...base,
-          ...identify("down", id),
           says,
           evidence,
           leads: kind === "quorum" ? withoutQuorum : "Nothing can be published to it now.",
@@ -51,7 +50,6 @@ export function topicsThatFall({ snapshot: { topics = [], brokers = [] }, foreca
       }
       return {
         ...base,
-        ...identify(fall.kind, id),
         says: `${name} goes down if ${fall.name} is lost`,
         evidence,
         leads: `${kind === "quorum" ? withoutQuorum : "Nothing could be published to it."} ${afterwards(fall.cell)}`,

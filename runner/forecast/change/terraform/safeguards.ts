@@ -1,6 +1,6 @@
 /** Settings whose loss does its harm some time after the apply. */
 import { count } from "../../../core/index.ts";
-import { identify } from "../../risk.ts";
+import { identify, type Finding } from "../../risk.ts";
 import type { SeenGroup } from "../../snapshot.ts";
 import { at } from "./plan.ts";
 import type { Step } from "./step.ts";
@@ -8,6 +8,10 @@ import { isEmpty, isMarked, plannedCount } from "./values.ts";
 
 const grace = "health_check_grace_period";
 const minHealthy = "instance_refresh.0.preferences.0.min_healthy_percentage";
+
+function addGroupRisk(step: Step, kind: string, name: string, words: Pick<Finding, "says" | "leads" | "fix">): void {
+  step.risks.push({ ...identify(kind, `group/${name}`, name), severity: "medium", ...words });
+}
 
 export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): void {
   const { draft, resource } = step;
@@ -17,9 +21,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
   // If its machines are in several zones, the forecast finds this by itself.
   const isInOneZone = new Set(machines.map((id) => draft.machines.get(id)?.zone)).size === 1;
   if (isInOneZone && old.zones.length > 1 && next.zones.length === 1)
-    step.risks.push({
-      ...identify("spread-dropped", `group/${name}`, name),
-      severity: "medium",
+    addGroupRisk(step, "spread-dropped", name, {
       says: `group ${name} can only launch in ${next.zones[0]}`,
       leads: "If that zone is lost, it can't replace its machines elsewhere.",
       fix: "Keep subnets in at least two zones.",
@@ -27,9 +29,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
   // A cluster's autoscaler only removes nodes whose pods fit elsewhere.
   const hasNodes = machines.some((id) => draft.nodes.has(id));
   if (!hasNodes && old.min > 1 && next.min < 2 && Math.min(next.desired, next.max) > 1)
-    step.risks.push({
-      ...identify("scales-to-one", `group/${name}`, name),
-      severity: "medium",
+    addGroupRisk(step, "scales-to-one", name, {
       says: `group ${name} may be scaled down to ${count(next.min, "machine")}`,
       leads: "If a policy or a schedule scales it in, no machine is left to spare.",
       fix: "Set min_size to at least 2.",
@@ -41,9 +41,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
     at(resource.before, minHealthy) !== 0 &&
     plannedCount(resource, minHealthy) === 0
   )
-    step.risks.push({
-      ...identify("rollout-at-once", `group/${name}`, name),
-      severity: "medium",
+    addGroupRisk(step, "rollout-at-once", name, {
       says: `group ${name} goes down in every instance refresh from now on`,
       leads: "All its machines are terminated before a new one is ready.",
       fix: "Raise min_healthy_percentage.",
@@ -53,9 +51,7 @@ export function checkSafeguards(step: Step, old: SeenGroup, next: SeenGroup): vo
 /** The load is not known, but few groups are more than half idle. The forecast itself objects to one machine or none. */
 export function checkCapacity(step: Step, { name, desired: was }: SeenGroup, desired: number): void {
   if (desired > 1 && desired * 2 < was)
-    step.risks.push({
-      ...identify("capacity-cut", `group/${name}`, name),
-      severity: "medium",
+    addGroupRisk(step, "capacity-cut", name, {
       says: `group ${name} has lost ${was - desired} of its ${was} machines`,
       leads: `Each of the others has to carry ${Number((was / desired).toFixed(1))} times its load.`,
       fix: "If an autoscaler sets its size, put the desired size in ignore_changes. Otherwise, shrink it by at most half at a time.",

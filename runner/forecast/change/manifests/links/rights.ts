@@ -106,15 +106,12 @@ function checkGrants({ address, is }: Pair, old: readonly Grant[], now: readonly
   const lost = lostOf(old, now);
   if (lost.length === 0) return;
   const report = blame(draft, [address, ...lost.flatMap(({ through }) => through)], fields);
+  const identity = identify("rights-lost", serviceIdOf(is));
   if (now.length === 0)
-    return report.worse(
-      identify("rights-lost", serviceIdOf(is)),
-      `${address} has none of its rights in the Kubernetes API`,
-      {
-        leads: `Its calls are refused, such as those to ${lost[0]!.description}.`,
-        fix: "Keep its role, and a binding that names its service account.",
-      },
-    );
+    return report.worse(identity, `${address} has none of its rights in the Kubernetes API`, {
+      leads: `Its calls are refused, such as those to ${lost[0]!.description}.`,
+      fix: "Keep its role, and a binding that names its service account.",
+    });
   // A new version is taken to need no more than the roles that it comes with, as long as they all stay bound.
   const hasNewImage = draft.links.changes.get(address)?.paths.some((path) => path.endsWith(".image"));
   const roles = new Set(now.map(({ through }) => through.join()));
