@@ -44,6 +44,7 @@ export function environmentOf(status: Reached, lab: ProcessRef, before?: Written
     etcd: {
       endpoints: members.map((member) => member.clientUrl),
       clusterId: status.clusterId ?? before?.etcd.clusterId ?? null,
+      allowCompaction: true,
       ...(status.etcd.auth ? { username: etcdRoot.name, password: etcdRoot.password } : {}),
     },
     ...(status.kubernetes ? { kubernetes: kubernetesPart(status.kubernetes, before?.kubernetes?.clusterUid) } : {}),

@@ -42,6 +42,13 @@ export const etcdSchema = z
       .optional()
       .describe("The limit for all `etcd-consistency` probes and all observers together; by default `200/s`")
       .register(keys, { is: "plain" }),
+    allowCompaction: z
+      .boolean()
+      .optional()
+      .describe(
+        "Whether drills may compact etcd. That discards the old revisions of all keys, including those of other clients, and can't be undone",
+      )
+      .register(keys, { is: "plain" }),
     tls: z
       .strictObject({
         ca: z

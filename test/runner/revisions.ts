@@ -82,6 +82,14 @@ export class Revisions {
     for (const held of this.#held.values()) while (held.length > 0 && held.at(-1)!.mod > this.revision) held.pop();
   }
 
+  /** @returns the current revision */
+  compact(revision: number): number {
+    if (revision <= this.compactedAt)
+      throw new EtcdFailure("answered", "etcdserver: mvcc: required revision has been compacted");
+    this.compactedAt = revision;
+    return this.revision;
+  }
+
   /** Ends all watches, as when a member is killed. */
   cutWatches(): void {
     for (const watch of [...this.#watches]) this.#lose(watch);

@@ -46,6 +46,13 @@ export interface EtcdMemberClient {
   deletePrefix(prefix: string, timeoutMs: number): Promise<void>;
   /** Rewrites its database file. The member serves nothing meanwhile, and goes on if the caller gives up. */
   defragment(timeoutMs: number): Promise<void>;
+  /**
+   * Discards the history of all keys before this revision, on every member. Callers must check `etcd.allowCompaction`.
+   *
+   * @param physical whether the answer waits until this member has removed the old revisions from its database
+   * @returns the revision in the answer's header
+   */
+  compact(revision: number, timeoutMs: number, options?: { readonly physical?: boolean }): Promise<number>;
   /** The active alarms, as agreed by a quorum. */
   alarms(timeoutMs: number): Promise<EtcdAlarm[]>;
   /**
@@ -196,6 +203,12 @@ function memberOf(link: EtcdLink, name: string, clock: Clock): EtcdMemberClient 
     },
     async defragment(timeoutMs) {
       await link.ask(timeoutMs, (client, options) => client.maintenance.defragment(options));
+    },
+    async compact(revision, timeoutMs, { physical = false } = {}) {
+      const { header } = await link.ask(timeoutMs, (client, options) =>
+        client.kv.compact({ revision, physical }, options),
+      );
+      return Number(header.revision);
     },
     async alarms(timeoutMs) {
       const { alarms } = await link.ask(timeoutMs, (client, options) =>
