@@ -3,6 +3,8 @@ import { z } from "zod";
 import { selectSchema } from "./select.ts";
 import { duration, identifier, positiveDuration } from "./values.ts";
 
+const maxRepeats = 1_000;
+
 export const faultBase = z.strictObject({
   id: identifier.describe("Its name in the rest of the drill and in reports"),
   kind: z.string(),
@@ -23,6 +25,14 @@ export const faultBase = z.strictObject({
     .optional()
     .describe(
       "Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not recover within `recovery.timeout`, no more targets are hit. Only for faults without an undo, which `command` and `container-signal` can be too",
+    ),
+  repeat: z
+    .union([z.int().min(1).max(maxRepeats), z.strictObject({ for: positiveDuration })], {
+      error: `give a number of times from 1 to ${maxRepeats}, or a time such as { for: 5m }`,
+    })
+    .optional()
+    .describe(
+      "Injects it this many times, or with `{ for: 5m }` until that time is over. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. Faults that repeat take turns. If something does not recover within `recovery.timeout`, nothing more is hit",
     ),
   overlaps: z
     .literal(true)

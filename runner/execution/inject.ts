@@ -143,13 +143,7 @@ export class Injector {
     const all = actsOf(scenario).map(async (spec) => {
       await injectOnce(spec);
       const injection = this.#injections.find((one) => one.spec.id === spec.id);
-      if (injection?.isOpen && spec.minDuration !== undefined) await clock.sleep(spec.minDuration, signal);
-      if (spec.for === undefined) return;
-      await clock.sleep(spec.for, signal);
-      if (injection) await this.#overlaps.extend(injection, signal);
-      if (!injection || !this.#isProtecting(injection)) return this.#undo(injection);
-      noteFact(this.#input, { code: "protecting", fault: spec.id });
-      this.#overdue.add(injection);
+      await this.#undoWhenDue(spec, injection, signal);
     });
     all.push(...scenario.faults.map((spec) => injectOnce(spec).then(() => this.#overlaps.checkKills(spec, signal))));
     try {
@@ -229,6 +223,18 @@ export class Injector {
 
   async stopLooking(): Promise<void> {
     await Promise.all(this.#injections.flatMap(({ effect }) => effect?.stop() ?? []));
+  }
+
+  /** Waits for the end that the drill gives a fault, and undoes it. A fault without an end of its own stays open. */
+  async #undoWhenDue(spec: FaultSpec, injection: Injection | undefined, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#input;
+    if (injection?.isOpen && spec.minDuration !== undefined) await clock.sleep(spec.minDuration, signal);
+    if (spec.for === undefined) return;
+    await clock.sleep(spec.for, signal);
+    if (injection) await this.#overlaps.extend(injection, signal);
+    if (!injection || !this.#isProtecting(injection)) return this.#undo(injection);
+    noteFact(this.#input, { code: "protecting", fault: spec.id });
+    this.#overdue.add(injection);
   }
 
   #isProtecting(injection: Injection): boolean {
