@@ -92,6 +92,8 @@ export function violationInWords(found: Violation): string {
         `${named(found.operation)} ${conflictOf(found)}`,
         found.open > 0 && `the ${count(found.open, "operation")} on this key that got no answer can't explain it`,
       );
+    case "refused-write":
+      return `${named(found.write)} must have had no effect, but ${named(found.witness)} shows its value`;
     case "write-lost":
       return `${named(found.write)} was acknowledged, but ${named(found.read)} found ${{ nothing: "nothing, though nobody can have deleted the key", older: "an older value", other: "something else at that revision" }[found.found]}`;
     case "lease-expired":

@@ -76,6 +76,7 @@ export function costOf(history: EtcdHistory, firstFaultAt: string | null): Workl
   let fromMs = Infinity;
   let toMs = -Infinity;
   for (let item = 0; item < history.length; item += 1) {
+    if (history.parts.has(item)) continue;
     const outcome = history.outcome.data[item];
     const callMs = history.call.data[item]!;
     fromMs = Math.min(fromMs, callMs);
@@ -90,6 +91,7 @@ export function costOf(history: EtcdHistory, firstFaultAt: string | null): Workl
     } else if (outcome === outcomes.failed) counts.failed += 1;
     else counts.ambiguous += 1;
   }
+  const operations = history.length - history.parts.size;
   const forMs = history.length === 0 ? 0 : toMs - fromMs;
   const perSecond = (count: number): number => (forMs > 0 ? Math.round((count * 10_000) / forMs) / 10 : 0);
   took.sort(ascending);
@@ -99,10 +101,10 @@ export function costOf(history: EtcdHistory, firstFaultAt: string | null): Workl
   const latency =
     took.length === 0 ? null : { p50: quantile(took, 0.5)!, p99: quantile(took, 0.99)!, max: took.at(-1)! };
   return {
-    operations: history.length,
+    operations,
     ...counts,
     forMs,
-    operationsPerSecond: perSecond(history.length),
+    operationsPerSecond: perSecond(operations),
     writesPerSecond: perSecond(writes),
     latency,
     writes: aloneMs === undefined || besideMs === undefined ? null : { aloneMs, besideMs },

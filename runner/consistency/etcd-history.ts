@@ -11,8 +11,18 @@ import {
 } from "./records.ts";
 
 export const outcomes = { ok: 0, failed: 1, ambiguous: 2 } as const;
-export const kinds = ["put", "get", "range", "delete", "txn", "grant", "keepalive", "revoke"] as const;
-export const kindOf = { put: 0, get: 1, range: 2, delete: 3, txn: 4, grant: 5, keepalive: 6, revoke: 7 } as const;
+export const kinds = ["put", "get", "range", "delete", "txn", "compact", "grant", "keepalive", "revoke"] as const;
+export const kindOf = {
+  put: 0,
+  get: 1,
+  range: 2,
+  delete: 3,
+  txn: 4,
+  compact: 5,
+  grant: 6,
+  keepalive: 7,
+  revoke: 8,
+} as const;
 export const steps = { put: 0, read: 1, delete: 2 } as const;
 /** `before` is the previous state that an operation reports, such as put's previous value. */
 export const branches = { plain: 0, success: 1, failure: 2 } as const;
@@ -35,6 +45,13 @@ export class EtcdHistory {
   readonly members = new Names();
   readonly watches: WatchRecord[] = [];
   readonly hashes: HashRecord[] = [];
+  /** By row: the error of a write that failed. */
+  readonly refusals = new Map<number, string>();
+  /**
+   * The rows that are part of a transaction. Its read at an old revision is about another state than its other steps,
+   * so it gets a row of its own, with the times and the revision of the transaction.
+   */
+  readonly parts = new Set<number>();
 
   readonly client = new Ints();
   readonly member = new Ints();
@@ -184,6 +201,19 @@ export class EtcdHistory {
     if (raises && revision < 2)
       throw new BadRecord('"r" is 1; the first revision is that of the empty store, a change has a later one');
     this.raises.push(raises ? 1 : 0);
+    if (record.op === "txn" && ok) this.#oldReads(record, line);
+    if (outcome === outcomes.failed && (record.op === "txn" || record.op === "put") && record.why !== undefined)
+      this.refusals.set(this.length - 1, text(record.why, '"why"'));
+  }
+
+  #oldReads({ c, t, r, m, ...record }: Extract<OperationRecord, { op: "txn" }>, line: number): void {
+    for (const [index, step] of (record.succeeded ? record.success : (record.failure ?? [])).entries()) {
+      if (step[0] !== "range" || !step[3]) continue;
+      const rows = rowsOf(record.responses?.[index] as readonly Row[], '"responses"');
+      const [, k, end, at] = step;
+      this.parts.add(this.length);
+      this.#operation({ c, t, r: r!, ...(m !== undefined && { m }), op: "range", k, end, at, rows }, line);
+    }
   }
 
   /** @returns whether its response shows that it raised the revision */
@@ -216,6 +246,9 @@ export class EtcdHistory {
       }
       case "txn":
         return this.#transaction(record, ok);
+      case "compact":
+        whole(record.at, '"at"');
+        return false;
       case "grant":
       case "keepalive":
       case "revoke":
@@ -259,7 +292,7 @@ export class EtcdHistory {
         this.#read(step[1], undefined, kvRows(step[1], answer as Kv | null), false, branch);
         return false;
       case "range":
-        this.#read(step[1], step[2], rowsOf(answer as readonly Row[], '"responses"'), false, branch);
+        if (!step[3]) this.#read(step[1], step[2], rowsOf(answer as readonly Row[], '"responses"'), false, branch);
         return false;
       case "delete": {
         const deleted = whole(answer, '"responses", the number of deleted keys,');

@@ -70,6 +70,10 @@ export const violationSchema = oneOf("violation", "What is impossible about the 
       open: number,
     },
   ),
+  fact("refused-write", "A read or a watch showed the value of a write that etcd had refused", {
+    write: operation,
+    witness: operation,
+  }),
   fact("write-lost", "A later read found something other than an acknowledged write", {
     write: operation,
     read: operation,

@@ -81,7 +81,19 @@ interface LeaseRecord extends Asked {
   readonly lease: string;
   readonly ttl?: number;
 }
-export type OperationRecord = PutRecord | GetRecord | RangeRecord | DeleteRecord | TxnRecord | LeaseRecord;
+/** A request to discard the revisions before `at`. Others may compact too, so a history need not have them all. */
+interface CompactRecord extends Asked {
+  readonly op: "compact";
+  readonly at: number;
+}
+export type OperationRecord =
+  | PutRecord
+  | GetRecord
+  | RangeRecord
+  | DeleteRecord
+  | TxnRecord
+  | CompactRecord
+  | LeaseRecord;
 
 /**
  * A message on a watch. `watch`: the stream, the same after it is resumed. `from`: it was opened or resumed at this

@@ -3,6 +3,7 @@ import type { Budget, Counterexample, Finding, Violation } from "../facts.ts";
 import { explain } from "./explain.ts";
 import { judgeMembers } from "./hashes.ts";
 import { judgeEtcd, type Judged } from "./linearizability.ts";
+import { findRefusedWrite } from "./refused-writes.ts";
 import { judgeSerializable } from "./serializable.ts";
 import { named, shown } from "./shown.ts";
 import { judgeWatches } from "./watch.ts";
@@ -37,15 +38,20 @@ function linearizability(history: EtcdHistory, judged: Judged): Finding {
       verdict: "held",
       basis: {
         code: "linearizable",
-        operations: history.length,
+        operations: history.length - history.parts.size,
         keys: history.keyCount,
-        ordered: order.length,
+        ordered: order.length - history.parts.size,
         open: open.length,
       },
     };
   }
   if (judged.verdict === "unknown") return { check, verdict: "unknown", basis: judged.why! };
-  return { check, verdict: "broken", basis: { code: "not-linearizable" }, counterexample: explain(judged) };
+  return {
+    check,
+    verdict: "broken",
+    basis: { code: "not-linearizable" },
+    counterexample: findRefusedWrite(history) ?? explain(judged),
+  };
 }
 
 /**

@@ -78,7 +78,8 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
       about[item] = history.at.data[item]! || reached[item]!;
       sees[item] = history.raises.data[item] === 1 ? 0 : 1;
       const linearizable = history.serializable.data[item] === 0;
-      const answers = (linearizable || scope.serializable) && history.kind.data[item] !== kindOf.grant;
+      const kind = history.kind.data[item];
+      const answers = (linearizable || scope.serializable) && kind !== kindOf.grant && kind !== kindOf.compact;
       if (linearizable) inTime.push(item);
       if (answers) inOrder.push(item);
       if (linearizable !== answers || about[item] !== reached[item]) differ = true;

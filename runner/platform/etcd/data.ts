@@ -19,7 +19,7 @@ export type Compare = readonly [key: string, target: Target, relation: Relation,
 export type Step =
   | readonly ["put", key: string, value: string, lease?: string]
   | readonly ["get", key: string]
-  | readonly ["range", key: string, end: string]
+  | readonly ["range", key: string, end: string, at?: number]
   | readonly ["delete", key: string, end?: string];
 
 /** The answer to a step: a key or none, keys, the number of deleted keys; null for a put. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { findingInWords } from "../../../reports/words/findings.ts";
-import type { WatchEvent } from "../../../runner/platform/etcd/data.ts";
+import type { Row, WatchEvent } from "../../../runner/platform/etcd/data.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../runner/consistency/etcd/check.ts";
 import type { HistoryRecord, OperationRecord } from "../../../runner/consistency/records.ts";
@@ -216,6 +216,50 @@ describe("the checks of an etcd history", () => {
       { hash: "8", m: "m1", t: 95, at: 4, compact: 0 },
     ]);
     assert.match(finding.counterexample!.says, /m0 and m1 hold different data at revision 4/);
+  });
+
+  describe("a transaction that reads at an old revision", () => {
+    const asked = {
+      c: 1,
+      t: [6, 7],
+      op: "txn",
+      compare: [],
+      success: [
+        ["put", "a", "new"],
+        ["range", "a", "b", 2],
+      ],
+    } as const;
+    const answered = (row: Row): OperationRecord => ({ ...asked, succeeded: true, responses: [null, [row]], r: 5 });
+    const refused: OperationRecord = { ...asked, is: "failed", why: "required revision has been compacted" };
+    const compaction: OperationRecord = { c: 2, t: [5, 6], op: "compact", at: 3, r: 4 };
+
+    it("sees the state of that revision, and counts as one operation", () =>
+      assert.equal(
+        findings([x, y, z, answered(["a", "x", 2, 2, 1])]).get("linearizability")!.says,
+        "linearizable: 4 of 4 operations on 2 keys",
+      ));
+    it("is broken if it sees another state", () =>
+      assert.match(
+        onlyBroken("linearizability", [x, y, z, answered(["a", "y", 3, 2, 2])]).counterexample!.says,
+        /^“transaction \[get a as of revision 2 → y .* but the last change to a was “put a = x/,
+      ));
+    it("may be refused after a compaction", () =>
+      assert.equal(findings([...written, compaction, refused]).get("linearizability")!.verdict, "held"));
+    it("is the counterexample if it was refused and its write shows up", () => {
+      const read: OperationRecord = { c: 2, t: [8, 9], op: "get", k: "a", kv: ["new", 5, 2, 3], r: 5 };
+      assert.match(
+        findings([...written, compaction, refused, read]).get("linearizability")!.counterexample!.says,
+        /put a = new\], failed \(required revision has been compacted\)” .* no effect, but “get a → new/,
+      );
+    });
+    it("is the counterexample if only a watch saw that write", () => {
+      const ahead: OperationRecord = { c: 2, t: [8, 9], op: "get", k: "b", kv: ["z", 4, 4, 1], r: 5 };
+      const events = [opened("w0"), watched("w0", ofX, ofY, ofZ, ["put", "a", "new", 5, 2, 3])];
+      assert.match(
+        findings([...written, refused, ahead, ...events]).get("linearizability")!.counterexample!.says,
+        /no effect, but “event on w0: put a = new at revision 5”/,
+      );
+    });
   });
 
   describe("a lease", () => {

@@ -51,6 +51,7 @@ export class ModelEtcd {
         const { answers } = this.#change(succeeded ? asked.success : (asked.failure ?? []));
         return { succeeded, responses: answers!, r: this.revision };
       }
+      case "compact":
       case "grant":
       case "keepalive":
         return { r: this.revision };
@@ -91,7 +92,7 @@ export class ModelEtcd {
         return null;
       }
       if (step[0] === "get") return contentOf(this.#row(this.keys, step[1]));
-      if (step[0] === "range") return this.#rows(this.keys, step[1], step[2]);
+      if (step[0] === "range") return this.#rows(this.#at(step[3]), step[1], step[2]);
       const keys = this.#within(this.keys, step[1], step[2]);
       for (const key of keys) this.keys.delete(key);
       if (keys.length > 0) changed = true;
