@@ -44,6 +44,11 @@ export function pathText(path: Path): string {
     .join("");
 }
 
+/** The keys of a path that {@link pathText} wrote, as in a recorded `usedAt`. The indexes of lists stay text. */
+export function pathKeys(text: string): string[] {
+  return text.replaceAll(/\[(\d+)\]/g, ".$1").split(".");
+}
+
 interface YamlOptions {
   readonly what?: string;
   /** The text may hold secrets: no message quotes it. */

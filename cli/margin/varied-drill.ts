@@ -10,7 +10,7 @@ import { suggest } from "../../scenarios/nearest.ts";
 import { currentName } from "../../scenarios/parameters.ts";
 import type { Limits, Scenario } from "../../scenarios/schema.ts";
 import { settingTexts } from "../../scenarios/values.ts";
-import { isMapping, pathText, readYaml } from "../../scenarios/yaml-tree.ts";
+import { isMapping, pathKeys, readYaml } from "../../scenarios/yaml-tree.ts";
 import { completeSet, declaredIn, drillIn, findVariant } from "../drills/drill.ts";
 import { mask } from "../terminal/output.ts";
 
@@ -59,7 +59,8 @@ export async function variedDrill(
   if (faults.length === 0)
     throw new ExpectedError(`${source} has no faults; margin needs a drill that breaks something`);
   const path = isParameter ? ["parameters", name, "default"] : pathIn(original as Mapping, name);
-  const places = isParameter ? parameters[name]!.usedAt : [pathText(path)];
+  const places = isParameter ? parameters[name]!.usedAt.map(pathKeys) : [path.map(String)];
+  const inFaults = places.filter(([section]) => section === "faults");
 
   const secrets = secretParameters({ parameters });
   // The parameters that every drill takes have no declaration that could hold their value.
@@ -74,7 +75,7 @@ export async function variedDrill(
       drill.slos = [drill.slos, margin.slos].flat();
     }
     // The question is then how long a fault may last, so the shorter ones are meant to be ended by their undo.
-    if (places.some((place) => /^faults.*\.(for|minDuration)$/.test(place)))
+    if (inFaults.some((keys) => ["for", "minDuration"].includes(keys.at(-1)!)))
       drill.slos = (drill.slos as Mapping[]).map((slo) => ({ ...slo, outageUntilUndo: "expected" }));
     if (limits) drill.limits = limits;
     const declared = Object.entries(parameters).map(([key, one]) => [
@@ -110,14 +111,16 @@ export async function variedDrill(
   return {
     read,
     at,
-    isInFault: places.some((place) => place.startsWith("faults")),
-    loads: places.flatMap((place) => /^(?:probes|load)\.([^.]+)\.rate$/.exec(place)?.[1] ?? []),
+    isInFault: inFaults.length > 0,
+    loads: places.flatMap(([section, sender, key]) =>
+      (section === "probes" || section === "load") && key === "rate" ? sender! : [],
+    ),
   };
 }
 
 /** `faults.majority.select.pick`: an item of a list goes by its id or its index. The last key may be left to its default. */
 function pathIn(drill: Mapping, name: string): (string | number)[] {
-  const keys = name.replaceAll(/\[(\d+)\]/g, ".$1").split(".");
+  const keys = pathKeys(name);
   const wrong = (problem: string): ExpectedError => new ExpectedError(`--vary names ${name}, and ${problem}`);
   if (keys.length === 1) {
     const known = Object.keys(isMapping(drill.parameters) ? drill.parameters : {});

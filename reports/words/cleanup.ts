@@ -6,7 +6,7 @@ import type { Notice } from "../../runner/notifying/index.ts";
 import type { FoundFault, OpenFault, Stuck, SweepNote, Swept } from "../../runner/recovery/index.ts";
 import type { Undone } from "../../runner/undoing/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
-import { commandLines, stepLines } from "../../runner/core/command-lines.ts";
+import { commandLines } from "../../runner/core/command-lines.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
 
 export interface ForHuman {
@@ -25,10 +25,11 @@ export function titleOf({ run, fault, kind }: FoundFault): string {
 export function stuckInWords(stuck: Stuck): ForHuman {
   if (stuck.code === "untagged") {
     const { run, fault, host, folder, byHand } = stuck.untagged;
+    const steps = byHand.isInWords ? ` ${byHand.steps.join("; ")}` : commandLines(...byHand.steps);
     return {
       what: `fault ${fault} of run ${run}`,
       why: "what it changed carries no tags, so whether it is undone can't be seen here",
-      todo: `undo it on ${host}:${commandLines(`firedrill recover ${quoted(folder)}`)}${byHand === "" ? "" : `or by hand:${stepLines(linesOf(byHand))}; `}once it is undone:${commandLines(advice("status --break-lock", run))}`,
+      todo: `undo it on ${host}:${commandLines(`firedrill recover ${quoted(folder)}`)}${steps === "" ? "" : `or by hand:${steps}; `}once it is undone:${commandLines(advice("status --break-lock", run))}`,
     };
   }
   if (stuck.code === "not-undone")

@@ -38,11 +38,6 @@ export function singleLine(command: string): string {
   return unprintable.test(command) ? shellCommand("sh", "-c", command) : command;
 }
 
-/** Lays out a lock's `byHand`, whose format only marks a plugin's sentences by their first word. Other steps are commands. */
-export function stepLines(steps: readonly string[]): string {
-  return steps.some((step) => step.startsWith("undo ")) ? ` ${steps.join("; ")}` : commandLines(...steps);
-}
-
 /** Text, and the commands that follow it. */
 export interface MessagePart {
   readonly text: string;

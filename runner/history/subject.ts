@@ -1,11 +1,14 @@
 /** What a run drilled. A drill's name doesn't say: the same one is run for many services and zones. */
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { FaultSpec } from "../../scenarios/schema.ts";
-import { isMapping } from "../../scenarios/yaml-tree.ts";
+import { isMapping, pathKeys } from "../../scenarios/yaml-tree.ts";
 import { idInDrill, inKeyOrder, serviceKey, servicesHit, type Revision, type ServiceRef } from "../core/index.ts";
 import { maskDrillSecrets } from "../environment/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
 import { fingerprintOf } from "./baseline.ts";
+
+/** The sections of a drill that decide what is hit or asked. */
+const acting = new Set(["faults", "probes", "load", "respond"]);
 
 export interface Subject {
   /** The services that its faults aimed at. */
@@ -17,10 +20,7 @@ export interface Subject {
 export function subjectOf({ scenario, plan, responses }: JudgedRun): Subject {
   // The journals of earlier versions have header values that today's don't.
   const parameters = Object.entries(maskDrillSecrets(scenario).parameters)
-    .filter(
-      ([, { value, usedAt }]) =>
-        value !== "" && usedAt.some((place) => /^(?:faults|probes|load|respond)\b/.test(place)),
-    )
+    .filter(([, { value, usedAt }]) => value !== "" && usedAt.some((place) => acting.has(pathKeys(place)[0]!)))
     .map(([name, { value, formerly = name }]) => [formerly, String(value)] as const);
   const services = plan?.faults.flatMap(({ targets }) =>
     servicesHit(targets).map(({ service }) => serviceKey(service)),

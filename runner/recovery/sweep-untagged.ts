@@ -31,14 +31,12 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
     const record = fault ? await upgradedRecord(fault, unmarked, run, environmentOfRun) : unmarked;
     if (!planned || !fault || !(await isSeenInForce(fault, record, { id: run, drill: planned.drill }, input))) {
       // The lock's own text has the lost machine's paths.
-      const here =
+      const undo = planned && fault && undoFromRecord(fault, record);
+      const steps =
         planned &&
-        fault &&
-        undoFromRecord(fault, record)
-          ?.byHand({ environment: world.environment, run: { id: run, drill: planned.drill }, isPending: () => true })
-          .map(singleLine)
-          .join("\n");
-      forHuman.push({ code: "untagged", untagged: { ...one, byHand: here || one.byHand } });
+        undo?.byHand({ environment: world.environment, run: { id: run, drill: planned.drill }, isPending: () => true });
+      const byHand = steps?.length ? { steps: steps.map(singleLine), isInWords: !!undo?.isInWords } : one.byHand;
+      forHuman.push({ code: "untagged", untagged: { ...one, byHand } });
       continue;
     }
     const { drill, kind } = planned;

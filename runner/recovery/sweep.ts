@@ -21,6 +21,7 @@ import {
   type Kinds,
 } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
+import type { ManualUndo } from "./lock/record.ts";
 import { expiryOf } from "./marks.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
 
@@ -49,7 +50,7 @@ export type Stuck =
   | { readonly code: "still-tagged"; readonly found: FoundFault; readonly things: string[]; readonly untag: string[] }
   | {
       readonly code: "untagged";
-      readonly untagged: Readonly<Record<"run" | "fault" | "host" | "folder" | "byHand", string>>;
+      readonly untagged: Readonly<Record<"run" | "fault" | "host" | "folder", string> & { byHand: ManualUndo }>;
     }
   | { readonly code: "not-searched"; readonly what: string; readonly why: string }
   | (Unswept & Readonly<Record<"thing" | "run" | "fault" | "untag", string>>);

@@ -77,12 +77,22 @@ export type LockRecord = Readonly<z.output<typeof lockRecord>>;
 
 export type UntaggedFault = Readonly<z.output<typeof untaggedFault>>;
 
+/** How to undo a fault by hand: commands to paste, or a plugin's sentences. */
+export interface ManualUndo {
+  readonly steps: readonly string[];
+  readonly isInWords: boolean;
+}
+
+/** A lock has one step on each line, and only marks a plugin's sentences by their first word. */
+function parseManualUndo(text: string): ManualUndo {
+  const steps = text === "" ? [] : text.split("\n");
+  return { steps, isInWords: steps.some((step) => step.startsWith("undo ")) };
+}
+
 /** Untagged faults that dead runs may have left, including runs whose lock was taken over. */
-export function untaggedBy(
-  held: LockRecord,
-): (UntaggedFault & Pick<LockRecord, "run" | "host" | "folder" | "renewed">)[] {
+export function untaggedBy(held: LockRecord) {
   return withDisplaced(held).flatMap(({ run, host, folder, renewed, untagged = [] }) =>
-    untagged.map((one) => ({ ...one, run, host, folder, renewed })),
+    untagged.map((one) => ({ ...one, byHand: parseManualUndo(one.byHand), run, host, folder, renewed })),
   );
 }
 
