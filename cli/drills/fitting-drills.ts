@@ -22,6 +22,8 @@ export type FittingDrill = {
   | {
       readonly fits?: never;
       readonly reason: string;
+      /** The reason, without the fault or probe that it is about. It is not part of the JSON output. */
+      readonly problem: string;
       /** The commands that would let it hit its targets, if nothing else is in the way. */
       readonly allow?: readonly string[];
       /** The parameters without which it can't be planned. The platform has every part that it needs. */
@@ -69,12 +71,13 @@ export async function fittingDrills(environment: Environment, known?: Kinds): Pr
       input,
       variantsOf,
     );
-    return fits.map(({ scenario, reason, allow }) => {
+    return fits.map(({ scenario, reason, problem, allow }) => {
       const set = sets.get(scenario) ?? [];
       const drill = { name: scenario.name, title: scenario.title, tags: scenario.tags, ...(set.length > 0 && { set }) };
       if (reason === undefined) return { ...drill, fits: true };
       const missing = unset.get(scenario) ?? [];
-      return { ...drill, reason, ...(allow && { allow }), ...(missing.length > 0 && { missingParameters: missing }) };
+      const why = { reason, problem: problem ?? reason };
+      return { ...drill, ...why, ...(allow && { allow }), ...(missing.length > 0 && { missingParameters: missing }) };
     });
   });
 }

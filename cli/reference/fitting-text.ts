@@ -40,7 +40,7 @@ export function fittingText(
   const allowable = others.filter(({ allow }) => allow?.length);
   const unset = others.filter((one) => one.missingParameters);
   const unfit = others.filter((one) => !allowable.includes(one) && !unset.includes(one));
-  const rows = [...Map.groupBy(unfit, ({ reason }) => gistOf(reason))]
+  const rows = [...Map.groupBy(unfit, ({ problem }) => gistOf(problem))]
     .sort(([, a], [, b]) => a.length - b.length)
     .map(([reason, some]) => [
       listed(
@@ -66,9 +66,9 @@ export function fittingText(
     .join("\n");
 }
 
-/** Without the fault's name, lists of pods and the remedy, and only the first of several missing parts. */
-function gistOf(reason: string): string {
-  const gist = reason.replace(/^(?:fault|probe) [\w-]+: /, "").split(/; |\n|, (?=no )/)[0]!;
+/** Shortens a problem for a table cell: no lists of pods, no remedy, and only the first of several missing parts. */
+function gistOf(problem: string): string {
+  const gist = problem.split(/; |\n|, (?=no )/)[0]!;
   return gist
     .replace(/^fault [\w-]+ (?=would)/, "")
     .replace(/(, pod \S+ in [\w-]+)+( and \d+ more)?/, " and more pods");

@@ -109,7 +109,7 @@ async function listFitting(
     ),
   );
   const words = platform.env === usualEnvironmentFile ? [] : platformWords(platform);
-  if (json) printJson(all);
+  if (json) printJson(all.map((drill) => ({ ...drill, problem: undefined })));
   else
     process.stdout.write(
       visibleLines(fittingText(all, chosen.environment.name, words, terminalColumns(process.stdout))),

@@ -29,7 +29,7 @@ export async function* zoneRuns(input: ZoneRuns): AsyncGenerator<LoadedDrill> {
         return void cells.zones.fail(zone, error.message);
       },
     );
-    if (run) cells.zones.begin(zone, run.leftOut);
+    if (run) cells.zones.begin(zone, run.leftOut, run.drill?.owners);
     if (!run?.drill) continue;
     const path = join(folder, `zone-outage-${encodeURIComponent(zone)}.yaml`);
     const { drill, set } = withSecretsAsParameters(parse(run.drill.text) as object);

@@ -19,9 +19,22 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 export class ExpectedError extends Error {
   override readonly name: string = "ExpectedError";
   readonly exitCode: ExitCode;
-  constructor(message: string, exitCode: ExitCode = exitCodes.badInput, options?: ErrorOptions) {
-    super(message, options);
+  readonly subject: Subject | undefined;
+  /** The message without the subject. */
+  readonly detail: string;
+  constructor(reason: string, exitCode: ExitCode = exitCodes.badInput, options?: ErrorOptions & About) {
+    super(refusalText({ subject: options?.subject, message: reason }), options);
     this.exitCode = exitCode;
+    this.subject = options?.subject;
+    this.detail = reason;
+  }
+
+  static ofFault(id: string, reason: string, exitCode?: ExitCode, options?: ErrorOptions): ExpectedError {
+    return new this(reason, exitCode, { ...options, subject: { kind: "fault", id } });
+  }
+
+  static ofProbe(id: string, reason: string, exitCode?: ExitCode, options?: ErrorOptions): ExpectedError {
+    return new this(reason, exitCode, { ...options, subject: { kind: "probe", id } });
   }
 }
 
@@ -47,8 +60,12 @@ export interface Subject {
   readonly id: string;
 }
 
+interface About {
+  readonly subject?: Subject | undefined;
+}
+
 /** One reason why a drill must not run. */
-export interface Refusal {
+export interface Refusal extends About {
   /**
    * - `environment`: protection, identity, permissions, approval or hours, whatever the targets are.
    * - `target`: what the faults would hit, or for how long.
@@ -57,7 +74,6 @@ export interface Refusal {
    * - `other-run`: a hold, or a fault that another run has in force.
    */
   readonly code: "environment" | "target" | "objection" | "probe" | "other-run" | "other";
-  readonly subject?: Subject;
   /** The reason and its remedy, without the subject. */
   readonly message: string;
 }
@@ -66,13 +82,14 @@ export function asRefusals(code: Refusal["code"], messages: readonly string[], s
   return messages.map((message) => ({ code, ...(subject && { subject }), message }));
 }
 
-export function refusalText({ subject, message }: Refusal): string {
+export function refusalText({ subject, message }: Omit<Refusal, "code">): string {
   return subject ? `${subject.kind} ${subject.id}: ${message}` : message;
 }
 
-/** Faults and probes word their own errors, and most begin with their subject. This is the only place that parses it. */
-export function withoutSubject(message: string, { kind, id }: Subject): string {
-  return message.replace(`${kind} ${id}: `, "");
+/** The first reason of an error, for a text that already names this subject. Any other subject is still named. */
+export function reasonAbout({ kind, id }: Subject, error: ExpectedError): string {
+  const first = error instanceof Refused ? error.refusals[0]! : { subject: error.subject, message: error.detail };
+  return first.subject?.kind === kind && first.subject.id === id ? first.message : refusalText(first);
 }
 
 /** The guard said no. Nothing was touched. */

@@ -83,13 +83,14 @@ export {
   messageOf,
   mostSevere,
   NothingSelected,
+  reasonAbout,
   reasonsOf,
   refusalText,
   Refused,
-  withoutSubject,
   type ExitCode,
   type Grantor,
   type Refusal,
+  type Subject,
 } from "./errors.ts";
 export {
   dataVolumes,
@@ -187,6 +188,8 @@ export {
   parseNamespacedName,
   parseRef,
   parseWorkloadId,
+  podOfStream,
+  podStreamName,
   type WorkloadRef,
 } from "./workload-ref.ts";
 export { formatStepId, idInDrill, parseFaultId, type FaultRef, type FaultStep } from "./fault-step.ts";

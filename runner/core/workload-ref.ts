@@ -43,6 +43,11 @@ export function parseNamespacedName(text: string): { readonly namespace: string;
   return { namespace, name };
 }
 
+/** The name of a probe's stream for one pod. The journal identifies the pod by this name only. */
+export const podStreamName = (probe: string, pod: string): string => `${probe}/${pod}`;
+
+export const podOfStream = (stream: string): string => splitAtSlash(stream)[1];
+
 /** The first part is empty if the text has no slash. */
 function splitAtSlash(text: string): [string, string] {
   const slash = text.indexOf("/");

@@ -7,7 +7,7 @@ import type { ConfigSnapshot } from "../../scenarios/config-snapshot.ts";
 import { FileRefused, readWhole } from "../../scenarios/read-file.ts";
 import { selectSchema } from "../../scenarios/select.ts";
 import { identifier, positiveDuration } from "../../scenarios/values.ts";
-import { ExpectedError, hashOf } from "../core/index.ts";
+import { ExpectedError, hashOf, type Subject } from "../core/index.ts";
 import { keys } from "./keys.ts";
 
 /** Placeholders for what a drill selects. Inside a longer argument they could be run as shell code. */
@@ -141,14 +141,13 @@ export const commandsSchema = z.record(
 export type CommandSettings = z.output<typeof commandsSchema>[string];
 
 /**
- * @param user such as `fault power`, for the error
+ * @param subject the part of the drill that needs the command, which the error names
  * @throws ExpectedError if the environment has no such command
  */
-export function commandNamed(user: string, name: string, { commands = {} }: WithCommands): CommandSettings {
+export function commandNamed(subject: Subject, name: string, { commands = {} }: WithCommands): CommandSettings {
   if (Object.hasOwn(commands, name)) return commands[name]!;
-  throw new ExpectedError(
-    `${user}: the environment file has no command ${name}; it has ${Object.keys(commands).join(", ") || "none"} (commands)`,
-  );
+  const reason = `the environment file has no command ${name}; it has ${Object.keys(commands).join(", ") || "none"} (commands)`;
+  throw new ExpectedError(reason, undefined, { subject });
 }
 
 /**
@@ -156,18 +155,12 @@ export function commandNamed(user: string, name: string, { commands = {} }: With
  *
  * @throws ExpectedError unless it is defined for that use: as anything else, a fault would escape its limits and undo
  */
-export function commandFor(
-  use: NonNullable<CommandSettings["use"]>,
-  id: string,
-  name: string,
-  environment: WithCommands,
-): CommandSettings {
-  const command = commandNamed(`${use} ${id}`, name, environment);
+export function commandFor(use: Subject["kind"], id: string, name: string, environment: WithCommands): CommandSettings {
+  const command = commandNamed({ kind: use, id }, name, environment);
   const { use: defined = "fault" } = command;
   if (defined === use) return command;
-  throw new ExpectedError(
-    `${use} ${id}: command ${name} is ${defined.startsWith("etcd-") ? "for" : "a"} ${defined}; a ${use} can only run a command that has use: ${use} in the environment file`,
-  );
+  const reason = `command ${name} is ${defined.startsWith("etcd-") ? "for" : "a"} ${defined}; a ${use} can only run a command that has use: ${use} in the environment file`;
+  throw new ExpectedError(reason, undefined, { subject: { kind: use, id } });
 }
 
 /** Whether a command hits what a drill selects. */

@@ -7,7 +7,7 @@ import {
   observersOf,
   timedOut,
   withDeadline,
-  withoutSubject,
+  ExpectedError,
   type Answer,
   type Clock,
   type Inventory,
@@ -174,8 +174,9 @@ async function checkOnce(
   } catch (error) {
     // It may still open later.
     opening.then(close).catch(ignore);
-    const why = error instanceof DeadlineExceeded ? timedOut(maxWaitMs) : messageOf(error);
-    return [{ stream: name, value: "unknown", why: withoutSubject(why, { kind: "probe", id: name }) }];
+    const isOwn = error instanceof ExpectedError && error.subject?.kind === "probe" && error.subject.id === name;
+    const why = error instanceof DeadlineExceeded ? timedOut(maxWaitMs) : isOwn ? error.detail : messageOf(error);
+    return [{ stream: name, value: "unknown", why }];
   }
   const requests = (probe.requests ?? []).map((one): ProbeStream => ({
     name: one.name,

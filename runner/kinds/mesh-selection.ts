@@ -30,10 +30,10 @@ export interface ControlPlane {
  * @throws ExpectedError if the pods are in no mesh, or `select.mesh` names another part
  */
 export function pickProxies(spec: Spec, context: PlanContext): Proxies {
-  if (spec.select?.mesh !== "proxy")
-    throw new ExpectedError(
-      `fault ${spec.id}: select.mesh is ${spec.select?.mesh}, but ${spec.kind} only takes proxy; use deployment-scale or rollout-restart on a control plane`,
-    );
+  if (spec.select?.mesh !== "proxy") {
+    const reason = `select.mesh is ${spec.select?.mesh}, but ${spec.kind} only takes proxy; use deployment-scale or rollout-restart on a control plane`;
+    throw ExpectedError.ofFault(spec.id, reason);
+  }
   const cluster = clusterOf(context.inventory, spec.id);
   const meshed = meshedPods(spec, context);
   const pickAmong = (pods: readonly Pod[]): Pod[] =>
@@ -62,24 +62,24 @@ export function pickProxies(spec: Spec, context: PlanContext): Proxies {
 /** @throws ExpectedError if the pods are in no mesh, or it has no such part */
 export function pickControlPlane(spec: Spec, context: Pick<PlanContext, "inventory">): ControlPlane {
   const part = spec.select!.mesh!;
-  if (part === "proxy")
-    throw new ExpectedError(
-      `fault ${spec.id}: select.mesh is proxy, but ${spec.kind} takes a part of the control plane; use container-signal on a proxy`,
-    );
+  if (part === "proxy") {
+    const reason = `select.mesh is proxy, but ${spec.kind} takes a part of the control plane; use container-signal on a proxy`;
+    throw ExpectedError.ofFault(spec.id, reason);
+  }
   const cluster = clusterOf(context.inventory, spec.id);
   const selected = meshedPods(spec, context);
   const mesh = meshOf(selected, spec, cluster);
   const { title } = meshFacts[mesh.kind];
-  if (part === "injector" && mesh.nodeProxy)
-    throw new NothingSelected(
-      `fault ${spec.id}: ${ownersOf(selected)} is in ${title}, which has no injector: its proxy runs on the node`,
-    );
+  if (part === "injector" && mesh.nodeProxy) {
+    const reason = `${ownersOf(selected)} is in ${title}, which has no injector: its proxy runs on the node`;
+    throw NothingSelected.ofFault(spec.id, reason);
+  }
   const asked = part === "control-plane" ? [mesh.discovery, mesh.identity, mesh.injector] : [mesh[part]];
   const parts = [...new Set(asked)].filter((one) => one !== undefined);
-  if (parts.length === 0)
-    throw new NothingSelected(
-      `fault ${spec.id}: ${title} in ${mesh.namespace} has no Deployment for ${part} in this cluster`,
-    );
+  if (parts.length === 0) {
+    const reason = `${title} in ${mesh.namespace} has no Deployment for ${part} in this cluster`;
+    throw NothingSelected.ofFault(spec.id, reason);
+  }
   // One istiod serves sidecars and ztunnels alike.
   const sharing = meshesOf(cluster.workloads).filter(({ discovery }) => discovery === mesh.discovery);
   const served = cluster.pods.filter(
@@ -100,11 +100,11 @@ function meshedPods(spec: Spec, { inventory }: Pick<PlanContext, "inventory">): 
   const meshed = matching.filter(({ mesh }) => mesh);
   const titles = [...new Set(meshed.map(({ mesh }) => meshFacts[mesh!.kind].title))];
   if (titles.length === 1) return meshed;
-  throw new NothingSelected(
+  const reason =
     titles.length === 0
-      ? `fault ${spec.id}: no pod of ${ownersOf(matching)} is in a mesh (Linkerd 2 or Istio)`
-      : `fault ${spec.id}: the pods of ${ownersOf(meshed)} are in ${titles.join(" and ")}; select those of one mesh`,
-  );
+      ? `no pod of ${ownersOf(matching)} is in a mesh (Linkerd 2 or Istio)`
+      : `the pods of ${ownersOf(meshed)} are in ${titles.join(" and ")}; select those of one mesh`;
+  throw NothingSelected.ofFault(spec.id, reason);
 }
 
 /** Hitting another control plane than the pods' own would prove nothing, so there must be no doubt. */
@@ -119,8 +119,9 @@ function meshOf(pods: readonly Pod[], { id }: Spec, cluster: Cluster): Mesh {
   const { kind, proxy } = pods[0]!.mesh!;
   const part = proxy === undefined ? "ztunnel" : "control plane";
   const places = found.map(({ namespace, revision }) => (revision ? `${revision} in ${namespace}` : namespace));
-  throw new NothingSelected(
-    `fault ${id}: ${ownersOf(pods)} is in ${meshFacts[kind].title}, but ${
+  throw NothingSelected.ofFault(
+    id,
+    `${ownersOf(pods)} is in ${meshFacts[kind].title}, but ${
       found.length === 0
         ? `its ${part} wasn't found; it has to run in this cluster, and these credentials have to list pods and workloads in all namespaces`
         : `more than one ${part} may serve it (${places.join(", ")}); select the right one by its namespace and owner, without select.mesh`

@@ -79,9 +79,8 @@ export function selectsPods({ namespace, labels, owner }: Select): boolean {
 /** @throws ExpectedError when the environment file has no Kubernetes */
 export function clusterOf({ kubernetes }: Inventory, faultId: string): Cluster {
   if (kubernetes) return kubernetes;
-  throw new NothingSelected(
-    `fault ${faultId}: the environment file has no kubernetes section; add one with kubeconfig and context`,
-  );
+  const reason = "the environment file has no kubernetes section; add one with kubeconfig and context";
+  throw NothingSelected.ofFault(faultId, reason);
 }
 
 /** @throws ExpectedError when a fault has too few targets; names a terminating or missing namespace as the reason */
@@ -95,14 +94,14 @@ export function requireOnCluster<T>(
   const asked = select?.namespace;
   if (found.length === 0 && asked !== undefined && kubernetes) {
     const namespace = kubernetes.namespaces.find(({ name }) => name === asked);
-    if (!namespace)
-      throw new NothingSelected(
-        `fault ${id}: there is no namespace ${asked}; there are ${kubernetes.namespaces.map(({ name }) => name).join(", ")}`,
-      );
-    if (namespace.terminating)
-      throw new ExpectedError(
-        `fault ${id}: namespace ${asked} is terminating: no ${what} in it can be hit, and nothing would recover`,
-      );
+    if (!namespace) {
+      const reason = `there is no namespace ${asked}; there are ${kubernetes.namespaces.map(({ name }) => name).join(", ")}`;
+      throw NothingSelected.ofFault(id, reason);
+    }
+    if (namespace.terminating) {
+      const reason = `namespace ${asked} is terminating: no ${what} in it can be hit, and nothing would recover`;
+      throw ExpectedError.ofFault(id, reason);
+    }
   }
   const all = (among === "pods" ? kubernetes?.pods.filter((pod) => !isOwnPod(pod)) : kubernetes?.workloads) ?? [];
   const near = all.filter(({ namespace }) => namespace === asked);

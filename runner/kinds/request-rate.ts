@@ -6,7 +6,6 @@ import { ExpectedError } from "../core/index.ts";
  */
 export function requireRequests(probe: string, perSecond: number, everyMs: number, each = ""): void {
   if (perSecond * everyMs >= 1_000) return;
-  throw new ExpectedError(
-    `probe ${probe}: every is ${everyMs}ms, and ${Number(perSecond.toPrecision(3))}/s${each} is less than one request per window; set every to ${Math.ceil(1_000 / perSecond)}ms or more, or raise the rate`,
-  );
+  const reason = `every is ${everyMs}ms, and ${Number(perSecond.toPrecision(3))}/s${each} is less than one request per window; set every to ${Math.ceil(1_000 / perSecond)}ms or more, or raise the rate`;
+  throw ExpectedError.ofProbe(probe, reason);
 }

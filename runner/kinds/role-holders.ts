@@ -9,6 +9,8 @@ import {
   type Instance,
   type Inventory,
   type Pod,
+  type Refusal,
+  type Subject,
   type Target,
 } from "../core/index.ts";
 import { lookupOf, type Environment, type RoleLookup } from "../environment/index.ts";
@@ -29,18 +31,29 @@ export function lookupTimeoutMs({ timeout, broker }: RoleLookup): number {
 /** A role has no holder, or may have several. */
 export class NoSingleHolder extends Refused {}
 
-/**
- * @param who `fault cut`
- * @throws NothingSelected if the environment doesn't say how to look it up
- */
-export function requireLookup(who: string, role: string, environment: Environment): RoleLookup {
+/** The part of the drill that needs a role, or the words that introduce a problem with it. */
+type Asker = Subject | string;
+
+function problemOf(who: Asker, message: string): Refusal {
+  if (typeof who === "string") return { code: "other", message: `${who}: ${message}` };
+  return { code: "other", subject: who, message };
+}
+
+function nothingSelected(who: Asker, reason: string): NothingSelected {
+  const { subject, message } = problemOf(who, reason);
+  return new NothingSelected(message, undefined, { subject });
+}
+
+/** @throws NothingSelected if the environment doesn't say how to look it up */
+export function requireLookup(who: Asker, role: string, environment: Environment): RoleLookup {
   const lookup = lookupOf(role, environment);
   if (lookup) return lookup;
   const known = Object.keys(environment.roleLookups ?? {});
-  throw new NothingSelected(
+  throw nothingSelected(
+    who,
     known.length > 0
-      ? `${who}: the environment file has no role ${role} under roleLookups; ${suggest(role, known, "roles")}`
-      : `${who}: the environment file has no roleLookups section; say there how to find who holds the role ${role}`,
+      ? `the environment file has no role ${role} under roleLookups; ${suggest(role, known, "roles")}`
+      : `the environment file has no roleLookups section; say there how to find who holds the role ${role}`,
   );
 }
 
@@ -159,16 +172,18 @@ export async function requireHealthy(
  * @throws NoSingleHolder with each candidate's answer; NothingSelected if there are no candidates
  */
 export async function findHolder(
-  who: string,
+  who: Asker,
   role: string,
   candidates: readonly Candidate[],
   { world, clock, signal, hit = [] }: HolderContext,
 ): Promise<{ holder: Candidate; others: Candidate[]; port?: number | undefined }> {
   const lookup = requireLookup(who, role, world.environment);
-  const among = `${who}: roleLookups.${role}.among ${describeSelect(lookup.among)} matches`;
-  if (candidates.length === 0) throw new NothingSelected(`${among} no ${lookup.among.namespace ? "pod" : "machine"}`);
+  const among = `roleLookups.${role}.among ${describeSelect(lookup.among)} matches`;
+  if (candidates.length === 0) throw nothingSelected(who, `${among} no ${lookup.among.namespace ? "pod" : "machine"}`);
   if (candidates.length > maxCandidates && !lookup.label && !lookup.broker)
-    throw new Refused([`${among} ${candidates.length} candidates, and at most ${maxCandidates} are asked; narrow it`]);
+    throw new Refused([
+      problemOf(who, `${among} ${candidates.length} candidates, and at most ${maxCandidates} are asked; narrow it`),
+    ]);
   for (let attempt = 1; ; attempt += 1) {
     const answers = await askAll("role", lookup, candidates, { world, signal });
     const saying = (holds?: boolean): Candidate[] =>
@@ -181,22 +196,19 @@ export async function findHolder(
     }
     if (holders.length > 1 || attempt === retry.attempts || lookup.label || !clock) {
       // All brokers have the same answer, which says what is wrong.
-      if (lookup.broker && holders.length === 0)
-        throw new NoSingleHolder([
-          `${who}: the ${role} was not found among ${listed(
-            answers.map((one) => candidateName(one, answers)),
-            5,
-          )}: ${[...new Set(answers.map(({ says }) => says))].join("; ")} (roleLookups.${role} in the environment file)`,
-        ]);
+      if (lookup.broker && holders.length === 0) {
+        const names = answers.map((one) => candidateName(one, answers));
+        const reason = `the ${role} was not found among ${listed(names, 5)}: ${[...new Set(answers.map(({ says }) => says))].join("; ")} (roleLookups.${role} in the environment file)`;
+        throw new NoSingleHolder([problemOf(who, reason)]);
+      }
       const problem =
         holders.length > 1
           ? `${holders.length} candidates hold the role ${role}`
           : holders.length === 0
             ? `no candidate says that it holds the role ${role}`
             : `a candidate that can't be asked may hold the role ${role} too`;
-      throw new NoSingleHolder([
-        `${who}: ${problem}: ${describeAnswers(answers)}; check the service, and roleLookups.${role} in the environment file`,
-      ]);
+      const reason = `${problem}: ${describeAnswers(answers)}; check the service, and roleLookups.${role} in the environment file`;
+      throw new NoSingleHolder([problemOf(who, reason)]);
     }
     await clock.sleep(retry.pauseMs, signal);
   }

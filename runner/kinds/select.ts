@@ -150,15 +150,12 @@ export function requireTargets<T>(
 ): void {
   const asked = describeSelect(select);
   if (found.length === 0) {
-    throw new NothingSelected(
-      `fault ${faultId}: select ${asked} matches no ${what}${there ? `; ${whatIsThere(select, there)}` : ""}`,
-    );
+    const reason = `select ${asked} matches no ${what}${there ? `; ${whatIsThere(select, there)}` : ""}`;
+    throw NothingSelected.ofFault(faultId, reason);
   }
   const wanted = select?.pick;
   if (typeof wanted === "number" && found.length < wanted) {
-    throw new ExpectedError(
-      `fault ${faultId}: select ${asked} asks for ${wanted} but matches only ${found.length} ${what}`,
-    );
+    throw ExpectedError.ofFault(faultId, `select ${asked} asks for ${wanted} but matches only ${found.length} ${what}`);
   }
 }
 

@@ -48,7 +48,7 @@ export function ownTargets({
       .sort((a, b) => byName(a, b) || (a.id < b.id ? -1 : 1));
     for (const [id, same] of Map.groupBy(all, (one) => one.id))
       if (same.length > 1)
-        throw new ExpectedError(`fault ${spec.id}: ${spec.kind} lists ${id} twice; give each target its own id`);
+        throw ExpectedError.ofFault(spec.id, `${spec.kind} lists ${id} twice; give each target its own id`);
     const zones = Map.groupBy(all, ({ zone }) => zone);
     const asTarget = ({ name, id, labels, zone }: FaultTarget): Target => ({
       kind: "external",

@@ -34,12 +34,12 @@ export async function chooseZones(input: ZonesInput, chosen: Plan["zones"] = {})
   const zones = { ...chosen };
   const faults = scenario.faults
     .toSorted((a, b) => Number(!!a.optional) - Number(!!b.optional))
-    .map((spec) => ({ user: `fault ${spec.id}`, select: spec.select }));
+    .map((spec) => ({ subject: { kind: "fault", id: spec.id } as const, select: spec.select }));
   const probes = Object.entries(scenario.probes).map(([name, spec]) => ({
-    user: `probe ${name}`,
+    subject: { kind: "probe", id: name } as const,
     select: spec.select,
   }));
-  for (const { user, select } of [...faults, ...probes]) {
+  for (const { subject, select } of [...faults, ...probes]) {
     const { zone, notZone, ...rest } = select ?? {};
     for (const choice of [zone, notZone]) {
       if (typeof choice !== "object" || zones[choice.any] !== undefined) continue;
@@ -52,14 +52,13 @@ export async function chooseZones(input: ZonesInput, chosen: Plan["zones"] = {})
         elsewhere.length > 0 ? elsewhere : candidates,
         1,
       );
-      if (drawn === undefined && zonesWith(rest, inventory).length > 0)
-        throw new NothingSelected(
-          `${user}: nothing that matches ${describeSelect(rest)} has a zone; machines get theirs in the environment file, nodes from the label topology.kubernetes.io/zone`,
-        );
-      if (drawn === undefined)
-        throw new NothingSelected(
-          `${user}: no zone has anything that matches ${describeSelect(rest)}; ${whatIsThere(rest, inventory)}${scopeHint(inventory)}`,
-        );
+      if (drawn === undefined) {
+        const reason =
+          zonesWith(rest, inventory).length > 0
+            ? `nothing that matches ${describeSelect(rest)} has a zone; machines get theirs in the environment file, nodes from the label topology.kubernetes.io/zone`
+            : `no zone has anything that matches ${describeSelect(rest)}; ${whatIsThere(rest, inventory)}${scopeHint(inventory)}`;
+        throw new NothingSelected(reason, undefined, { subject });
+      }
       zones[choice.any] = drawn;
     }
   }

@@ -1,11 +1,12 @@
 import type { Scenario } from "../../scenarios/schema.ts";
-import { forEachConcurrently, messageOf, refusalText, type Clock, type Inventory, type Plan } from "../core/index.ts";
+import { ExpectedError, forEachConcurrently, messageOf, refusalText } from "../core/index.ts";
+import type { Clock, Inventory, Plan, Refusal } from "../core/index.ts";
 import type { Environment, EnvironmentPart } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Identity, World } from "../platform/index.ts";
 import { longestDrillMs } from "./calendar.ts";
 import { demandsOf, etcdDemandsOf } from "./traffic.ts";
-import { refusalsFor } from "./guard.ts";
+import { guardRefusals } from "./guard.ts";
 import { absentParts, rightsOf } from "./permissions.ts";
 import { preflightProbes } from "./preflight.ts";
 import { planDrill } from "./resolve-probes.ts";
@@ -16,6 +17,8 @@ export interface Fit {
   readonly scenario: Scenario;
   /** Why not; undefined when it can. */
   readonly reason: string | undefined;
+  /** The reason, without the fault or probe that it is about. */
+  readonly problem?: string;
   /** The commands that would opt its targets in, if nothing else is in the way. */
   readonly allow?: readonly string[];
 }
@@ -70,19 +73,19 @@ export async function fitsOf(
   };
   const ranked = scenarios.toSorted((a, b) => compare(rank(a), rank(b)));
   return ranked.map((scenario) => {
-    const { variant = scenario, reason, allow } = found.get(scenario)!;
-    return { scenario: variant, reason, ...(allow && { allow }) };
+    const { variant = scenario, reason, problem = reason, allow } = found.get(scenario)!;
+    return { scenario: variant, reason, ...(problem !== undefined && { problem }), ...(allow && { allow }) };
   });
 }
 
 /** The plan of a drill that fits, or would if it were allowed to hit its targets. */
-interface Planned extends Partial<Pick<Fit, "reason" | "allow">> {
+interface Planned extends Partial<Pick<Fit, "reason" | "problem" | "allow">> {
   readonly plan?: Plan;
   readonly variant?: Scenario;
 }
 
 function unfit(error: unknown): Planned {
-  return { reason: messageOf(error) };
+  return { reason: messageOf(error), ...(error instanceof ExpectedError && { problem: error.detail }) };
 }
 
 /** The first variant that fits; else the first that only lacks an opt-in; else the first. */
@@ -119,13 +122,13 @@ async function planned(
     seed,
   };
   const { scenario, plan, refusals: ofProbes } = await planDrill({ ...input, clock, isHurried: true });
-  if (ofProbes.length > 0) return { reason: refusalText(ofProbes[0]!) };
+  if (ofProbes.length > 0) return { reason: refusalText(ofProbes[0]!), problem: ofProbes[0]!.message };
   await preflightProbes({ scenario, world, kinds, clock }, plan, inventory);
   // Who may run it, and when, has nothing to do with whether it fits the platform.
   const { requireApproval: _approval, windows: _windows, blackouts: _blackouts, ...always } = environment;
   /** Limits built here have no source file, so refusals don't name one. */
-  const refusals = (own: Scenario["limits"], its: Environment["limits"], file = always): string[] =>
-    refusalsFor({
+  const refusals = (own: Scenario["limits"], its: Environment["limits"], file = always): Refusal[] =>
+    guardRefusals({
       scenario: { ...scenario, limits: own },
       environment: { ...file, limits: its, protected: false },
       inventory,
@@ -141,16 +144,17 @@ async function planned(
     });
   // A refusal that no limit could lift is more informative than an exceeded limit.
   const { quorumLoss, podsOfWorkload, podsOfOtherWorkloads, namespaces = [], bystanders = [] } = scenario.limits;
-  const [reason] = [
+  const [refusal] = [
     ...refusals({ quorumLoss, podsOfWorkload, podsOfOtherWorkloads, namespaces, bystanders }, {}),
     ...refusals({ ...scenario.limits }, { ...environment.limits }),
   ];
-  if (reason === undefined) return { plan };
+  if (!refusal) return { plan };
   const isAllowable =
     environment.optIn !== undefined &&
     refusals({ ...scenario.limits }, { ...environment.limits }, { ...always, optIn: undefined }).length === 0;
   return {
-    reason,
+    reason: refusalText(refusal),
+    problem: refusal.message,
     ...(isAllowable && {
       plan,
       allow: plan.faults.flatMap((fault) => optInCommandsFor(fault, environment, inventory)),

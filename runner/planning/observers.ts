@@ -109,18 +109,18 @@ function nodesHit(faults: Plan["faults"], { kubernetes }: Inventory): string[] {
 function zonesOf(place: "each-zone" | { zone: string }, probe: string, { kubernetes }: Inventory): string[] {
   // The guard says that the environment lacks Kubernetes.
   if (!kubernetes) return [];
-  if (kubernetes.namespaced)
-    throw new NothingSelected(
-      `probe ${probe}: zones are unknown without the right to read nodes; give observers: { pods: 3 } instead`,
-    );
+  if (kubernetes.namespaced) {
+    const reason = "zones are unknown without the right to read nodes; give observers: { pods: 3 } instead";
+    throw NothingSelected.ofProbe(probe, reason);
+  }
   const zones = [...new Set(kubernetes.nodes.map(({ zone }) => zone))].filter((zone) => zone !== "").sort();
-  if (zones.length === 0)
-    throw new NothingSelected(
-      `probe ${probe}: no node has the label topology.kubernetes.io/zone; give observers: { pods: 3 } instead`,
-    );
+  if (zones.length === 0) {
+    const reason = "no node has the label topology.kubernetes.io/zone; give observers: { pods: 3 } instead";
+    throw NothingSelected.ofProbe(probe, reason);
+  }
   if (place === "each-zone") return zones;
   if (zones.includes(place.zone)) return [place.zone];
-  throw new NothingSelected(`probe ${probe}: no node is in zone ${place.zone}; there are nodes in ${listed(zones)}`);
+  throw NothingSelected.ofProbe(probe, `no node is in zone ${place.zone}; there are nodes in ${listed(zones)}`);
 }
 
 function machinesOf(
@@ -132,10 +132,10 @@ function machinesOf(
   const { instances } = machinesIn(inventory);
   const rng = seeded(seedFor(seed, `observers ${describeSelect(select)}`));
   const found = pickFrom(matchInstances({ instances }, select), select.pick ?? "all", rng);
-  if (found.length === 0)
-    throw new NothingSelected(
-      `probe ${probe}: observers ${describeSelect(select)} matches no machine; ${whatIsThere(select, inventory)}`,
-    );
+  if (found.length === 0) {
+    const reason = `observers ${describeSelect(select)} matches no machine; ${whatIsThere(select, inventory)}`;
+    throw NothingSelected.ofProbe(probe, reason);
+  }
   return found.map(({ id, name, address, zone }) => {
     // The machines of a group share their name.
     const isShared = instances.some((other) => other.id !== id && shortName(other.name) === shortName(name));
@@ -151,10 +151,10 @@ export function suitObservers({ probes, slos }: Scenario, plan: Plan, kinds: Kin
     const kind = kinds.probes[spec.kind]!;
     const each = (kind.traffic?.(spec, length).perSecond ?? Infinity) / length;
     const everyMs = spec.every ?? kind.defaults.everyMs;
-    if (rounded(each * everyMs, 6) < 1_000)
-      throw new ExpectedError(
-        `probe ${name}: its rate is shared by ${length} observers, and ${formatRate(each)} is less than one request every ${everyMs}ms; set every to ${Math.ceil(1_000 / each)}ms or more, or raise the rate`,
-      );
+    if (rounded(each * everyMs, 6) < 1_000) {
+      const reason = `its rate is shared by ${length} observers, and ${formatRate(each)} is less than one request every ${everyMs}ms; set every to ${Math.ceil(1_000 / each)}ms or more, or raise the rate`;
+      throw ExpectedError.ofProbe(name, reason);
+    }
     const apart = slos.find(({ probe, latency, observers }) => probe === name && latency && observers);
     if (apart && length > mostObserversApart)
       throw new ExpectedError(

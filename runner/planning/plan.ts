@@ -7,7 +7,7 @@ import {
   NothingSelected,
   seeded,
   seedFor,
-  withoutSubject,
+  reasonAbout,
   type BlastRadius,
   type Clock,
   type FaultPlan,
@@ -102,7 +102,7 @@ async function planAll(input: PlanInput): Promise<Plan> {
       });
     const fault = await planOn(spec.overlaps ? inventory : left).catch(async (error: unknown) => {
       if (spec.optional && error instanceof NothingSelected)
-        return { id: spec.id, why: withoutSubject(error.message, { kind: "fault", id: spec.id }) };
+        return { id: spec.id, why: reasonAbout({ kind: "fault", id: spec.id }, error) };
       if (!(error instanceof NothingSelected) || spec.overlaps || faults.length === 0) throw error;
       // If the selection matches nothing on the whole platform either, `planOn` throws its own error.
       throw hitAlready(spec, await planOn(inventory), faults);
@@ -218,9 +218,8 @@ function hitAlready(
   const own = new Set(targets.map(machineOf));
   const same = earlier.filter((fault) => fault.targets.some((target) => own.has(machineOf(target))));
   const others = (same.length > 0 ? same : earlier).map((fault) => `fault ${fault.id}`).join(", ");
-  return new ExpectedError(
-    `fault ${id}: select ${describeSelect(select)} only matches what is already hit by ${others}; each fault hits something else unless it has overlaps: true`,
-  );
+  const reason = `select ${describeSelect(select)} only matches what is already hit by ${others}; each fault hits something else unless it has overlaps: true`;
+  return ExpectedError.ofFault(id, reason);
 }
 
 /**
@@ -265,7 +264,7 @@ export async function planFault({
   among: planned,
 }: FaultPlanInput): Promise<PlannedFault> {
   const kind = kinds.faults[spec.kind];
-  if (!kind) throw new ExpectedError(`fault ${spec.id}: there is no kind ${spec.kind}`);
+  if (!kind) throw ExpectedError.ofFault(spec.id, `there is no kind ${spec.kind}`);
   const roles = await resolveRoles(spec, kind, { world, clock, signal, inventory: left }, earlier);
   const { inventory } = roles;
   const drawBy = spec.overlaps ? describeSelect(spec.select) : `fault ${spec.id}`;

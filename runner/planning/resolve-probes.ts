@@ -8,9 +8,8 @@ import {
   listed,
   NothingSelected,
   observersOf,
-  reasonsOf,
+  reasonAbout,
   Refused,
-  withoutSubject,
   type Clock,
   type Plan,
   type Refusal,
@@ -127,7 +126,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
     } catch (error) {
       if (!isLasting(error)) throw error;
       const subject = { kind: "probe", id: name } as const;
-      const why = withoutSubject(reasonsOf(error)[0]!, subject);
+      const why = reasonAbout(subject, error);
       // A verdict proves no less for not watching what doesn't exist.
       if (spec.optional && hasNothingToWatch(spec, error, input)) absent.push(`probe ${name} is left out: ${why}`);
       // With mesh: true and no path, a drill asks for whatever the Service speaks.
@@ -138,7 +137,7 @@ export async function resolveProbes(given: ResolveInput, planned: Plan): Promise
         if (!why.includes("\n") || !found.refusals.some(({ message }) => message === why))
           found.refusals.push({ code: "probe", subject, message: why });
         probes[name] = spec;
-      } else throw Object.assign(error, { message: `probe ${name}: ${why}` });
+      } else throw Object.assign(error, { subject, detail: why, message: `probe ${name}: ${why}` });
     }
   }
   if (guessed.size > 0)

@@ -54,18 +54,18 @@ export function requireUsableRoles(scenario: Scenario, kinds: Kinds, environment
   for (const spec of actsOf(scenario) as Spec[])
     for (const select of [spec.select, spec.peers]) {
       const problem = select && whyUnusable(select, spec.kind, kinds.faults[spec.kind], environment);
-      if (problem) throw new ExpectedError(`fault ${spec.id}: ${problem}`);
+      if (problem) throw ExpectedError.ofFault(spec.id, problem);
     }
   for (const { id, failover, select } of scenario.faults)
     if (failover === "required" && !lookupOf(select?.role, environment))
-      throw new ExpectedError(`fault ${id}: failover: required needs select.role, with a role from roleLookups`);
+      throw ExpectedError.ofFault(id, "failover: required needs select.role, with a role from roleLookups");
   for (const [name, spec] of Object.entries({ ...scenario.probes, ...wallsOf(environment).probes })) {
     const observers = placesOf(spec).map((place) => (place as { machines?: Select }).machines);
     for (const select of [spec.select, (spec as { to?: Select }).to, ...observers])
-      if (lookupOf(select?.role, environment))
-        throw new ExpectedError(
-          `probe ${name}: only faults can select the role ${select!.role!}, as it moves; select its candidates, or watch it with a role-holders probe`,
-        );
+      if (lookupOf(select?.role, environment)) {
+        const reason = `only faults can select the role ${select!.role!}, as it moves; select its candidates, or watch it with a role-holders probe`;
+        throw ExpectedError.ofProbe(name, reason);
+      }
   }
 }
 
@@ -99,7 +99,7 @@ export async function resolveRoles(
   { inventory, hit, planned = [] }: Earlier = context,
 ): Promise<Resolved> {
   const { environment } = context.world;
-  const who = `fault ${spec.id}`;
+  const who = { kind: "fault", id: spec.id } as const;
   // Both ends of a network fault go by the same answers.
   const found = new Map<string, Awaited<ReturnType<typeof lookUp>>>();
   const remarks: string[] = [];
@@ -135,7 +135,7 @@ export async function resolveRoles(
       .filter(({ id, name }) => rest.names?.some((one) => [id, name, shortName(name)].includes(one)) ?? true)
       .map(({ id }) => id);
     if (names.length === 0)
-      throw new NothingSelected(`${who}: ${describeSelect(select)} matches nothing; ${remarks.join("; ")}`);
+      throw NothingSelected.ofFault(spec.id, `${describeSelect(select)} matches nothing; ${remarks.join("; ")}`);
     return { ...(namespace && { namespace }), ...(fixed && { role: fixed }), ...rest, names };
   }
 

@@ -44,6 +44,7 @@ export async function mentioningScope<T>(
   } catch (error) {
     const isOnAws = kind?.selects?.includes("tags") && !selectsPods(select);
     if (!isOnAws || !(error instanceof NothingSelected)) throw error;
-    throw new NothingSelected(error.message + scopeHint(inventory), error.exitCode, { cause: error });
+    const { subject, detail, exitCode } = error;
+    throw new NothingSelected(detail + scopeHint(inventory), exitCode, { cause: error, subject });
   }
 }

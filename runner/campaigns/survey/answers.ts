@@ -3,7 +3,7 @@ import { probesOfEntryUrl } from "../../environment/index.ts";
 import { exitCodes } from "../../core/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { Stop } from "../engine/contract.ts";
-import type { PlannedCell, Statuses, SurveyCell, SurveyPlan } from "./result.ts";
+import type { Statuses, SurveyCell, SurveyPlan } from "./result.ts";
 
 type Probes = JudgedRun["probes"];
 
@@ -26,11 +26,6 @@ export function statusesOf(probes: Probes): Statuses | undefined {
 
 function probesOf(name: string, { probes }: JudgedRun): Probes {
   return probes.filter((probe) => probesOfEntryUrl(name).some((own) => own === probe.name));
-}
-
-/** The names of the entry URLs that a cell requests. */
-export function entryUrlNamesOf({ entry }: PlannedCell): string[] {
-  return entry?.set["entry-urls"]?.toString().split(",") ?? [];
 }
 
 export function entryAnswersOf(names: readonly string[], run: JudgedRun): NonNullable<SurveyCell["entryUrls"]> {

@@ -127,7 +127,7 @@ export class SurveyCells implements Reporter<PlannedRun> {
   }
 
   async #add(planned: PlannedCell, ended: CellRun, before: Fingerprint | undefined): Promise<void> {
-    const ran = cellOfRun(planned, ended);
+    const ran = cellOfRun(planned, ended, this.#plan.entryUrls);
     const isOpen = ran.state === "held" && leavesUnknown(this.#plan, ran.id, ended.judged!);
     const cell: SurveyCell = isOpen ? { ...ran, state: "inconclusive" } : ran;
     const { id, state } = cell;

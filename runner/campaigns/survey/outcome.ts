@@ -4,7 +4,7 @@ import { probesOfEntryUrl } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { Policy, RunReport, RunResult } from "../engine/contract.ts";
 import { isSameResource, mayBeIntentional, workloadResource, type Resource } from "../health.ts";
-import { countsOf, entryAnswersOf, entryUrlNamesOf, statusesOf } from "./answers.ts";
+import { countsOf, entryAnswersOf, statusesOf } from "./answers.ts";
 import { firstToExit } from "./causes/helper-containers.ts";
 import { countKilledPods, isGraceful, timelineOf } from "./causes/timeline.ts";
 import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan } from "./result.ts";
@@ -22,7 +22,8 @@ function stateOfSkipped({ code }: SkipReason): CellState {
 }
 
 /** Without causes. */
-export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
+export function cellOfRun(cell: PlannedCell, ended: CellRun, entryUrls: SurveyPlan["entryUrls"] = []): SurveyCell {
+  const entryUrlNames = entryUrls.map(({ name }) => name);
   const { judged, tookMs, error } = ended;
   const link = judged && { run: `../${ended.run}` };
   const skipped = skipReasonOf(ended);
@@ -47,7 +48,7 @@ export function cellOfRun(cell: PlannedCell, ended: CellRun): SurveyCell {
     ...(judged && keptOf(judged)),
     ...(judged?.scaling?.[0] && { scaling: judged.scaling[0].outcome }),
     tookMs,
-    ...(judged && figuresOf(judged, entryUrlNamesOf(cell))),
+    ...(judged && figuresOf(judged, entryUrlNames)),
     causes: [],
   };
 }

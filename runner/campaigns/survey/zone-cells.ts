@@ -9,10 +9,14 @@ import type { CellState, PlannedCell, SkipReason, SurveyCell, SurveyPlan, Survey
 /** Whether a cell is to be judged from the zones' runs. */
 export const isZoneRun = ({ failure, entry }: PlannedCell): boolean => failure === "zone-outage" && entry !== undefined;
 
-/** What the names of a cell's own probes begin with in those runs. */
-export const probePrefix = ({ entry }: PlannedCell): string => `${entry!.id.replace("-zone-outage", "")}--`;
+/** Which cell each probe and SLO of a zone's drill belongs to, by its name in that drill. */
+export interface Owners {
+  /** `name` is the probe's name in the cell's own drill. Probes that all cells share are not listed. */
+  readonly probes: ReadonlyMap<string, { readonly cell: string; readonly name: string }>;
+  readonly slos: ReadonlyMap<string, string>;
+}
 
-export const sloPrefix = ({ service }: PlannedCell): string => `${service}: `;
+const noOwners: Owners = { probes: new Map(), slos: new Map() };
 
 /** The id of a zone's run among a survey's drills. No service is called like a failure. */
 export const zoneRunId = (zone: string): string => `zone-outage/${zone}`;
@@ -37,7 +41,7 @@ export class ZoneCells {
   /** By the id of a cell, and then by zone. Null where its service had nothing to lose. */
   readonly #results: ReadonlyMap<string, Map<string, SurveyCell | null>>;
   readonly #cells: readonly PlannedCell[];
-  #current = { zone: "", members: [] as readonly PlannedCell[] };
+  #current = { zone: "", members: [] as readonly PlannedCell[], owners: noOwners };
 
   constructor(plan: SurveyPlan, sources: ZoneSources) {
     this.#plan = plan;
@@ -52,8 +56,8 @@ export class ZoneCells {
   }
 
   /** @param leftOut by the id of each cell that takes no part: why, unless its service has nothing there */
-  begin(zone: string, leftOut: ReadonlyMap<string, SkipReason | undefined>): void {
-    this.#current = { zone, members: this.#cells.filter(({ id }) => !leftOut.has(id)) };
+  begin(zone: string, leftOut: ReadonlyMap<string, SkipReason | undefined>, owners = noOwners): void {
+    this.#current = { zone, owners, members: this.#cells.filter(({ id }) => !leftOut.has(id)) };
     for (const cell of this.#cells.filter(({ id }) => leftOut.has(id))) {
       const reason = leftOut.get(cell.id);
       this.#results.get(cell.id)!.set(zone, reason ? skippedCell(cell, reason) : null);
@@ -67,13 +71,13 @@ export class ZoneCells {
 
   /** @param explain adds the causes */
   async end(ended: CellRun, explain: (cell: SurveyCell, run: JudgedRun) => Promise<SurveyCell>): Promise<void> {
-    const { zone, members } = this.#current;
+    const { zone, members, owners } = this.#current;
     const serviceOf = ({ service }: PlannedCell) => this.#plan.services.find(({ id }) => id === service)!;
-    const parts = members.map((cell) => partOf(cell, serviceOf(cell), members));
+    const parts = members.map((cell) => partOf(cell, serviceOf(cell), owners));
     const judged = ended.judged ? this.#sources.judgeParts(ended.run, parts) : [];
     for (const [index, planned] of members.entries()) {
-      const own = ownRun(planned, ended, judged[index]);
-      const cell = cellOfRun(planned, own);
+      const own = ownRun(ended, judged[index], owners);
+      const cell = cellOfRun(planned, own, this.#plan.entryUrls);
       const results = this.#results.get(planned.id)!;
       const isSpared = cell.state === "held" && own.judged!.faults.every(({ targets }) => targets.length === 0);
       // A retry finds the zone empty, and says nothing about the replicas that the first attempt hit.
@@ -112,11 +116,10 @@ export class ZoneCells {
 }
 
 /** A service's own probes and targets, and those that are nobody's own, such as entry URLs and nodes. */
-function partOf(cell: PlannedCell, service: SurveyService, all: readonly PlannedCell[]): RunPart {
-  const others = all.filter((one) => one !== cell).map(probePrefix);
+function partOf(cell: PlannedCell, service: SurveyService, { probes, slos }: Owners): RunPart {
   return {
-    hasSlo: ({ name }) => name.startsWith(sloPrefix(cell)),
-    hasProbe: (name) => !others.some((prefix) => name.startsWith(prefix)),
+    hasSlo: ({ name }) => slos.get(name) === cell.id,
+    hasProbe: (name) => !probes.has(name) || probes.get(name)!.cell === cell.id,
     hasTarget: ({ kind, namespace, workload, group }) =>
       service.kind === "workload"
         ? kind === "node" || (namespace === service.namespace && workload === service.workload)
@@ -125,10 +128,9 @@ function partOf(cell: PlannedCell, service: SurveyService, all: readonly Planned
 }
 
 /** A cell's part of a run, as if the run had been its own. */
-function ownRun(cell: PlannedCell, ended: CellRun, part: JudgedRun | undefined): CellRun {
+function ownRun(ended: CellRun, part: JudgedRun | undefined, owners: Owners): CellRun {
   if (!part) return { ...ended, judged: null };
-  const prefix = probePrefix(cell);
-  const plain = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
+  const plain = (name: string): string => owners.probes.get(name)?.name ?? name;
   const byVerdict: readonly number[] = [exitCodes.held, exitCodes.broken, exitCodes.inconclusive];
   const hasEndedWell = byVerdict.includes(ended.exitCode) && ended.judged?.verdict.exitCode === ended.exitCode;
   return {

@@ -100,8 +100,8 @@ async function objectionsIfActive(
   const objections = work.steps.map(async (step) => {
     const checks = await checkStep(kind, work, step, context).catch((error: unknown) => {
       if (!runsUserCode || error instanceof ExpectedError) throw error;
-      const message = `fault ${work.fault}: cannot tell whether ${name} is already in effect: ${messageOf(error)}`;
-      throw new ExpectedError(message, exitCodes.inconclusive, { cause: error });
+      const reason = `cannot tell whether ${name} is already in effect: ${messageOf(error)}`;
+      throw ExpectedError.ofFault(work.fault, reason, exitCodes.inconclusive, { cause: error });
     });
     const isActive = checks.map(({ took, inForce = took }) => (hasUndo ? inForce : took));
     const place = where(kind, step, isActive);

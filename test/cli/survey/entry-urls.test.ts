@@ -154,7 +154,11 @@ describe("a survey with entry URLs", () => {
 
   it("counts their answers apart from the service's own", () => {
     const judged = runWith("entry-pay-kept", 7, 2);
-    const { requests, entryUrls } = cellOfRun(plan.cells[0]!, { run: "a", exitCode: 0, tookMs: 1, judged, error: "" });
+    const { requests, entryUrls } = cellOfRun(
+      plan.cells[0]!,
+      { run: "a", exitCode: 0, tookMs: 1, judged, error: "" },
+      plan.entryUrls,
+    );
     assert.deepEqual(entryUrls, [{ name: "pay", sent: 9, failed: 2, statuses: { 201: 7, 401: 2 } }]);
     assert.equal(requests, undefined);
   });

@@ -1,4 +1,5 @@
 /** From the runs that took a dependency away to what is known about it. */
+import { podOfStream } from "../../../core/index.ts";
 import type { JudgedRun } from "../../../judging/index.ts";
 import type { SurveyPlan } from "../result.ts";
 import { softAvailability, type Dependency, type DependencyCandidate, type UnknownReason } from "./dependency.ts";
@@ -66,7 +67,7 @@ function wasAway({ run, faults: [fault], verdict }: JudgedRun): boolean {
 function restartedPods({ probes }: JudgedRun): string[] {
   return (probes.find(({ name }) => name === "restarts")?.streams ?? [])
     .filter(({ segments }) => segments.some(({ value, toMs }) => value === "bad" && toMs > 0))
-    .map(({ name }) => name.slice(name.indexOf("/") + 1));
+    .map(({ name }) => podOfStream(name));
 }
 
 function recoveryOf({ slos }: JudgedRun, restarted: readonly string[]): Dependency["recovered"] {

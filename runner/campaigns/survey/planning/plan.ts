@@ -1,13 +1,6 @@
 /** From a platform to the cells of its survey, and from those to a suite. Only reads. */
 import { suggest, suggestOne } from "../../../../scenarios/nearest.ts";
-import {
-  ExpectedError,
-  forEachConcurrently,
-  isAboutDependency,
-  realClock,
-  uniqueName,
-  type Clock,
-} from "../../../core/index.ts";
+import { ExpectedError, forEachConcurrently, realClock, uniqueName, type Clock } from "../../../core/index.ts";
 import type { World } from "../../../platform/index.ts";
 import { withDependencies } from "../dependencies/plan.ts";
 import type { FailureId, PlannedCell, SkipReason, SuiteEntry, SurveyOptions, SurveyPlan } from "../result.ts";
@@ -16,7 +9,7 @@ import { entryUrlsOf } from "./entry-urls.ts";
 import { findEtcd, findGroups } from "./machines.ts";
 import type { CellCheck } from "./obstacles.ts";
 import { readSurveyed, type Platform } from "./read.ts";
-import type { Candidate, DraftCell, Row } from "./row.ts";
+import { idFrom, type Candidate, type DraftCell, type Row } from "./row.ts";
 import { isExempt, parseOverrides, settingsOf } from "./settings.ts";
 import { orphanedAutoscalersOf, withSurgeOnRequest } from "./surge.ts";
 import { findWorkloads } from "./workloads.ts";
@@ -76,9 +69,10 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
   const entryUrls = entryUrlsOf(platform.environment);
   const common = { "entry-urls": entryUrls.map(({ name }) => name).join(",") || undefined };
   // Restarts come last, since the kubelet delays each further one.
-  const ofDependencies = [...new Set(shown.flatMap((row) => row.cells.map(({ failure }) => failure)))]
-    .filter(isAboutDependency)
-    .sort((a, b) => Number(a.startsWith("starting")) - Number(b.startsWith("starting")) || a.localeCompare(b));
+  const ofDependencies = (["running", "starting"] as const).flatMap((when) => {
+    const losing = shown.flatMap((row) => row.cells.filter(({ losesDependency }) => losesDependency === when));
+    return [...new Set(losing.map(({ failure }) => failure))].sort((a, b) => a.localeCompare(b));
+  });
   // After a surge, pods go away for minutes, which another cell would take for its own doing.
   const inOrder = [...failures, ...ofDependencies].sort((a, b) => Number(a === "surge") - Number(b === "surge"));
   const drafts = inOrder.flatMap((failure) =>
@@ -163,9 +157,8 @@ function byId(candidates: readonly Candidate[]): Map<string, Candidate> {
 }
 
 function entryOf(cell: string, { drill, set, undoEarly }: DraftCell, taken: Set<string>): SuiteEntry {
-  const id = cell.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   return {
-    id: uniqueName(/^[a-z]/.test(id) ? id : `service-${id}`, taken),
+    id: uniqueName(idFrom(cell), taken),
     drill,
     set: Object.fromEntries(Object.entries(set).filter(([, value]) => value !== undefined)) as SuiteEntry["set"],
     ...(undoEarly === false && { undoEarly }),
@@ -173,9 +166,9 @@ function entryOf(cell: string, { drill, set, undoEarly }: DraftCell, taken: Set<
 }
 
 function selectionOf(only: readonly string[], rows: readonly Row[]): (row: Row, cell: DraftCell) => boolean {
-  const namesOf = ({ service: { id } }: Row, { failure }: DraftCell): string[] => [
+  const namesOf = ({ service: { id } }: Row, { failure, losesDependency }: DraftCell): string[] => [
     id,
-    ...[failure, ...(isAboutDependency(failure) ? ["dependencies"] : [])].flatMap((one) => [one, `${id}/${one}`]),
+    ...[failure, ...(losesDependency ? ["dependencies"] : [])].flatMap((one) => [one, `${id}/${one}`]),
   ];
   const unknown = only.find((word) => !rows.some((row) => row.cells.some((cell) => namesOf(row, cell).includes(word))));
   if (unknown === undefined)

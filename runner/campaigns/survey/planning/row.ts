@@ -32,6 +32,8 @@ export interface Row {
 
 export interface DraftCell {
   readonly failure: FailureId;
+  /** Set if the cell takes a dependency away: from running pods, or from pods that are starting. */
+  readonly losesDependency?: "running" | "starting";
   readonly drill: string;
   readonly set: Readonly<Record<string, string | number | undefined>>;
   readonly undoEarly?: false;
@@ -42,6 +44,12 @@ export interface DraftCell {
   /** A reason that only matters if it would run otherwise. */
   readonly obstacle?: SkipReason | undefined;
   readonly warning?: string | undefined;
+}
+
+/** A name as an id that a suite or a drill accepts. */
+export function idFrom(name: string): string {
+  const id = name.toLowerCase().replace(/[^a-z0-9]+/g, "-");
+  return /^[a-z]/.test(id) ? id : `service-${id}`;
 }
 
 export interface View {

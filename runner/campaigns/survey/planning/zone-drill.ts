@@ -6,11 +6,12 @@ import { findDrill } from "../../../../scenarios/find.ts";
 import { substitute } from "../../../../scenarios/parameters.ts";
 import { rate as rateSchema } from "../../../../scenarios/values.ts";
 import { readYaml, sizeLimitBytes } from "../../../../scenarios/yaml-tree.ts";
+import { uniqueName } from "../../../core/index.ts";
 import { eachValue, entryProbesOf, type Environment } from "../../../environment/index.ts";
 import { loadKinds } from "../../../kinds/index.ts";
 import type { PlannedCell, SuiteEntry } from "../result.ts";
-import { probePrefix, sloPrefix } from "../zone-cells.ts";
-import { minRatePerReplica } from "./row.ts";
+import type { Owners } from "../zone-cells.ts";
+import { idFrom, minRatePerReplica } from "./row.ts";
 
 /** As a drill is written. */
 interface Written {
@@ -46,7 +47,7 @@ const escaped = (drill: unknown): unknown =>
 export async function zoneDrill(
   { zone, cells, workloads, instances, includeOutages }: ZoneDrill,
   environment: Environment,
-): Promise<{ text: string; awayMs: number } | undefined> {
+): Promise<{ text: string; awayMs: number; owners: Owners } | undefined> {
   const names = [...new Set(cells.map(({ entry }) => entry!.drill))];
   const trees = new Map(
     await Promise.all(names.map(async (one) => [one, readYaml((await findDrill(one)).text)] as const)),
@@ -57,8 +58,9 @@ export async function zoneDrill(
 
   const kinds = await loadKinds();
 
+  const serviceIds = new Set<string>();
   const partOf = (cell: PlannedCell) => {
-    const [entry, prefix] = [cell.entry!, probePrefix(cell)];
+    const [entry, prefix] = [cell.entry!, `${uniqueName(idFrom(cell.service).replace(/-$/, ""), serviceIds)}--`];
     const tree = trees.get(entry.drill)!;
     const set = {
       ...Object.fromEntries(Object.entries(entry.set).map(([key, value]) => [key, String(value)])),
@@ -77,13 +79,16 @@ export async function zoneDrill(
     const waitingForZone = (tree.value as Written).slos.filter((slo) => slo.recoversWithin === "$recovers-within");
     const kept = Object.entries(probes).filter(([name]) => !omitted.has(name));
     const renamed = (some: typeof kept) => some.map(([name, spec]) => [nameOf(name), spec] as const);
+    const unshared = kept.filter(([name]) => !Object.hasOwn(shared, name));
     return {
+      cell: cell.id,
       probes: renamed(kept),
-      ownProbes: renamed(kept.filter(([name]) => !Object.hasOwn(shared, name))),
+      ownProbes: renamed(unshared),
+      probeOwners: unshared.map(([name]) => [nameOf(name), { cell: cell.id, name }] as const),
       slos: own(
         slos.map((slo) => ({
           ...slo,
-          name: sloPrefix(cell) + slo.name,
+          name: `${cell.service}: ${slo.name}`,
           ...(waitingForZone.some(({ name }) => name === slo.name) && { outageUntilUndo: "expected" }),
         })),
       ),
@@ -134,8 +139,12 @@ export async function zoneDrill(
       stableFor: formatDuration(longest(parts.map(({ recovery }) => recovery.stableFor))),
     },
   };
+  const owners = {
+    probes: new Map(parts.flatMap(({ probeOwners }) => probeOwners)),
+    slos: new Map(parts.flatMap(({ cell, slos }) => slos.map(({ name }) => [name, cell] as const))),
+  };
   const text = stringify(drill, { aliasDuplicateObjects: false });
-  return text.length > sizeLimitBytes ? undefined : { text, awayMs };
+  return text.length > sizeLimitBytes ? undefined : { text, awayMs, owners };
 }
 
 type Probes = readonly (readonly [name: string, spec: Written["probes"][string]])[];

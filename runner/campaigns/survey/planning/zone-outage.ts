@@ -22,7 +22,7 @@ export interface ZoneOptions extends Pick<SurveyOptions, "only" | "includeOutage
 
 export interface ZoneRun {
   /** Absent if the zone isn't taken away. */
-  readonly drill?: { readonly text: string; readonly awayMs: number };
+  readonly drill?: NonNullable<Awaited<ReturnType<typeof zoneDrill>>>;
   /** By the id of each cell that takes no part: why, or undefined if its service has nothing in the zone. */
   readonly leftOut: ReadonlyMap<string, SkipReason | undefined>;
 }

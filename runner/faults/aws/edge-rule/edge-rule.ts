@@ -72,7 +72,7 @@ export default defineFault({
     const acls = await waf.acls();
     const acl = acls.find(({ name }) => name === wanted);
     const names = acls.map(({ name }) => name);
-    if (!acl) throw new ExpectedError(`fault ${fault}: there is no web ACL ${wanted}; there are ${listed(names, 3)}`);
+    if (!acl) throw ExpectedError.ofFault(fault, `there is no web ACL ${wanted}; there are ${listed(names, 3)}`);
     const rules = (await waf.rules(acl)) ?? [];
     const tagged = rules.flatMap(({ name, tags }) => alreadyTagged(`rule ${name} of web ACL ${wanted}`, tags) ?? []);
     const demand = {

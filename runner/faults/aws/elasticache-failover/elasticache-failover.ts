@@ -54,7 +54,7 @@ export default defineFault({
     const quota = `ElastiCache allows ${maxShardsPerDay} test failovers in 24 hours, and has had ${tested}`;
     const left = Math.max(0, maxShardsPerDay - tested);
     const picked = spec.select?.optedIn ? all.filter((one) => !concurrent.includes(one)).slice(0, left) : all;
-    if (picked.length === 0) throw new NothingSelected(`fault ${spec.id}: ${quota}`);
+    if (picked.length === 0) throw NothingSelected.ofFault(spec.id, quota);
     if (picked.length > left)
       objections.push(`${quota}, so ${picked.length} more would be too many; select fewer, or try again later`);
     if (picked.some((one) => concurrent.includes(one)))

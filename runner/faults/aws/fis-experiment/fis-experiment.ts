@@ -196,8 +196,9 @@ async function templateOf(
     return await (await world.fis()).template(template);
   } catch (error) {
     if (codeOf(error) !== "ResourceNotFoundException") throw error;
-    throw new ExpectedError(
-      `fault ${id}: AWS FIS has no experiment template ${template} in this account and region; list the templates with:${commandLines(awsCommand(world.environment, "fis", "list-experiment-templates"))}`,
+    throw ExpectedError.ofFault(
+      id,
+      `AWS FIS has no experiment template ${template} in this account and region; list the templates with:${commandLines(awsCommand(world.environment, "fis", "list-experiment-templates"))}`,
       undefined,
       { cause: error },
     );

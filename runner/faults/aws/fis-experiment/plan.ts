@@ -75,10 +75,10 @@ export async function prepareExperiment(
   });
   const { steps, skipped } = resolution;
   const isBasic = onlyStopsAndReboots([...steps, ...skipped]);
-  if (!steps.some(breaks) && resolution.objections.length === 0)
-    throw new NothingSelected(
-      `fault ${spec.id}: the targets of template ${spec.template} match ${isBasic ? "no instance" : "nothing"}`,
-    );
+  if (!steps.some(breaks) && resolution.objections.length === 0) {
+    const reason = `the targets of template ${spec.template} match ${isBasic ? "no instance" : "nothing"}`;
+    throw NothingSelected.ofFault(spec.id, reason);
+  }
 
   const machines = await planMachines(spec, steps, context);
   const network = await planSubnets(steps, machines.targets, context);

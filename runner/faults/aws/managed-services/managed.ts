@@ -49,10 +49,10 @@ export async function findCandidates(
   const inScope = all.filter((one) => isInScope(one, world.environment));
   const found = inScope.filter((one) => matches(one, select) && !inventory.managedHit?.includes(one.id));
   const hidden = all.find((one) => one.hasHiddenTags && matches(one, { ...select, tags: {} }));
-  if (found.length === 0 && hidden)
-    throw new NothingSelected(
-      `fault ${id}: select ${describeSelect(select)} matches no ${nouns[service]}: ${hidden.name} ${tagsHidden(hidden)}`,
-    );
+  if (found.length === 0 && hidden) {
+    const reason = `select ${describeSelect(select)} matches no ${nouns[service]}: ${hidden.name} ${tagsHidden(hidden)}`;
+    throw NothingSelected.ofFault(id, reason);
+  }
   if (found.length === 0) requireTargets(found, select, id, nouns[service], inScope.map(withZone));
   return found;
 }
@@ -67,8 +67,9 @@ export function isInScope(resource: ManagedResource, { aws }: Environment): bool
 export function unlessServed(service: ManagedService, fault: string): (error: unknown) => never {
   return (error) => {
     if (!isNotServed(error)) throw error;
-    throw new NothingSelected(
-      `fault ${fault}: there is no ${nouns[service]} to hit, as this AWS endpoint doesn't support ${service}`,
+    throw NothingSelected.ofFault(
+      fault,
+      `there is no ${nouns[service]} to hit, as this AWS endpoint doesn't support ${service}`,
       undefined,
       { cause: error },
     );
@@ -140,9 +141,8 @@ export function pickManaged(
   const eligible = matching.filter((one) => whyNot(one) === undefined);
   if (optedIn && matching.length > 0 && eligible.length === 0) {
     const reasons = matching.map((one) => `${one.name} ${whyNot(one)!}`);
-    throw new NothingSelected(
-      `fault ${id}: select ${describeSelect(select)} matches no ${noun} that can be hit: ${listed(reasons, 3)}`,
-    );
+    const reason = `select ${describeSelect(select)} matches no ${noun} that can be hit: ${listed(reasons, 3)}`;
+    throw NothingSelected.ofFault(id, reason);
   }
   const redundant = eligible.filter(({ ecsService }) => ecsService?.serving !== 1);
   const preferred = [redundant, eligible].find(({ length }) => typeof pick === "number" && length >= pick);

@@ -92,9 +92,9 @@ export default defineFault({
     const { leader, ...rest } = spec.select ?? {};
     const zone = leader === true ? zoneOfLeader(inventory, rest.zone) : rest.zone;
     if (typeof zone !== "string") {
-      throw new ExpectedError(
-        `fault ${spec.id}: choose the zone to cut off with select.zone, or with select.leader: true for the zone of the etcd leader`,
-      );
+      const reason =
+        "choose the zone to cut off with select.zone, or with select.leader: true for the zone of the etcd leader";
+      throw ExpectedError.ofFault(spec.id, reason);
     }
     const found = matchInstances(inventory, { ...rest, zone });
     requireInstances(found, spec, inventory);

@@ -31,20 +31,21 @@ export async function subnetsToCut(
   const subnets = await ec2.subnets({ "subnet-id": theirs, ...asFilters(tags) });
   const [first] = subnets;
   if (!first)
-    throw new ExpectedError(
+    throw ExpectedError.ofFault(
+      fault,
       isTagged
-        ? `fault ${fault}: none of ${theirs.join(", ")} in ${zone} has the tags ${inWords(tags)}; to add subnets without a selected machine, use otherSubnets`
-        : `fault ${fault}: EC2 reports no subnet for ${machines.map(({ name }) => shortName(name)).join(", ")}`,
+        ? `none of ${theirs.join(", ")} in ${zone} has the tags ${inWords(tags)}; to add subnets without a selected machine, use otherSubnets`
+        : `EC2 reports no subnet for ${machines.map(({ name }) => shortName(name)).join(", ")}`,
     );
   await requireOwner(fault, first, world);
   if (otherSubnets !== undefined) {
     const wanted = otherSubnets === "all" ? {} : otherSubnets;
     const inVpc = await ec2.subnets({ "vpc-id": [first.vpc], ...asFilters(wanted) });
     const others = inVpc.filter((subnet) => subnet.zone === zone);
-    if (others.length === 0)
-      throw new ExpectedError(
-        `fault ${fault}: no subnet of ${first.vpc} in ${zone} has the tags ${inWords(wanted)} (otherSubnets)`,
-      );
+    if (others.length === 0) {
+      const reason = `no subnet of ${first.vpc} in ${zone} has the tags ${inWords(wanted)} (otherSubnets)`;
+      throw ExpectedError.ofFault(fault, reason);
+    }
     subnets.push(...others.filter(({ id }) => !subnets.some((one) => one.id === id)));
   }
   return { ids: [...new Set([...(isTagged ? [] : theirs), ...subnets.map(({ id }) => id)])].sort(), subnets };

@@ -74,7 +74,7 @@ export default defineFault({
     const { id: fault, select = {} } = spec;
     const { zone } = select;
     if (typeof zone !== "string")
-      throw new ExpectedError(`fault ${fault}: choose the zone that loses power with select.zone`);
+      throw ExpectedError.ofFault(fault, "choose the zone that loses power with select.zone");
     const survey = await surveyZone({ ...select, zone }, context);
     const machines = await planMachines(spec, zone, context);
     const { lost, stopped, keptBy } = machines;

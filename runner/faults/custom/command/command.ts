@@ -64,7 +64,7 @@ export default defineFault({
 
   async prepare({ run }, context): Promise<State> {
     const { fault, world, refuse } = context;
-    const command = commandNamed(`fault ${fault}`, run, world.environment);
+    const command = commandNamed({ kind: "fault", id: fault }, run, world.environment);
     const targets = givenAs(context.targets);
     for (const why of await commandObjections(command, targets, world)) refuse(why);
     const digest = undoDigest(command, world.environment);
@@ -85,7 +85,7 @@ export default defineFault({
   },
 
   describe({ run }, { fault, targets, states, world, isResponse }) {
-    const command = commandNamed(`fault ${fault}`, run, world.environment);
+    const command = commandNamed({ kind: "fault", id: fault }, run, world.environment);
     const { targets: given, undo } = states[0]!;
     return [
       `run ${run}: ${textOf(command.run, given)}`,
@@ -104,7 +104,7 @@ export default defineFault({
   async inject(_settings, context) {
     const { fault, lastsMs, run } = context;
     const { marks: _marks, ...state } = context.state;
-    const command = commandNamed(`fault ${fault}`, state.command, context.world.environment);
+    const command = commandNamed({ kind: "fault", id: fault }, state.command, context.world.environment);
     const tags = ownershipTagsFor(fault, lastsMs, state, context);
     await context.save({ ...state, marks: Object.fromEntries(heldBy(state, command).map((one) => [one, tags])) });
     context.allMarked?.();
@@ -162,7 +162,7 @@ export default defineFault({
   // A command may end by itself when its time is over.
   earlyEnd: "watched",
   configured({ command: name }, { fault, world, isResponse }) {
-    const { undo, inForce, timeout } = commandNamed(`fault ${fault}`, name, world.environment);
+    const { undo, inForce, timeout } = commandNamed({ kind: "fault", id: fault }, name, world.environment);
     const why = isResponse
       ? `command ${name} has no inForce check`
       : `firedrill cannot tell whether ${name} took effect: the environment file has no inForce check for it`;
@@ -219,18 +219,18 @@ function pick(spec: FaultSpec & { readonly run: string }, context: PlanContext):
   const { run, hits } = commandFor(use, spec.id, spec.run, context.world.environment);
   if (takesTargets(run)) {
     if (spec.select) return { targets: machinesOrPods.pick(spec, context).targets };
-    throw new ExpectedError(`fault ${spec.id}: command ${spec.run} needs targets; choose them with select`);
+    throw ExpectedError.ofFault(spec.id, `command ${spec.run} needs targets; choose them with select`);
   }
   if (spec.select && context.isResponse)
     throw new ExpectedError(`response ${spec.id}: command ${spec.run} takes no targets; remove select`);
-  if (spec.select)
-    throw new ExpectedError(
-      `fault ${spec.id}: command ${spec.run} takes no targets, so a drill can't select any; remove select, or pass the command $names or $ids in the environment file`,
-    );
-  if (spec.rolling)
-    throw new ExpectedError(
-      `fault ${spec.id}: command ${spec.run} takes no targets, so it can't be rolling; pass it $names or $ids in the environment file`,
-    );
+  if (spec.select) {
+    const reason = `command ${spec.run} takes no targets, so a drill can't select any; remove select, or pass the command $names or $ids in the environment file`;
+    throw ExpectedError.ofFault(spec.id, reason);
+  }
+  if (spec.rolling) {
+    const reason = `command ${spec.run} takes no targets, so it can't be rolling; pass it $names or $ids in the environment file`;
+    throw ExpectedError.ofFault(spec.id, reason);
+  }
   return { targets: hits ? machinesOrPods.pick({ id: spec.id, select: hits }, context).targets : [] };
 }
 

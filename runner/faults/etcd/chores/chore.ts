@@ -54,11 +54,11 @@ const graceMs = 30_000;
 export function choreCommand(fault: string, use: EtcdUse, name: string | undefined, { commands = {} }: Environment) {
   const fitting = Object.keys(commands).filter((one) => commands[one]!.use === use && one === (name ?? one));
   if (fitting.length === 1) return { name: fitting[0]!, command: commands[fitting[0]!]! };
-  throw new ExpectedError(
+  const reason =
     fitting.length === 0
-      ? `fault ${fault}: the environment file has no command ${name === undefined ? "" : `${name} `}with use: ${use}; docs/how-to/etcd-chores.md has an example`
-      : `fault ${fault}: commands ${fitting.join(", ")} all have use: ${use}; name one of them in the drill`,
-  );
+      ? `the environment file has no command ${name === undefined ? "" : `${name} `}with use: ${use}; docs/how-to/etcd-chores.md has an example`
+      : `commands ${fitting.join(", ")} all have use: ${use}; name one of them in the drill`;
+  throw ExpectedError.ofFault(fault, reason);
 }
 
 /** Adds what all chores have to the plan. @returns the undo record, and the command for the plan's sentence */
@@ -98,7 +98,7 @@ export async function beginChore<State extends ChoreRecord>(
   context.allMarked?.();
   (await world.etcd()).followMembers?.(state.memberIds);
   return async (name, given = []) => {
-    const command = commandNamed(`fault ${fault}`, name, world.environment);
+    const command = commandNamed({ kind: "fault", id: fault }, name, world.environment);
     await runCommand(name, command, given, { key: changeKey(run.id, fault), tags }, context);
   };
 }

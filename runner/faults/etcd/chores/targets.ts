@@ -15,7 +15,7 @@ export const memberSelects = ["names", "leader", "follower", "pick"] as const;
 export function memberTargets(fault: string, inventory: Inventory): Target[] {
   const members = inventory.etcd?.members ?? [];
   if (members.length === 0)
-    throw new ExpectedError(`fault ${fault}: the environment file names no etcd, or none of its members answers`);
+    throw ExpectedError.ofFault(fault, "the environment file names no etcd, or none of its members answers");
   const machines = new Map(machinesIn(inventory).instances.map((machine) => [machine.id, machine]));
   return members
     .map(({ id, name, instanceId = "" }): Target => {

@@ -41,7 +41,7 @@ export default defineFault({
 
   async pick(spec, { inventory, rng, world }) {
     if (!inventory.etcd)
-      throw new ExpectedError(`fault ${spec.id}: the environment file names no etcd, so there is no member to kill`);
+      throw ExpectedError.ofFault(spec.id, "the environment file names no etcd, so there is no member to kill");
     const select = spec.select ?? {};
     const inPods = await matchPodMembers(inventory, select, world);
     const hosts = [

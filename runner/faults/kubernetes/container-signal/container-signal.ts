@@ -29,7 +29,7 @@ export default defineFault({
 
   async prepare(spec, context) {
     const { mesh, etcdMember } = spec.select ?? {};
-    if (mesh && etcdMember) throw new ExpectedError(`fault ${spec.id}: select by mesh or by etcdMember, not both`);
+    if (mesh && etcdMember) throw ExpectedError.ofFault(spec.id, "select by mesh or by etcdMember, not both");
     const proxies = mesh && pickProxies(spec, context);
     const pods = proxies?.pods ?? (etcdMember ? pickMemberPods : pickPods)(spec, context);
     const { plan, state } = await planSignals(pods, { container: proxies?.container, ...spec }, context);

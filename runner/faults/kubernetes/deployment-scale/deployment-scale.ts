@@ -134,10 +134,10 @@ export default defineFault({
 
   async prepare(spec, context): Promise<Scaling & { readonly podStarts?: PodStarts }> {
     // Linkerd's parts need each other to start.
-    if (spec.select?.mesh === "control-plane")
-      throw new ExpectedError(
-        `fault ${spec.id}: select.mesh is control-plane, but ${spec.kind} takes one part: discovery, identity or injector`,
-      );
+    if (spec.select?.mesh === "control-plane") {
+      const reason = `select.mesh is control-plane, but ${spec.kind} takes one part: discovery, identity or injector`;
+      throw ExpectedError.ofFault(spec.id, reason);
+    }
     const controlPlane = spec.select?.mesh && pickControlPlane(spec, context);
     refuseCustomOwner(spec, context, "and an operator may delete the data of the replicas that it removes");
     const rollouts = controlPlane ? undefined : await pickRollouts(spec, context);

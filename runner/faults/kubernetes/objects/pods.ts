@@ -232,9 +232,8 @@ export function pickDaemons(spec: FaultSpec, { inventory, rng }: Pick<PlanContex
   const select = spec.select ?? {};
   const daemons = matchPods(clusterOf(inventory, spec.id), select).filter(isDaemon);
   if (daemons.length === 0 && select.owner !== undefined && !isDaemon({ ref: select.owner })) {
-    throw new ExpectedError(
-      `fault ${spec.id}: select.owner is ${select.owner}; ${spec.kind} takes a DaemonSet, such as daemonset/agent (or use pod-kill)`,
-    );
+    const reason = `select.owner is ${select.owner}; ${spec.kind} takes a DaemonSet, such as daemonset/agent (or use pod-kill)`;
+    throw ExpectedError.ofFault(spec.id, reason);
   }
   const picked = pickFrom(daemons, select.pick ?? "all", rng);
   requireOnCluster(picked, spec, "pod of a DaemonSet", inventory);

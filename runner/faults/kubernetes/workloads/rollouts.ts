@@ -48,9 +48,7 @@ export async function pickRollouts(spec: FaultSpec, context: PlanContext): Promi
         { signal: context.signal },
       );
       if (live?.metadata?.uid !== uid)
-        throw new ExpectedError(
-          `fault ${spec.id}: there is no Argo Rollout behind ${ref} in ${namespace}; use pod-kill`,
-        );
+        throw ExpectedError.ofFault(spec.id, `there is no Argo Rollout behind ${ref} in ${namespace}; use pod-kill`);
       // While it has two versions, its ReplicaSets may add up to more.
       return { ...one, desired: live.spec?.replicas ?? 1, annotations: live.metadata.annotations ?? {} };
     }),
@@ -78,7 +76,7 @@ export function refuseCustomOwner({ id, select }: FaultSpec, { inventory }: Plan
   if (owned.some(({ ref }) => matchesPattern(ref, owner))) return;
   if (owned.length === 0 && !pods.some((pod) => pod.customKinds && isMeant(pod) && isOwnedBy(pod, owner))) return;
   const parts = owned.length > 0 ? `, or select what it has created: ${listed(owned.map(({ ref }) => ref))}` : "";
-  throw new ExpectedError(`fault ${id}: ${owner} is a custom resource, ${why}; use pod-kill or pod-evict${parts}`);
+  throw ExpectedError.ofFault(id, `${owner} is a custom resource, ${why}; use pod-kill or pod-evict${parts}`);
 }
 
 /** How many pods of a Rollout were created before its `restartAt`, and how many since. */

@@ -61,8 +61,9 @@ export default changesMachines({
 
   async prepare({ peers, direction, ports, ...spec }, context, targets) {
     if (peers === "everything" && !context.world.environment.reach?.ssh)
-      throw new ExpectedError(
-        `fault ${spec.id}: a machine that is cut off from everything can only be reached by SSH; add reach: { ssh: { user: <user> } } to the environment file, in place of any other way`,
+      throw ExpectedError.ofFault(
+        spec.id,
+        "a machine that is cut off from everything can only be reached by SSH; add reach: { ssh: { user: <user> } } to the environment file, in place of any other way",
       );
     const others = peers === "everything" ? undefined : peersOf(spec, peers, targets, context);
     return { settings: { direction, ports, ...others }, current: await currentAddresses(others, targets, context) };

@@ -65,10 +65,10 @@ export function peersOf(
     pick,
     rng,
   );
-  if (found.length === 0)
-    throw new ExpectedError(
-      `fault ${fault.id}: peers ${describeSelect(select)} matches no machine besides the selected ones; ${whatIsThere(select, inventory)}`,
-    );
+  if (found.length === 0) {
+    const reason = `peers ${describeSelect(select)} matches no machine besides the selected ones; ${whatIsThere(select, inventory)}`;
+    throw ExpectedError.ofFault(fault.id, reason);
+  }
   const names = found.map(({ name }) => shortName(name));
   return {
     hosts: [...new Set(found.flatMap(hostsOf))],

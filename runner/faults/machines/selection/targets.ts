@@ -91,8 +91,9 @@ export async function choosePlaces(
   const { names, ...select } = spec.select ?? {};
   const byMember = of !== undefined && of.process === undefined;
   if (byMember && (inventory.etcd?.members.length ?? 0) === 0)
-    throw new ExpectedError(
-      `fault ${spec.id}: say which process to hit, such as process: { port: 2379 }; the default is the etcd members, and there are none`,
+    throw ExpectedError.ofFault(
+      spec.id,
+      "say which process to hit, such as process: { port: 2379 }; the default is the etcd members, and there are none",
     );
   const all: Candidate[] = byMember
     ? matchMembers(machines, select).map(({ member, instance, zone }) => ({
@@ -116,7 +117,7 @@ export async function choosePlaces(
   };
   const picked = pickFrom(all.filter(isNamed), select.pick ?? "all", rng);
   const astray = byMember ? membersAstray(inventory) : undefined;
-  if (astray !== undefined) throw new ExpectedError(`fault ${spec.id}: ${astray}`);
+  if (astray !== undefined) throw ExpectedError.ofFault(spec.id, astray);
   requireTargets(picked, spec.select, spec.id, byMember ? "etcd member on a reachable machine" : "machine", inventory);
   const client = await world.machines();
   const known = [
@@ -147,7 +148,7 @@ export async function choosePlaces(
         check(one.process),
       ].join("\n");
       const { output } = await client.run(machine, markingErrors(script)).catch((error: unknown) => {
-        throw new ExpectedError(`fault ${spec.id}: ${messageOf(error)}`, undefined, { cause: error });
+        throw ExpectedError.ofFault(spec.id, messageOf(error), undefined, { cause: error });
       });
       const said = (what: string): string[] =>
         [...output.matchAll(new RegExp(`^${what}: (.*)$`, "gm"))].map(([, text]) => text!);

@@ -47,10 +47,10 @@ export async function prepareRoutes(spec: FaultSpec & RouteSettings, context: Pr
   const client = await world.kubernetes();
   const { service, workloads } = await serviceOf(spec, client, context);
   const { namespace, name, port, mesh } = service;
-  if (!mesh)
-    throw new NothingSelected(
-      `fault ${spec.id}: the pods of Service ${name} are in neither Linkerd 2 nor Istio; use network-slow or network-deny, or mesh-latency for linkerd 1.x`,
-    );
+  if (!mesh) {
+    const reason = `the pods of Service ${name} are in neither Linkerd 2 nor Istio; use network-slow or network-deny, or mesh-latency for linkerd 1.x`;
+    throw NothingSelected.ofFault(spec.id, reason);
+  }
   const object = (await client.find<V1Service>({ resource: resources.services, namespace, name }))!;
   const { routes, annotated, objections } = await findRoutes(client, {
     namespace,
@@ -128,7 +128,7 @@ async function serviceOf(spec: FaultSpec & RouteSettings, client: KubernetesClie
     (one) => one.namespace === namespace && servicesOfWorkload(one.ref, backends).includes(service.name),
   );
   if (!workloads.some((one) => one.ref === ref))
-    throw new ExpectedError(`fault ${spec.id}: Service ${service.name} doesn't select the pods of ${ref}`);
+    throw ExpectedError.ofFault(spec.id, `Service ${service.name} doesn't select the pods of ${ref}`);
   return { service, workloads: workloads.sort(byName) };
 }
 

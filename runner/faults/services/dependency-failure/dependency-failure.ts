@@ -102,9 +102,9 @@ export default defineFault({
     const { id, select = {} } = spec;
     const hitsPods = meansPods(select);
     const conflict = conflictIn(spec, hitsPods);
-    if (conflict !== undefined) throw new ExpectedError(`fault ${id}: ${conflict}`);
+    if (conflict !== undefined) throw ExpectedError.ofFault(id, conflict);
     if (hitsPods && (select.tags ?? select.leader ?? select.follower) !== undefined)
-      throw new ExpectedError(`fault ${id}: tags, leader and follower select machines, so they don't go with pods`);
+      throw ExpectedError.ofFault(id, "tags, leader and follower select machines, so they don't go with pods");
     context.plan({ how: describeFailure(spec) });
     if (hitsPods) return preparePods(spec, context);
     const state = (await onMachines.prepare!(spec, context)) as Stored;

@@ -46,11 +46,11 @@ export default defineFault({
     const peakRate = typeof to === "number" ? to : rounded(baseRate * Number.parseFloat(to), 6);
     const [base, peak, ramp] = [formatRate(baseRate), formatRate(peakRate), formatDuration(rampMs)];
     if (!(peakRate > baseRate))
-      throw new ExpectedError(`fault ${id}: its peak is ${peak}, and probe ${probe} already sends ${base}; raise "to"`);
-    if (rampMs >= lastsMs)
-      throw new ExpectedError(
-        `fault ${id}: its ramp takes ${ramp}, but it may only last ${formatDuration(lastsMs)}; shorten the ramp, or let it last longer`,
-      );
+      throw ExpectedError.ofFault(id, `its peak is ${peak}, and probe ${probe} already sends ${base}; raise "to"`);
+    if (rampMs >= lastsMs) {
+      const reason = `its ramp takes ${ramp}, but it may only last ${formatDuration(lastsMs)}; shorten the ramp, or let it last longer`;
+      throw ExpectedError.ofFault(id, reason);
+    }
     context.plan({
       says: `raise the rate of probe ${probe} from ${base} to ${peak}${rampMs > 0 ? ` over ${ramp}` : ""}`,
       surge: { probe, baseRate, peakRate, rampMs },

@@ -34,17 +34,14 @@ export function withoutKilled(hit: readonly HitTarget[], judge: (killed: readonl
 
 export function requirePlatform({ name, platform, world }: ProbeContext): PlatformWatch {
   if (platform) return platform;
-  throw new ExpectedError(
-    `probe ${name}: environment ${world.environment.name} has no aws section, which this probe needs`,
-  );
+  throw ExpectedError.ofProbe(name, `environment ${world.environment.name} has no aws section, which this probe needs`);
 }
 
 export function requireGroups(groups: readonly Group[], select: Select, probe: string): void {
   if (matchGroups(groups, select).length > 0) return;
   const all = groups.map((group) => shortName(group.name));
-  throw new NothingSelected(
-    `probe ${probe}: select ${describeSelect(select)} matches none of the existing Auto Scaling Groups: ${namesOf(all) || "(none)"}`,
-  );
+  const reason = `select ${describeSelect(select)} matches none of the existing Auto Scaling Groups: ${namesOf(all) || "(none)"}`;
+  throw NothingSelected.ofProbe(probe, reason);
 }
 
 /** The machines that match a selection. A pending one counts: it already has its rules, and may be reachable. */

@@ -38,7 +38,7 @@ export default defineProbe({
 
   preflight({ select = {} }, { name, inventory }) {
     if (matchInstances(inventory, select).length === 0)
-      throw new NothingSelected(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
+      throw NothingSelected.ofProbe(name, `select ${describeSelect(select)} matches no running instance`);
   },
 
   predict: ({ select = {} }, input) =>
@@ -55,7 +55,7 @@ export default defineProbe({
     );
     const selected = new Set(matchInstances(first, select).map(({ id }) => id));
     if (selected.size === 0)
-      throw new NothingSelected(`probe ${name}: select ${describeSelect(select)} matches no running instance`);
+      throw NothingSelected.ofProbe(name, `select ${describeSelect(select)} matches no running instance`);
     const sizes = new GroupSizes(context);
     sizes.saw(first.groups, []);
     const pools = new ShrunkPools(context);

@@ -284,14 +284,14 @@ const isHealthy = ({ state }: RegisteredTarget): boolean => state === "healthy";
 
 function requireGroups(all: readonly TargetGroup[], { names }: Select, probe: string, world: World): TargetGroup[] {
   const unknown = names?.find((name) => !all.some((group) => group.name === name));
-  if (unknown !== undefined)
-    throw new ExpectedError(
-      `probe ${probe}: there is no target group ${unknown}; there are ${namesOf(all.map(({ name }) => name)) || "(none)"}`,
-    );
+  if (unknown !== undefined) {
+    const reason = `there is no target group ${unknown}; there are ${namesOf(all.map(({ name }) => name)) || "(none)"}`;
+    throw ExpectedError.ofProbe(probe, reason);
+  }
   const selected = selectTargetGroups(all, names, world);
   const vpcs = world.environment.aws?.scope?.vpcs;
   if (vpcs && selected.length === 0)
-    throw new ExpectedError(`probe ${probe}: no target group is in use in aws.scope (${vpcs.join(", ")})`);
+    throw ExpectedError.ofProbe(probe, `no target group is in use in aws.scope (${vpcs.join(", ")})`);
   return selected;
 }
 
@@ -307,11 +307,11 @@ async function groupsWithTargets(
     healthy: (await client.targets(group.arn)).filter(isHealthy),
   }));
   const empty = found.find(({ healthy }) => healthy.length === 0);
-  if (names && empty)
-    throw new ExpectedError(
-      `probe ${probe}: target group ${empty.group.name} has no healthy target, so there is nothing to watch`,
-    );
+  if (names && empty) {
+    const reason = `target group ${empty.group.name} has no healthy target, so there is nothing to watch`;
+    throw ExpectedError.ofProbe(probe, reason);
+  }
   const used = found.filter(({ healthy }) => healthy.length > 0);
-  if (used.length === 0) throw new ExpectedError(`probe ${probe}: there is no target group with a healthy target`);
+  if (used.length === 0) throw ExpectedError.ofProbe(probe, "there is no target group with a healthy target");
   return used;
 }

@@ -73,9 +73,9 @@ function volumesOf(instances: readonly Instance[], select: Select, probe: string
       dataVolumes(instance).map(({ id, device }) => [id, `${id} (${device}) of ${shortName(instance.name)}`]),
     ),
   );
-  if (found.size === 0)
-    throw new NothingSelected(
-      `probe ${probe}: select ${describeSelect(select)} matches no running instance with a data volume`,
-    );
+  if (found.size === 0) {
+    const reason = `select ${describeSelect(select)} matches no running instance with a data volume`;
+    throw NothingSelected.ofProbe(probe, reason);
+  }
   return found;
 }

@@ -75,7 +75,7 @@ export default defineProbe<Settings>({
       missingScript(command, world.environment) ??
       (await (await world.commands()).missing(invocation(command)));
     if (problem !== undefined)
-      throw new ExpectedError(`probe ${name}: ${problem} (commands.${spec.run} in the environment file)`);
+      throw ExpectedError.ofProbe(name, `${problem} (commands.${spec.run} in the environment file)`);
     return runsOnce(spec) ? { extraMs: command.timeout } : {};
   },
 

@@ -147,7 +147,7 @@ async function describeTopics({ topic, readFrom = topic }: Spec, name: string, l
     ...(read.denied.includes("Read") ? [`Read on topic ${readFrom}`] : []),
   ];
   if (denied.length > 0)
-    throw new ExpectedError(`probe ${name}: Kafka's ACLs deny ${denied.join(" and ")}; allow it for firedrill's user`);
+    throw ExpectedError.ofProbe(name, `Kafka's ACLs deny ${denied.join(" and ")}; allow it for firedrill's user`);
   if (read.retention === "workqueue")
     throw new ExpectedError(
       `probe ${name} would take events away from the work queue that holds ${readFrom}; set readFrom to a subject that its consumers publish to`,
@@ -171,8 +171,8 @@ function check(
     throw new ExpectedError(
       `probe ${name} would publish ${perSecond}/s, but events.maxRate of environment ${environment.name} is ${maxRate}/s; lower the rate, or raise the limit`,
     );
-  if (perSecond * everyMs < 1_000)
-    throw new ExpectedError(
-      `probe ${name}: every is ${everyMs}ms, and ${perSecond}/s is less than one event per window; set every to ${Math.ceil(1_000 / perSecond)}ms or more, or raise the rate`,
-    );
+  if (perSecond * everyMs < 1_000) {
+    const reason = `every is ${everyMs}ms, and ${perSecond}/s is less than one event per window; set every to ${Math.ceil(1_000 / perSecond)}ms or more, or raise the rate`;
+    throw ExpectedError.ofProbe(name, reason);
+  }
 }

@@ -119,11 +119,11 @@ function requireDatabase(probe: string, spec: Settings, environment: Environment
   const found = findDatabase(spec, environment);
   if (found) return found;
   const names = Object.keys(environment.postgres ?? {});
-  throw new ExpectedError(
+  const reason =
     spec.database === undefined
-      ? `probe ${probe}: say which database it writes to; under postgres, the environment has ${names.join(", ") || "none"}`
-      : `probe ${probe}: the environment has no postgres.${spec.database}; ${suggest(spec.database, names, "databases")}`,
-  );
+      ? `say which database it writes to; under postgres, the environment has ${names.join(", ") || "none"}`
+      : `the environment has no postgres.${spec.database}; ${suggest(spec.database, names, "databases")}`;
+  throw ExpectedError.ofProbe(probe, reason);
 }
 
 /** RDS names an endpoint after its instance or cluster: `orders.c9akciq32.eu-west-1.rds.amazonaws.com`. */

@@ -64,7 +64,7 @@ export default defineProbe<{ role: string }>({
   async preflight({ role, every = minEveryMs }, { name, world, clock, inventory, kubernetes }) {
     if (every < minEveryMs)
       throw new ExpectedError(`probe ${name} asks every candidate; give every: ${formatDuration(minEveryMs)} or more`);
-    const lookup = requireLookup(`probe ${name}`, role, world.environment);
+    const lookup = requireLookup({ kind: "probe", id: name }, role, world.environment);
     if (lookup.broker)
       throw new ExpectedError(
         `probe ${name} could never fail, as brokers only name one ${role}; use an events probe with lossless`,
@@ -74,13 +74,13 @@ export default defineProbe<{ role: string }>({
       namespace === undefined
         ? candidatesIn(lookup, inventory, world.environment)
         : candidatePods(lookup, await kubernetes!.list({ collection: "pods", namespace }));
-    await findHolder(`probe ${name}`, role, candidates, { world, clock });
+    await findHolder({ kind: "probe", id: name }, role, candidates, { world, clock });
     return candidates.length > 1 ? {} : { caveats: [`has only one candidate to ask (roleLookups.${role}.among)`] };
   },
 
   async open({ role }, context) {
     const { name, world, timeoutMs } = context;
-    const lookup = requireLookup(`probe ${name}`, role, world.environment);
+    const lookup = requireLookup({ kind: "probe", id: name }, role, world.environment);
     const source = `probe ${name}`;
     const watch = await watchRole(role, lookup, { source, timeoutMs: Math.round(roundShare * timeoutMs) }, context);
     const original = new Set<string>();

@@ -72,7 +72,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
     } catch (error) {
       await writer?.close();
       own.unused();
-      throw new ExpectedError(`probe ${name}: ${messageOf(error)}`, undefined, { cause: error });
+      throw ExpectedError.ofProbe(name, messageOf(error), undefined, { cause: error });
     }
     return {
       streams: [{ name, check: async () => said.answer() }],

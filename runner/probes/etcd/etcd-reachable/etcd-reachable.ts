@@ -19,7 +19,7 @@ export default defineProbe({
 
   async open(_spec, { world, clock, name, timeoutMs, milestone }) {
     if (!world.environment.etcd)
-      throw new ExpectedError(`probe ${name}: environment ${world.environment.name} has no etcd section`);
+      throw ExpectedError.ofProbe(name, `environment ${world.environment.name} has no etcd section`);
     const { members } = await world.etcd();
     // Slightly shorter than the check's own timeout, so that the reason can name who didn't answer. Without an address,
     // it counts as closed.

@@ -69,10 +69,10 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
 
   async preflight(spec, context) {
     if (!spec.readBack) return {};
-    if (spec.via === "each" || spec.hedge !== undefined || ("observers" in spec && spec.observers !== undefined))
-      throw new ExpectedError(
-        `probe ${context.name}: readBack doesn't work with via: each, hedge or observers; use a second probe`,
-      );
+    if (spec.via === "each" || spec.hedge !== undefined || ("observers" in spec && spec.observers !== undefined)) {
+      const reason = "readBack doesn't work with via: each, hedge or observers; use a second probe";
+      throw ExpectedError.ofProbe(context.name, reason);
+    }
     return recordedWrites.preflight!({ ...spec, ...spec.readBack }, context);
   },
 

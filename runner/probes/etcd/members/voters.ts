@@ -52,14 +52,12 @@ export class EtcdVoters {
       voters.#fleet = await world.etcd();
       await voters.#refresh();
     } catch (error) {
-      throw new ExpectedError(
-        `probe ${name}: no etcd member returned the member list (${messageOf(error)})`,
-        undefined,
-        { cause: error },
-      );
+      throw ExpectedError.ofProbe(name, `no etcd member returned the member list (${messageOf(error)})`, undefined, {
+        cause: error,
+      });
     }
     if (voters.now().some((voter) => voter.client)) return voters;
-    throw new ExpectedError(`probe ${name}: none of the environment file's etcd.endpoints is a voting member`);
+    throw ExpectedError.ofProbe(name, "none of the environment file's etcd.endpoints is a voting member");
   }
 
   /** Whether a fault of this run has begun to change the membership. */

@@ -106,10 +106,10 @@ export default defineProbe<{ atLeast: number }>({
 
 function servicesOf(select: Select | undefined, probe: string): string[] {
   const services = [...new Set(select?.names)];
-  if (services.length === 0)
-    throw new ExpectedError(
-      `probe ${probe}: select.names must list the Services to watch, unless select has a namespace and an owner`,
-    );
+  if (services.length === 0) {
+    const reason = "select.names must list the Services to watch, unless select has a namespace and an owner";
+    throw ExpectedError.ofProbe(probe, reason);
+  }
   return services;
 }
 
@@ -143,9 +143,8 @@ function requireSlices(
 ): void {
   const missing = services.filter((service) => !slices.some((slice) => slice.service === service));
   if (missing.length === 0) return;
-  throw new ExpectedError(
-    `probe ${probe}: select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector`,
-  );
+  const reason = `select ${describeSelect(select)}: there is no EndpointSlice for ${namesOf(missing)}: create a Service with a selector`;
+  throw ExpectedError.ofProbe(probe, reason);
 }
 
 /** The standing of each endpoint that gets requests. Deduplicated, since a dual-stack pod is in two slices. */

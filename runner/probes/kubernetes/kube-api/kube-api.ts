@@ -98,7 +98,7 @@ export default defineProbe<{ namespace?: string }>({
       if (refused) removed(true, "it was not created");
       else await remove();
       if (!(error instanceof KubernetesFailure)) throw error;
-      throw new ExpectedError(`probe ${name}: ${error.message}`, error.exitCode, { cause: error });
+      throw ExpectedError.ofProbe(name, error.message, error.exitCode, { cause: error });
     }
     const servers = await ApiServers.find(connection, context);
     for (const [why, some] of Map.groupBy(servers.untested, ([, reason]) => reason))

@@ -80,10 +80,10 @@ export default defineProbe<Settings>({
 
   async preflight(spec, context) {
     const { connection, request } = await locate(spec, context);
-    if ((await unlessGone(connection.request(request))) === undefined)
-      throw new ExpectedError(
-        `probe ${context.name}: there is no ${spec.object}${spec.namespace === undefined ? "" : ` in namespace ${spec.namespace}`}`,
-      );
+    if ((await unlessGone(connection.request(request))) === undefined) {
+      const reason = `there is no ${spec.object}${spec.namespace === undefined ? "" : ` in namespace ${spec.namespace}`}`;
+      throw ExpectedError.ofProbe(context.name, reason);
+    }
     return { caveats: [`only sees what Kubernetes reports about ${spec.object}, which may be late`] };
   },
 
@@ -119,10 +119,10 @@ async function locate(spec: Settings, { world, name: probe }: Pick<ProbeContext,
   const { object, namespace } = spec;
   const named = nameOf(spec);
   const resource = await findResource(named, connection, probe);
-  if (resource.namespaced !== (namespace !== undefined))
-    throw new ExpectedError(
-      `probe ${probe}: ${object} ${resource.namespaced ? "is namespaced; give its namespace" : "is cluster-scoped; remove namespace"}`,
-    );
+  if (resource.namespaced !== (namespace !== undefined)) {
+    const reason = `${object} ${resource.namespaced ? "is namespaced; give its namespace" : "is cluster-scoped; remove namespace"}`;
+    throw ExpectedError.ofProbe(probe, reason);
+  }
   return { connection, request: requestFor("get", { resource, namespace, name: named.name }) };
 }
 

@@ -76,7 +76,7 @@ export async function findResource(
   probe: string,
 ): Promise<Resource & { readonly namespaced: boolean }> {
   const get = (path: string) => connection.request<unknown>({ verb: "get", resource: "", path });
-  const refusal = (why: string) => new ExpectedError(`probe ${probe}: ${why}`);
+  const refusal = (why: string) => ExpectedError.ofProbe(probe, why);
   const { groups } = groupsSchema.parse(await get("/apis"));
   // The preferred version comes first, but needn't have every type of its group.
   const served = new Map(groups.map((one) => [one.name, one.versions.map((each) => each.version)]));

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, isOwnedBy, type Answer, type WatchedPod } from "../../../core/index.ts";
+import { ExpectedError, isOwnedBy, podStreamName, type Answer, type WatchedPod } from "../../../core/index.ts";
 import {
   defineProbe,
   describeSelect,
@@ -33,7 +33,7 @@ export default defineProbe({
 
   preflight({ select = {} }, { name, inventory }) {
     if (inventory.kubernetes && matchPods(inventory.kubernetes, select).length === 0)
-      throw new ExpectedError(`probe ${name}: select ${describeSelect(select)} matches no pod`);
+      throw ExpectedError.ofProbe(name, `select ${describeSelect(select)} matches no pod`);
   },
 
   async open({ select: { namespace, owner } = {} }, context) {
@@ -59,7 +59,8 @@ export default defineProbe({
         if (stopped > last.restarts - restartsOf(first)) return { value: "bad", why: "its liveness probe failed" };
         return clock.now() - last.atMs < badForMs ? { value: "bad", why: "a container restarted" } : { value: "good" };
       };
-      const stream = watchedStream({ name: `${name}/${first.name}`, clock, timeoutMs, collections: [pods], judge });
+      const streamName = podStreamName(name, first.name);
+      const stream = watchedStream({ name: streamName, clock, timeoutMs, collections: [pods], judge });
       return {
         ...stream,
         check: (signal: AbortSignal) =>

@@ -47,16 +47,15 @@ export async function planTrials(
 
   const cluster = await client.cluster({ namespaces: [namespace] });
   const home = await client.find({ resource: resources.namespaces, name: namespace });
-  if (!home) throw new ExpectedError(`probe ${name}: there is no namespace ${namespace}`);
+  if (!home) throw ExpectedError.ofProbe(name, `there is no namespace ${namespace}`);
   const denied = denial(environment, { namespace, labels: [home.metadata?.labels] });
   if (denied) throw refused(`${who}, ${denied}`);
 
   const pods = matchPods(cluster, { namespace, ...(owner && { owner }) });
   if (owner !== undefined && new Set(pods.map(({ workload }) => workload)).size !== 1) {
     const there = new Set(matchPods(cluster, { namespace }).flatMap(({ workload }) => workload ?? []));
-    throw new ExpectedError(
-      `probe ${name}: select.owner is ${owner}; give one workload that has pods in ${namespace}: ${[...there].join(", ") || "there is none"}`,
-    );
+    const reason = `select.owner is ${owner}; give one workload that has pods in ${namespace}: ${[...there].join(", ") || "there is none"}`;
+    throw ExpectedError.ofProbe(name, reason);
   }
   const source = owner === undefined ? undefined : await templateSource(client, pods[0]!);
   const read = async (signal?: AbortSignal): Promise<Template> => {

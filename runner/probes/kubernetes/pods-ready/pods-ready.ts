@@ -152,9 +152,8 @@ export default defineProbe<{ atLeast?: AtLeast }>({
 });
 
 function nothingMeant(select: Select, probe: string): ExpectedError {
-  return new ExpectedError(
-    `probe ${probe}: select ${describeSelect(select)} matches no pod, and no workload that would create one`,
-  );
+  const reason = `select ${describeSelect(select)} matches no pod, and no workload that would create one`;
+  return ExpectedError.ofProbe(probe, reason);
 }
 
 type Zones = ReadonlyMap<string | undefined, string>;

@@ -121,9 +121,8 @@ export function requireKubernetes({
   world,
 }: Pick<ProbeContext, "name" | "kubernetes" | "world">): ClusterWatch {
   if (kubernetes) return kubernetes;
-  throw new ExpectedError(
-    `probe ${name}: environment ${world.environment.name} has no kubernetes section, which this probe needs`,
-  );
+  const reason = `environment ${world.environment.name} has no kubernetes section, which this probe needs`;
+  throw ExpectedError.ofProbe(name, reason);
 }
 
 /**
@@ -150,11 +149,11 @@ export async function podsIfAllowed(
 export function requireNamespace({ kubernetes }: Inventory, namespace: string, probe: string): void {
   const all = kubernetes?.namespaces ?? [];
   const found = all.find(({ name }) => name === namespace);
-  if (!found)
-    throw new ExpectedError(
-      `probe ${probe}: there is no namespace ${namespace}; there are ${all.map(({ name }) => name).join(", ")}`,
-    );
-  if (found.terminating) throw new ExpectedError(`probe ${probe}: namespace ${namespace} is terminating`);
+  if (!found) {
+    const reason = `there is no namespace ${namespace}; there are ${all.map(({ name }) => name).join(", ")}`;
+    throw ExpectedError.ofProbe(probe, reason);
+  }
+  if (found.terminating) throw ExpectedError.ofProbe(probe, `namespace ${namespace} is terminating`);
 }
 
 export function matchingNodes<T extends Parameters<typeof matchesNode>[0]>(
@@ -163,6 +162,6 @@ export function matchingNodes<T extends Parameters<typeof matchesNode>[0]>(
   probe: string,
 ): T[] {
   const nodes = all.filter((node) => matchesNode(node, select));
-  if (nodes.length === 0) throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no node`);
+  if (nodes.length === 0) throw ExpectedError.ofProbe(probe, `select ${describeSelect(select)} matches no node`);
   return nodes;
 }

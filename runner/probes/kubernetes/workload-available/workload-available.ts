@@ -180,7 +180,7 @@ function scopesOf(select: Select): WatchScope<"deployments" | "statefulsets" | "
 
 function requireSome(workloads: readonly WatchedWorkload[], select: Select, probe: string): readonly WatchedWorkload[] {
   if (workloads.length > 0) return workloads;
-  throw new ExpectedError(`probe ${probe}: select ${describeSelect(select)} matches no workload`);
+  throw ExpectedError.ofProbe(probe, `select ${describeSelect(select)} matches no workload`);
 }
 
 function matches(workload: WatchedWorkload, { names, labels = {}, owner }: Select): boolean {

@@ -61,7 +61,7 @@ export default defineProbe<Spec>({
           awsCalls: { service: "monitoring", action: "DescribeAlarms", perCheck: 1 },
         };
       if (alarm !== undefined || !metric || is === undefined)
-        throw new ExpectedError(`probe ${asking.name}: give either alarm, or metric and is`);
+        throw ExpectedError.ofProbe(asking.name, "give either alarm, or metric and is");
       const { period: periodMs } = metric;
       return latestPeriods({ is, periodMs, everyMs, arrivalMs: delay ?? arrivalMs(periodMs) }, asking, (range, stop) =>
         cloudWatch.points(metric, { ...range, periodMs }, stop),

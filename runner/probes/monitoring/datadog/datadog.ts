@@ -67,7 +67,7 @@ export default defineProbe<Spec>({
         };
       }
       if (monitor !== undefined || query === undefined || is === undefined)
-        throw new ExpectedError(`probe ${asking.name}: give either monitor, or query and is`);
+        throw ExpectedError.ofProbe(asking.name, "give either monitor, or query and is");
       const rollupsMs = [...query.matchAll(/\.rollup\((?:\s*\w+\s*,)?\s*(\d+)/g)].map(
         ([, seconds]) => 1_000 * Number(seconds),
       );

@@ -64,8 +64,9 @@ export function monitoring<P extends object>(
       withDeadline(asking.clock, asking.timeoutMs * patience, service, work);
     const refuse = (error: unknown): never => {
       if (error instanceof ExpectedError) throw error;
-      throw new ExpectedError(
-        `probe ${asking.name}: ${whyNot(error)}`,
+      throw ExpectedError.ofProbe(
+        asking.name,
+        whyNot(error),
         error instanceof QueryRefused ? exitCodes.badInput : exitCodes.inconclusive,
         { cause: error },
       );

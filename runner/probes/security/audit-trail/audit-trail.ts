@@ -75,9 +75,8 @@ function unknownWithoutCalls(stream: ProbeStream, { areFaultsOver, changes }: Pr
 
 function requireLogs(environment: Environment, probe: string): Pick<Environment, "aws" | "kubernetes"> {
   if (environment.aws || environment.kubernetes) return environment;
-  throw new ExpectedError(
-    `probe ${probe}: environment ${environment.name} has no aws section and no kubernetes section, so there is no audit log`,
-  );
+  const reason = `environment ${environment.name} has no aws section and no kubernetes section, so there is no audit log`;
+  throw ExpectedError.ofProbe(probe, reason);
 }
 
 async function cloudTrailStream(
@@ -147,7 +146,7 @@ async function opened(path: string, mark: string, name: string): Promise<Awaited
   try {
     return await followAuditLog(path, mark);
   } catch (error) {
-    throw new ExpectedError(`probe ${name}: kubernetes.auditLog can't be read: ${messageOf(error)}`, undefined, {
+    throw ExpectedError.ofProbe(name, `kubernetes.auditLog can't be read: ${messageOf(error)}`, undefined, {
       cause: error,
     });
   }

@@ -152,7 +152,7 @@ async function compareThings(read: (signal?: AbortSignal) => Promise<Things>): P
 async function requireBuckets(buckets: readonly string[], world: World, probe: string): Promise<void> {
   const there = await readBuckets(world, buckets);
   const missing = buckets.find((bucket) => !there.has(`bucket ${bucket}`));
-  if (missing !== undefined) throw new ExpectedError(`probe ${probe}: there is no bucket ${missing}`);
+  if (missing !== undefined) throw ExpectedError.ofProbe(probe, `there is no bucket ${missing}`);
 }
 
 async function comparePackets(
@@ -182,7 +182,7 @@ async function comparePackets(
 function requireMachines(instances: readonly Instance[], select: Select, probe: string): Instance[] {
   const found = machinesOf(instances, select);
   if (found.length === 0)
-    throw new NothingSelected(`probe ${probe}: select ${describeSelect(select)} matches no running instance`);
+    throw NothingSelected.ofProbe(probe, `select ${describeSelect(select)} matches no running instance`);
   return found;
 }
 

@@ -173,7 +173,7 @@ async function requireSides(
   { name, world, instances }: Pick<ProbeContext, "name" | "world"> & { readonly instances: readonly Instance[] },
 ): Promise<Neighbour[]> {
   const refuse = (why: string): never => {
-    throw new ExpectedError(`probe ${name}: ${why}`);
+    throw ExpectedError.ofProbe(name, why);
   };
   if (to === undefined && hosts.length === 0)
     refuse("say what must be out of reach: give to, such as { role: vault }, or hosts");

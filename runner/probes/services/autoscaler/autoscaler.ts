@@ -63,10 +63,10 @@ export default defineProbe<{ scalesBack?: boolean }>({
   async preflight({ select = {} }, context) {
     const { name, kubernetes, inventory } = context;
     if (isGroup(select)) {
-      if (select.namespace ?? select.owner)
-        throw new ExpectedError(
-          `probe ${name}: select either a workload, with namespace and owner, or a group, with role, tags or names`,
-        );
+      if (select.namespace ?? select.owner) {
+        const reason = "select either a workload, with namespace and owner, or a group, with role, tags or names";
+        throw ExpectedError.ofProbe(name, reason);
+      }
       await selectedPolicies(inventory.groups, select, context);
       return { awsCalls: { service: "monitoring", action: "DescribeAlarms", perCheck: 1 } };
     }

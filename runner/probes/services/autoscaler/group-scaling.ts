@@ -31,9 +31,8 @@ export async function selectedPolicies(
   const matching = matchGroups(groups, select);
   if (matching.length > 1) {
     const names = matching.map((one) => one.name);
-    throw new ExpectedError(
-      `probe ${name}: select ${describeSelect(select)} matches several groups (${listed(names, 5)}); select one`,
-    );
+    const reason = `select ${describeSelect(select)} matches several groups (${listed(names, 5)}); select one`;
+    throw ExpectedError.ofProbe(name, reason);
   }
   const group = matching[0]!;
   const [autoScaling, cloudWatch] = await Promise.all([world.autoScaling(), world.cloudWatch()]);
@@ -48,10 +47,10 @@ export async function selectedPolicies(
       }
     }
   });
-  if (alarms.size === 0)
-    throw new ExpectedError(
-      `probe ${name}: no alarm makes group ${group.name} grow; add a scaling policy, or enable it and its alarm's actions`,
-    );
+  if (alarms.size === 0) {
+    const reason = `no alarm makes group ${group.name} grow; add a scaling policy, or enable it and its alarm's actions`;
+    throw ExpectedError.ofProbe(name, reason);
+  }
   return { group, policies: [...policies], alarms: [...alarms] };
 }
 

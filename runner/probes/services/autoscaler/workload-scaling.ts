@@ -44,11 +44,11 @@ export function selectedAutoscaler<T extends AutoscalerState>(all: readonly T[],
   );
   const isShared = new Set(found.map(({ workload }) => workload)).size === 1;
   const remedy = isShared ? "they disable each other, so keep only one" : "select a workload that has one";
-  throw new ExpectedError(
+  const reason =
     found.length > 0
-      ? `probe ${probe}: select ${describeSelect(select)} matches several autoscalers (${names}); ${remedy}`
-      : `probe ${probe}: no HorizontalPodAutoscaler scales ${describeSelect(select)}; ${all.length > 0 ? names : "add one"}`,
-  );
+      ? `select ${describeSelect(select)} matches several autoscalers (${names}); ${remedy}`
+      : `no HorizontalPodAutoscaler scales ${describeSelect(select)}; ${all.length > 0 ? names : "add one"}`;
+  throw ExpectedError.ofProbe(probe, reason);
 }
 
 /** @throws ExpectedError if KEDA has paused the selected workload, and so deleted its HorizontalPodAutoscaler */
@@ -59,10 +59,10 @@ export async function refusePaused(
 ): Promise<void> {
   const all = await unlessGone(unlessForbidden(cluster.list({ collection: "scaledobjects", namespace })));
   const paused = all?.find(({ workload, isPaused }) => isPaused && isOwnedBy({ workload }, owner));
-  if (paused)
-    throw new ExpectedError(
-      `probe ${probe}: ${paused.ref} is paused, so nothing scales ${paused.workload}; remove its annotation autoscaling.keda.sh/paused or autoscaling.keda.sh/paused-replicas`,
-    );
+  if (paused) {
+    const reason = `${paused.ref} is paused, so nothing scales ${paused.workload}; remove its annotation autoscaling.keda.sh/paused or autoscaling.keda.sh/paused-replicas`;
+    throw ExpectedError.ofProbe(probe, reason);
+  }
 }
 
 export async function followWorkloadScaling(select: Select, context: ProbeContext): Promise<OpenProbe> {

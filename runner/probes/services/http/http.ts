@@ -156,18 +156,16 @@ function share(spec: ProbeSpec & Spec, nodes: number, name: string): number {
 
 function check(spec: Spec & { select?: object | undefined }, name: string): void {
   const { url, via, proxy, select, observers } = spec;
-  if (via === "node-local" && observers && (select !== undefined || placesOf(spec).includes("here")))
-    throw new ExpectedError(
-      `probe ${name}: with via: node-local, each observer uses the proxy of its own node; remove ${select ? "select" : "here from observers"}`,
-    );
-  if (spec.method === "HEAD" && readsBody(spec.expect)) throw new ExpectedError(`probe ${name}: ${headHasNoBody}`);
+  if (via === "node-local" && observers && (select !== undefined || placesOf(spec).includes("here"))) {
+    const reason = `with via: node-local, each observer uses the proxy of its own node; remove ${select ? "select" : "here from observers"}`;
+    throw ExpectedError.ofProbe(name, reason);
+  }
+  if (spec.method === "HEAD" && readsBody(spec.expect)) throw ExpectedError.ofProbe(name, headHasNoBody);
   const proxied = via === "node-local" || proxy !== undefined;
   if (proxied && !goesThroughProxy(url))
-    throw new ExpectedError(`probe ${name}: ${notThroughProxy}; use http, or remove via and proxy`);
+    throw ExpectedError.ofProbe(name, `${notThroughProxy}; use http, or remove via and proxy`);
   if (via === "node-local" && proxy !== undefined)
-    throw new ExpectedError(`probe ${name}: via: node-local already uses each node's proxy; remove proxy`);
+    throw ExpectedError.ofProbe(name, "via: node-local already uses each node's proxy; remove proxy");
   if (via !== "node-local" && select !== undefined)
-    throw new ExpectedError(
-      `probe ${name}: select only chooses the nodes for via: node-local; add that, or remove select`,
-    );
+    throw ExpectedError.ofProbe(name, "select only chooses the nodes for via: node-local; add that, or remove select");
 }

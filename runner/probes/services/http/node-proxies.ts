@@ -91,9 +91,9 @@ function inOrder(nodes: readonly WatchedNode[]): WatchedNode[] {
 }
 
 function addressOf({ name, address }: WatchedNode, probe: string): string {
-  if (address === undefined)
-    throw new ExpectedError(
-      `probe ${probe}: node ${name} has no InternalIP, so its proxy can't be reached; select another node`,
-    );
+  if (address === undefined) {
+    const reason = `node ${name} has no InternalIP, so its proxy can't be reached; select another node`;
+    throw ExpectedError.ofProbe(probe, reason);
+  }
   return address.includes(":") ? `[${address}]` : address;
 }

@@ -44,9 +44,9 @@ describe("the drill of a zone's outage", () => {
     });
     const workloads = ["a", "b", "c"].map((name) => `shop/deployment/${name}`);
     const input = { zone: "x", cells: plan.cells, workloads, instances: [], includeOutages: false };
-    const { text } = (await zoneDrill(input, environment))!;
+    const { text, owners } = (await zoneDrill(input, environment))!;
     const drill = loadScenario(text, { file: "zone.yaml", vocabulary: await loadKinds() });
-    return { ...drill, rate: Object.values(drill.probes).reduce((sum, { rate = 0 }) => sum + Number(rate), 0) };
+    return { ...drill, owners, rate: Object.values(drill.probes).reduce((sum, { rate = 0 }) => sum + Number(rate), 0) };
   }
 
   it("keeps each service's own limits, and the zone away for longer than all of them", async () => {
@@ -55,6 +55,13 @@ describe("the drill of a zone's outage", () => {
     assert.deepEqual(["a--requests", "b--requests", "c--requests"].map(within), [5_000, 30_000, undefined]);
     assert.deepEqual([faults.map((one) => one.for), within("c--workload")], [[45_000], 345_000]);
     assert.equal(limits.podsOfWorkload, undefined);
+  });
+
+  it("knows the cell of each of its probes and SLOs", async () => {
+    const { owners, probes, slos } = await drillIn("500/s");
+    assert.deepEqual([...owners.probes.keys()], Object.keys(probes));
+    assert.deepEqual(owners.probes.get("b--requests"), { cell: "b/zone-outage", name: "requests" });
+    for (const { name, probe } of slos) assert.equal(owners.slos.get(name), owners.probes.get(probe)!.cell);
   });
 
   it("is written for as many services as fit into a drill", async () => {
