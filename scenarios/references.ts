@@ -67,6 +67,7 @@ export function checkReferences(drill: Record<string, unknown>, report: Report, 
   mustDiffer(slos, "slos", "name", report);
   checkResponses(responses, faults, report);
   checkOrder(faults, report);
+  checkRepeats({ faults, responses, slos }, report);
   checkOnceProbes(drill, report);
   checkObserving(drill, slos, report);
   checkTimes(drill, slos, report);
@@ -145,6 +146,42 @@ function checkOrder(faults: readonly Entry[], report: Report): void {
       "value",
       `${pathText(path)} forms a cycle, ${[...trail, id].join(" after ")}; start one of them with at`,
     );
+  }
+}
+
+/** What a fault that repeats can't have, and what to do instead. */
+const notWithRepeat = {
+  rolling: "keep one of them",
+  after: "start it with at",
+  overlaps: "leave it out, as repeats may pick the same targets anyway",
+  minDuration: "give for",
+} as const;
+
+/** Repeats take turns, so nothing can count from a single injection of theirs. */
+function checkRepeats(
+  { faults, responses, slos }: Readonly<Record<"faults" | "responses" | "slos", readonly Entry[]>>,
+  report: Report,
+): void {
+  const repeating = faults.filter(([, fault]) => fault.repeat !== undefined);
+  const refuse = (path: Path, why: string): void => report(path, "key", `${pathText(path)} ${why}`);
+  for (const [index, fault] of repeating) {
+    for (const [key, remedy] of Object.entries(notWithRepeat))
+      if (fault[key] !== undefined) refuse(["faults", index, key], `doesn't work with repeat; ${remedy}`);
+    if (fault.comesBack === false)
+      refuse(["faults", index, "comesBack"], "doesn't work with repeat, which waits for every target; leave it out");
+  }
+  const mustNotRepeat = (path: Path, id: unknown): void => {
+    if (id !== undefined && repeating.some(([, fault]) => fault.id === id))
+      report(path, "value", `${pathText(path)} is ${describe(id)}, which repeats; name a fault that is injected once`);
+  };
+  for (const [index, { after }] of faults) mustNotRepeat(["faults", index, "after"], after);
+  for (const [index, { after }] of responses) mustNotRepeat(["respond", index, "after"], after);
+  for (const [index, { exercises, firesWithin, from }] of slos) {
+    mustNotRepeat(["slos", index, "exercises"], exercises);
+    if (firesWithin === undefined || repeating.length === 0) continue;
+    mustNotRepeat(["slos", index, "from"], from);
+    if (from === undefined)
+      refuse(["slos", index, "firesWithin"], "can't time repeats; name a fault that is injected once with from");
   }
 }
 

@@ -1,6 +1,6 @@
 import { expectsAlert } from "../../scenarios/alerts.ts";
 import type { LastSeen, Outlook, Step } from "../../reports/words/live.ts";
-import { breaksNothing, type Target } from "../../runner/core/index.ts";
+import { breaksNothing, hasSteps, isRepeat, parseFaultId, type Target } from "../../runner/core/index.ts";
 import {
   runNoteSchema,
   type Entry,
@@ -103,6 +103,7 @@ export function follow(progress: Progress, entry: Entry): void {
       progress.firstFaultMs ??= entry.t;
       // A rolling fault has an intent for each target.
       progress.injectedMs.delete(entry.fault);
+      forgetEarlierRepeat(progress, entry.fault);
       progress.faults.set(entry.fault, {
         says: entry.says,
         stays: entry.undo !== null,
@@ -185,10 +186,23 @@ export function outlookOf(progress: Progress, nowMs: number): Outlook {
     return { atMostMs: baseline.within - spentMs, next: { does: "begin", fault: first?.id, goodForMs: baseline.for } };
   }
   if (observe !== undefined) return { leftMs: observe - spentMs, next: { does: "recover" } };
-  const steps = stepsAhead(actsOf(scenario), progress, nowMs);
-  // Each target of a rolling fault waits for the platform, so nobody knows how long that takes.
-  const isTimed = steps.length > 0 && !faults.some(({ rolling }) => rolling);
-  return { ...(isTimed && { leftMs: steps.at(-1)!.inMs }), next: steps[0] ?? { does: "recover" } };
+  const steps = stepsAhead(
+    actsOf(scenario).filter(({ repeat }) => repeat === undefined),
+    progress,
+    nowMs,
+  );
+  const endsMs = faults.flatMap(({ repeat, at = 0 }) => (typeof repeat === "object" ? at + repeat.for - spentMs : []));
+  const leftMs = Math.max(...endsMs, ...steps.map(({ inMs }) => inMs));
+  // Each step waits for the platform, so nobody knows how long a number of them takes.
+  const isTimed = leftMs > -Infinity && faults.every((fault) => !hasSteps(fault) || typeof fault.repeat === "object");
+  return { ...(isTimed && { leftMs }), next: steps[0] ?? { does: "recover" } };
+}
+
+/** Only the latest repeat of each fault is shown. The platform has recovered from the others. */
+function forgetEarlierRepeat({ scenario, faults }: Progress, id: string): void {
+  const ref = parseFaultId(id);
+  if (!scenario || !isRepeat(ref, scenario)) return;
+  for (const other of faults.keys()) if (parseFaultId(other).step?.fault === ref.step!.fault) faults.delete(other);
 }
 
 /** The injections and undos to come, in order. An injection that isn't finished is assumed to finish now. */

@@ -35,7 +35,7 @@ export function undoLines(scenario: Scenario, { faults }: Plan): string[] {
   const byEnd = Map.groupBy(faults, (fault) => {
     if (isKill(fault)) return "none; the platform has to recover by itself";
     const spec = scenario.faults.find(({ id }) => id === fault.id);
-    if (spec?.for !== undefined) return `after ${time(spec.for)}`;
+    if (spec?.for !== undefined) return `${fault.repeat ? "each repeat " : ""}after ${time(spec.for)}`;
     if (!fault.hold) return "when the last fault ends";
     const { minMs, maxMs } = fault.hold;
     if (minMs === 0) return `once every probe is good, or after ${time(maxMs)} at the latest`;

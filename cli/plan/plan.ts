@@ -7,6 +7,7 @@ import {
   asRefusals,
   exitCodes,
   randomSeed,
+  listed,
   realClock,
   refusalText,
   type PlannedFault,
@@ -380,7 +381,7 @@ function verification(by: string | undefined, unobservable: string | undefined):
 }
 
 function faultLines(
-  { id, kind, when, says, targets, verifiedBy, unobservable }: PlannedFault,
+  { id, kind, when, says, targets, verifiedBy, unobservable, repeat }: PlannedFault,
   columns: number | undefined,
 ): string[] {
   const rows = targets.map(({ kind, name, id, zone, namespace, workload, node, etcdMember, external }) => {
@@ -396,7 +397,10 @@ function faultLines(
       etcdMember === undefined ? "" : `etcd member ${etcdMember}`,
     ];
   });
+  const others = repeat?.candidates.filter(({ kind }) => kind === targets[0]?.kind).map(({ name }) => name) ?? [];
+  const later = `that is its first repeat; later ones pick among ${listed(others, 3)}`;
   const below = [
+    ...(others.length > 1 ? sentenceLines(later, columns && columns - 4) : []),
     ...verification(verifiedBy, unobservable).flatMap((one) => sentenceLines(one, columns && columns - 4)),
     ...tableLines(
       {

@@ -1,5 +1,6 @@
 import { advice } from "../../runner/core/advice.ts";
 import { clockTime, roughTime, time } from "../../runner/core/durations.ts";
+import { isRepeat, parseFaultId } from "../../runner/core/fault-step.ts";
 import { listed } from "../../runner/core/counts.ts";
 import type { Entry, Milestone, PhaseName } from "../../runner/journal/index.ts";
 import type { NoticeWords } from "../../runner/notifying/index.ts";
@@ -22,14 +23,45 @@ type LineTeller = (entry: Entry, zeroMs: number | undefined, measures?: boolean)
 export function lineTeller(stamp: "date and time" | "time" = "date and time"): LineTeller {
   let lastEffect = "";
   const names = new ActNames();
+  const isRoutine = routineOfRepeats();
   return (entry, zeroMs, measures = false) => {
     names.hear(entry);
+    if (isRoutine(entry)) return undefined;
     // A run that only measures records the work of others like a fault, but injects nothing.
     if (measures && entry.type === "fault.injected") return undefined;
     const said = measures && entry.type === "fault.intent" ? entry.says : sayingOf(entry, (id) => names.called(id));
     if (said === undefined || (entry.type === "fault.effect" && said === lastEffect)) return undefined;
     if (entry.type === "fault.effect") lastEffect = said;
     return stamped(said, entry, zeroMs, stamp);
+  };
+}
+
+/** After its first time, a repeat that goes as planned gets only one line, which says what it will hit. */
+function routineOfRepeats(): (entry: Entry) => boolean {
+  let drill: Parameters<typeof isRepeat>[1] = { faults: [] };
+  let routine: string | undefined;
+  return (entry) => {
+    switch (entry.type) {
+      case "run.started":
+        drill = entry.scenario;
+        return false;
+      case "phase":
+        routine = undefined;
+        return false;
+      case "fault.intent": {
+        const ref = parseFaultId(entry.fault);
+        routine = isRepeat(ref, drill) && ref.step?.label !== "1" ? ref.id : undefined;
+        return false;
+      }
+      case "fault.injected":
+        return entry.fault === routine;
+      case "fault.effect":
+        return entry.fault === routine && entry.took;
+      case "fault.undone":
+        return entry.fault === routine && entry.verified;
+      default:
+        return entry.type === "milestone" && routine !== undefined;
+    }
   };
 }
 

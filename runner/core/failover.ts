@@ -1,6 +1,6 @@
 import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import { definitionOf, downtimeLimitMs, toleranceOf } from "../../scenarios/slo-forms.ts";
-import { idInDrill, type FaultRef } from "./fault-step.ts";
+import { entryOf, idInDrill, type FaultRef } from "./fault-step.ts";
 import type { Plan } from "./plan.ts";
 
 /** Whether an outage can break this form of SLO. */
@@ -23,7 +23,7 @@ export function needsFailover(
   { limits }: Pick<Scenario, "limits">,
   plan: Pick<Plan, "faults" | "targetProbes"> | null,
 ): boolean {
-  const fault = plan?.faults.find(({ id }) => id === ref.id);
+  const fault = entryOf(ref, plan?.faults);
   const isAboutReturn =
     slo.outageUntilUndo === "expected" ||
     slo.during === "recovery" ||

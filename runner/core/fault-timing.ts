@@ -1,6 +1,7 @@
 // What a drill says about the times of its faults. The plan warns by it, the engine keeps to it, and the judge checks it.
 import type { FaultSpec, Scenario, Slo } from "../../scenarios/schema.ts";
 import { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
+import { hasSteps } from "./fault-step.ts";
 import type { FaultPlan, Plan, PlannedFault } from "./plan.ts";
 
 type Drill = Pick<Scenario, "faults" | "respond" | "recovery">;
@@ -37,11 +38,11 @@ export function startsWithEffect({ undo, effectWithinMs, hitsZone, unobservable 
   return undo !== null && effectWithinMs === undefined && !hitsZone && unobservable === undefined;
 }
 
-/** Without rolling faults, whose steps have no planned times. */
+/** Without the faults that are injected in steps. */
 export function slotsOf(drill: Drill, plan: Planned): Slot[] {
   return drill.faults.flatMap((spec) => {
     const fault = plan.faults.find(({ id }) => id === spec.id);
-    if (!fault || spec.rolling) return [];
+    if (!fault || hasSteps(spec)) return [];
     const start = startOf(spec, drill);
     const lastsMs = isKill(fault) ? Infinity : (spec.for ?? Math.max(spec.minDuration ?? 0, drill.recovery.timeout));
     return [{ spec, fault, ...start, endMs: start.startMs + lastsMs }];
@@ -55,10 +56,10 @@ function startOf({ after, at = 0 }: FaultSpec, drill: Drill): Pick<Slot, "origin
   return { origin, startMs: startMs + at };
 }
 
-/** Whether a fault is in force when one that the drill lists later begins. A rolling one may go on for any time. */
+/** Whether a fault is in force when one that the drill lists later begins. One with steps may go on for any time. */
 export function isInForceFor({ spec, origin, startMs, endMs }: Slot, later: FaultSpec, drill: Drill): boolean {
   const start = startOf(later, drill);
-  if (later.rolling && spec.for !== undefined) return false;
+  if (hasSteps(later) && spec.for !== undefined) return false;
   return start.origin === origin && startMs <= start.startMs && start.startMs < endMs;
 }
 
@@ -88,7 +89,7 @@ export function hasNoDuration(fault: PlannedFault, drill: Drill): boolean {
   const all: readonly FaultSpec[] = [...drill.faults, ...(drill.respond ?? [])];
   const { startMs } = startOf(spec, drill);
   return all.every(
-    (other) => !other.rolling && startOf(other, drill).startMs + (other.for ?? other.minDuration ?? 0) <= startMs,
+    (other) => !hasSteps(other) && startOf(other, drill).startMs + (other.for ?? other.minDuration ?? 0) <= startMs,
   );
 }
 

@@ -192,7 +192,17 @@ export {
   podStreamName,
   type WorkloadRef,
 } from "./workload-ref.ts";
-export { formatStepId, idInDrill, parseFaultId, type FaultRef, type FaultStep } from "./fault-step.ts";
+export {
+  entryOf,
+  formatStepId,
+  hasSteps,
+  idInDrill,
+  isRepeat,
+  parseFaultId,
+  repeatStep,
+  type FaultRef,
+  type FaultStep,
+} from "./fault-step.ts";
 export { limitsOutages, needsFailover, outageLimitMs } from "./failover.ts";
 export {
   hasNoDuration,

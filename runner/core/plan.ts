@@ -237,12 +237,25 @@ export interface PlannedFault extends FaultPlan, FaultRef {
   readonly among?: readonly string[];
   /** Its targets are hit one at a time, each once the previous one is healthy again. */
   readonly rolling?: true;
+  /** It is injected again and again. The rest of this plan is that of its first repeat. */
+  readonly repeat?: Repeats;
   /** As its kind declares it. */
   readonly sparesZone?: true;
   /** For a fault without `for`: how long it stays in force so that its SLOs can be judged. */
   readonly hold?: { readonly minMs: number; readonly maxMs: number };
   /** For a fault with a tolerance: the longest time from the start of its injection until the platform has caught up. */
   readonly longestMs?: number;
+}
+
+interface Repeats {
+  /** The number that the drill gives, or as many as can fit into `forMs`. */
+  readonly maxTimes: number;
+  /** Only its first repeat may start later than this after the fault is due. */
+  readonly forMs?: number;
+  /** The targets that its repeats pick from, as far as they exist now. */
+  readonly candidates: readonly Target[];
+  /** What its repeats may act on if the plan is approved. It is part of the approval. */
+  readonly scope: readonly string[];
 }
 
 /** The targets that a rolling fault hits in turn. Pods that are lost with their machine go in its turn. */

@@ -108,7 +108,8 @@ function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
 /** The longest that an SLO's part of the run could become if the drill went on. */
 function maxPartMs({ during }: Pick<Slo, "during">, soFarMs: number, input: EarlyUndoInput): number {
   const { scenario, plan, kinds, isEager } = input;
-  if (isEager) {
+  // Repeats have no planned end.
+  if (isEager && !plan.faults.some(({ repeat }) => repeat)) {
     const endsMs = scenario.faults.map(
       (one) => plannedStartMs(one, scenario.faults) + (one.for ?? one.minDuration ?? 0),
     );
@@ -116,7 +117,13 @@ function maxPartMs({ during }: Pick<Slo, "during">, soFarMs: number, input: Earl
   }
   const [first, ...others] = scenario.faults;
   // The judge leaves out such a fault's setup and cleanup.
-  if (during === "fault" && others.length === 0 && first?.for && kinds.faults[first.kind]!.traits?.hasSetup)
+  if (
+    during === "fault" &&
+    others.length === 0 &&
+    first?.for &&
+    !first.repeat &&
+    kinds.faults[first.kind]!.traits?.hasSetup
+  )
     return Math.max(soFarMs, first.for);
   const drill = withLag(scenario, input);
   const { undoTimeout } = drill.recovery;

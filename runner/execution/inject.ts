@@ -1,10 +1,10 @@
 import { actsOf, isResponse, type FaultSpec } from "../../scenarios/schema.ts";
 import {
   asRefusals,
-  formatStepId,
+  entryOf,
+  isRepeat,
   messageOf,
   Refused,
-  rollingSteps,
   type FaultStep,
   type Inventory,
   type Plan,
@@ -18,6 +18,7 @@ import {
   discover,
   droppedSincePlan,
   focusOf,
+  lastingDamage,
   longestFaultMs,
   withLag,
   namespacesHit,
@@ -38,6 +39,7 @@ import { extendedRecord, Overlaps } from "./overlaps.ts";
 import { needsNewPreflight, preflightFault, preflightFaults } from "./preflight.ts";
 import { noteFact } from "./record.ts";
 import { StalePlan, watchForStalls, type Stalls } from "./stalls.ts";
+import { stepsOfRepeats, stepsOfRolling, type Step } from "./steps.ts";
 
 const lookEveryMs = 50;
 /** A refusal may be temporary, as when members learn of a new leader at different times: retry before giving up. */
@@ -63,6 +65,8 @@ export interface InjectorInput extends InjectionInput {
   notUndone(): void;
   /** Proves before each fault that no other machine has taken the lock; otherwise it aborts `stopping`. */
   readonly renewLock?: ((signal: AbortSignal, hasInjected: boolean) => Promise<void>) | undefined;
+  /** Tells the lock what a repeat is about to change, which its plan couldn't. */
+  readonly announceRepeat?: ((fault: PlannedFault, signal: AbortSignal) => Promise<void>) | undefined;
 }
 
 interface LeftBroken {
@@ -100,6 +104,8 @@ export class Injector {
   readonly #undoing = new Set<Promise<unknown>>();
   /** Their time is over, but they protect the machines of a fault that is still in force. */
   readonly #overdue = new Set<Injection>();
+  /** The repeats from which the platform has recovered. */
+  readonly #recovered = new Set<Injection>();
   readonly #toInject: Set<FaultSpec>;
   #stalls: Stalls | undefined;
   /** Shared by faults that are due together, which keeps their order. */
@@ -140,12 +146,15 @@ export class Injector {
       await (spec.rolling ? this.#injectOneByOne(spec, signal) : this.#inject(spec, signal));
       this.#toInject.delete(spec);
     };
-    const all = actsOf(scenario).map(async (spec) => {
+    const once = actsOf(scenario).filter(({ repeat }) => repeat === undefined);
+    const all = once.map(async (spec) => {
       await injectOnce(spec);
       const injection = this.#injections.find((one) => one.spec.id === spec.id);
       await this.#undoWhenDue(spec, injection, signal);
     });
-    all.push(...scenario.faults.map((spec) => injectOnce(spec).then(() => this.#overlaps.checkKills(spec, signal))));
+    for (const spec of once.filter((one) => !isResponse(one, scenario)))
+      all.push(injectOnce(spec).then(() => this.#overlaps.checkKills(spec, signal)));
+    all.push(this.#injectRepeats(signal));
     try {
       await Promise.all(all);
     } catch (error) {
@@ -241,6 +250,14 @@ export class Injector {
     return this.#faults().some((other) => injection.protects(other) && !this.#overdue.has(other));
   }
 
+  /** What the faults so far have hit, without the targets that have survived a repeat and recovered. */
+  #damage(): PlannedFault[] {
+    return this.#faults().map((injection) => {
+      const hit = { ...injection.plan, targets: injection.strikes.hit() };
+      return this.#recovered.has(injection) ? lastingDamage(hit) : hit;
+    });
+  }
+
   #faults(): Injection[] {
     return this.#injections.filter((one) => !one.isResponse);
   }
@@ -267,6 +284,7 @@ export class Injector {
         this.#requireUnmarked(spec.id, claimsOf(fault, this.#input.kinds));
         await preflightFault(fault, this.#input, signal);
       }
+      if (isRepeat(fault, this.#input.scenario)) await this.#input.announceRepeat?.(fault, signal);
       signal.throwIfAborted();
       if (renewal && (this.#stalls?.since(renewal.askedMs) || lookedMs - renewal.answeredMs > maxRenewalAgeMs))
         return false;
@@ -286,20 +304,34 @@ export class Injector {
     if (!isInjected) await this.#inject(spec, signal, step);
   }
 
-  /** A rolling fault: each target on its own, planned and guarded when its turn comes. */
   async #injectOneByOne(spec: FaultSpec, signal: AbortSignal): Promise<void> {
     const { fault } = await this.#inTurn(() => this.#planLive(spec, signal));
-    const { rolling: _rolling, ...once } = spec;
-    for (const [index, { id, name, namespace }] of rollingSteps(fault).entries()) {
-      if (index > 0) await this.#input.whole(signal);
-      // A command takes machines, unless it is given a namespace.
-      const select = { names: [id], ...(fault.maySurvive && namespace !== undefined && { namespace }) };
-      const step = { fault: spec.id, target: name };
-      await this.#inject({ ...once, id: formatStepId(step), select }, signal, step);
-      if (!fault.undo) continue;
-      // Its undo only cleans up, but its target isn't checked before that.
+    const steps = stepsOfRolling(spec, fault, () => this.#input.whole(signal));
+    await this.#injectSteps(steps, signal);
+  }
+
+  async #injectRepeats(signal: AbortSignal): Promise<void> {
+    const { scenario } = this.#input;
+    const specs = scenario.faults.filter(({ repeat }) => repeat !== undefined);
+    const recover = async (): Promise<void> => {
+      await this.#input.whole(signal);
+      for (const one of this.#injections) if (isRepeat(one.plan, scenario)) this.#recovered.add(one);
+    };
+    await this.#injectSteps(stepsOfRepeats(specs, this.#input, recover, signal), signal);
+    for (const spec of specs) this.#toInject.delete(spec);
+  }
+
+  /** Each step is over, and undone if it has an undo, before the next one is asked for. */
+  async #injectSteps(steps: AsyncIterable<Step>, signal: AbortSignal): Promise<void> {
+    for await (const { spec, step } of steps) {
+      await this.#inject(spec, signal, step);
+      const injection = this.#injections.find((one) => one.plan.step === step)!;
+      if (isRepeat(injection.plan, this.#input.scenario)) await this.#undoWhenDue(spec, injection, signal);
+      while (injection.isOpen && this.#overdue.has(injection)) await this.#input.clock.sleep(lookEveryMs, signal);
+      if (!injection.plan.undo) continue;
+      // An undo that only cleans up is not due at any time, but the target isn't checked before it.
       await this.effectsSeen(signal);
-      await this.#undo(this.#injections.find((one) => one.plan.step === step));
+      await this.#undo(injection);
     }
   }
 
@@ -331,7 +363,7 @@ export class Injector {
     for (let attempt = 1; ; attempt += 1) {
       const lookedMs = clock.now();
       const { identity, inventory } = await discover(world, clock, needs, signal);
-      const written = { ...(await this.#plan(spec, inventory, signal)), ...(step && { step }) };
+      const written = { ...(await this.#plan(spec, inventory, signal, step)), ...(step && { step }) };
       const reduced = planned && attempt > 1 && reducedToPlan(kinds.faults[spec.kind], spec, planned, written);
       const fault = reduced ? await this.#plan(reduced, inventory, signal) : written;
       const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;
@@ -343,7 +375,7 @@ export class Injector {
           inventory,
           before,
           faults: [fault],
-          hit: this.#faults().map(asHit),
+          hit: this.#damage(),
           unproven: this.#input.records.unproven(),
           identity,
           approved: reduced ? undefined : approved,
@@ -385,14 +417,14 @@ export class Injector {
     return { fault, inventory, lookedMs };
   }
 
-  async #plan(spec: FaultSpec, inventory: Inventory, signal: AbortSignal): Promise<PlannedFault> {
+  async #plan(spec: FaultSpec, inventory: Inventory, signal: AbortSignal, step?: FaultStep): Promise<PlannedFault> {
     const { scenario, plan, world, clock, kinds, seed } = this.#input;
     const lastsMs = maxFaultDurationMs(spec, scenario, world.environment);
-    const earlier = { inventory, hit: this.hit() };
+    const earlier = { inventory, hit: this.#damage().flatMap(({ targets }) => targets) };
     const responds = isResponse(spec, scenario);
     const left = spec.overlaps || responds ? inventory : without(inventory, earlier.hit);
     const context = { world, clock, inventory: left, earlier, lastsMs, signal, isResponse: responds };
-    const { hold, among } = plan.faults.find(({ id }) => id === spec.id) ?? {};
+    const { hold, among } = entryOf({ id: spec.id, ...(step && { step }) }, plan.faults) ?? {};
     const fault = await planFault({ spec, zones: plan.zones, kinds, seed, probes: scenario.probes, among, ...context });
     return { ...fault, ...(hold && { hold }) };
   }
@@ -461,8 +493,4 @@ export class Injector {
     }
     for (const one of this.#overdue) if (!this.#isProtecting(one)) await this.#undoNow(one);
   }
-}
-
-function asHit({ plan, strikes }: Injection): PlannedFault {
-  return { ...plan, targets: strikes.hit() };
 }

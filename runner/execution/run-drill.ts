@@ -4,6 +4,7 @@ import { actsOf, type Scenario } from "../../scenarios/schema.ts";
 import {
   advice,
   breaksNothing,
+  entryOf,
   ExpectedError,
   FailedAfterStart,
   keepHeapSmall,
@@ -11,6 +12,7 @@ import {
   Refused,
   singleLine,
   Teardown,
+  withDeadline,
   type Counterpart,
   type Expectation,
   type Mask,
@@ -75,6 +77,9 @@ import {
 import { arm, type Armed } from "./arm.ts";
 import { closeError, noteFact } from "./record.ts";
 import { run, type Beyond } from "./run.ts";
+
+/** The undo of another fault waits while a repeat is written to the lock. */
+const announceWithinMs = 5_000;
 
 export interface DrillInput {
   readonly scenario: Scenario;
@@ -250,7 +255,8 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
 
   const toUndo = [...prepared.plan.faults, ...(prepared.plan.responses ?? [])].filter(({ undo }) => undo !== null);
   const mayLeave = toUndo.length > 0;
-  if (mayLeave) await lock.mayBreak(toUndo.flatMap((fault) => untaggedOf(fault, input) ?? []));
+  const untagged = toUndo.flatMap((fault) => (fault.repeat ? [] : (untaggedOf(fault, input) ?? [])));
+  if (mayLeave) await lock.mayBreak(untagged);
   // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
   const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, remark) : [];
@@ -306,6 +312,11 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
       await shared?.stored(signal);
       await lock.renew(signal, hasInjected);
     },
+    async announceRepeat(fault, signal) {
+      const own = untaggedOf(fault, input);
+      if (own)
+        await withDeadline(realClock, announceWithinMs, "the lock", () => lock.mayBreak([...untagged, own]), signal);
+    },
     interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]),
   }).catch((error: unknown) => {
     // Nobody knows what is still broken.
@@ -326,16 +337,13 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
 
 /** A fault that leaves no mark on the platform is described in the lock instead. */
 function untaggedOf(
-  { id: fault, kind, undo }: PlannedFault,
+  planned: PlannedFault,
   { id, scenario, kinds, environment }: DrillInput,
 ): UntaggedFault | undefined {
+  const { id: fault, kind, undo } = planned;
   if (!kinds.faults[kind]!.isUntagged || !undo) return undefined;
   const drill = scenario.name;
-  const maxMs = maxFaultDurationMs(
-    actsOf(scenario).find((spec) => spec.id === fault),
-    scenario,
-    environment,
-  );
+  const maxMs = maxFaultDurationMs(entryOf(planned, actsOf(scenario)), scenario, environment);
   const commands = undoFromRecord(kinds.faults[kind]!, undo)!.byHand({
     environment,
     run: { id, drill },

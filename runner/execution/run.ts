@@ -42,6 +42,7 @@ export interface RunInput extends RunStart {
   readonly approved?: Plan | undefined;
   readonly interrupt: AbortSignal;
   readonly renewLock?: InjectorInput["renewLock"];
+  readonly announceRepeat?: InjectorInput["announceRepeat"];
   readonly observerPool?: ObserverPool | undefined;
   readonly beyond?: Beyond | undefined;
 }

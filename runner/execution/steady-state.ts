@@ -1,4 +1,4 @@
-// Waiting for a steady state: before the first fault, between the steps of a rolling one, and after the last.
+// Waiting for a steady state: before the first fault, between the steps of one, and after the last.
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Clock } from "../core/index.ts";
 import type { Absence, Trouble } from "../journal/index.ts";

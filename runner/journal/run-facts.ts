@@ -139,7 +139,7 @@ export const endingSchema = oneOf("ending", "Why a run ended", [
   fact("slo-broken", "An earlier version of firedrill margin aborted the run, because this SLO was already broken", {
     slo: text,
   }),
-  fact("halted", "A rolling fault stopped before its next target", {
+  fact("halted", "A rolling or repeating fault stopped before its next step", {
     at: z.enum(["timeout", "loss", "open-wall"]),
     timeoutMs: number,
     troubles,

@@ -1,4 +1,4 @@
-import { isOwnedBy, type Bar, type Target } from "../core/index.ts";
+import { entryOf, isOwnedBy, type Bar, type Target } from "../core/index.ts";
 import type { Doubt } from "./facts/run.ts";
 import { faultBar, hitBar } from "./fault-times.ts";
 import type { EffectFacts } from "./judged-run.ts";
@@ -169,7 +169,7 @@ function fellSilent(fault: FaultHistory, { faults, probes, silent, endMs }: Hist
 function gotPast(fault: FaultHistory, { rules, events, plan, started: { scenario } }: History): Notice | undefined {
   // Later events flow just as well if the brokers never took the fault's.
   if (rules >= 5 && fault.hits.size === 0) return undefined;
-  const topic = plan?.faults.find(({ id }) => id === fault.id)?.settings?.["topic"];
+  const topic = entryOf(fault, plan?.faults)?.settings?.["topic"];
   const { max: publishedMs } = faultBar(fault);
   for (const [name, { keys, sentMs, arrivals }] of events) {
     const { topic: published, readFrom = published } = (scenario.probes[name] ?? {}) as {

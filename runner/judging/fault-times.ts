@@ -15,12 +15,12 @@ export function hitBar(fault: FaultHistory, { id }: Pick<Target, "id">): Bar {
   return fault.hits.get(id) ?? faultBar(fault);
 }
 
-/** The fault with this id in the drill, or its steps if it is a rolling fault. */
+/** The fault with this id in the drill, or its steps if it has any. */
 export function injectionsOf(id: string, faults: readonly FaultHistory[]): FaultHistory[] {
   return faults.filter((fault) => idInDrill(fault) === id);
 }
 
-/** The plan of a fault, or of the rolling one that it is a step of. Under older rules, a step has none. */
+/** The plan of a fault, or of the one that it is a step of. Under older rules, a step has none. */
 export function planOf(fault: FaultRef, { plan, rules }: Pick<History, "plan" | "rules">): PlannedFault | undefined {
   return plan?.faults.find(({ id }) => id === (rules >= 5 ? idInDrill(fault) : fault.id));
 }
@@ -33,11 +33,10 @@ export function hitAsPlanned(history: Pick<History, "plan" | "rules" | "faults">
   });
 }
 
-/** When the search for a fault's recovery ends: the next step of a rolling fault causes its own outages. */
+/** When the search for a fault's recovery ends: its next step, or the next repeat of any, causes its own outages. */
 export function recoveryEndMs(fault: FaultHistory, faults: readonly FaultHistory[], endMs: number): number {
-  const next = injectionsOf(idInDrill(fault), faults).find(
-    ({ id, intentMs }) => id !== fault.id && intentMs > fault.intentMs,
-  );
+  const steps = fault.isRepeat ? faults.filter(({ isRepeat }) => isRepeat) : injectionsOf(idInDrill(fault), faults);
+  const next = steps.find(({ id, intentMs }) => id !== fault.id && intentMs > fault.intentMs);
   return next?.intentMs ?? endMs;
 }
 

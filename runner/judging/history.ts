@@ -1,6 +1,8 @@
 import { actsOf } from "../../scenarios/schema.ts";
 import {
   ExpectedError,
+  entryOf,
+  isRepeat,
   parseFaultId,
   surgeSchema,
   type Bar,
@@ -124,11 +126,12 @@ export function readHistory(entries: Iterable<Entry>): History {
       case "fault.intent":
         faults.set(entry.fault, {
           ...parseFaultId(entry.fault),
+          ...(isRepeat(parseFaultId(entry.fault), first.scenario) && { isRepeat: true }),
           kind: entry.kind,
           says: entry.says,
           sum: entry.sum,
           respondsTo: entry.respondsTo,
-          lastsMs: actsOf(first.scenario).find(({ id }) => id === entry.fault)?.for,
+          lastsMs: entryOf(parseFaultId(entry.fault), actsOf(first.scenario))?.for,
           targets: entry.targets,
           records: entry.records && new Map(entry.records.map((one) => [one.id, readRecord(one)])),
           checks: new Map(),

@@ -2,7 +2,7 @@ import { dirname, join } from "node:path";
 import { runsOnce } from "../../scenarios/once.ts";
 import { actsOf } from "../../scenarios/schema.ts";
 import { loadChecks, noLimit, type HistoryCheck, type JudgedConsistency } from "../consistency/index.ts";
-import { ExpectedError, faultTraits } from "../core/index.ts";
+import { entryOf, ExpectedError, faultTraits } from "../core/index.ts";
 import { reportUrl, wallsOf } from "../environment/index.ts";
 import { readJournal, type Entry } from "../journal/index.ts";
 import { failedIn } from "../platform/index.ts";
@@ -223,7 +223,7 @@ function judgeSlos(
 
 function judgedFault(fault: FaultHistory, history: History): FaultFacts {
   const { id, step, kind, says, sum, targets, spared, intentMs, injectedMs, error, undone } = fault;
-  const lastsMs = actsOf(history.started.scenario).find((spec) => spec.id === id)?.for;
+  const lastsMs = entryOf(fault, actsOf(history.started.scenario))?.for;
   const [effect, among] = [effectOf(fault), podsAmong(fault, history)];
   const surge = surgeOf(fault, history);
   const healedMs = healedAtMs(fault, history);

@@ -111,6 +111,7 @@ export interface ProbeHistory {
 }
 
 export interface FaultHistory extends FaultRef {
+  readonly isRepeat?: true;
   readonly kind: string;
   readonly says: string;
   readonly sum: string;

@@ -1,6 +1,7 @@
 // The proof that the faults had the times that the drill gives them: together, and long enough to test its SLOs.
 import type { Slo } from "../../scenarios/schema.ts";
 import {
+  entryOf,
   faultTraits,
   isKill,
   overlapsOf,
@@ -59,7 +60,7 @@ export function notTogether(history: History, records: readonly TargetFacts[]): 
 /** The faults that were undone before they could have broken an SLO. */
 export function tooShort(history: History): Doubt[] {
   const { started, plan, probes } = history;
-  return timedFaults(history).flatMap(({ fault, injectedMs, from, toMs, isChore }): Doubt[] => {
+  const doubtsAbout = ({ fault, ran, injectedMs, from, toMs, isChore }: Timed): Doubt[] => {
     if (isChore) return [];
     const probedFor = (slo: Slo): Probed => {
       const probe = probes.find(({ name }) => name === slo.probe);
@@ -76,8 +77,11 @@ export function tooShort(history: History): Doubt[] {
     const lastedMs = Math.max(0, toMs - injectedMs);
     const drill = { scenario: started.scenario, plan: plan! };
     const shortfall = shortfallOf(fault, lastedMs + roundingMs, drill, probedFor);
-    return shortfall ? [{ code: "too-short", fault: fault.id, lastedMs, ...shortfall }] : [];
-  });
+    return shortfall ? [{ code: "too-short", fault: ran.id, lastedMs, ...shortfall }] : [];
+  };
+  // One repeat stands for all of its fault.
+  const byFault = Map.groupBy(timedFaults(history), ({ spec }) => spec.id);
+  return [...byFault.values()].flatMap((steps) => steps.flatMap(doubtsAbout).slice(0, 1));
 }
 
 /** In the order in which they came into force. Empty for a run that was cut short, or has older rules. */
@@ -88,7 +92,7 @@ function timedFaults(history: History): Timed[] {
   return faults
     .flatMap((ran) => {
       const { id, kind, intentMs, injectedMs } = ran;
-      const slot = slots.find(({ spec }) => spec.id === id);
+      const slot = ran.isRepeat ? slotOfRepeat(ran, history) : slots.find(({ spec }) => spec.id === id);
       if (!slot || injectedMs === null) return [];
       const seen = startsWithEffect(slot.fault) ? effectOf(ran)?.at : undefined;
       const isChore = faultTraits(kind, started).isChore === true;
@@ -100,6 +104,12 @@ function timedFaults(history: History): Timed[] {
       return [{ ...slot, ran, injectedMs, from, toMs, isChore }];
     })
     .sort((a, b) => a.from.max - b.from.max);
+}
+
+/** Its times count from itself, so it is not meant to overlap with anything. */
+function slotOfRepeat(ran: FaultHistory, { started, plan }: History): Slot {
+  const [spec, fault] = [entryOf(ran, started.scenario.faults)!, entryOf(ran, plan!.faults)!];
+  return { spec, fault, origin: ran.id, startMs: 0, endMs: spec.for ?? Infinity };
 }
 
 /** How much later than planned one fault followed another, at least. */

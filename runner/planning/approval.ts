@@ -14,6 +14,7 @@ import {
 import type { Approval } from "../journal/index.ts";
 import { routeOf } from "../kinds/index.ts";
 import type { Identity } from "../platform/index.ts";
+import { scopeOf } from "./repeats.ts";
 
 export interface GivenApproval extends Approval {
   /** Why it proves nothing: the signature is bad, or its signer may not approve. */
@@ -197,6 +198,14 @@ export function seedOf(print: string): number | undefined {
   return Number.isInteger(seed) && seed < 2 ** 32 ? seed : undefined;
 }
 
+/** Whether a replanned fault, or a step of it, does nothing that its approved plan doesn't cover. */
+export function isWithin(approved: PlannedFault, fault: PlannedFault): boolean {
+  const { repeat, rolling, targets } = approved;
+  if (repeat) return scopeOf(fault).every((one) => repeat.scope.includes(one));
+  if (rolling) return fault.targets.every(({ id }) => targets.some((target) => target.id === id));
+  return isSameFault(approved, fault);
+}
+
 /** Whether a replanned fault is unchanged: the same targets, settings and originals. */
 export function isSameFault(one: PlannedFault, other: PlannedFault): boolean {
   return hashOf(essence(one)) === hashOf(essence(other));
@@ -205,7 +214,7 @@ export function isSameFault(one: PlannedFault, other: PlannedFault): boolean {
 /**
  * Only the identity of targets counts. Their other details, such as who leads or a pod's node, may change at any time.
  */
-function essence({ id, kind, targets, undo, settings }: PlannedFault): unknown {
+function essence({ id, kind, targets, undo, settings, repeat }: PlannedFault): unknown {
   // The environment's part of the hash covers the code of an undo.
   const { undoDigest: _undoDigest, ...record } = undo ?? {};
   return [
@@ -214,5 +223,6 @@ function essence({ id, kind, targets, undo, settings }: PlannedFault): unknown {
     targets.map((target) => [target.kind, target.id, target.name, target.namespace].join(" ")).sort(),
     undo && record,
     settings ?? null,
+    ...(repeat ? [repeat.scope] : []),
   ];
 }

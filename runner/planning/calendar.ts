@@ -134,10 +134,27 @@ export function longestDrillMs(drill: Drill, faults: readonly PlannedFault[]): n
     baseline.within +
     Math.max(
       observe,
+      longestRepeatsMs(drill, faults),
       ...specs.map((spec) => injectedMs(spec) + (spec.for ?? plannedAs.get(spec.id)?.hold?.maxMs ?? 0)),
     ) +
     [...extendedEnds.values()].reduce((sum, ms) => sum + ms, 0) +
     maxRecoveryMs(recovery)
+  );
+}
+
+/** When the last repeat is over at the latest, counted from the end of the baseline. */
+function longestRepeatsMs({ faults: specs, recovery }: Drill, faults: readonly PlannedFault[]): number {
+  const repeating = faults.flatMap((fault) => {
+    const spec = specs.find(({ id }) => id === fault.id);
+    if (!spec || !fault.repeat) return [];
+    // A repeat is not undone before its effect is seen.
+    const turnMs = longestFaultMs(spec, fault, recovery) + (fault.effectWithinMs ?? 0);
+    return [{ ...fault.repeat, atMs: spec.at ?? 0, turnMs }];
+  });
+  // Once its time is over, a fault can only have one turn left: its first, or the one in progress.
+  return repeating.reduce(
+    (sumMs, { maxTimes, forMs, turnMs }) => sumMs + (forMs === undefined ? maxTimes : 1) * turnMs,
+    Math.max(0, ...repeating.map(({ atMs, forMs = 0 }) => atMs + forMs)),
   );
 }
 
@@ -146,11 +163,14 @@ export function shortestDrillMs(drill: Drill, planned: readonly PlannedFault[] =
   const { baseline, faults, observe = 0, recovery } = drill;
   const lastsMs = (spec: FaultSpec): number =>
     spec.for ?? planned.find(({ id }) => id === spec.id)?.hold?.minMs ?? spec.minDuration ?? 0;
-  return (
-    baseline.for +
-    Math.max(observe, ...faults.map((spec) => plannedStartMs(spec, faults) + lastsMs(spec))) +
-    recovery.stableFor
+  const endMs = (spec: FaultSpec): number =>
+    plannedStartMs(spec, faults) + (typeof spec.repeat === "object" ? spec.repeat.for : lastsMs(spec));
+  const turnsMs = faults.map((spec) =>
+    typeof spec.repeat === "number" ? spec.repeat * (lastsMs(spec) + recovery.stableFor) : 0,
   );
+  // The recovery from the last repeat is the drill's own.
+  const repeatsMs = turnsMs.reduce((sumMs, ms) => sumMs + ms, -recovery.stableFor);
+  return baseline.for + Math.max(observe, repeatsMs, ...faults.map(endMs)) + recovery.stableFor;
 }
 
 /** When a fault is due, counted from the end of the baseline, if injecting takes no time. */

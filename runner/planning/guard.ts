@@ -5,6 +5,7 @@ import {
   advice,
   asRefusals,
   count,
+  entryOf,
   idInDrill,
   listed,
   managedKinds,
@@ -33,7 +34,7 @@ import {
 } from "../platform/index.ts";
 import type { Unproven } from "../targets/index.ts";
 import { hitsItself } from "./own-place.ts";
-import { howToGetApproved, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
+import { howToGetApproved, isWithin, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { groupSums, missingTargets, passesShare, takenFromZones } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
 import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
@@ -44,6 +45,7 @@ import { nodePoolSums } from "./node-pool-sums.ts";
 import { hitsOwnMachine, withOwnPod } from "./own-machine.ts";
 import { reachOf, takenAtOnce } from "./plan.ts";
 import { already, describeSum, isHealthy, quorumSum } from "./quorum.ts";
+import { worstTurns } from "./repeats.ts";
 import { outsideScope } from "./scope.ts";
 import { namespaceRefusals, targetPolicyRefusals } from "./target-policy.ts";
 import { whyNotTolerated } from "./tolerance.ts";
@@ -133,11 +135,14 @@ const lookAgain = (): string => `look again: ${advice("plan")}`;
 
 /** Why these faults must not be injected now; empty if they may. Anything that can't be determined is a reason too. */
 export function guardRefusals(input: GuardInput): Refusal[] {
-  const failures = (checks: readonly Check[]): string[] => checks.flatMap((check) => check(input) ?? []);
+  const failures = (checks: readonly Check[], of = input): string[] => checks.flatMap((check) => check(of) ?? []);
+  const ofTargets = worstTurns(input.faults).flatMap(({ faults, hit }) =>
+    failures(targetChecks, { ...input, faults, hit: [...input.hit, ...hit] }),
+  );
   return [
     ...asRefusals("environment", failures(environmentChecks)),
     ...input.faults.flatMap(({ id, objections }) => asRefusals("objection", objections, { kind: "fault", id })),
-    ...asRefusals("target", failures(targetChecks)),
+    ...asRefusals("target", [...new Set(ofTargets)]),
     ...asRefusals("probe", failures([trafficNotAllowed, etcdAskedTooOften])),
   ];
 }
@@ -221,15 +226,11 @@ function rightsMissing({ shortcomings = [] }: GuardInput): readonly string[] {
   return shortcomings;
 }
 
-/** A rolling fault is replanned for each target, which must be among the approved ones. */
 function notAsApproved({ approved, faults }: GuardInput): string[] {
   if (!approved) return [];
   return faults.flatMap((fault) => {
     const was = approved.faults.find(({ id }) => id === idInDrill(fault));
-    const isApproved = was?.rolling
-      ? fault.targets.every(({ id }) => was.targets.some((target) => target.id === id))
-      : was && isSameFault(was, fault);
-    if (isApproved) return [];
+    if (was && isWithin(was, fault)) return [];
     return [
       `fault ${fault.id} no longer matches what was approved: it would now ${fault.says}; approved: ${was?.says ?? "no such fault"}; ${lookAgain()}`,
     ];
@@ -255,8 +256,9 @@ function approvedByNobodyElse(input: GuardInput): string[] {
 function lastsTooLong({ scenario, environment, faults }: GuardInput): string[] {
   const { maxFaultMinutes } = environment;
   if (maxFaultMinutes === undefined) return [];
-  return faults.flatMap(({ id, undo }) => {
-    const spec = scenario.faults.find((one) => one.id === id);
+  return faults.flatMap((fault) => {
+    const { id, undo } = fault;
+    const spec = entryOf(fault, scenario.faults);
     const lasts = spec?.for ?? spec?.minDuration;
     if (undo === null || lasts === undefined || lasts <= maxFaultMinutes * 60_000) return [];
     return [

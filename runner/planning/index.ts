@@ -26,6 +26,7 @@ export { limitsInForce, openLimits } from "./limits.ts";
 export { withOtherRuns } from "./other-runs.ts";
 export { absentFrom, lookActions, mayExec, powersOf, rightsOf, undoRightsOf } from "./permissions.ts";
 export { planFault, takenAtOnce, without, withZones } from "./plan.ts";
+export { lastingDamage } from "./repeats.ts";
 export { describeSum, isHealthy, quorumSum } from "./quorum.ts";
 export { discover, patiently, prepare, requireVerifiedTls, responseRefusals, type Prepared } from "./prepare.ts";
 export { proposeLimits } from "./propose-limits.ts";

@@ -101,7 +101,7 @@ export function nodesOf(targets: readonly Target[], bystanders: readonly Target[
 
 /** An observer on one of these would measure its own loss. Empty if no node would be left for it. */
 function nodesHit(faults: Plan["faults"], { kubernetes }: Inventory): string[] {
-  const hit = faults.flatMap(({ targets, bystanders }) => nodesOf(targets, bystanders));
+  const hit = faults.flatMap(({ targets, bystanders, repeat }) => nodesOf(repeat?.candidates ?? targets, bystanders));
   const hasOther = kubernetes?.nodes.some((node) => node.ready && !node.unschedulable && !hit.includes(node.name));
   return hasOther ? [...new Set(hit)].sort() : [];
 }

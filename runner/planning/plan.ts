@@ -2,9 +2,12 @@ import { formatDuration } from "../../scenarios/duration.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import type { Select, ZoneChoice } from "../../scenarios/select.ts";
 import {
+  count,
   ExpectedError,
+  formatStepId,
   isManaged,
   NothingSelected,
+  repeatStep,
   seeded,
   seedFor,
   reasonAbout,
@@ -36,6 +39,7 @@ import { withIssuerTolerances } from "./mesh-issuers.ts";
 import { withLongestTimes } from "./tolerance.ts";
 import { chooseZones } from "./choose-zones.ts";
 import { quorumSum } from "./quorum.ts";
+import { withRepeats, worstTurns } from "./repeats.ts";
 import { requireUsableRoles, resolveRoles, targetsBefore, type Earlier } from "./role-selection.ts";
 
 export interface PlanInput {
@@ -90,17 +94,20 @@ async function planAll(input: PlanInput): Promise<Plan> {
   const faults: PlannedFault[] = [];
   const skipped: SkippedFault[] = [];
   let left = inventory;
+  // Faults that repeat take turns, so they may pick each other's targets.
+  let leftToRepeats = inventory;
   let relation: Promise<Relation> | undefined;
   for (const spec of scenario.faults) {
-    const planOn = (some: Inventory): Promise<PlannedFault> =>
+    const planOn = (some: Inventory, as = spec): Promise<PlannedFault> =>
       planFault({
-        ...inputFor(spec),
+        ...inputFor(as),
         inventory: withProtection(some, spec, { scenario, faults, kinds }),
         probes: scenario.probes,
         relation: () => (relation ??= relationOf(probesIn(subjectsOf(scenario, kinds), zones), kinds, input)),
         earlier: { inventory, planned: targetsBefore(spec, scenario, faults) },
       });
-    const fault = await planOn(spec.overlaps ? inventory : left).catch(async (error: unknown) => {
+    const free = spec.overlaps ? inventory : spec.repeat ? leftToRepeats : left;
+    const fault = await planOn(free).catch(async (error: unknown) => {
       if (spec.optional && error instanceof NothingSelected)
         return { id: spec.id, why: reasonAbout({ kind: "fault", id: spec.id }, error) };
       if (!(error instanceof NothingSelected) || spec.overlaps || faults.length === 0) throw error;
@@ -114,8 +121,11 @@ async function planAll(input: PlanInput): Promise<Plan> {
       skipped.push({ ...fault, ...(isOutage && { outage: { zone, forMs } }) });
       continue;
     }
-    faults.push(fault);
+    const planOnce = (wider: FaultSpec) => planOn(free, wider);
+    const kind = kinds.faults[spec.kind]!;
+    faults.push(await withRepeats(fault, { spec, kind, scenario, environment: world.environment, planOnce }));
     left = without(left, fault.targets);
+    if (!spec.repeat) leftToRepeats = without(leftToRepeats, fault.targets);
   }
   // With only its databases failed over, a zone drill would hold without having taken any capacity away.
   const missesZone =
@@ -131,9 +141,7 @@ async function planAll(input: PlanInput): Promise<Plan> {
     );
   const responses: PlannedFault[] = [];
   for (const spec of scenario.respond ?? []) responses.push(await planFault({ ...inputFor(spec), isResponse: true }));
-  const quorum = quorumSum(faults.flatMap(takenAtOnce), inventory);
-  const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
-  const blastRadius = { ...reachOf(faults, inventory), etcdMembersDown };
+  const { blastRadius, quorum } = worstCase(faults, inventory);
   const limited = await withIssuerTolerances(faults, inventory.kubernetes, world);
   const plan = {
     faults: withLongestTimes(limited, scenario, world.environment, kinds),
@@ -144,6 +152,21 @@ async function planAll(input: PlanInput): Promise<Plan> {
     quorum,
   };
   return withProbes(plan, { ...input, scenario: withoutSkipped(scenario, plan) });
+}
+
+/** Each figure at its worst, which may be in the turns of different faults. */
+function worstCase(all: readonly PlannedFault[], inventory: Inventory): Pick<Plan, "blastRadius" | "quorum"> {
+  const turns = worstTurns(all);
+  const quorum = turns
+    .map(({ faults }) => quorumSum(faults.flatMap(takenAtOnce), inventory))
+    .reduce((worst, sum) => (sum && worst && sum.taken > worst.taken ? sum : worst));
+  const reach = turns.map(({ faults, hit }) => reachOf([...hit, ...faults], inventory)).reduce(larger);
+  return { blastRadius: { ...reach, etcdMembersDown: quorum ? quorum.down + quorum.taken : 0 }, quorum };
+}
+
+function larger({ zonesLost: zones, ...counts }: BlastRadius, other: BlastRadius): BlastRadius {
+  const more = Object.entries(counts).filter(([key, value]) => value > (other[key as keyof typeof counts] ?? 0));
+  return { ...other, ...Object.fromEntries(more), ...(zones.length > other.zonesLost.length && { zonesLost: zones }) };
 }
 
 /** What `select.optedIn` leaves out, and why. */
@@ -267,7 +290,9 @@ export async function planFault({
   if (!kind) throw ExpectedError.ofFault(spec.id, `there is no kind ${spec.kind}`);
   const roles = await resolveRoles(spec, kind, { world, clock, signal, inventory: left }, earlier);
   const { inventory } = roles;
-  const drawBy = spec.overlaps ? describeSelect(spec.select) : `fault ${spec.id}`;
+  // The plan of a fault that repeats has the draw of its first repeat.
+  const drawnFor = spec.repeat ? formatStepId(repeatStep(spec.id, 1)) : spec.id;
+  const drawBy = spec.overlaps ? describeSelect(spec.select) : `fault ${drawnFor}`;
   const zoned = { ...roles.spec, ...withZones(roles.spec, zones) };
   const planOn = (some: Inventory, names?: readonly string[]): Promise<FaultPlan> =>
     actFor({ fault: spec.id, during: "plan" }, () =>
@@ -376,7 +401,10 @@ export function withZones(
 }
 
 function whenOf(spec: FaultSpec): string {
+  const { repeat } = spec;
   const at = `${formatDuration(spec.at ?? 0)}${spec.rolling ? ", one by one" : ""}`;
+  if (typeof repeat === "number") return `${at}, ${count(repeat, "time")}`;
+  if (repeat) return `${at}, repeatedly for ${formatDuration(repeat.for)}`;
   if (spec.after === undefined) return at;
   return spec.at === undefined ? `after ${spec.after}` : `${at} after ${spec.after}`;
 }

@@ -3,6 +3,7 @@ import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import {
   advice,
   commandLines,
+  entryOf,
   isManaged,
   listed,
   matchesPattern,
@@ -249,7 +250,7 @@ export function namespaceRefusals(
   const { id } = fault;
   const targets = [...fault.targets, ...cutOffPods(fault), ...(fault.loadedPods ?? [])];
   // A drill can't know where a mesh is installed: selecting one of its parts adds the namespaces that this leads to.
-  const { mesh, namespace: named } = faults.find((spec) => spec.id === id)?.select ?? {};
+  const { mesh, namespace: named } = entryOf(fault, faults)?.select ?? {};
   const isAdded = (name: string): boolean =>
     limits.namespaces?.includes(name) === true || (mesh !== undefined && named !== undefined && name !== named);
   const isAllowed = (name: string): boolean =>

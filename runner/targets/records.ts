@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import { definitionOf } from "../../scenarios/slo-forms.ts";
 import {
+  isRepeat,
   messageOf,
   type Clock,
   type Cluster,
@@ -45,7 +46,7 @@ export interface RecordsInput {
   readonly journal: Pick<Journal, "append" | "runTime">;
   /** As it was when the drill was planned. */
   readonly inventory: Inventory;
-  readonly scenario?: Pick<Scenario, "slos" | "recovery" | "probes">;
+  readonly scenario?: Pick<Scenario, "faults" | "slos" | "recovery" | "probes">;
   /** The roles that had no single holder then. */
   readonly ignoredRoles?: readonly string[] | undefined;
   note(fact: RunNote): void;
@@ -86,6 +87,8 @@ interface Tracked {
   restartedAs?: string | undefined;
   /** It came back and stayed. It is still checked, but its times are final. */
   isSettled?: true;
+  /** A later record of the same target is checked in its place. */
+  isSuperseded?: true;
 }
 
 type OpenedPlan = OpenInput["plan"] & { readonly kind: string };
@@ -188,12 +191,19 @@ export class TargetRecords {
       record,
       pods: podsOn(plan.targets[index]!, cluster),
     }));
+    if (this.#input.scenario && isRepeat(plan, this.#input.scenario)) this.#supersede(records);
     this.#faults.push({ source, byId: new Map(tracked.map((one) => [one.record.id, one])) });
     if (records.length === 0) {
       const ofEtcd = this.#probesEtcd() ? etcdRequirements(this.#baseline, spec.comesBack === false) : [];
       this.#openUntargeted(plan.id, [...this.#lookups(plan, spec, live)(), ...ofEtcd], source);
     }
     return records;
+  }
+
+  /** A target that a repeat hits again is checked by the new record alone, or each check would grow with the repeats. */
+  #supersede(records: readonly TargetRecord[]): void {
+    for (const { tracked } of this.#hits())
+      if (tracked.isSettled && records.some(({ id }) => id === tracked.record.id)) tracked.isSuperseded = true;
   }
 
   #probesEtcd(): boolean {
@@ -430,7 +440,7 @@ export class TargetRecords {
   }
 
   #due(): Hit[] {
-    return this.#hits().filter(({ source }) => source.isOver());
+    return this.#hits().filter(({ source, tracked }) => source.isOver() && !tracked.isSuperseded);
   }
 
   #unsettled(): Hit[] {

@@ -1,6 +1,6 @@
 // The field Fault: what was done to which targets, when, and for how long.
 import { parseRef } from "../../../runner/core/workload-ref.ts";
-import { idInDrill } from "../../../runner/core/fault-step.ts";
+import { idInDrill, isRepeat } from "../../../runner/core/fault-step.ts";
 import { count, listedInProse, truncated } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
@@ -20,13 +20,14 @@ export const notBegun = {
 export function faultField(run: RunFacts): string[] {
   if (run.measured) return workInWords(run.measured, run);
   if (run.faults.length === 0) return [notBegun[("of" in run.verdict.basis && run.verdict.basis.of) || "faults"]];
-  // The steps of a rolling fault are one line.
+  // The steps of a fault are one line.
   const groups = Map.groupBy([...run.faults, ...(run.responses?.given ?? [])], idInDrill);
   return [...groups].flatMap(([id, steps]) => {
     const prefix = "to" in steps[0]! ? "in response, " : "";
     const done = steps.filter(({ injectedMs }) => injectedMs !== null);
     const failed = steps.find(({ injectedMs }) => injectedMs === null);
-    return said(done.length > 0 && prefix + deedOf(id, done, run), failed && prefix + attemptOf(failed, run));
+    const inWords = isRepeat(steps[0]!, run.scenario) ? repeatsOf : deedOf;
+    return said(done.length > 0 && prefix + inWords(id, done, run), failed && prefix + attemptOf(failed, run));
   });
 }
 
@@ -113,6 +114,34 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   return `${deed}${where}${aside(planned?.how)}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
 }
 
+/** `fault “crash” (process-kill) was injected 12 times, on 7 of 9 etcd members, the first at 10:00:03 UTC` */
+function repeatsOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string {
+  const isMiss = ({ effect }: FaultFacts): boolean => effect?.value === "hit-nothing" || effect?.value === "not-seen";
+  const [first, ...others] = steps.filter((step) => !isMiss(step));
+  if (!first) return deedOf(id, steps.slice(0, 1), run) + aside(steps.length > 1 ? `${steps.length} times` : undefined);
+  const hits = [first, ...others];
+  const who = repeatedOn(mainTargets(hits), first, run);
+  const misses = steps.length - hits.length;
+  const times = hits.length === 1 ? "once" : `${hits.length} times`;
+  const when = whenOf(hits, startOf(first, run), run);
+  const missed = misses > 0 ? `; no effect was seen of ${count(misses, "more attempt")}` : "";
+  return `${genericName(id, first, run)} was injected ${times}${who && `, on ${who}`}, ${when}${missed}`;
+}
+
+/** `7 of 9 etcd members`. Repeats don't hit their targets together, so what those share is beside the point. */
+function repeatedOn(targets: readonly Target[], fault: FaultFacts, run: RunFacts): string {
+  const [first] = targets;
+  if (!first) return "";
+  const isMembers = targets.every(({ etcdMember }) => etcdMember !== undefined);
+  const noun = isMembers ? nouns.member : nounOf(targets);
+  const hit = new Set(targets.map(({ id, etcdMember }) => (isMembers ? etcdMember : id)));
+  const candidates = plannedAct(fault, run)?.repeat?.candidates.filter(({ kind }) => kind === first.kind) ?? [];
+  const all = new Set(candidates.map(({ id, etcdMember }) => (isMembers ? etcdMember : id)));
+  // Replacements are not among those that the plan counted.
+  if (all.size < 2 || [...hit].some((one) => !all.has(one))) return countOf(hit.size, noun);
+  return hit.size === all.size ? `all ${countOf(all.size, noun)}` : `${hit.size} of ${countOf(all.size, noun)}`;
+}
+
 /** The time for which it was in force ends with whatever ended it first. */
 function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string {
   const longest = (of: (step: FaultFacts) => number | undefined): number | undefined => {
@@ -149,6 +178,9 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
     return `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
   // It was also in force for an unknown part of its injection and of its undo.
   const isExact = undoneMs - lastedMs <= Math.max(exactWithinMs, lastedMs / 10);
+  const shortestMs = Math.min(...steps.map((step) => step.lastedMs ?? lastedMs));
+  if (isRepeat(steps[0]!, run.scenario) && lastedMs - shortestMs > exactWithinMs)
+    return `for between ${roughTime(shortestMs, "down")} and ${roughTime(undoneMs, "up")}, starting ${at}`;
   return `${each}for ${isExact ? "" : "at least "}${roughTime(lastedMs)}, starting ${at}`;
 }
 

@@ -106,7 +106,7 @@ function ofRecurring(
   history: History,
 ) {
   const spacingMs = stream.requests?.spacingMs ?? probe.everyMs;
-  // The next step of a rolling fault only begins once the probes have recovered.
+  // The next step of a fault only begins once the probes have recovered.
   const barriersMs = history.faults.flatMap((fault) => (fault.step ? faultBar(fault).min : []));
   const all = findRecurring(log.failures, { total: log.total, spacingMs, barriersMs });
   const isNoisy = log.failures.some(

@@ -20,7 +20,7 @@ import { recoveryFrom, recoveryOf } from "./recovery.ts";
 
 /**
  * `recoversWithin`: from a fault to a lasting recovery; zero if the probe never went bad. The last stream to recover
- * decides. Each fault, each step of a rolling one and each strike gets the full time, and the worst counts. An SLO that
+ * decides. Each fault, each step of one and each strike gets the full time, and the worst counts. An SLO that
  * names a fault only covers that one, but anything still bad at the end has not recovered.
  */
 export function judgeRecovery(given: SloInput): Finding {

@@ -276,7 +276,7 @@ export async function nodesHitBy(
   tell: (remark: Remark) => void,
 ): Promise<string[]> {
   const targets = plan.faults.flatMap((fault) =>
-    fault.targets.filter(({ kind }) => kind === "node" || kind === "instance"),
+    (fault.repeat?.candidates ?? fault.targets).filter(({ kind }) => kind === "node" || kind === "instance"),
   );
   if (targets.length === 0) return [];
   try {

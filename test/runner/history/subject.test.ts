@@ -36,7 +36,7 @@ describe("what a run drilled", () => {
       const faults = names.map((name) => ({
         ...heldRun.faults[0]!,
         id: `${fault.id}/${name}`,
-        step: { fault: fault.id, target: name },
+        step: { fault: fault.id, label: name },
         targets: [podTarget(name, { workload: "deployment/web" })],
       }));
       const hits = hitsIn({ ...heldRun, faults, scenario: { ...heldRun.scenario, faults: [fault] } });
