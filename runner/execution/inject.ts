@@ -1,40 +1,12 @@
 import { actsOf, isResponse, type FaultSpec } from "../../scenarios/schema.ts";
-import {
-  asRefusals,
-  entryOf,
-  isRepeat,
-  messageOf,
-  Refused,
-  type FaultStep,
-  type Inventory,
-  type Plan,
-  type PlannedFault,
-  type Target,
-} from "../core/index.ts";
+import { isRepeat, messageOf, Refused, type FaultStep, type PlannedFault, type Target } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
-import { needsOf, reducedToPlan } from "../kinds/index.ts";
-import {
-  claimsOf,
-  discover,
-  droppedSincePlan,
-  focusOf,
-  lastingDamage,
-  longestFaultMs,
-  withLag,
-  namespacesHit,
-  needsWholeRegion,
-  planFault,
-  currentRefusals,
-  responseRefusals,
-  without,
-  type GivenApproval,
-  type Prepared,
-} from "../planning/index.ts";
-import type { UnverifiedLink } from "../platform/index.ts";
+import { claimsOf, lastingDamage } from "../planning/index.ts";
 import { markedIn } from "../undoing/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
 import { awaitedAlerts, holdFaults } from "./hold-faults.ts";
-import { Injection, type InjectionInput } from "./injection.ts";
+import { Injection } from "./injection.ts";
+import { planLive, type LivePlan, type PlannedRun } from "./live-plan.ts";
 import { extendedRecord, Overlaps } from "./overlaps.ts";
 import { needsNewPreflight, preflightFault, preflightFaults } from "./preflight.ts";
 import { noteFact } from "./record.ts";
@@ -42,24 +14,10 @@ import { StalePlan, watchForStalls, type Stalls } from "./stalls.ts";
 import { stepsOfRepeats, stepsOfRolling, type Step } from "./steps.ts";
 
 const lookEveryMs = 50;
-/** A refusal may be temporary, as when members learn of a new leader at different times: retry before giving up. */
-const replan = { tries: 6, everyMs: 300 };
 /** Another machine watches a lock for longer than this before it takes it, whatever its clock says. */
 const maxRenewalAgeMs = 5_000;
 
-export interface InjectorInput extends InjectionInput {
-  readonly plan: Plan;
-  /** Only what this plan lists may be broken. Without it, targets are picked from the platform as it is then. */
-  readonly approved?: Plan | undefined;
-  readonly inventory: Inventory;
-  readonly lagMs?: number;
-  readonly allowProtected?: string | undefined;
-  readonly unverified?: readonly UnverifiedLink[];
-  /** The id of the whole plan, and a second person's approval of it. */
-  readonly planHash?: string | undefined;
-  readonly written?: Prepared["written"];
-  readonly approval?: GivenApproval | undefined;
-  readonly seed: number;
+export interface InjectorInput extends PlannedRun {
   /** Waits until every probe is good again; throws on timeout. */
   whole(signal: AbortSignal): Promise<void>;
   notUndone(): void;
@@ -72,12 +30,6 @@ export interface InjectorInput extends InjectionInput {
 interface LeftBroken {
   readonly fault: string;
   readonly why: string;
-}
-
-interface LivePlan {
-  readonly fault: PlannedFault;
-  readonly inventory: Inventory;
-  readonly lookedMs: number;
 }
 
 interface Renewal {
@@ -348,85 +300,10 @@ export class Injector {
     return mine;
   }
 
-  async #planLive(spec: FaultSpec, signal: AbortSignal, step?: FaultStep): Promise<LivePlan> {
-    const { scenario, world, clock, kinds } = this.#input;
-    if (isResponse(spec, scenario)) return this.#planResponse(spec, signal);
-    const { environment } = world;
-    // The guard's totals include what earlier faults have hit in other namespaces.
-    const needs = {
-      ...needsOf({ faults: [spec] }, kinds),
-      namespaces: namespacesHit(scenario, kinds, environment),
-      focus: focusOf(this.#input),
-      wholeRegion: needsWholeRegion([spec], kinds),
-    };
-    const planned = this.#input.plan.faults.find(({ id }) => id === spec.id);
-    for (let attempt = 1; ; attempt += 1) {
-      const lookedMs = clock.now();
-      const { identity, inventory } = await discover(world, clock, needs, signal);
-      const written = { ...(await this.#plan(spec, inventory, signal, step)), ...(step && { step }) };
-      const reduced = planned && attempt > 1 && reducedToPlan(kinds.faults[spec.kind], spec, planned, written);
-      const fault = reduced ? await this.#plan(reduced, inventory, signal) : written;
-      const { inventory: before, approved, allowProtected, unverified, planHash, approval } = this.#input;
-      const takesMs = longestFaultMs(spec, fault, withLag(scenario, this.#input).recovery);
-      const refusals = await currentRefusals(
-        {
-          scenario,
-          environment,
-          inventory,
-          before,
-          faults: [fault],
-          hit: this.#damage(),
-          unproven: this.#input.records.unproven(),
-          identity,
-          approved: reduced ? undefined : approved,
-          allowProtected,
-          unverified,
-          written: this.#input.written,
-          planHash,
-          approval,
-          ownPlace: world.ownPlace,
-          ownHost: world.ownHost,
-          span: { wallMs: clock.wall(), takesMs: takesMs + this.#overlaps.maxExtensionMs(spec) },
-        },
-        world,
-      );
-      const dropped = droppedSincePlan(spec, planned?.targets ?? [], [...this.hit(), ...fault.targets], inventory);
-      refusals.push(...asRefusals("target", dropped));
-      if (reduced && refusals.length === 0)
-        noteFact(this.#input, { code: "reduced", fault: spec.id, says: fault.says });
-      if (refusals.length === 0) {
-        if (!this.#stalls?.since(lookedMs)) return { fault, inventory, lookedMs };
-        if (attempt >= replan.tries) throw new StalePlan(spec.id);
-      }
-      if (attempt >= replan.tries) {
-        const subject = { kind: "fault", id: spec.id } as const;
-        throw new Refused(refusals.map((refusal) => ({ subject, ...refusal })));
-      }
-      await clock.sleep(replan.everyMs, signal);
-    }
-  }
-
-  /** The platform is broken by now and may not answer, so only what the response acts on is read again. */
-  async #planResponse(spec: FaultSpec, signal: AbortSignal): Promise<LivePlan> {
-    const { scenario, world, clock, approved, inventory } = this.#input;
-    const { environment } = world;
-    const lookedMs = clock.now();
-    const fault = await this.#plan(spec, inventory, signal);
-    const refusals = responseRefusals({ scenario, environment, responses: [fault], inventory, approved });
-    if (refusals.length > 0) throw new Refused(refusals);
-    return { fault, inventory, lookedMs };
-  }
-
-  async #plan(spec: FaultSpec, inventory: Inventory, signal: AbortSignal, step?: FaultStep): Promise<PlannedFault> {
-    const { scenario, plan, world, clock, kinds, seed } = this.#input;
-    const lastsMs = maxFaultDurationMs(spec, scenario, world.environment);
-    const earlier = { inventory, hit: this.#damage().flatMap(({ targets }) => targets) };
-    const responds = isResponse(spec, scenario);
-    const left = spec.overlaps || responds ? inventory : without(inventory, earlier.hit);
-    const context = { world, clock, inventory: left, earlier, lastsMs, signal, isResponse: responds };
-    const { hold, among } = entryOf({ id: spec.id, ...(step && { step }) }, plan.faults) ?? {};
-    const fault = await planFault({ spec, zones: plan.zones, kinds, seed, probes: scenario.probes, among, ...context });
-    return { ...fault, ...(hold && { hold }) };
+  #planLive(spec: FaultSpec, signal: AbortSignal, step?: FaultStep): Promise<LivePlan> {
+    const hit = (): PlannedFault[] => this.#damage();
+    const extensionMs = this.#overlaps.maxExtensionMs(spec);
+    return planLive(spec, { ...this.#input, step, hit, extensionMs, stalls: this.#stalls, signal });
   }
 
   /**

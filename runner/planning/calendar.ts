@@ -2,6 +2,7 @@ import { beginOf, days, endOf, type Calendar, type Day, type Window } from "../.
 import { formatDuration } from "../../scenarios/duration.ts";
 import { actsOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import {
+  isKill,
   maxExtensionMs,
   rollingSteps,
   slotsOf,
@@ -147,8 +148,9 @@ function longestRepeatsMs({ faults: specs, recovery }: Drill, faults: readonly P
   const repeating = faults.flatMap((fault) => {
     const spec = specs.find(({ id }) => id === fault.id);
     if (!spec || !fault.repeat) return [];
-    // A repeat is not undone before its effect is seen.
-    const turnMs = longestFaultMs(spec, fault, recovery) + (fault.effectWithinMs ?? 0);
+    // One that waits for a condition ends at the recovery timeout, and none is undone before its effect is seen.
+    const lasts = { for: spec.for ?? (isKill(fault) ? 0 : recovery.timeout) };
+    const turnMs = longestFaultMs(lasts, fault, recovery) + (fault.effectWithinMs ?? 0);
     return [{ ...fault.repeat, atMs: spec.at ?? 0, turnMs }];
   });
   // Once its time is over, a fault can only have one turn left: its first, or the one in progress.

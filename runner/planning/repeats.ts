@@ -34,7 +34,7 @@ export async function withRepeats(first: PlannedFault, input: RepeatInput): Prom
       if (!(error instanceof ExpectedError)) throw error;
     }
   const candidates = new Map(plans.flatMap(({ targets }) => targets).map((target) => [target.id, target]));
-  const repeatMs = Math.max(minRepeatMs, input.scenario.recovery.stableFor + (once.for ?? 0));
+  const repeatMs = Math.max(minRepeatMs, input.scenario.recovery.stableFor);
   return {
     ...first,
     repeat: {
@@ -61,7 +61,7 @@ function widerSelections(select: Select = {}, { kind, environment }: RepeatInput
 
 function objectionsTo(fault: FaultPlan, spec: FaultSpec): string[] {
   return [
-    ...(isKill(fault) || spec.for !== undefined
+    ...(isKill(fault) || (spec.for ?? spec["until"]) !== undefined
       ? []
       : ['each repeat is undone before the next one begins; say when with "for"']),
     ...(fault.surge ? ["repeat doesn't work with a surge, as what has scaled out stays so; use one fault"] : []),

@@ -86,9 +86,9 @@ export const mutants: readonly Mutant[] = [
   {
     name: "the guard is not asked again before a fault",
     seed: 150,
-    file: "runner/execution/inject.ts",
-    code: "if (refusals.length === 0) {\n        if (!",
-    instead: "if (true) {\n        if (!",
+    file: "runner/execution/live-plan.ts",
+    code: "if (refusals.length === 0) {\n      if (!",
+    instead: "if (true) {\n      if (!",
   },
   {
     name: "the first return to good answers counts, whether it lasted or not",
