@@ -1,4 +1,4 @@
-import { findingInWords, operationLines } from "../../reports/words/findings.ts";
+import { counterexamplesOf, findingInWords, operationLines } from "../../reports/words/findings.ts";
 import { budgetOf, loadChecks, type Budget, type Finding, type ReadHistory } from "../../runner/consistency/index.ts";
 import { exitCodes, ExpectedError, realClock, writeNamedFile, type ExitCode } from "../../runner/core/index.ts";
 import type { JudgedFinding } from "../../runner/judging/index.ts";
@@ -55,8 +55,7 @@ function overall(findings: readonly JudgedFinding[]): Finding["verdict"] {
 function textOf(findings: readonly JudgedFinding[]): string {
   const words = { held: "held", broken: "BROKEN", unknown: "unknown" } as const;
   const lines: string[] = [];
-  for (const { counterexample } of findings) {
-    if (!counterexample) continue;
+  for (const counterexample of findings.flatMap(counterexamplesOf)) {
     lines.push(counterexample.says, ...operationLines(counterexample).map((line) => `  ${line}`), "");
   }
   const answer = { held: "linearizable", broken: "not linearizable", unknown: "unknown" }[findings[0]!.verdict];

@@ -12,13 +12,29 @@ import { aside, because, clauses, was } from "./sentences.ts";
 import type { Table } from "../tables/table.ts";
 
 /** Adds the words to a consistency finding. */
-export function findingInWords({ counterexample, ...finding }: Finding): JudgedFinding {
-  const worded = counterexample && {
+export function findingInWords({ counterexample, otherCounterexamples, ...finding }: Finding): JudgedFinding {
+  return {
+    ...finding,
+    says: basisInWords(finding.basis),
+    ...(counterexample && { counterexample: counterexampleInWords(counterexample) }),
+    ...(otherCounterexamples && { otherCounterexamples: otherCounterexamples.map(counterexampleInWords) }),
+  };
+}
+
+function counterexampleInWords(counterexample: Counterexample): JudgedCounterexample {
+  return {
     says: violationInWords(counterexample.violation),
     ...(counterexample.blamed && { blames: blameInWords(counterexample.blamed) }),
     ...counterexample,
   };
-  return { ...finding, says: basisInWords(finding.basis), ...(worded && { counterexample: worded }) };
+}
+
+/** One for each kind of violation that a check found. */
+export function counterexamplesOf({
+  counterexample,
+  otherCounterexamples = [],
+}: JudgedFinding): JudgedCounterexample[] {
+  return counterexample ? [counterexample, ...otherCounterexamples] : [];
 }
 
 export function blameInWords({ member, answer }: NonNullable<Counterexample["blamed"]>): string {
@@ -63,6 +79,8 @@ export function basisInWords(basis: FindingBasis): string {
       return `${count(basis.watches, "watch", "watches")} reported ${count(basis.revisions, "revision")}, all matching, in order and without duplicates`;
     case "watch-wrong":
       return "the watches don't match what was written";
+    case "watch-blind":
+      return `the watches on ${basis.member} reported only ${basis.seen} of ${count(basis.changes, "change")}, which is too few to judge`;
     case "no-watch":
       return "no watch was recorded";
     case "nothing-to-check":
@@ -104,6 +122,10 @@ export function violationInWords(found: Violation): string {
       return `member ${found.member} went back in time: ${named(found.earlier)} had returned before ${named(found.later)} was called`;
     case "watch-order":
       return `watch ${found.watch} reported “${found.event}” at revision ${found.revision} ${found.after === undefined ? "twice" : `after revision ${found.after}`}`;
+    case "watch-early":
+      return `watch ${found.watch} was opened from revision ${found.from}, but reported “${found.event}” at revision ${found.revision}`;
+    case "watch-progress":
+      return `watch ${found.watch} announced progress up to revision ${found.progress} before it had reported “${found.event}” at revision ${found.revision}`;
     case "watches-differ":
       return `at revision ${found.revision}, watch ${found.other} reported “${found.otherEvent}”, but watch ${found.watch} “${found.event}”`;
     case "watch-skipped":
@@ -196,7 +218,7 @@ export function counterexamples(
   run: JudgedRun,
 ): readonly { readonly probe: string; readonly check: string; readonly shown: JudgedCounterexample }[] {
   return (run.consistency ?? []).flatMap(({ probe, findings }) =>
-    findings.flatMap(({ check, counterexample }) => (counterexample ? [{ probe, check, shown: counterexample }] : [])),
+    findings.flatMap((finding) => counterexamplesOf(finding).map((shown) => ({ probe, check: finding.check, shown }))),
   );
 }
 

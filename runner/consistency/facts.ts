@@ -36,6 +36,11 @@ export const findingBasisSchema = oneOf("findingBasis", "Why a consistency check
   fact("not-comparable", "Serializable reads couldn't be compared with the writes", { hasOrder: z.boolean() }),
   fact("watches-agree", "Every watch reported each revision once, in order", { watches: number, revisions: number }),
   fact("watch-wrong", "The watches don't match the writes"),
+  fact("watch-blind", "A member's watches reported too few of the changes to be judged", {
+    member: text,
+    seen: number,
+    changes: number,
+  }),
   fact("no-watch", "No watch was recorded"),
   fact("nothing-to-check", "The history has no such operations"),
   fact("out-of-budget", "Time or memory ran out, while reading or while searching on so many keys", {
@@ -97,6 +102,16 @@ export const violationSchema = oneOf("violation", "What is impossible about the 
     ...watch,
     event: text,
     after: number.optional(),
+  }),
+  fact("watch-early", "A watch reported a revision before the one that it was opened `from`", {
+    ...watch,
+    event: text,
+    from: number,
+  }),
+  fact("watch-progress", "A watch announced `progress` up to a revision before it had reported an earlier event", {
+    ...watch,
+    event: text,
+    progress: number,
   }),
   fact("watches-differ", "Two watches reported different events", {
     ...watch,
@@ -161,6 +176,7 @@ export const findingSchema = z.object({
     .describe("unknown if time or memory ran out, or something that it needs is missing; never a pass"),
   basis: findingBasisSchema,
   counterexample: counterexampleSchema.optional(),
+  otherCounterexamples: list(counterexampleSchema).optional().describe("One for each further kind of violation"),
 });
 
 export type NamedOperation = z.output<typeof operation>;

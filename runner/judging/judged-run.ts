@@ -250,9 +250,11 @@ const change = changeSchema.extend({
 const counterexample = counterexampleSchema
   .partial({ violation: true })
   .extend({ says: text, blames: text.optional() });
-const finding = findingSchema
-  .partial({ basis: true })
-  .extend({ says: text, counterexample: counterexample.optional() });
+const finding = findingSchema.partial({ basis: true }).extend({
+  says: text,
+  counterexample: counterexample.optional(),
+  otherCounterexamples: list(counterexample).optional().describe("One for each further kind of violation"),
+});
 const consistency = z.object({ probe: text, findings: list(finding), cost: costSchema.nullable() });
 
 const run = z.object({

@@ -350,7 +350,7 @@ interface Guarded<P> {
    */
   sideEffect?(spec: P, environment: Environment): string | undefined;
   /** For the plan: the data that it writes, if the run takes this long. */
-  footprint?(spec: P, environment: Environment, takesMs: number): string;
+  footprint?(spec: P, environment: Environment, takesMs: number): string | undefined;
   /** Its etcd operations per second, if more than one per check; for the guard. */
   etcdRate?(spec: ProbeSpec & P, observers: number, members: number): number | undefined;
 }

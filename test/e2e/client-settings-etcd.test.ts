@@ -106,7 +106,7 @@ for (const { name, program, etcdctl } of someEtcds)
         store.txn([], [], [], 200),
         store.grant("7", 60, 200),
         store.revoke("7", 200),
-        store.watch(1, { told() {}, ended() {} }, 200),
+        store.watch({ from: [1] }, { told() {}, ended() {} }, 200),
       ];
       await Promise.all(calls.map((call) => assert.rejects(call, { kind: "silent" })));
       etcd.resume(0);

@@ -1,6 +1,7 @@
 import type { Compare, Kv, Row, Step, StepAnswer, WatchEvent } from "../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../runner/platform/etcd/failure.ts";
-import type { EtcdStore, ReadOptions, WatchListener } from "../../runner/platform/etcd/store.ts";
+import type { EtcdStore, ReadOptions } from "../../runner/platform/etcd/store.ts";
+import type { WatchListener, WatchStream } from "../../runner/platform/etcd/watch.ts";
 import type { SimulatedClock } from "./simulated-clock.ts";
 
 /** A key's value from a revision on; no value means that it was deleted. */
@@ -31,6 +32,9 @@ interface Watch {
   readonly prefix: string;
   readonly way: Way;
   readonly listener: WatchListener;
+  /** Its number on its stream. */
+  readonly watcher: number;
+  readonly from: number;
 }
 
 /** A lease outlives its TTL by a moment. */
@@ -105,9 +109,7 @@ export class Revisions {
       (options.serializable ? way.alone : way.agreed)(timeoutMs, () => {
         const r = Math.max(1, this.revision - way.behind());
         const { at = r } = options;
-        if (options.at !== undefined && at < this.compactedAt)
-          throw new EtcdFailure("answered", "etcdserver: mvcc: required revision has been compacted");
-        if (at > r) throw new EtcdFailure("answered", "etcdserver: mvcc: required revision is a future revision");
+        if (options.at !== undefined) this.#require(at, r);
         return { r, ...answer(at) };
       });
     return {
@@ -130,7 +132,9 @@ export class Revisions {
       txn: (compare, success, failure, timeoutMs) =>
         way.written(timeoutMs, () => {
           const succeeded = compare.every((one) => this.#holds(prefix, one));
-          const responses = this.#change(prefix, succeeded ? success : failure);
+          const taken = succeeded ? success : failure;
+          for (const step of taken) if (step[0] === "range" && step[3]) this.#require(step[3], this.revision);
+          const responses = this.#change(prefix, taken);
           return { r: this.revision, succeeded, responses };
         }),
       grant: (lease, ttl, timeoutMs) =>
@@ -145,30 +149,63 @@ export class Revisions {
           this.#endLease(lease);
           return { r: this.revision };
         }),
-      watch: (from, listener, timeoutMs) => this.#watch({ prefix, way, listener }, from, timeoutMs),
+      watch: ({ from }, listener, timeoutMs) => this.#watch({ prefix, way, listener }, from, timeoutMs),
     };
   }
 
-  async #watch(watch: Watch, from: number, timeoutMs: number): Promise<() => void> {
-    const { way, listener } = watch;
-    const end = (): void => void this.#watches.delete(watch);
+  #require(revision: number, newest: number): void {
+    if (revision < this.compactedAt)
+      throw new EtcdFailure("answered", "etcdserver: mvcc: required revision has been compacted");
+    if (revision > newest)
+      throw new EtcdFailure("answered", "etcdserver: mvcc: required revision is a future revision");
+  }
+
+  async #watch(
+    stream: Omit<Watch, "watcher" | "from">,
+    starts: readonly number[],
+    timeoutMs: number,
+  ): Promise<WatchStream> {
+    const { way, listener } = stream;
+    const own: Watch[] = [];
+    const close = (): void => {
+      for (const watch of own) this.#watches.delete(watch);
+    };
     try {
-      return await way.alone(timeoutMs, () => {
-        listener.told({ r: this.revision, events: [], opened: true });
-        if (from < this.compactedAt) {
-          listener.told({ r: this.revision, events: [], opened: false, compacted: this.compactedAt });
-          listener.ended("compacted");
-          return end;
+      await way.alone(timeoutMs, () => {
+        for (const [watcher, from] of starts.entries()) {
+          const watch = { ...stream, watcher, from: from || this.revision + 1 };
+          if (this.#start(watch)) own.push(watch);
         }
-        this.#watches.add(watch);
-        for (let revision = from; revision <= this.revision && this.#watches.has(watch); revision += 1)
-          this.#tell(watch, revision);
-        return end;
+        if (own.length === 0) listener.ended("compacted");
       });
     } catch (error) {
-      end();
+      close();
       throw error;
     }
+    return {
+      requestProgress: () => {
+        if (own.every((watch) => this.#watches.has(watch)) && way.tells(this.revision) === "told")
+          listener.told({ watcher: undefined, r: this.revision, events: [], opened: false });
+      },
+      pause() {},
+      resume() {},
+      isConnected: (withinMs) => way.alone(withinMs, () => true).catch(() => false),
+      close,
+    };
+  }
+
+  /** @returns false if its first revision is compacted */
+  #start(watch: Watch): boolean {
+    const { listener, watcher, from } = watch;
+    listener.told({ watcher, r: this.revision, events: [], opened: true });
+    if (from < this.compactedAt) {
+      listener.told({ watcher, r: this.revision, events: [], opened: false, compacted: this.compactedAt });
+      return false;
+    }
+    this.#watches.add(watch);
+    for (let revision = from; revision <= this.revision && this.#watches.has(watch); revision += 1)
+      this.#tell(watch, revision);
+    return true;
   }
 
   #endLater(lease: string, afterMs: number): void {
@@ -216,11 +253,11 @@ export class Revisions {
     const revision = this.revision + 1;
     const events: WatchEvent[] = [];
     const answers = steps.map((step): StepAnswer => {
-      const [kind, name, third, lease] = step;
+      const [kind, name, third, fourth] = step;
       const key = prefix + name;
       const old = this.#at(key, revision);
       if (kind === "get") return kvOf(old);
-      if (kind === "range") return this.#rows(prefix, name, third, revision);
+      if (kind === "range") return this.#rows(prefix, name, third, fourth ?? revision);
       if (kind === "delete") {
         if (!old) return 0;
         this.#held.get(key)!.push({ mod: revision });
@@ -229,7 +266,7 @@ export class Revisions {
       }
       const [create, version] = [old?.create ?? revision, (old?.version ?? 0) + 1];
       const held = this.#held.get(key) ?? [];
-      held.push({ value: third, mod: revision, create, version, lease });
+      held.push({ value: third, mod: revision, create, version, lease: fourth });
       this.#held.set(key, held);
       events.push(["put", key, third, revision, create, version]);
       return null;
@@ -241,7 +278,8 @@ export class Revisions {
   }
 
   #tell(watch: Watch, revision: number): void {
-    const { prefix, way, listener } = watch;
+    const { prefix, way, listener, watcher, from } = watch;
+    if (revision < from) return;
     const events = this.#events[revision]!.flatMap((event): WatchEvent[] => {
       if (!event[1].startsWith(prefix)) return [];
       const name = event[1].slice(prefix.length);
@@ -251,7 +289,7 @@ export class Revisions {
     });
     if (events.length === 0) return;
     const how = way.tells(revision);
-    if (how === "told") listener.told({ r: revision, events, opened: false });
+    if (how === "told") listener.told({ watcher, r: revision, events, opened: false });
     else if (how === "lost") this.#lose(watch);
   }
 

@@ -28,6 +28,13 @@ export type StepAnswer = Kv | readonly Row[] | number | null;
 /** A change to a key, as seen by a watch; numbers as in {@link Kv}, and only the revision for a deletion. */
 export type WatchEvent = readonly ["put", ...Row] | readonly ["delete", key: string, mod: number];
 
+export function revisionOf(event: WatchEvent): number {
+  return event[0] === "put" ? event[3] : event[2];
+}
+
+/** The default of `--quota-backend-bytes`. */
+export const defaultQuotaBytes = 2 * 1024 ** 3;
+
 export type EtcdSelf = EtcdStatus & {
   readonly clusterId: string;
   readonly memberId: string;

@@ -12,6 +12,7 @@ export {
 } from "./addresses.ts";
 export type { EtcdFleet, EtcdHash, EtcdListed, EtcdMemberClient } from "./client.ts";
 export type { Compare, EtcdSelf, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
+export { defaultQuotaBytes, revisionOf } from "./data.ts";
 export { askMembership, discoverEtcd, etcdRefusals, isEndpointOf, unlistedMember } from "./discovery.ts";
 export { EtcdFailure, noRoute } from "./failure.ts";
 export {
@@ -28,6 +29,7 @@ export {
   type PodMember,
 } from "./members.ts";
 export type { EtcdStore } from "./store.ts";
+export type { WatchResponse, WatchStream } from "./watch.ts";
 
 // Loaded on first use: most commands need none of it.
 export const etcdCertificates: typeof certificates.etcdCertificates = async (...args) =>

@@ -1,3 +1,4 @@
+import type { Readable } from "node:stream";
 import { checkServerIdentity } from "node:tls";
 import {
   Channel,
@@ -7,7 +8,14 @@ import {
   type ChannelCredentials,
   type Interceptor,
 } from "@grpc/grpc-js";
-import { Etcd3, type IDuplexStream, type IOptions, type IWatchRequest, type IWatchResponse } from "etcd3";
+import {
+  Etcd3,
+  type IDuplexStream,
+  type IOptions,
+  type IRangeRequest,
+  type IWatchRequest,
+  type IWatchResponse,
+} from "etcd3";
 import { nameOf, portOf } from "../network.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
 import type { GrpcSessionInput, TlsFiles } from "./session.ts";
@@ -17,8 +25,13 @@ interface LibraryClient extends Pick<Etcd3, "auth" | "cluster" | "leaseClient"> 
   readonly kv: Omit<Etcd3["kv"], "put">;
   readonly maintenance: Omit<Etcd3["maintenance"], "status" | "hashKV">;
   /** A bare stream: the library's watchers resume by themselves. */
-  watch(options: CallOptions): Promise<IDuplexStream<IWatchRequest, IWatchResponse>>;
+  watch(options: CallOptions): Promise<WatchCall>;
+  /** Whether the member responds to a read at all, even with an error. */
+  answers(request: IRangeRequest, options: CallOptions): Promise<boolean>;
 }
+
+/** The library's type leaves out that it returns the stream of gRPC, which can be paused. */
+type WatchCall = IDuplexStream<IWatchRequest, IWatchResponse> & Pick<Readable, "pause" | "resume">;
 
 /** A call on the library's client; it must pass the options on. */
 export type EtcdCall<T> = (client: LibraryClient, options: CallOptions) => Promise<T>;
@@ -132,12 +145,17 @@ export function libraryAt(input: Omit<GrpcSessionInput, "port">): Library {
     // When a watch fails, its client closes the channels of all its calls, so each watch gets a client of its own.
     const watch: LibraryClient["watch"] = async (callOptions) => {
       const client = open();
-      return taken(await client.watchClient.watch(callOptions)).on("status", () => {
+      const call = taken(await client.watchClient.watch(callOptions)) as WatchCall;
+      return call.on("status", () => {
         clients.delete(client);
         client.close();
       });
     };
-    return { auth, cluster, kv, leaseClient, maintenance, watch };
+    const answers: LibraryClient["answers"] = async (request, callOptions) => {
+      const result: unknown = await kv.range(request, callOptions).catch((error: unknown) => new Failed(error));
+      return !(result instanceof Failed) || failureOf(result.error).kind === "answered";
+    };
+    return { auth, cluster, kv, leaseClient, maintenance, watch, answers };
   };
   return {
     async call(timeoutMs, extra, work) {

@@ -80,10 +80,22 @@ export class EtcdLink {
     return this.#ask(timeoutMs, (connection, leftMs) => connection.hashKv(request, leftMs));
   }
 
-  /** Anything else that the library can ask. @throws EtcdFailure */
-  ask<T>(timeoutMs: number, call: EtcdCall<T>): Promise<T> {
+  /**
+   * Anything else that the library can ask.
+   *
+   * @param inUseUntil after a success, the connection stays open until this aborts, even if it is replaced
+   * @throws EtcdFailure
+   */
+  ask<T>(timeoutMs: number, call: EtcdCall<T>, inUseUntil?: AbortSignal): Promise<T> {
     this.forgetIfLost();
-    return this.#ask(timeoutMs, (connection, leftMs) => connection.ask(leftMs, call));
+    return this.#ask(timeoutMs, async (connection, leftMs) => {
+      const answer = await connection.ask(leftMs, call);
+      if (inUseUntil && !inUseUntil.aborted) {
+        this.#pending.set(connection, this.#pending.get(connection)! + 1);
+        inUseUntil.addEventListener("abort", () => this.#release(connection), { once: true });
+      }
+      return answer;
+    });
   }
 
   async #ask<T>(

@@ -1,10 +1,9 @@
-import type { IEvent, IKeyValue, IRangeResponse, IRequestOp, IResponseOp } from "etcd3";
+import type { IKeyValue, IRangeResponse, IRequestOp, IResponseOp } from "etcd3";
 import type { Clock } from "../../core/index.ts";
-import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
-import { EtcdFailure, failureOf } from "./failure.ts";
+import type { Compare, Kv, Relation, Row, Step, StepAnswer, Target } from "./data.ts";
 import type { EtcdLink } from "./link.ts";
-import { endOfPrefix } from "./prefix.ts";
 import { encodePut, revisionOfPut } from "./session.ts";
+import { watchBelow, type WatchListener, type WatchRequest, type WatchStream } from "./watch.ts";
 
 export interface ReadOptions {
   readonly serializable?: boolean;
@@ -46,26 +45,11 @@ export interface EtcdStore {
   grant(lease: string, ttl: number, timeoutMs: number): Promise<Answered & { readonly ttl: number }>;
   revoke(lease: string, timeoutMs: number): Promise<Answered>;
   /**
-   * Watches all the keys from a revision on, until `ended` is called: at the latest when its connection closes.
+   * Watches all the keys until the stream is closed or ends, which it does at the latest when its connection closes.
    *
-   * @param timeoutMs how long to wait for the member's first answer
-   * @returns a function that cancels the watch; the listener isn't called after that
+   * @param timeoutMs how long to wait for the member to confirm the watchers
    */
-  watch(from: number, listener: WatchListener, timeoutMs: number): Promise<() => void>;
-}
-
-export interface WatchListener {
-  /**
-   * One response, with its fragments joined. `compacted`: everything before this revision is gone, and the watch ends.
-   */
-  told(
-    answer: Answered & {
-      readonly events: readonly WatchEvent[];
-      readonly compacted?: number;
-      readonly opened: boolean;
-    },
-  ): void;
-  ended(why: string): void;
+  watch(request: WatchRequest, listener: WatchListener, timeoutMs: number): Promise<WatchStream>;
 }
 
 interface StoreInput {
@@ -136,7 +120,7 @@ export function storeBelow(input: StoreInput): EtcdStore {
       );
       return { r: Number(header.revision) };
     },
-    watch: (from, listener, timeoutMs) => watchBelow(input, from, listener, timeoutMs),
+    watch: (request, listener, timeoutMs) => watchBelow(input, request, listener, timeoutMs),
   };
 }
 
@@ -146,13 +130,14 @@ function kvOf({ value, mod_revision, create_revision, version, lease }: IKeyValu
 }
 
 function requestOf(step: Step, at: (key: string) => Buffer): IRequestOp {
-  const [kind, key, third, lease] = step;
-  if (kind === "put")
-    return { request_put: { key: at(key), value: Buffer.from(third), ...(lease === undefined ? {} : { lease }) } };
-  const range = third === undefined ? {} : { range_end: at(third) };
-  return kind === "delete"
-    ? { request_delete_range: { key: at(key), ...range } }
-    : { request_range: { key: at(key), ...range } };
+  if (step[0] === "put") {
+    const [, key, value, lease] = step;
+    return { request_put: { key: at(key), value: Buffer.from(value), ...(lease === undefined ? {} : { lease }) } };
+  }
+  const [kind, key, end, revision] = step;
+  const range = { key: at(key), ...(end === undefined ? {} : { range_end: at(end) }) };
+  if (kind === "delete") return { request_delete_range: range };
+  return { request_range: { ...range, ...(revision === undefined ? {} : { revision }) } };
 }
 
 function answerOf(
@@ -188,59 +173,4 @@ const operandNames = {
 function comparisonOf([key, target, relation, operand]: Compare, at: (key: string) => Buffer) {
   const value = target === "value" ? Buffer.from(String(operand)) : operand;
   return { key: at(key), target: targetNames[target], result: relationNames[relation], [operandNames[target]]: value };
-}
-
-/** Waits for the first response: opening a stream proves nothing about the member. */
-function watchBelow(
-  { prefix, link, clock }: StoreInput,
-  from: number,
-  { told, ended }: WatchListener,
-  timeoutMs: number,
-): Promise<() => void> {
-  const key = Buffer.from(prefix);
-  return link.ask(timeoutMs, async (client, { deadline: _deadline, ...options }) => {
-    const call = await client.watch(options);
-    const { promise: opened, resolve, reject } = Promise.withResolvers<void>();
-    let isOpen = false;
-    let over = false;
-    let pending: WatchEvent[] = [];
-    const end = (why: EtcdFailure): void => {
-      if (over) return;
-      over = true;
-      takeBack();
-      call.cancel();
-      if (isOpen) ended(why.message);
-      else reject(why);
-    };
-    const takeBack = clock.schedule(clock.now() + timeoutMs, () => end(new EtcdFailure("silent", "no answer")));
-    call.on("error", (error) => end(failureOf(error)));
-    call.on("end", () => end(new EtcdFailure("lost", "the member ended it")));
-    call.on("data", ({ header, created, canceled, compact_revision, fragment, events, cancel_reason }) => {
-      if (over) return;
-      pending.push(...events.map((event) => eventOf(event, prefix)));
-      if (fragment) return;
-      const compacted = Number(compact_revision);
-      told({ r: Number(header.revision), events: pending, opened: created, ...(compacted > 0 ? { compacted } : {}) });
-      pending = [];
-      takeBack();
-      isOpen = true;
-      resolve();
-      if (canceled) end(new EtcdFailure("answered", cancel_reason || "the member cancelled it"));
-    });
-    call.write({ create_request: { key, range_end: endOfPrefix(key), start_revision: from, fragment: true } });
-    await opened;
-    return () => {
-      over = true;
-      call.cancel();
-    };
-  });
-}
-
-function eventOf(
-  { type, kv: { key, value, mod_revision, create_revision, version } }: IEvent,
-  prefix: string,
-): WatchEvent {
-  const name = key.toString().slice(prefix.length);
-  if (String(type) === "Delete") return ["delete", name, Number(mod_revision)];
-  return ["put", name, value.toString(), Number(mod_revision), Number(create_revision), Number(version)];
 }

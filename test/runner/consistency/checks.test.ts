@@ -105,7 +105,7 @@ describe("the checks of an etcd history", () => {
       [
         "is silent about the last of what its progress covers",
         [opened("w0"), watched("w0", ofX, ofY), { watch: "w0", m: "w0", t: 60, r: 9 }],
-        /skipped revision 4: “put b/,
+        /announced progress up to revision 9 before it had reported “put b = z” at revision 4/,
       ],
     ];
     for (const [what, records, says] of cases)

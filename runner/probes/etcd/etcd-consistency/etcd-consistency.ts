@@ -11,11 +11,21 @@ import {
 import { ExpectedError, hasCode, messageOf, seeded, seedFor, type Answer, type Mask } from "../../../core/index.ts";
 import type { JournalSink } from "../../../journal/index.ts";
 import { defineProbe, type ProbeContext } from "../../../kinds/index.ts";
+import { anyMember, type EtcdFleet, type World } from "../../../platform/index.ts";
+import { KubernetesMix } from "./kubernetes-mix.ts";
+import { allowedBytes, mostKeptBytes } from "./retention.ts";
 import { Workload } from "./workload.ts";
 import { dialTimeoutMs, folderUndo, ownFolder } from "../keyspace/keys.ts";
 import { etcdMembers } from "../../affected-by.ts";
 
-export default defineProbe<{ clients: number; keys: number; rate: number }>({
+interface Settings {
+  clients: number;
+  keys: number;
+  rate: number;
+  workload?: "basic" | "kubernetes" | undefined;
+}
+
+export default defineProbe<Settings>({
   summary: "records what etcd answers, to check its consistency",
   description:
     "Good if any operation has succeeded since the last check. The SLO `consistent: true` judges what was recorded.",
@@ -31,19 +41,35 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
     rate: rate
       .default(50)
       .describe("The total rate of operations of all clients, up to the `etcd.maxRate` of the environment"),
+    workload: z
+      .enum(["basic", "kubernetes"])
+      .optional()
+      .describe(
+        "`kubernetes` adds compaction, large values, old revisions and many kinds of watches, and needs `etcd.allowCompaction`; by default `basic`",
+      ),
   }),
   affectedBy: etcdMembers,
   needs: ["etcd"],
   etcd: { rights: ["keys", "optional-hash"] },
   traits: { layer: "etcd", sendsRequests: true },
   etcdRate: ({ rate: perSecond }) => perSecond,
+  sideEffect: ({ workload }) => (workload === "kubernetes" ? "compacts etcd" : undefined),
+  footprint: ({ workload }) =>
+    workload === "kubernetes"
+      ? `up to ${mostKeptBytes / 1024 ** 2} MiB in etcd, which it deletes afterwards; it compacts the history of all keys, and may leave the members of an etcd with a known bug with different data`
+      : undefined,
   recordsHistory: true,
   defaults: { everyMs: 1000, timeoutMs: 2000 },
 
-  async open({ clients, keys, rate: perSecond }, context) {
+  async preflight({ workload }, { name, world }) {
+    if (workload === "kubernetes") await spaceForKubernetes(name, world);
+  },
+
+  async open({ clients, keys, rate: perSecond, workload: kind }, context) {
     const { world, clock, run, name, timeoutMs, openFile, note } = context;
     const fleet = await world.etcd();
     await fleet.warm(dialTimeoutMs);
+    const spaceBytes = kind === "kubernetes" ? await spaceForKubernetes(name, world) : undefined;
     const own = await ownFolder(fleet, context);
     const said = tally();
     let writer: HistoryWriter | undefined;
@@ -63,6 +89,7 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
         timeoutMs,
         clock,
         rng: seeded(seedFor(0, run.id)),
+        mix: spaceBytes === undefined ? undefined : (input) => new KubernetesMix(input, spaceBytes),
         async begin(head) {
           const file = (writer = await HistoryWriter.create(openFile, head, world.mask));
           return (record) => file.record(record);
@@ -80,12 +107,42 @@ export default defineProbe<{ clients: number; keys: number; rate: number }>({
         await workload.finish();
         await closeFile();
         await own.clean();
+        if (kind !== "kubernetes") return;
+        await compactAll(fleet, own.prefix, timeoutMs).catch((error: unknown) =>
+          note(`the old revisions of ${own.prefix} stay in etcd until its next compaction: ${messageOf(error)}`),
+        );
       },
     };
   },
 
   ...folderUndo,
 });
+
+/**
+ * How many bytes the kubernetes workload may keep in etcd.
+ *
+ * @throws ExpectedError if the environment doesn't allow the workload, or etcd is too full for it
+ */
+async function spaceForKubernetes(name: string, world: World): Promise<number> {
+  const { environment } = world;
+  if (environment.etcd?.allowCompaction !== true)
+    throw new ExpectedError(
+      `probe ${name} would compact etcd, which discards the old revisions of all its keys, but environment ${environment.name} doesn't allow that; set etcd.allowCompaction: true there, or remove workload: kubernetes`,
+    );
+  const fleet = await world.etcd();
+  await fleet.warm(dialTimeoutMs);
+  return allowedBytes(await fleet.statuses(dialTimeoutMs, dialTimeoutMs));
+}
+
+/** Deleted values take up space until they are compacted. */
+async function compactAll(fleet: EtcdFleet, prefix: string, timeoutMs: number): Promise<void> {
+  const { r } = await anyMember(fleet, (member) => member.store(prefix).get("k0", {}, timeoutMs));
+  await anyMember(fleet, async (member) => {
+    await member.compact(r, timeoutMs).catch((error: unknown) => {
+      if (!messageOf(error).includes("has been compacted")) throw error;
+    });
+  });
+}
 
 /** The outcomes of the operations since the last check. Whether the responses were correct is judged after the run. */
 function tally(): { count(record: OperationRecord): void; answer(): Answer } {

@@ -1,6 +1,13 @@
 import type { OperationRecord } from "../../../consistency/index.ts";
 import { messageOf, slackMs, withDeadline, type Clock, type Rng } from "../../../core/index.ts";
-import { EtcdFailure, type Compare, type EtcdStore, type Kv, type Step } from "../../../platform/index.ts";
+import {
+  EtcdFailure,
+  type Compare,
+  type EtcdMemberClient,
+  type EtcdStore,
+  type Kv,
+  type Step,
+} from "../../../platform/index.ts";
 
 interface ClientInput extends Omit<AskInput, "request"> {
   readonly chooser: Chooser;
@@ -67,6 +74,7 @@ export class Client {
 
 interface AskInput {
   readonly client: number;
+  readonly member: Pick<EtcdMemberClient, "compact">;
   readonly store: EtcdStore;
   readonly request: Request;
   readonly timeoutMs: number;
@@ -75,10 +83,11 @@ interface AskInput {
 }
 
 /** Sends one request and returns its record. Never throws, and never exceeds the deadline. */
-export async function ask({ client, store, request, timeoutMs, clock, time }: AskInput): Promise<OperationRecord> {
+export async function ask(input: AskInput): Promise<OperationRecord> {
+  const { client, request, timeoutMs, clock, time } = input;
   const callMs = clock.now();
   try {
-    const answer = await withDeadline(clock, timeoutMs + slackMs, "etcd", () => answerTo(store, request, timeoutMs));
+    const answer = await withDeadline(clock, timeoutMs + slackMs, "etcd", () => answerTo(input));
     return { c: client, t: [time(callMs), time(clock.now())], ...request, ...answer };
   } catch (error) {
     const is = outcomeOf(request, error);
@@ -87,7 +96,7 @@ export async function ask({ client, store, request, timeoutMs, clock, time }: As
   }
 }
 
-function answerTo(store: EtcdStore, request: Request, timeoutMs: number) {
+function answerTo({ member, store, request, timeoutMs }: AskInput) {
   switch (request.op) {
     case "put":
       return store.put(request.k, request.v, request.lease, timeoutMs);
@@ -99,6 +108,8 @@ function answerTo(store: EtcdStore, request: Request, timeoutMs: number) {
       return store.delete(request.k, timeoutMs);
     case "txn":
       return store.txn(request.compare, request.success, request.failure, timeoutMs);
+    case "compact":
+      return member.compact(request.at, timeoutMs).then((r) => ({ r }));
     case "grant":
       return store.grant(request.lease, request.ttl, timeoutMs);
     case "revoke":
@@ -108,20 +119,24 @@ function answerTo(store: EtcdStore, request: Request, timeoutMs: number) {
 
 /** Errors that etcd returns before proposing a request, or after finding that it can't be applied. */
 const certainlyNot =
-  /too many requests|requested lease not found|lease already exists|required revision|database space exceeded|permission denied|user name is empty|invalid auth token|not capable/;
+  /too many requests|request is too large|requested lease not found|lease already exists|required revision|database space exceeded|permission denied|user name is empty|invalid auth token|not capable/;
 
 /**
  * A failed read had no effect. Neither had a write that was never sent, or that etcd definitely rejected. Anything else
  * is ambiguous: even requests that fail with "request timed out" or "leader changed" may take effect later.
  */
-export function outcomeOf({ op }: Pick<Request, "op">, error: unknown): "failed" | "ambiguous" {
-  if (op === "get" || op === "range") return "failed";
+export function outcomeOf(
+  { op, success = [], failure = [] }: Pick<Request, "op"> & Partial<Record<"success" | "failure", readonly Step[]>>,
+  error: unknown,
+): "failed" | "ambiguous" {
+  const isRead = (kind: string): boolean => kind === "get" || kind === "range";
+  if (op === "txn" ? [...success, ...failure].every(([kind]) => isRead(kind)) : isRead(op)) return "failed";
   if (!(error instanceof EtcdFailure)) return "ambiguous";
   return error.unsent || (error.kind === "answered" && certainlyNot.test(error.message)) ? "failed" : "ambiguous";
 }
 
 /** A request to etcd before it is sent, with the same keys as its record. */
-type Request =
+export type Request =
   | { readonly op: "put"; readonly k: string; readonly v: string; readonly lease?: string }
   | { readonly op: "get"; readonly k: string; readonly serializable?: true; readonly at?: number }
   | { readonly op: "range"; readonly k: string; readonly end: string; readonly serializable?: true }
@@ -132,6 +147,7 @@ type Request =
       readonly success: readonly Step[];
       readonly failure: readonly Step[];
     }
+  | { readonly op: "compact"; readonly at: number }
   | { readonly op: "grant"; readonly lease: string; readonly ttl: number }
   | { readonly op: "revoke"; readonly lease: string };
 
@@ -167,7 +183,7 @@ type Choice = keyof typeof weights;
 const choices = Object.keys(weights) as Choice[];
 const sum = Object.values(weights).reduce((total, weight) => total + weight, 0);
 
-interface Chooser {
+export interface Chooser {
   next(client: number, memory: Memory, nowMs: number): Request;
   value(client: number): string;
 }

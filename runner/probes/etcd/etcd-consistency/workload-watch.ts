@@ -1,12 +1,23 @@
 import type { WatchRecord } from "../../../consistency/index.ts";
 import type { Clock } from "../../../core/index.ts";
-import { EtcdFailure, type EtcdStore } from "../../../platform/index.ts";
+import { EtcdFailure, revisionOf, type EtcdStore, type WatchStream } from "../../../platform/index.ts";
+
+/** When a watch gives up a stream that hasn't ended. */
+export interface ReopenPolicy {
+  readonly keepsConnection: boolean;
+  /** Asked when the stream has lagged for a while. */
+  isDead(stream: WatchStream): Promise<boolean>;
+  /** Asked when a stream that was opened at this revision has delivered all acknowledged writes. */
+  isOutdated(from: number): boolean;
+}
 
 interface MemberWatchInput {
+  readonly name: string;
   readonly member: string;
   readonly store: EtcdStore;
   /** The first revision that the watch must deliver. */
   readonly from: number;
+  readonly policy: ReopenPolicy;
   readonly timeoutMs: number;
   readonly clock: Clock;
   time(clockMs: number): number;
@@ -14,10 +25,10 @@ interface MemberWatchInput {
 }
 
 const openAgainMs = 500;
-/** A watch that lags this far behind an acknowledged write is stuck: a dying machine doesn't close its connections. */
+/** A watch that lags this far behind an acknowledged write may be stuck: a dying machine doesn't close its connections. */
 const hangsAfterMs = 5_000;
 
-/** A watch on one member that resumes after its last revision whenever it ends or gets stuck. */
+/** A watch on one member that resumes after its last revision whenever its stream ends or is given up. */
 export class MemberWatch {
   readonly #input: MemberWatchInput;
   readonly #closed = new AbortController();
@@ -26,7 +37,9 @@ export class MemberWatch {
   #toldUpTo: number;
   #wanted = 0;
   #behindSinceMs = Infinity;
+  #isOpen = false;
   #end: (() => void) | undefined;
+  #onLag: (() => void) | undefined;
 
   constructor(input: MemberWatchInput) {
     this.#input = input;
@@ -38,6 +51,10 @@ export class MemberWatch {
     return this.#toldUpTo;
   }
 
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
   /** Notes a revision that the watch must eventually deliver. */
   expect(revision: number): void {
     if (revision <= this.#wanted) return;
@@ -46,6 +63,10 @@ export class MemberWatch {
     if (this.#toldUpTo < revision) this.#behindSinceMs = Math.min(this.#behindSinceMs, nowMs);
     if (nowMs - this.#behindSinceMs <= hangsAfterMs) return;
     this.#behindSinceMs = nowMs;
+    this.#onLag?.();
+  }
+
+  reopen(): void {
     this.#end?.();
   }
 
@@ -60,29 +81,34 @@ export class MemberWatch {
     const { clock } = this.#input;
     const { signal } = this.#closed;
     while (!signal.aborted) {
-      await this.#once();
-      await Promise.race([clock.sleep(openAgainMs), this.#over.promise]);
+      const wasOutdated = await this.#once();
+      if (!wasOutdated) await Promise.race([clock.sleep(openAgainMs), this.#over.promise]);
     }
   }
 
-  /** Watches until the stream ends for any reason; returns at once if it can't be opened. */
-  async #once(): Promise<void> {
-    const { store, timeoutMs, clock, time, record, member } = this.#input;
+  /**
+   * Watches until the stream ends for any reason; returns at once if it can't be opened.
+   *
+   * @returns whether it was given up as outdated
+   */
+  async #once(): Promise<boolean> {
+    const { store, policy, timeoutMs, clock, time, record, name, member } = this.#input;
     const { promise: over, resolve } = Promise.withResolvers<void>();
     const from = this.#toldUpTo + 1;
-    const named = (): { watch: string; m: string; t: number } => ({ watch: member, m: member, t: time(clock.now()) });
-    let live = true;
-    this.#end = () => {
-      live = false;
+    const named = (): { watch: string; m: string; t: number } => ({ watch: name, m: member, t: time(clock.now()) });
+    const state = { isLive: true, isOutdated: false };
+    const end = (): void => {
+      state.isLive = false;
       resolve();
     };
-    let cancel: () => void;
+    this.#end = end;
+    let stream: WatchStream;
     try {
-      cancel = await store.watch(
-        from,
+      stream = await store.watch(
+        { from: [from], keepsConnection: policy.keepsConnection },
         {
           told: ({ r, events, opened, compacted }) => {
-            if (!live) return;
+            if (!state.isLive) return;
             if (opened) record({ ...named(), from });
             if (compacted !== undefined) {
               record({ ...named(), r, compacted });
@@ -90,20 +116,27 @@ export class MemberWatch {
             }
             if (events.length === 0) return;
             record({ ...named(), r, events });
-            const last = events.at(-1)!;
-            this.#toldUpTo = Math.max(this.#toldUpTo, last[0] === "put" ? last[3] : last[2]);
-            this.#behindSinceMs = this.#toldUpTo >= this.#wanted ? Infinity : clock.now();
+            this.#toldUpTo = Math.max(this.#toldUpTo, revisionOf(events.at(-1)!));
+            const isCaughtUp = this.#toldUpTo >= this.#wanted;
+            this.#behindSinceMs = isCaughtUp ? Infinity : clock.now();
+            state.isOutdated = isCaughtUp && policy.isOutdated(from);
+            if (state.isOutdated) end();
           },
-          ended: () => resolve(),
+          ended: end,
         },
         timeoutMs,
       );
     } catch (error) {
-      if (error instanceof EtcdFailure) return;
+      if (error instanceof EtcdFailure) return false;
       throw error;
     }
-    await over;
-    live = false;
-    cancel();
+    this.#isOpen = true;
+    while (state.isLive) {
+      await Promise.race([over, new Promise<void>((lags) => (this.#onLag = lags))]);
+      if (state.isLive && (await Promise.race([over, policy.isDead(stream)]))) end();
+    }
+    this.#isOpen = false;
+    stream.close();
+    return state.isOutdated;
   }
 }

@@ -5,10 +5,11 @@ import {
   type HistoryRecord,
   type OperationRecord,
 } from "../../../consistency/index.ts";
-import { messageOf, type Clock, type Rng } from "../../../core/index.ts";
-import { EtcdFailure, type EtcdFleet, type EtcdMemberClient, type EtcdStore } from "../../../platform/index.ts";
-import { allKeys, ask, chooser, Client, fenceKey } from "./workload-client.ts";
-import { MemberWatch } from "./workload-watch.ts";
+import type { Clock, Rng } from "../../../core/index.ts";
+import type { EtcdFleet, EtcdMemberClient } from "../../../platform/index.ts";
+import { basicMix, hashOf, isChange, sleptUntil, type Mix, type MixInput } from "./mix.ts";
+import { allKeys, ask, Client, fenceKey } from "./workload-client.ts";
+import type { MemberWatch } from "./workload-watch.ts";
 
 /** The most writes that are timed before the workload starts; at any rate, this takes less than a second. */
 const samplesAlone = 18;
@@ -24,6 +25,8 @@ interface WorkloadInput {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly rng: Rng;
+  /** By default, {@link basicMix}. */
+  readonly mix?: ((input: MixInput) => Mix) | undefined;
   begin(head: HistoryHead): Promise<(record: HistoryRecord) => void>;
   onOperation(record: OperationRecord): void;
 }
@@ -32,7 +35,7 @@ interface WorkloadInput {
 export class Workload {
   readonly #input: WorkloadInput;
   readonly #clients: readonly Client[];
-  readonly #watches: readonly MemberWatch[];
+  readonly #mix: Mix;
   readonly #time: (clockMs: number) => number;
   readonly #record: (record: HistoryRecord) => void;
   readonly #stopping = new AbortController();
@@ -44,41 +47,25 @@ export class Workload {
     firstRevision: number,
     write: (record: HistoryRecord) => void,
   ) {
-    const { fleet, prefix, clock, rng, timeoutMs, onOperation } = input;
+    const { fleet, clock, timeoutMs, onOperation } = input;
     const time = timeFrom(originMs);
-    const draws = chooser(rng, input.keys);
+    const stopped = this.#stopping.signal;
+    const mix = (input.mix ?? basicMix)({ ...input, firstRevision, stopped, time, record: write });
     this.#input = input;
+    this.#mix = mix;
     this.#time = time;
     this.#record = write;
     const record = (operation: OperationRecord): void => {
       write(operation);
-      const isWrite = operation.op !== "get" && operation.op !== "range";
-      if (isWrite && changed(operation)) for (const watch of this.#watches) watch.expect(operation.r!);
+      if (isChange(operation)) for (const watch of mix.watches) watch.expect(operation.r!);
+      mix.observe(operation);
       onOperation(operation);
     };
     const membersOf = memberOfClient(fleet);
     this.#clients = Array.from({ length: input.clients }, (_, client) => {
-      return new Client({
-        client,
-        store: membersOf(client).store(prefix),
-        timeoutMs,
-        clock,
-        time,
-        chooser: draws,
-        firstRevision,
-        record,
-      });
-    });
-    this.#watches = fleet.members.map((member) => {
-      return new MemberWatch({
-        member: member.name,
-        store: member.store(prefix),
-        from: firstRevision + 1,
-        timeoutMs,
-        clock,
-        time,
-        record: write,
-      });
+      const member = membersOf(client);
+      const store = mix.storeOf(member);
+      return new Client({ client, member, store, timeoutMs, clock, time, chooser: mix.chooser, firstRevision, record });
     });
     this.#running = Promise.all(this.#clients.map((client, index) => this.#keepAsking(client, index)));
   }
@@ -102,6 +89,7 @@ export class Workload {
     for (let client = 0; client < clients; client += 1) {
       const first = await ask({
         client,
+        member: membersOf(client),
         store: membersOf(client).store(prefix),
         request: { op: "range", ...allKeys },
         timeoutMs,
@@ -121,20 +109,21 @@ export class Workload {
 
   /** Reads everything, compares the members and waits for the watches. Every step has a deadline. */
   async finish(): Promise<void> {
-    const { fleet, prefix, timeoutMs, clock } = this.#input;
+    const { fleet, timeoutMs, clock } = this.#input;
+    const { watches } = this.#mix;
     this.#stopping.abort(new Error("the run is ending"));
     await this.#running;
-    const members = fleet.members.map((member) => ({ member, store: member.store(prefix) }));
+    await this.#mix.finish(this.#clients);
     await finish({
       clients: this.#clients,
-      watches: this.#watches,
-      members,
+      watches,
+      members: fleet.members,
       timeoutMs,
       clock,
       time: this.#time,
       record: this.#record,
     });
-    await Promise.all(this.#watches.map((watch) => watch.close()));
+    await Promise.all(watches.map((watch) => watch.close()));
   }
 
   /** Keeps its own pace. A slow request delays the next, as only one is in flight at a time. */
@@ -144,7 +133,7 @@ export class Workload {
     const everyMs = (1000 * clients) / perSecond;
     let dueMs = clock.now() + (everyMs * index) / clients;
     while (await sleptUntil(dueMs, clock, signal)) {
-      await client.next();
+      if (!this.#mix.takesTurn()) await client.next();
       dueMs = Math.max(dueMs + everyMs, clock.now());
     }
   }
@@ -161,6 +150,7 @@ async function writesAlone({ fleet, prefix, perSecond, timeoutMs, clock }: Workl
     if (client > 0) await clock.sleep(1_000 / perSecond);
     const { t, is } = await ask({
       client,
+      member: membersOf(client),
       store: membersOf(client).store(prefix),
       request: { op: "delete", k: allKeys.k },
       timeoutMs,
@@ -182,27 +172,10 @@ function timeFrom(originMs: number): (clockMs: number) => number {
   return (clockMs) => Math.round((clockMs - originMs) * 1_000) / 1_000;
 }
 
-function changed(operation: OperationRecord): boolean {
-  if (operation.is !== undefined) return false;
-  if (operation.op === "put") return true;
-  if (operation.op === "delete") return operation.deleted !== 0;
-  return operation.op === "txn" && operation.succeeded === true;
-}
-
-async function sleptUntil(dueMs: number, clock: Clock, signal: AbortSignal): Promise<boolean> {
-  try {
-    await clock.sleep(dueMs - clock.now(), signal);
-    return true;
-  } catch (error) {
-    if (signal.aborted) return false;
-    throw new Error(messageOf(error), { cause: error });
-  }
-}
-
 interface FinishInput {
   readonly clients: readonly Client[];
   readonly watches: readonly MemberWatch[];
-  readonly members: readonly { readonly member: EtcdMemberClient; readonly store: EtcdStore }[];
+  readonly members: readonly EtcdMemberClient[];
   readonly timeoutMs: number;
   readonly clock: Clock;
   time(clockMs: number): number;
@@ -249,7 +222,7 @@ async function untilTold({ watches, clock }: FinishInput, revision: number): Pro
 async function hashAll({ members, timeoutMs, clock, time, record }: FinishInput, at: number): Promise<void> {
   const untilMs = clock.now() + catchUpMs;
   await Promise.all(
-    members.map(async ({ member }) => {
+    members.map(async (member) => {
       while (clock.now() < untilMs) {
         const hash = await hashOf(member, at, timeoutMs);
         if (hash) return record({ ...hash, t: time(clock.now()) } satisfies HashRecord);
@@ -257,20 +230,4 @@ async function hashAll({ members, timeoutMs, clock, time, record }: FinishInput,
       }
     }),
   );
-}
-
-/** Undefined while the member is down or has not reached that revision. */
-async function hashOf(
-  member: EtcdMemberClient,
-  at: number,
-  timeoutMs: number,
-): Promise<Omit<HashRecord, "t"> | undefined> {
-  try {
-    const { hash, compactRevision } = await member.hash(at, timeoutMs);
-    // Before the first compaction, etcd reports -1.
-    return { hash, m: member.name, at, compact: Math.max(0, Number(compactRevision)) };
-  } catch (error) {
-    if (error instanceof EtcdFailure) return undefined;
-    throw error;
-  }
 }
