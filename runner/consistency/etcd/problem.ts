@@ -1,14 +1,11 @@
 import { firstFrom, firstWhere } from "../../core/index.ts";
 import { Ints, orderBy } from "../columns.ts";
 import { branches, kindOf, outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
-import type { FindingBasis } from "../facts.ts";
-import { FreeRevisions, settle, type Evidence, type OpenOperation } from "./settle.ts";
+import { settle, type Evidence, type OpenOperation, type Settled } from "./settle.ts";
 
 /** A history, preprocessed once for the checks of its operations. */
-export interface Problem {
+export interface Problem extends Settled {
   readonly history: EtcdHistory;
-  /** By item: the revision at which an unanswered operation is known to have taken effect; otherwise 0. */
-  readonly placed: Float64Array;
   /** By item: the revision that it reached in real time. */
   readonly reached: Float64Array;
   /** By item: the revision of the state that its answer is about. */
@@ -21,16 +18,9 @@ export interface Problem {
   readonly inTime: Int32Array;
   readonly open: readonly OpenOperation[];
   readonly keysOfLease: readonly (readonly number[])[];
-  readonly free: FreeRevisions;
-  /** Set if written values aren't unique, so that a failure can't be trusted. */
-  readonly notUnique: FindingBasis | undefined;
 }
 
-export interface Scope extends Evidence {
-  readonly serializable: boolean;
-}
-
-export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
+export function makeProblem(history: EtcdHistory, scope: Evidence): Problem {
   const count = history.length;
   const leases = history.leases.texts.length;
   const keysOfLease = leaseKeys(history);
@@ -51,8 +41,8 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
   );
   const all = candidates.map((item, index) => describe(history, item, bases[index]!, keysOfLease));
 
-  const known = revisionsOfWrites(history);
-  const { placed, notUnique } = settle(history, all, new FreeRevisions(known), scope);
+  const settled = settle(history, all, scope);
+  const { placed } = settled;
   const open = all.filter(({ item }) => placed[item] === 0);
 
   const reached = new Float64Array(count + leases);
@@ -85,11 +75,10 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
       if (linearizable !== answers || about[item] !== reached[item]) differ = true;
     }
   }
-  const settled = all.flatMap(({ item }) => (placed[item] === 0 ? [] : [placed[item]!]));
   const byTime = orderBy(inTime.data.slice(0, inTime.length), reached, sees);
   return {
     history,
-    placed,
+    ...settled,
     reached,
     about,
     sees,
@@ -97,8 +86,6 @@ export function makeProblem(history: EtcdHistory, scope: Scope): Problem {
     inTime: byTime,
     open,
     keysOfLease,
-    free: new FreeRevisions(settled.length === 0 ? known : merged(known, settled)),
-    notUnique,
   };
 }
 
@@ -150,42 +137,20 @@ function describe(
   base: number,
   keysOfLease: readonly (readonly number[])[],
 ): OpenOperation {
-  if (item >= history.length) {
-    const keys = keysOfLease[item - history.length]!;
-    return { item, base, puts: [], deletes: keys, keys, conditional: true, className: `end of lease ${item}` };
-  }
-  const puts = new Set<number>();
-  const deletes = new Set<number>();
-  let leased = false;
+  if (item >= history.length)
+    return { item, base, keys: keysOfLease[item - history.length]!, className: `end of lease ${item}` };
+  const keys = new Set<number>();
   const stepFrom = history.stepFrom.data[item]!;
-  const stepTo = history.stepFrom.data[item + 1]!;
-  for (let step = stepFrom; step < stepTo; step += 1) {
-    if (history.stepLease.data[step]! >= 0) leased = true;
-    for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1) {
-      if (history.stepKind.data[step] === steps.put) puts.add(key);
-      else if (history.stepKind.data[step] === steps.delete) deletes.add(key);
-    }
-  }
-  const keys = new Set([...puts, ...deletes]);
-  const compared = history.compareFrom.data[item]! < history.compareFrom.data[item + 1]!;
+  for (let step = stepFrom; step < history.stepFrom.data[item + 1]!; step += 1)
+    for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1) keys.add(key);
   for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1)
     keys.add(history.compareKey.data[compare]!);
-  const plain =
-    !compared &&
-    !leased &&
-    stepTo - stepFrom === 1 &&
+  const isPlain =
     history.stepBranch.data[stepFrom] === branches.plain &&
+    history.stepLease.data[stepFrom]! < 0 &&
     !isCompared(history, history.stepValue.data[stepFrom]!);
-  const className = plain ? `${[...puts].join()} ${[...deletes].join()}` : `operation ${item}`;
-  return {
-    item,
-    base,
-    puts: [...puts],
-    deletes: [...deletes],
-    keys: [...keys],
-    conditional: compared || leased,
-    className,
-  };
+  const className = isPlain ? `${history.stepKind.data[stepFrom]} ${[...keys].join()}` : `operation ${item}`;
+  return { item, base, keys: [...keys], className };
 }
 
 const comparedValues = new WeakMap<EtcdHistory, Set<number>>();
@@ -200,19 +165,4 @@ function isCompared(history: EtcdHistory, value: number): boolean {
     comparedValues.set(history, values);
   }
   return values.has(value);
-}
-
-function revisionsOfWrites(history: EtcdHistory): Float64Array {
-  const revisions = new Float64Array(history.length);
-  let count = 0;
-  for (let item = 0; item < history.length; item += 1)
-    if (history.raises.data[item] === 1) revisions[count++] = history.revision.data[item]!;
-  return revisions.slice(0, count).sort();
-}
-
-function merged(known: Float64Array, more: readonly number[]): Float64Array {
-  const all = new Float64Array(known.length + more.length);
-  all.set(known);
-  all.set(more, known.length);
-  return all.sort();
 }

@@ -1,373 +1,350 @@
+import { firstWhere } from "../../core/index.ts";
 import type { Budget, FindingBasis } from "../facts.ts";
-import { keysOf } from "./components.ts";
+import { Effects, latestUnused, type Effect } from "./effects.ts";
+import { findGaps, hasRoom, type Gap } from "./gaps.ts";
 import type { Problem } from "./problem.ts";
-import { findRoom, type Guest, type OpenOperation } from "./settle.ts";
-import { EtcdState, type Conflict, type Need } from "./state.ts";
+import { EtcdState, needOf, type Conflict, type Need } from "./state.ts";
 
-/** An open operation inserted before an item. Its revision is a unique negative placeholder. */
-interface Inserted {
-  readonly open: OpenOperation;
-  readonly symbol: number;
+export type SearchResult =
+  | { readonly verdict: "held" }
+  /** `conflict` is at the first answer that no insertions get past. */
+  | { readonly verdict: "broken"; readonly conflict: Conflict }
+  | { readonly verdict: "unknown"; readonly why: FindingBasis };
+
+interface FilledGap extends Gap {
+  readonly index: number;
+  readonly insertions: Insertion[];
+  /** The undo log's mark before its insertions. */
+  mark: number;
 }
 
-/** An insertion point: the item, and the position among the operations inserted before it. */
-interface Place {
-  readonly gap: number;
-  readonly slot: number;
-  readonly open: OpenOperation;
+/** An open operation that is assumed to have taken effect in a gap. */
+interface Insertion {
+  readonly effect: Effect;
+  readonly gap: FilledGap;
+  /** Which operation of the pool it is; -1 if all are used elsewhere, and it is borrowed. */
+  readonly member: number;
+  /** 0 as long as any revision of the gap will do. */
+  revision: number;
+  wasApplied: boolean;
 }
-
-/** A component, and its first wrong answer if no open operation took effect. */
-export interface Contradicted {
-  readonly component: number;
-  readonly items: Int32Array;
-  readonly conflict: Conflict;
-}
-
-/** The keys whose state caused a failure; null for all. Insertions that touch none of them aren't to blame. */
-type Blame = ReadonlySet<number> | null;
-
-interface Choice {
-  readonly alternatives: Iterator<Place>;
-  /** The alternative being tried, and the insertions at that point. */
-  tried: Place | undefined;
-  signature: string;
-  /** Why all the alternatives tried so far failed. */
-  blame: Blame;
-}
-
-const none: readonly Inserted[] = [];
-const bytesAPlacement = 200;
-const stepsBetweenLooks = 4096;
 
 /**
- * Inserts open operations into one component so that every answer is right: depth first, and only where an answer is
- * otherwise wrong.
- *
- * The search is complete. Let S be the operations that took effect in some linearization, with their places, and P ⊆ S
- * those placed so far. If the replay with P gives a wrong answer at c, some element of S \ P comes before c and has an
- * effect, and the earliest one has the same effect with P alone. So trying every open operation at every place before c
- * also tries a larger subset of S. Each step adds an operation, so the search ends.
- *
- * These shortcuts keep an element of S among what is tried:
- * - A wrong answer narrows down what could correct it: a version that is too low needs a put, a surplus key a deletion.
- *   Where effects depend on comparisons or leases, everything else is tried afterwards.
- * - Each operation needs its own free revision, later than every revision returned before its call.
- * - Unconditional writes of one kind to one key, whose values nobody saw, are interchangeable.
- * - After a dead end, only the choices that contributed to it are changed (Prosser, 1993).
+ * Insertions that no solution has all of. Each counts for what it does, or only for the revision that it takes up, in
+ * which case another insertion in its gap would be as bad, unless it changes more keys.
  */
-export class ComponentSearch {
-  /** The first contradiction that nothing fixes. */
-  readonly conflict: Conflict;
-  /** No negative answer is possible: time or memory ran out, or a comparison involved an unknown revision. */
-  unknown: FindingBasis | undefined;
+type Blame = Map<Insertion, "effect" | "room">;
+
+/** The ways to resolve one conflict. Each step of `alternatives` takes back the last one, and tries the next. */
+interface Choice {
+  readonly alternatives: Generator<Insertion, void>;
+  /** What causes the conflict, and why the alternatives tried so far failed. */
+  readonly blame: Blame;
+  /** The alternatives that failed only for the room that they took up. */
+  readonly crowding: Insertion[];
+  tried?: Insertion;
+}
+
+const stepsBetweenLooks = 4096;
+/** Trying an alternative takes about as long as replaying this many operations. */
+const stepsPerAlternative = 16;
+
+/**
+ * Replays the problem's order, and inserts open operations into its gaps so that every answer is right: depth first,
+ * and only where an answer is otherwise wrong.
+ *
+ * The search is complete. An operation is inserted with the branch that it takes, and its comparisons are checked like
+ * an answer, so its effect doesn't depend on other keys. Let S be the insertions of a solution, and P ⊆ S those made so
+ * far. If the replay with P has a conflict on a key, some element of S \ P changes that key, after the last answer that
+ * showed the key's whole state. The conflict's need narrows down how and when. Trying all such insertions therefore
+ * also tries a larger subset of S.
+ *
+ * It takes about linear time, because a dead end only changes the choices that contributed to it (Prosser, 1993), and
+ * those are nearly always recent. An operation that was used long ago would be the exception, as it could have been
+ * used here instead. So it is first borrowed, and its earlier use is only questioned if borrowing it gets any further.
+ */
+export class Search {
   readonly #problem: Problem;
   readonly #budget: Budget;
   readonly #state: EtcdState;
-  readonly #open: readonly OpenOperation[];
-  readonly #classes = new Map<string, OpenOperation[]>();
-  /** Whether any unanswered operation's effect depends on the state it finds. */
-  readonly #depends: boolean;
-  /** The same for those whose time of effect is known. */
-  readonly #settledDepends: boolean;
-  readonly #items: Int32Array;
-  /** By item: the operations inserted before it, with one more slot after the last item. */
-  readonly #inserted = new Map<number, Inserted[]>();
-  /** The slots with insertions, ascending. */
-  #filled: number[] = [];
-  /** By item: the undo log's mark before it and its insertions. */
-  readonly #marks: Int32Array;
+  readonly #effects: Effects;
+  readonly #gaps: readonly FilledGap[];
   readonly #choices: Choice[] = [];
-  /** The sets of insertions already tried, and why each failed. */
-  readonly #seen = new Map<string, Blame>();
-  #seenBytes = 0;
-  /** The next item to apply, with its insertions. */
-  #pointer = 0;
-  #symbols = 0;
-  #sinceLook = 0;
+  readonly #borrowed: Insertion[] = [];
+  /** By the item of a pool's effects: its insertions, including the borrowed ones. */
+  readonly #uses = new Map<number, Insertion[]>();
+  /** Where the replay goes on: the next gap, and the next index in the order. */
+  #nextGap = 0;
+  #position = 0;
+  /** The latest answer that was wrong, with its first conflict. */
+  #furthest: { readonly position: number; readonly conflict: Conflict } | undefined;
+  #steps = stepsBetweenLooks;
+  #isOver = false;
 
-  /** @param items those of `problem.order` that name a key of the component */
-  constructor(problem: Problem, { component, items, conflict }: Contradicted, components: Int32Array, budget: Budget) {
+  constructor(problem: Problem, budget: Budget) {
     this.#problem = problem;
     this.#budget = budget;
-    this.conflict = conflict;
-    const active = Uint8Array.from(components, (own) => (own === component ? 1 : 0));
-    const { history } = problem;
-    this.#open = problem.open.filter(({ keys }) => active[keys[0]!] === 1).toSorted((a, b) => a.base - b.base);
-    for (const one of this.#open) this.#classes.set(one.className, [...(this.#classes.get(one.className) ?? []), one]);
-    this.#items = items;
-    this.#marks = new Int32Array(this.#items.length + 1);
-    this.#settledDepends = this.#items.some(
-      (item) =>
-        problem.placed[item] !== 0 &&
-        (item >= history.length || history.compareFrom.data[item]! < history.compareFrom.data[item + 1]!),
-    );
-    this.#depends = this.#settledDepends || this.#open.some(({ conditional }) => conditional);
-    this.#state = new EtcdState(history, problem.keysOfLease, active, (revision) => problem.free.isOccupied(revision));
-    this.#state.search();
-  }
-
-  /** The revision ranges for the next solution's open operations, in order; undefined if there is none left. */
-  next(): readonly Guest[] | undefined {
-    const guests = this.#next();
-    if (this.#state.undecided) this.unknown ??= { code: "unknown-revision" };
-    return this.unknown === undefined ? guests : undefined;
-  }
-
-  #next(): readonly Guest[] | undefined {
-    if (this.#pointer > this.#items.length && !this.#back(null)) return undefined;
-    for (;;) {
-      const conflict = this.#forward();
-      if (this.unknown !== undefined) return undefined;
-      let blame: Blame = null;
-      if (conflict === null) {
-        const guests = this.#guests();
-        if (!("className" in guests) && findRoom([guests], this.#problem.free)) return guests;
-      } else if ("need" in conflict) {
-        if (this.#isHopeless(conflict)) return undefined;
-        blame = this.#because([conflict.key, ...conflict.need.keys]);
-        this.#choices.push({
-          alternatives: this.#alternatives(conflict.need, this.#pointer),
-          tried: undefined,
-          signature: "",
-          blame,
-        });
-      } else blame = this.#because(conflict.keys);
-      if (!this.#back(blame)) return undefined;
-    }
-  }
-
-  /** These keys, and all that they depend on. */
-  #because(keys: Iterable<number>): Blame {
-    if (this.#settledDepends) return null;
-    const all = new Set(keys);
-    for (let before = -1; before !== all.size;) {
-      before = all.size;
-      for (const open of this.#open)
-        if (open.conditional && open.keys.some((key) => all.has(key))) for (const key of open.keys) all.add(key);
-    }
-    return all;
-  }
-
-  /**
-   * Applies the remaining items. Returns null on success, otherwise the wrong answer or the insertion that had no
-   * effect.
-   */
-  #forward(): Conflict | OpenOperation | null {
-    const { history, placed, about } = this.#problem;
-    for (; this.#pointer <= this.#items.length; this.#pointer += 1) {
-      if (this.#isOver()) return null;
-      const mark = this.#state.mark;
-      this.#marks[this.#pointer] = mark;
-      for (const { open, symbol } of this.#inserted.get(this.#pointer) ?? none) {
-        if (this.#state.take(open.item, symbol)) continue;
-        // An operation without an effect needs no place.
-        this.#state.rewind(mark);
-        return open;
-      }
-      if (this.#pointer === this.#items.length) continue;
-      const item = this.#items[this.#pointer]!;
-      if (placed[item] === 0) {
-        if (this.#state.check(item, about[item]!)) continue;
-      } else {
-        if (this.#state.take(item, placed[item]!)) continue;
-        const keys = [
-          ...(item < history.length ? keysOf(history, item) : this.#problem.keysOfLease[item - history.length]!),
-        ];
-        this.#state.hadNoEffect(item, keys[0]!, keys, placed[item]!);
-      }
-      const { conflict } = this.#state;
-      this.#state.rewind(mark);
-      return conflict!;
-    }
-    return null;
-  }
-
-  #isOver(): boolean {
-    if ((this.#sinceLook += 1) > stepsBetweenLooks) {
-      this.#sinceLook = 0;
-      if (this.#budget.over()) this.unknown = { code: "out-of-budget", of: "time" };
-    }
-    return this.unknown !== undefined;
-  }
-
-  /**
-   * Backjumps to the latest choice that contributed to the failure and has an alternative left: changing any other
-   * would fail the same way.
-   */
-  #back(why: Blame): boolean {
-    let blame = why;
-    for (let choice = this.#choices.at(-1); choice; choice = this.#choices.at(-1)) {
-      if (this.#isOver()) return false;
-      if (choice.tried) {
-        const { keys } = choice.tried.open;
-        this.#takeOut(choice.tried);
-        choice.tried = undefined;
-        this.#seen.set(choice.signature, blame);
-        if (blame !== null && !keys.some((key) => blame!.has(key))) {
-          this.#choices.pop();
-          continue;
-        }
-        choice.blame = union(choice.blame, blame);
-      }
-      if (this.#takeNext(choice)) return true;
-      if (this.unknown !== undefined) return false;
-      blame = choice.blame;
-      this.#choices.pop();
-    }
-    return false;
-  }
-
-  #takeNext(choice: Choice): boolean {
-    for (let next = choice.alternatives.next(); next.done !== true; next = choice.alternatives.next()) {
-      if (this.#isOver()) return false;
-      const place: Place = next.value;
-      this.#putIn(place);
-      const signature = this.#signature();
-      let failed = this.#seen.get(signature);
-      if (failed === undefined) {
-        this.#seenBytes += bytesAPlacement + 2 * signature.length;
-        if (this.#seenBytes > this.#budget.memoryBytes) this.unknown = { code: "out-of-budget", of: "memory" };
-        const guests = this.#guests();
-        if (!("className" in guests) && findRoom([guests], this.#problem.free)) {
-          choice.tried = place;
-          choice.signature = signature;
-          return this.unknown === undefined;
-        }
-        failed = "className" in guests ? this.#because(guests.keys) : null;
-        this.#seen.set(signature, failed);
-      }
-      choice.blame = union(choice.blame, failed);
-      this.#takeOut(place);
-    }
-    return false;
-  }
-
-  #putIn({ gap, slot, open }: Place): void {
-    this.#goTo(gap);
-    const there = this.#inserted.get(gap) ?? [];
-    if (there.length === 0) {
-      this.#filled = [...this.#filled, gap].sort((a, b) => a - b);
-      this.#inserted.set(gap, there);
-    }
-    there.splice(slot, 0, { open, symbol: -(this.#symbols += 1) });
-  }
-
-  #takeOut({ gap, slot }: Place): void {
-    this.#goTo(gap);
-    const there = this.#inserted.get(gap)!;
-    there.splice(slot, 1);
-    if (there.length > 0) return;
-    this.#filled = this.#filled.filter((one) => one !== gap);
-    this.#inserted.delete(gap);
-  }
-
-  #goTo(gap: number): void {
-    if (this.#pointer < gap) return;
-    // Nothing has been applied at the pointer yet, unless it is past the end.
-    if (this.#pointer > gap) this.#state.rewind(this.#marks[gap]!);
-    this.#pointer = gap;
-  }
-
-  #signature(): string {
-    return this.#filled
-      .map(
-        (gap) =>
-          `${gap}:${this.#inserted
-            .get(gap)!
-            .map(({ open }) => open.className)
-            .join("+")}`,
-      )
-      .join();
-  }
-
-  /**
-   * Whether no choice can lead to a solution: the key's state follows from answered operations alone, and no open one
-   * could fix it.
-   */
-  #isHopeless({ need, key }: Conflict): boolean {
-    if (this.#depends) return false;
-    if (need.effect !== "none" && this.#open.some((open) => open.base < need.hi && hasEffect(open, need))) return false;
-    const told = this.#state.told[key]!;
-    return !this.#filled.some(
-      (gap) =>
-        (told === 0 || this.#hiOf(gap) > told) && this.#inserted.get(gap)!.some(({ open }) => open.keys.includes(key)),
-    );
-  }
-
-  *#alternatives(need: Need, from: number): Generator<Place, undefined> {
-    const used = new Map<string, number>();
-    for (const { open } of this.#all()) used.set(open.className, (used.get(open.className) ?? 0) + 1);
-    // Try only the smallest base of each class: its operations are interchangeable, so they can be used in order.
-    const left = [...this.#classes.values()].flatMap((members) => {
-      const next = members[used.get(members[0]!.className) ?? 0];
-      return next ? [{ open: next, base: members[0]!.base }] : [];
+    this.#effects = new Effects(problem);
+    this.#gaps = findGaps(problem).map((gap, index) => ({ ...gap, index, insertions: [], mark: 0 }));
+    this.#state = new EtcdState(problem.history, problem.keysOfLease, {
+      isVacant: (revision, key) =>
+        this.#gapAt(revision)?.insertions.every(
+          (one) => one.revision !== revision || !one.effect.puts.includes(key),
+        ) === true,
+      endOfGap: (revision) => this.#gapAt(revision)!.hi,
     });
-    if (need.effect !== "none")
-      yield* this.#within(
-        need,
-        from,
-        left.filter(({ open }) => hasEffect(open, need)),
-      );
-    const anything: Need = { effect: "any", keys: [], lo: 0, hi: Infinity, exactly: 0 };
-    // With conditional effects any operation may be the fix, so try the earliest that has an effect.
-    if (this.#depends) yield* this.#within(anything, from, left);
+  }
+
+  run(): SearchResult {
+    for (let blame = this.#forward(); blame; blame = this.#forward()) {
+      const canGoOn = this.#back(blame);
+      if (this.#isOver) return { verdict: "unknown", why: { code: "out-of-budget", of: "time" } };
+      if (!canGoOn) return { verdict: "broken", conflict: this.#furthest!.conflict };
+    }
+    // Assumptions only ever help, so they put a solution in doubt, but not a refutation.
+    return this.#state.assumptions > 0
+      ? { verdict: "unknown", why: { code: "unknown-revision" } }
+      : { verdict: "held" };
+  }
+
+  /** Replays up to the next dead end, and returns its blame; undefined at the end of the history. */
+  #forward(): Blame | undefined {
+    const { order, placed, branch } = this.#problem;
+    const state = this.#state;
+    while (this.#position < order.length) {
+      if (!this.#spend(1)) return new Map();
+      const gap = this.#gaps[this.#nextGap];
+      let blame: Blame | undefined;
+      if (gap?.position === this.#position) blame = this.#enter(gap);
+      else {
+        const item = order[this.#position]!;
+        if (!(placed[item] === 0 ? state.check(item) : state.take(item, branch[item]!, placed[item]!))) {
+          if (this.#position > (this.#furthest?.position ?? -1))
+            this.#furthest = { position: this.#position, conflict: state.conflict! };
+          blame = this.#resolve(state.conflict!);
+        } else if (this.#borrowed.length > 0 && this.#position === this.#furthest!.position)
+          blame = blameOn(this.#uses.get(this.#borrowed[0]!.effect.item)!);
+        else this.#position += 1;
+      }
+      if (blame) return blame;
+    }
     return undefined;
   }
 
-  *#within(need: Need, from: number, left: readonly { open: OpenOperation; base: number }[]): Generator<Place> {
-    const { free } = this.#problem;
-    if (left.length === 0) return;
-    for (let gap = from; gap >= 0; gap -= 1) {
-      const hi = Math.min(this.#hiOf(gap), need.hi);
-      if (hi <= need.lo) return;
-      const lo = Math.max(this.#loOf(gap), need.lo);
-      if (free.atOrAfter(lo + 1) > hi) continue;
-      for (const { open, base } of left) {
-        if (free.atOrAfter(Math.max(lo, base) + 1) > hi) continue;
-        for (let slot = this.#inserted.get(gap)?.length ?? 0; slot >= 0; slot -= 1) yield { gap, slot, open };
+  #enter(gap: FilledGap): Blame | undefined {
+    const state = this.#state;
+    gap.mark = state.mark;
+    state.lastFree = gap.hi;
+    this.#nextGap += 1;
+    for (const insertion of gap.insertions) {
+      const { effect, revision, wasApplied } = insertion;
+      insertion.wasApplied = true;
+      if (!wasApplied && !this.#changesAnything(effect)) return blameOn([insertion]);
+      if (!state.take(effect.item, effect.branch, revision || -(gap.lo + 1)))
+        return this.#resolve(state.conflict!, insertion);
+    }
+    return undefined;
+  }
+
+  #changesAnything({ puts, deletes, endsLease }: Effect): boolean {
+    const { mod, lease } = this.#state;
+    return puts.length > 0 || deletes.some((key) => (endsLease < 0 ? mod[key] !== 0 : lease[key] === endsLease));
+  }
+
+  /**
+   * Opens a choice for a conflict, and tries its first alternative.
+   *
+   * @param failed the insertion that has the conflict, unless an item of the order has it
+   * @returns the blame, if there is no alternative
+   */
+  #resolve({ kind, key, row, need }: Conflict, failed?: Insertion): Blame | undefined {
+    const keys = need.keys.length > 0 ? need.keys : [key];
+    const told = keys.reduce((least, one) => Math.min(least, this.#state.told[one]!), Infinity);
+    const recent = this.#gaps.slice(this.#firstGapAfter(told), this.#nextGap);
+    const touches = ({ effect }: Insertion): boolean => keys.some((one) => changes(effect, one));
+    const causes = recent.flatMap(({ insertions }) => insertions.filter(touches));
+    const blame = blameOn(failed ? [...causes, failed] : causes);
+    if (kind === "lease ended") {
+      for (const end of this.#uses.get(this.#problem.history.length + row)!) blame.set(end, "effect");
+      return blame;
+    }
+    const needs = [need];
+    // What the end of a lease deletes depends on the puts before it, so a put may cause or prevent a deletion.
+    const hasEnd = causes.some(({ effect }) => effect.endsLease >= 0);
+    if (hasEnd) needs.push(needOf("put", keys));
+    const crowding: Insertion[] = [];
+    const choice = { alternatives: this.#alternatives({ needs, recent, failed, blame, crowding }), blame, crowding };
+    this.#choices.push(choice);
+    return this.#tryNext(choice) ? undefined : blame;
+  }
+
+  /** Tries the next alternative of the latest choice, or drops the choice if it has none. */
+  #tryNext(choice: Choice): boolean {
+    const next = choice.alternatives.next();
+    if (next.done) this.#choices.pop();
+    else choice.tried = next.value;
+    return !next.done;
+  }
+
+  /** Backjumps to the latest choice that contributed to a dead end and has an alternative left. */
+  #back(why: Blame): boolean {
+    let blame = why;
+    for (let choice = this.#choices.at(-1); choice && !this.#isOver; choice = this.#choices.at(-1)) {
+      const tried = choice.tried!;
+      if (!blame.has(tried)) {
+        choice.alternatives.return();
+        this.#choices.pop();
+        continue;
+      }
+      if (blame.get(tried) === "room") choice.crowding.push(tried);
+      for (const [one, how] of blame) if (one !== tried) addBlame(choice.blame, one, how);
+      if (this.#tryNext(choice)) return true;
+      blame = choice.blame;
+    }
+    return false;
+  }
+
+  *#alternatives(open: OpenConflict): Generator<Insertion, void> {
+    for (const mayBorrow of [false, true]) {
+      for (const need of open.needs) {
+        const gaps = open.recent.filter(({ lo, hi }) => hi > need.lo && lo < need.hi).reverse();
+        if (need.effect === "none" || gaps.length === 0) continue;
+        if (need.exactly !== 0 && !mayBorrow) yield* this.#pin(need, gaps[0]!, open.blame);
+        for (const effect of this.#effectsFor(need, gaps[0]!.hi)) {
+          for (const gap of gaps) {
+            if (gap.lo < effect.pool.bases[0]! || !this.#spend(1)) break;
+            const member = latestUnused(effect.pool, gap.lo);
+            if (member < 0 !== mayBorrow) continue;
+            const revision = gap.hi - gap.lo === 1 ? gap.hi : need.exactly;
+            yield* this.#insert({ effect, gap, member, revision, wasApplied: false }, open);
+          }
+        }
       }
     }
   }
 
-  /** The highest revision that an insertion before this item can have. */
-  #hiOf(gap: number): number {
-    const item = this.#items[gap];
-    if (item === undefined) return Infinity;
-    return this.#problem.sees[item] === 1 ? this.#problem.about[item]! : this.#problem.about[item]! - 1;
+  *#effectsFor(need: Need, revision: number): Generator<Effect> {
+    yield* this.#effects.meeting(need, revision);
+    if (need.effect !== "delete") return;
+    // A put that attaches the key to a lease lets the end of that lease delete it.
+    for (const effect of this.#effects.meeting({ ...need, effect: "put" }, revision))
+      if (effect.attachesLease) yield effect;
   }
 
-  /** The revision that it must be later than. */
-  #loOf(gap: number): number {
-    return gap === 0 ? 0 : this.#problem.about[this.#items[gap - 1]!]!;
-  }
-
-  *#all(): Generator<Inserted & { gap: number }> {
-    for (const gap of this.#filled) for (const inserted of this.#inserted.get(gap)!) yield { ...inserted, gap };
-  }
-
-  /** The insertions with their possible revisions, or the first for which none is possible. */
-  #guests(): Guest[] | OpenOperation {
-    const used = new Map<string, number>();
-    const guests: Guest[] = [];
-    for (const { open, symbol, gap } of this.#all()) {
-      const nth = used.get(open.className) ?? 0;
-      used.set(open.className, nth + 1);
-      const pin = this.#state.pins.get(symbol);
-      const lo = Math.max(this.#loOf(gap), this.#classes.get(open.className)![nth]!.base) + 1;
-      const guest = { lo: Math.max(lo, pin ?? 0), hi: Math.min(this.#hiOf(gap), pin ?? Infinity) };
-      if (guest.lo > guest.hi) return open;
-      guests.push(guest);
+  /** Gives the revision that is needed to each put that is already in its gap. */
+  *#pin({ keys: [key], exactly }: Need, gap: FilledGap, blame: Blame): Generator<Insertion, void> {
+    for (const insertion of gap.insertions.filter((one) => one.revision === 0 && one.effect.puts.includes(key!))) {
+      insertion.revision = exactly;
+      try {
+        if (this.#fits(gap, blame)) yield insertion;
+      } finally {
+        insertion.revision = 0;
+        this.#goTo(gap);
+      }
     }
-    return guests;
+  }
+
+  /** Makes an insertion in each place of its gap that makes a difference. */
+  *#insert(insertion: Insertion, { failed, blame, crowding }: OpenConflict): Generator<Insertion, void> {
+    const { effect, gap, member } = insertion;
+    const { insertions } = gap;
+    if (insertions.length >= gap.hi - gap.lo) {
+      for (const one of insertions) addBlame(blame, one, "room");
+      return;
+    }
+    if (member < 0 && !this.#canBorrow(effect, blame)) return;
+    const uses = this.#uses.get(effect.item) ?? [];
+    this.#uses.set(effect.item, uses);
+    const last = failed?.gap === gap ? insertions.indexOf(failed) : insertions.length;
+    let isFirst = true;
+    for (let slot = last; slot >= 0 && this.#spend(stepsPerAlternative); slot -= 1) {
+      if (!isFirst && insertions[slot]!.effect.group !== effect.group) continue;
+      if (crowding.some((one) => one.gap === gap && changesNoMore(effect, one.effect))) return;
+      isFirst = false;
+      insertion.wasApplied = false;
+      insertions.splice(slot, 0, insertion);
+      uses.push(insertion);
+      if (member < 0) this.#borrowed.push(insertion);
+      else effect.pool.isUsed[member] = true;
+      try {
+        if (this.#fits(gap, blame, insertion)) yield insertion;
+      } finally {
+        insertions.splice(slot, 1);
+        uses.pop();
+        if (member < 0) this.#borrowed.pop();
+        else effect.pool.isUsed[member] = false;
+        this.#goTo(gap);
+      }
+    }
+  }
+
+  /** Borrowing is pointless if the pool's uses are under suspicion anyway, and each operation is lent only once. */
+  #canBorrow({ pool, item }: Effect, blame: Blame): boolean {
+    const count = (all: Iterable<Insertion>): number => [...all].filter(({ effect }) => effect.pool === pool).length;
+    if (count(blame.keys()) < pool.bases.length && count(this.#borrowed) < pool.bases.length) return true;
+    for (const one of this.#uses.get(item)!) blame.set(one, "effect");
+    return false;
+  }
+
+  /** Whether all insertions of a gap can have a revision. If so, the replay goes back to it; if not, they are blamed. */
+  #fits(gap: FilledGap, blame: Blame, added?: Insertion): boolean {
+    const { insertions } = gap;
+    if (insertions.length > 1 && insertions.some(({ revision }) => revision !== 0)) {
+      const groups = [...Map.groupBy(insertions, ({ effect }) => effect.group).values()];
+      const lists = groups.map((group) => group.map(({ revision }) => revision));
+      if (!hasRoom(gap, lists)) {
+        for (const one of insertions) if (one !== added) blame.set(one, "effect");
+        return false;
+      }
+    }
+    this.#goTo(gap);
+    return true;
+  }
+
+  /** Rewinds the replay to just before a gap, unless it hasn't got that far. */
+  #goTo(gap: FilledGap): void {
+    if (this.#nextGap <= gap.index) return;
+    this.#state.rewind(gap.mark);
+    this.#nextGap = gap.index;
+    this.#position = gap.position;
+  }
+
+  #firstGapAfter(revision: number): number {
+    return firstWhere(this.#gaps.length, (index) => this.#gaps[index]!.hi > revision);
+  }
+
+  #gapAt(revision: number): FilledGap | undefined {
+    const gap = this.#gaps[this.#firstGapAfter(revision - 1)];
+    return gap && gap.lo < revision ? gap : undefined;
+  }
+
+  /** Counts steps against the budget, and returns whether any is left. */
+  #spend(steps: number): boolean {
+    for (this.#steps += steps; this.#steps > stepsBetweenLooks; this.#steps -= stepsBetweenLooks)
+      this.#isOver ||= this.#budget.over();
+    return !this.#isOver;
   }
 }
 
-function union(some: Blame, more: Blame): Blame {
-  return some === null || more === null ? null : new Set([...some, ...more]);
+interface OpenConflict extends Pick<Choice, "blame" | "crowding"> {
+  readonly needs: readonly Need[];
+  /** The gaps since the conflict's keys were last shown. */
+  readonly recent: readonly FilledGap[];
+  readonly failed: Insertion | undefined;
 }
 
-function hasEffect(open: OpenOperation, { effect, keys }: Need): boolean {
-  const on = effect === "put" ? open.puts : effect === "delete" ? open.deletes : open.keys;
-  return on.some((key) => keys.includes(key));
+function changes({ puts, deletes }: Effect, key: number): boolean {
+  return puts.includes(key) || deletes.includes(key);
+}
+
+function changesNoMore({ puts, deletes }: Effect, other: Effect): boolean {
+  return [...puts, ...deletes].every((key) => changes(other, key));
+}
+
+function blameOn(insertions: readonly Insertion[]): Blame {
+  return new Map(insertions.map((one) => [one, "effect"]));
+}
+
+function addBlame(blame: Blame, insertion: Insertion, how: "effect" | "room"): void {
+  if (blame.get(insertion) !== "effect") blame.set(insertion, how);
 }

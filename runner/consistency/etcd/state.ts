@@ -1,52 +1,56 @@
 import { kindOf, branches, steps, targets, type EtcdHistory } from "../etcd-history.ts";
 
 /**
- * Negative for a placeholder: the revision of an operation that was inserted between others, and isn't known yet.
+ * Negative for a placeholder: the revision of an inserted operation, of which only the range is known. A placeholder of
+ * -n stands for n or a later revision of the same gap.
  */
 type Revision = number;
 
-type ConflictKind =
-  | "row"
-  | "absent"
-  | "outside"
-  | "count"
-  | "compare"
-  | "lease"
-  | "no effect"
-  | "lease ended"
-  | "future";
+type ConflictKind = "row" | "absent" | "outside" | "count" | "compare" | "lease" | "lease ended" | "future";
 
 /** Why an operation can't come next, and what would have to precede it. */
 export interface Conflict {
   readonly kind: ConflictKind;
-  /** The operation's number, or, from the history's length on, the end of a lease. */
   readonly item: number;
   readonly key: number;
+  /** The row, comparison or lease that is at fault, depending on the kind; otherwise -1. */
   readonly row: number;
-  readonly step: number;
   readonly need: Need;
 }
 
-/** An operation with this effect on one of the keys, after `lo` and before `hi` (or at `hi`, for a read). */
+/** An operation with this effect on one of the keys, after `lo` and no later than `hi`. */
 export interface Need {
   readonly effect: "none" | "put" | "delete" | "any";
   readonly keys: readonly number[];
-  readonly lo: Revision;
-  readonly hi: Revision;
+  readonly lo: number;
+  readonly hi: number;
   /** The only revision that will do; 0 if any will. */
-  readonly exactly: Revision;
+  readonly exactly: number;
+}
+
+/** What the state has to know about the revisions that no answer claims. */
+interface Revisions {
+  /** Whether a put to this key could still be given this revision. */
+  isVacant(revision: number, key: number): boolean;
+  /** The last revision of the gap that this one is in. */
+  endOfGap(revision: number): number;
 }
 
 /** An entry of the undo log starts with a key, or with one of the negative markers below. */
 const entryLength = 8;
 const endOfLease = -1;
-const newPin = -2;
+const assumption = -2;
 
-function needOf(effect: Need["effect"], keys: readonly number[], lo: Revision, hi: Revision, exactly = 0): Need {
-  return { effect, keys, lo, hi, exactly };
+export function needOf(effect: Need["effect"], keys: readonly number[], lo = 0, hi = Infinity): Need {
+  return { effect, keys, lo, hi, exactly: 0 };
 }
 
-export const nothing = needOf("none", [], 0, 0);
+export const nothing = needOf("none", []);
+
+/** The revision that whatever follows this change must be later than. */
+function after(revision: Revision): number {
+  return revision < 0 ? -revision - 1 : revision;
+}
 
 /**
  * etcd's state, as documented: a put sets mod_revision and increments the version, or creates the key with
@@ -63,34 +67,25 @@ export class EtcdState {
   readonly ended: Uint8Array;
   /** The revision of the key's last deletion; 0 if there was none. */
   readonly gone: Float64Array;
-  /** Responses account for all changes up to this revision: nothing can be inserted earlier in this life of the key. */
+  /** An answer has shown the key's whole state since this revision, so no earlier operation can change what follows. */
   readonly told: Float64Array;
-  /** 0 for keys that are left out. */
-  readonly active: Uint8Array;
-  /** The real revisions of placeholders, once known. */
-  readonly pins = new Map<Revision, Revision>();
+  /** The last revision so far that an unanswered operation may have. The search keeps it up to date. */
+  lastFree = 0;
   conflict: Conflict | undefined;
-  /** A comparison involved a placeholder, so its result was one of several possible ones. */
-  undecided = false;
+  /** How many comparisons with a placeholder were assumed to have the result that was wanted. */
+  assumptions = 0;
   readonly #history: EtcdHistory;
   readonly #keysOfLease: readonly (readonly number[])[];
-  readonly #isOccupied: (revision: Revision) => boolean;
+  readonly #revisions: Revisions;
   /** The undo log: eight numbers per entry. */
   #log = new Float64Array(1024);
   #logged = 0;
-  #searching = false;
 
-  /** @param isOccupied whether another operation is known to have this revision */
-  constructor(
-    history: EtcdHistory,
-    keysOfLease: readonly (readonly number[])[],
-    active: Uint8Array,
-    isOccupied: (revision: Revision) => boolean,
-  ) {
-    this.#isOccupied = isOccupied;
+  constructor(history: EtcdHistory, keysOfLease: readonly (readonly number[])[], revisions: Revisions) {
     const count = history.keyCount;
     this.#history = history;
     this.#keysOfLease = keysOfLease;
+    this.#revisions = revisions;
     this.value = new Int32Array(count).fill(-1);
     this.mod = new Float64Array(count);
     this.create = new Float64Array(count);
@@ -99,18 +94,6 @@ export class EtcdState {
     this.ended = new Uint8Array(history.leases.texts.length);
     this.gone = new Float64Array(count);
     this.told = new Float64Array(count);
-    this.active = active;
-  }
-
-  /** Commits the changes so far; later ones can be rewound. */
-  settle(): void {
-    this.#logged = 0;
-  }
-
-  /** As {@link settle}, and from now on tracks `told`. */
-  search(): void {
-    this.settle();
-    this.#searching = true;
   }
 
   get mark(): number {
@@ -131,101 +114,74 @@ export class EtcdState {
         this.gone[key] = log[at + 6]!;
         this.told[key] = log[at + 7]!;
       } else if (key === endOfLease) this.ended[log[at + 1]!] = 0;
-      else this.pins.delete(log[at + 1]!);
+      else this.assumptions -= 1;
     }
   }
 
-  /**
-   * Applies an answered operation if its response is right; if not, `conflict` says why.
-   *
-   * @param at the revision of the state that it reports; for a write, its own
-   */
-  check(item: number, at: Revision): boolean {
+  /** Applies an answered operation if its response is right; if not, `conflict` says why. */
+  check(item: number): boolean {
     const history = this.#history;
-    const hi = history.raises.data[item] === 1 ? at - 1 : at;
-    const compareTo = history.compareFrom.data[item + 1]!;
-    const compareFrom = history.compareFrom.data[item]!;
-    if (compareTo > compareFrom && !this.#compares(item, compareFrom, compareTo, hi)) return false;
-    if (history.kind.data[item] === kindOf.revoke) return this.#revoked(item, hi);
+    if (!this.#compares(item, history.succeeded.data[item] === 1)) return false;
+    if (history.kind.data[item] === kindOf.revoke) return this.#revoked(item);
+    const revision = history.revision.data[item]!;
     const stepTo = history.stepFrom.data[item + 1]!;
     for (let step = history.stepFrom.data[item]!; step < stepTo; step += 1) {
       const kind = history.stepKind.data[step];
       if (kind === steps.put) {
-        const key = history.stepLo.data[step]!;
-        if (this.active[key] === 0) continue;
-        const lease = history.stepLease.data[step]!;
-        if (lease >= 0 && this.ended[lease] === 1) return this.#fails("lease ended", item, key, -1, step, nothing);
-        this.#put(key, history.stepValue.data[step]!, lease, at);
+        if (!this.#put(item, step, revision)) return false;
       } else if (kind === steps.read) {
-        if (!this.#read(item, step, hi)) return false;
-      } else if (!this.#deleted(item, step, hi)) return false;
+        if (!this.#read(item, step)) return false;
+      } else if (!this.#deleted(item, step, revision)) return false;
     }
     return true;
   }
 
-  /** Applies an unanswered operation, and returns whether it changed anything. */
-  take(item: number, revision: Revision): boolean {
+  /**
+   * Applies an unanswered operation, or the end of a lease, if it can take effect here; if not, `conflict` says why.
+   *
+   * @param branch the branch that a transaction has to take; `plain` leaves that to its comparisons
+   */
+  take(item: number, branch: number, revision: Revision): boolean {
     const history = this.#history;
-    let changed = false;
     if (item >= history.length) {
-      const lease = item - history.length;
-      for (const key of this.#keysOfLease[lease]!) {
-        if (this.active[key] === 1 && this.mod[key] !== 0 && this.lease[key] === lease) {
-          this.#remove(key, revision);
-          changed = true;
-        }
-      }
-      this.#rememberOther(endOfLease, lease);
-      this.ended[lease] = 1;
-      return changed;
+      this.#endLease(item - history.length, revision);
+      return true;
     }
-    let branch: number = branches.success;
-    for (let compare = history.compareFrom.data[item]!; compare < history.compareFrom.data[item + 1]!; compare += 1) {
-      if (!this.#holds(compare, undefined)) branch = branches.failure;
-    }
-    const stepTo = history.stepFrom.data[item + 1]!;
-    const stepFrom = history.stepFrom.data[item]!;
-    for (let step = stepFrom; step < stepTo; step += 1) {
-      const lease = history.stepLease.data[step]!;
-      if (this.#isTaken(step, branch) && lease >= 0 && this.ended[lease] === 1) return false;
-    }
-    for (let step = stepFrom; step < stepTo; step += 1) {
-      if (!this.#isTaken(step, branch)) continue;
-      const lo = history.stepLo.data[step]!;
+    if (branch !== branches.plain && !this.#compares(item, branch === branches.success)) return false;
+    const taken = branch || (this.#compares(item, true) ? branches.success : branches.failure);
+    for (let step = history.stepFrom.data[item]!; step < history.stepFrom.data[item + 1]!; step += 1) {
+      const own = history.stepBranch.data[step];
+      if (own !== branches.plain && own !== taken) continue;
       if (history.stepKind.data[step] === steps.put) {
-        if (this.active[lo] === 0) continue;
-        this.#put(lo, history.stepValue.data[step]!, history.stepLease.data[step]!, revision);
-        changed = true;
+        if (!this.#put(item, step, revision)) return false;
       } else {
-        for (let key = lo; key < history.stepHi.data[step]!; key += 1) {
-          if (this.active[key] === 0 || this.mod[key] === 0) continue;
-          this.#remove(key, revision);
-          changed = true;
-        }
+        for (let key = history.stepLo.data[step]!; key < history.stepHi.data[step]!; key += 1)
+          if (this.mod[key] !== 0) this.#remove(key, revision);
       }
     }
-    return changed;
+    return true;
   }
 
-  /** A settled operation that changes nothing where it was seen to. */
-  hadNoEffect(item: number, key: number, keys: readonly number[], at: Revision): void {
-    this.#fails("no effect", item, key, -1, -1, needOf("any", keys, 0, at - 1));
+  #endLease(lease: number, revision: Revision): void {
+    if (this.ended[lease] === 1) return;
+    for (const key of this.#keysOfLease[lease]!) if (this.lease[key] === lease) this.#remove(key, revision);
+    this.#rememberOther(endOfLease, lease);
+    this.ended[lease] = 1;
   }
 
-  #isTaken(step: number, branch: number): boolean {
-    const own = this.#history.stepBranch.data[step];
-    return own === branches.plain || own === branch;
-  }
-
-  #put(key: number, value: number, lease: number, revision: Revision): void {
+  #put(item: number, step: number, revision: Revision): boolean {
+    const key = this.#history.stepLo.data[step]!;
+    const lease = this.#history.stepLease.data[step]!;
+    if (lease >= 0 && this.ended[lease] === 1) return this.#fails("lease ended", item, key, lease, nothing);
     this.#remember(key);
     if (this.mod[key] === 0) {
       this.create[key] = revision;
       this.version[key] = 1;
     } else this.version[key]! += 1;
-    this.value[key] = value;
+    this.value[key] = this.#history.stepValue.data[step]!;
     this.mod[key] = revision;
     this.lease[key] = lease;
+    return true;
   }
 
   #remove(key: number, revision: Revision): void {
@@ -236,6 +192,12 @@ export class EtcdState {
     this.create[key] = 0;
     this.version[key] = 0;
     this.lease[key] = -1;
+  }
+
+  #tell(key: number): void {
+    if (this.told[key] === this.lastFree) return;
+    this.#remember(key);
+    this.told[key] = this.lastFree;
   }
 
   #remember(key: number): void {
@@ -266,7 +228,7 @@ export class EtcdState {
     this.#log = grown;
   }
 
-  #read(item: number, step: number, hi: Revision): boolean {
+  #read(item: number, step: number): boolean {
     const history = this.#history;
     let row = history.rowFrom.data[step]!;
     const rowTo = history.rowFrom.data[step + 1]!;
@@ -279,175 +241,127 @@ export class EtcdState {
           ? lo
           : history.rowKey.data[rowTo - 1]! + 1;
     for (let key = lo; key < end; key += 1) {
-      const has = row < rowTo && history.rowKey.data[row] === key;
-      if (this.active[key] === 1) {
-        if (has) {
-          if (!this.#isRow(item, key, row, step, hi)) return false;
-        } else if (this.mod[key] !== 0) {
-          return this.#fails("absent", item, key, -1, step, needOf("delete", [key], this.mod[key]!, hi));
-        }
-      }
-      if (has) row += 1;
+      if (row < rowTo && history.rowKey.data[row] === key) {
+        const need = this.#needForRow(key, row);
+        if (need) return this.#fails("row", item, key, row, need);
+        if (history.rowCreate.data[row]! > 0 && history.rowVersion.data[row]! > 0) this.#tell(key);
+        row += 1;
+      } else if (this.mod[key] === 0) this.#tell(key);
+      else return this.#fails("absent", item, key, -1, this.#deletionOf(key));
     }
-    if (row < rowTo) return this.#fails("outside", item, history.rowKey.data[row]!, row, step, nothing);
+    if (row < rowTo) return this.#fails("outside", item, history.rowKey.data[row]!, row, nothing);
     return true;
   }
 
-  #isRow(item: number, key: number, row: number, step: number, hi: Revision): boolean {
+  /** Undefined if the row is right. Not every tool reports a key's create_revision, version and lease. */
+  #needForRow(key: number, row: number): Need | undefined {
     const history = this.#history;
     const mod = history.rowMod.data[row]!;
     const create = history.rowCreate.data[row]!;
     const version = history.rowVersion.data[row]!;
     const lease = history.rowLease.data[row]!;
-    if (this.mod[key] === mod && this.value[key] === history.rowValue.data[row]) {
-      const created = this.pins.get(this.create[key]!) ?? this.create[key]!;
-      // Not every tool reports a key's lease.
-      if (lease >= 0 && lease !== this.lease[key]) return this.#fails("row", item, key, row, step, nothing);
-      if (create === 0 || created === create || (created < 0 && this.#pin(created, create))) {
-        if (version === 0 || this.version[key] === version) {
-          if (this.#searching && version > 0 && create > 0) {
-            this.#remember(key);
-            this.told[key] = hi;
-          }
-          return true;
-        }
-        const lo = Math.max(create, this.told[key]!);
-        const need: Need =
-          version > this.version[key]! ? { effect: "put", keys: [key], lo, hi: mod - 1, exactly: 0 } : nothing;
-        return this.#fails("row", item, key, row, step, need);
-      }
-      if (created < 0 || create > created) {
-        return this.#fails("row", item, key, row, step, needOf("delete", [key], Math.max(created, 0), create - 1));
-      }
-      return this.#fails("row", item, key, row, step, needOf("put", [key], create - 1, create, create));
-    }
-    return this.#fails("row", item, key, row, step, nothing);
+    // Every write whose value was read has its place already, so no insertion can supply it.
+    if (this.mod[key] !== mod || this.value[key] !== history.rowValue.data[row]) return nothing;
+    if (lease >= 0 && lease !== this.lease[key]) return nothing;
+    if (create !== 0 && create !== this.create[key])
+      return this.#putAt(key, create) ?? needOf("delete", [key], after(this.create[key]!), create - 1);
+    if (version === 0 || version === this.version[key]) return undefined;
+    if (create === 0) return needOf("any", [key], 0, mod - 1);
+    return version > this.version[key]! ? needOf("put", [key], create, mod - 1) : nothing;
   }
 
-  #deleted(item: number, step: number, hi: Revision): boolean {
+  #deletionOf(key: number): Need {
+    return needOf("delete", [key], after(this.mod[key]!));
+  }
+
+  #putAt(key: number, revision: number): Need | undefined {
+    if (!this.#revisions.isVacant(revision, key)) return undefined;
+    return { ...needOf("put", [key], revision - 1, revision), exactly: revision };
+  }
+
+  #deleted(item: number, step: number, revision: number): boolean {
     const history = this.#history;
     const lo = history.stepLo.data[step]!;
     const end = history.stepHi.data[step]!;
     const told = history.stepCount.data[step]!;
     let count = 0;
-    let whole = true;
+    for (let key = lo; key < end; key += 1) if (this.mod[key] !== 0) count += 1;
+    if (count !== told) {
+      const keys = Array.from({ length: end - lo }, (_, index) => lo + index);
+      return this.#fails("count", item, lo, -1, needOf(told > count ? "put" : "delete", keys));
+    }
     for (let key = lo; key < end; key += 1) {
-      if (this.active[key] === 0) whole = false;
-      else if (this.mod[key] !== 0) {
-        count += 1;
-        this.#remove(key, hi + 1);
-      }
+      if (this.mod[key] !== 0) this.#remove(key, revision);
+      this.#tell(key);
     }
-    if (!whole || told < 0 || count === told) return true;
-    if (end - lo > 1) return this.#fails("count", item, lo, -1, step, needOf("any", range(lo, end), 0, hi));
-    const effect = told > count ? "put" : "delete";
-    return this.#fails(
-      "count",
-      item,
-      lo,
-      -1,
-      step,
-      needOf(told > 1 ? "none" : effect, [lo], Math.max(effect === "put" ? this.gone[lo]! : 0, 0), hi),
-    );
+    return true;
   }
 
-  #compares(item: number, from: number, to: number, hi: Revision): boolean {
+  #compares(item: number, succeeded: boolean): boolean {
     const history = this.#history;
-    const succeeded = history.succeeded.data[item] === 1;
-    let failed = -1;
+    const from = history.compareFrom.data[item]!;
+    const to = history.compareFrom.data[item + 1]!;
     for (let compare = from; compare < to; compare += 1) {
-      if (this.active[history.compareKey.data[compare]!] === 0) {
-        if (succeeded) continue;
-        // One of those that are left out may be the one that failed.
-        return true;
-      }
-      if (!this.#holds(compare, succeeded)) {
-        if (!succeeded) return true;
-        failed = compare;
-        break;
-      }
+      if (this.#holds(compare, succeeded)) continue;
+      if (!succeeded) return true;
+      return this.#fails("compare", item, history.compareKey.data[compare]!, compare, this.#changeFor(compare, true));
     }
-    if (succeeded && failed < 0) return true;
-    if (to - from === 1)
-      return this.#fails(
-        "compare",
-        item,
-        history.compareKey.data[from]!,
-        from,
-        -1,
-        this.#changeFor(from, succeeded, hi),
-      );
-    const keys = succeeded ? [history.compareKey.data[failed]!] : [...history.compareKey.data.subarray(from, to)];
-    return this.#fails("compare", item, keys[0]!, succeeded ? failed : from, -1, needOf("any", keys, 0, hi));
+    if (succeeded || from === to) return true;
+    const keys = [...history.compareKey.data.subarray(from, to)];
+    const need = keys.length === 1 ? this.#changeFor(from, false) : needOf("any", keys);
+    return this.#fails("compare", item, keys[0]!, from, need);
   }
 
-  /** What would have to happen to a key so that a comparison comes out as it did. */
-  #changeFor(compare: number, succeeded: boolean, hi: Revision): Need {
+  /** What would have to happen to a key so that a comparison has this result. */
+  #changeFor(compare: number, wanted: boolean): Need {
     const history = this.#history;
     const key = history.compareKey.data[compare]!;
     const target = targets[history.compareTarget.data[compare]!]!;
-    const last = Math.max(this.mod[key]!, this.gone[key]!, 0);
-    const isNumber = target === "version" || target === "create" || target === "mod";
-    if (isNumber && history.compareOperand.data[compare] === 0 && history.compareRelation.data[compare] !== 2) {
-      const wantsAbsent = (history.compareRelation.data[compare] === 0) === succeeded;
-      return needOf(wantsAbsent ? "delete" : "put", [key], last, hi);
-    }
-    return needOf("any", [key], target === "version" || target === "create" ? 0 : last, hi);
+    const relation = history.compareRelation.data[compare]!;
+    const operand = history.compareOperand.data[compare]!;
+    const last = Math.max(after(this.mod[key]!), after(this.gone[key]!));
+    if (target === "value" || target === "lease") return needOf("any", [key], last);
+    if (operand === 0 && relation !== 2) return needOf((relation === 0) === wanted ? "delete" : "put", [key], last);
+    if (target === "version") return needOf("any", [key]);
+    if (relation !== (wanted ? 0 : 1)) return needOf("any", [key], target === "mod" ? last : 0);
+    return this.#putAt(key, operand) ?? (target === "mod" ? nothing : needOf("delete", [key], 0, operand - 1));
   }
 
-  /** @param wanted the result in the response, if any: an unknown revision can be chosen to match it */
-  #holds(compare: number, wanted: boolean | undefined): boolean {
+  /** @param wanted the result that is assumed if it depends on the exact revision behind a placeholder */
+  #holds(compare: number, wanted: boolean): boolean {
     const history = this.#history;
     const key = history.compareKey.data[compare]!;
     const operand = history.compareOperand.data[compare]!;
     const target = targets[history.compareTarget.data[compare]!]!;
     const relation = history.compareRelation.data[compare]!;
-    const absent = this.mod[key] === 0;
-    let held: number;
-    if (target === "value") {
-      // In etcd, any value comparison on a missing key fails.
-      if (absent) return false;
-      held = this.value[key]!;
-    } else held = this[target][key]!;
+    // In etcd, any value comparison on a missing key fails.
+    if (target === "value" && this.mod[key] === 0) return false;
+    let held = this[target][key]!;
     if ((target === "create" || target === "mod") && held < 0) {
-      const pinned = this.pins.get(held);
-      if (pinned === undefined) {
-        if (relation === 0 && wanted === true && operand > 0) return this.#pin(held, operand);
-        if (operand > 0 && (relation > 1 || !this.#isOccupied(operand))) this.undecided = true;
-        return operand === 0 ? relation === 1 || relation === 3 : relation === 1 || (relation > 1 && wanted === true);
+      held = -held;
+      if (held <= operand && operand <= this.#revisions.endOfGap(held)) {
+        // Equality isn't assumed: the conflict makes the search give the operation that very revision.
+        if (relation === (wanted ? 0 : 1)) return !wanted;
+        this.#rememberOther(assumption, 0);
+        this.assumptions += 1;
+        return wanted;
       }
-      held = pinned;
     }
     if (relation === 0) return held === operand;
     if (relation === 1) return held !== operand;
     return relation === 2 ? held < operand : held > operand;
   }
 
-  #pin(symbol: Revision, revision: Revision): boolean {
-    const pinned = this.pins.get(symbol);
-    if (pinned !== undefined) return pinned === revision;
-    if (this.#isOccupied(revision)) return false;
-    this.#rememberOther(newPin, symbol);
-    this.pins.set(symbol, revision);
-    return true;
-  }
-
-  #revoked(item: number, hi: Revision): boolean {
+  #revoked(item: number): boolean {
     const lease = this.#history.lease.data[item]!;
-    for (const key of this.#keysOfLease[lease]!) {
-      if (this.active[key] === 1 && this.mod[key] !== 0 && this.lease[key] === lease) {
-        return this.#fails("lease", item, key, -1, -1, needOf("delete", [key], this.mod[key]!, hi));
-      }
-    }
+    for (const key of this.#keysOfLease[lease]!)
+      if (this.lease[key] === lease)
+        return this.#fails("lease", item, key, -1, needOf("any", [key], after(this.mod[key]!)));
     return true;
   }
 
-  #fails(kind: ConflictKind, item: number, key: number, row: number, step: number, need: Need): false {
-    this.conflict = { kind, item, key, row, step, need };
+  #fails(kind: ConflictKind, item: number, key: number, row: number, need: Need): false {
+    this.conflict = { kind, item, key, row, need };
     return false;
   }
-}
-
-function range(lo: number, hi: number): number[] {
-  return Array.from({ length: hi - lo }, (_, index) => lo + index);
 }
