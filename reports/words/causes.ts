@@ -1,7 +1,7 @@
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Cause } from "../../runner/judging/index.ts";
-import { blameInWords } from "./findings.ts";
+import { blameInWords, divergencesInWords, faultBefore } from "./findings.ts";
 import { clauses } from "./sentences.ts";
 
 /** The cause of a verdict, as a clause; the platform's own words are quoted. */
@@ -19,6 +19,10 @@ function mainCause(cause: Cause): string {
       return blameInWords(cause);
     case "member-diverged":
       return `the hash of member ${cause.member} differs from the majority's at revision ${cause.revision}`;
+    case "members-diverged":
+      return divergencesInWords(cause.divergences, 0);
+    case "member-went-back":
+      return `member ${cause.member} went back from revision ${cause.from} to ${cause.to}${faultBefore(cause.after, [cause.member])}`;
     case "etcd-alarm":
       return `etcd refused writes: “etcdserver: ${cause.message}” (alarm ${cause.alarm}${cause.fault === undefined ? "" : `, raised by fault ${cause.fault}`})`;
     case "pod-waits":

@@ -1,5 +1,6 @@
 import type {
   Counterexample,
+  Divergence,
   Finding,
   FindingBasis,
   NamedOperation,
@@ -15,7 +16,10 @@ import type { Table } from "../tables/table.ts";
 export function findingInWords({ counterexample, otherCounterexamples, ...finding }: Finding): JudgedFinding {
   return {
     ...finding,
-    says: basisInWords(finding.basis),
+    says: clauses(
+      basisInWords(finding.basis),
+      finding.diverged && divergencesInWords(finding.diverged, finding.firstFaultMs),
+    ),
     ...(counterexample && { counterexample: counterexampleInWords(counterexample) }),
     ...(otherCounterexamples && { otherCounterexamples: otherCounterexamples.map(counterexampleInWords) }),
   };
@@ -35,6 +39,40 @@ export function counterexamplesOf({
   otherCounterexamples = [],
 }: JudgedFinding): JudgedCounterexample[] {
   return counterexample ? [counterexample, ...otherCounterexamples] : [];
+}
+
+interface PrecedingFault {
+  readonly fault: string;
+  readonly hit: readonly string[];
+}
+
+const mostDivergences = 3;
+
+/**
+ * Such as `member b diverged between 12.1 s and 14.3 s, after fault crash hit it`.
+ *
+ * @param firstFaultMs the times are given from then on, like all times of a run; without it, as in the history
+ */
+export function divergencesInWords(
+  all: readonly (Divergence & { readonly after?: PrecedingFault | undefined })[],
+  firstFaultMs = 0,
+): string {
+  const at = (ms: number): string => `${((ms - firstFaultMs) / 1000).toFixed(2)} s`;
+  return clauses(
+    ...all.slice(0, mostDivergences).map(({ members, agreedMs, differedMs, after }) => {
+      const who =
+        members.length === 1 ? `member ${members[0]} diverged` : `members ${listedInProse(members)} began to differ`;
+      const when = agreedMs === undefined ? `by ${at(differedMs)}` : `between ${at(agreedMs)} and ${at(differedMs)}`;
+      const doubt = members.length > 1 ? " (the evidence doesn't say which is wrong)" : "";
+      return `${who} ${when}${after ? faultBefore(after, members) : ""}${doubt}`;
+    }),
+    all.length > mostDivergences && `report.json has ${count(all.length - mostDivergences, "more divergence")}`,
+  );
+}
+
+export function faultBefore({ fault, hit }: PrecedingFault, members: readonly string[]): string {
+  const isOwn = hit.length === 1 && members.length === 1 && hit[0] === members[0];
+  return `, after fault ${fault}${hit.length === 0 ? "" : ` hit ${isOwn ? "it" : listedInProse(hit)}`}`;
 }
 
 export function blameInWords({ member, answer }: NonNullable<Counterexample["blamed"]>): string {
@@ -103,6 +141,8 @@ export function violationInWords(found: Violation): string {
   switch (found.code) {
     case "revision-order":
       return `${named(found.earlier)} had returned before ${named(found.later)} was called, yet the later one has ${found.isRead ? "a lower" : "no higher"} revision`;
+    case "revision-lost":
+      return `member ${found.member} went back from revision ${found.from} to ${found.to}: it had ${found.write ? `acknowledged ${named(found.write)}` : `answered ${named(found.earlier)}`}, and later answered ${named(found.later)}`;
     case "same-revision":
       return `${named(found.first)} and ${named(found.second)} both created revision ${found.revision}, so one of them was lost`;
     case "conflict":

@@ -25,7 +25,10 @@ const memoryBytes = 256e6;
 /** Bounded by steps rather than time, so that a history gets the same verdict on any machine. */
 export function checkOf(history: EtcdHistory): HistoryCheck {
   return (firstFaultAt) => ({
-    findings: checkEtcd(history, stepsBudget()).map((one) => withTimeBeforeFault(one, faultMs(history, firstFaultAt))),
+    findings: checkEtcd(history, stepsBudget()).map((one) => {
+      const faultAtMs = faultMs(history, firstFaultAt);
+      return withFirstFault(withTimeBeforeFault(one, faultAtMs), faultAtMs);
+    }),
     cost: costOf(history, firstFaultAt),
   });
 }
@@ -42,6 +45,12 @@ function withTimeBeforeFault(finding: Finding, faultAtMs: number): Finding {
   const beforeFaultMs = faultAtMs - Math.max(...counterexample.operations.map(({ returnMs }) => returnMs ?? Infinity));
   const isBefore = beforeFaultMs > 0 && beforeFaultMs < Infinity;
   return isBefore ? { ...finding, counterexample: { ...counterexample, beforeFaultMs } } : finding;
+}
+
+/** Lets the judge find the fault that preceded what happened to a member. */
+function withFirstFault(finding: Finding, firstFaultMs: number): Finding {
+  const isAboutMember = finding.diverged !== undefined || finding.counterexample?.violation.code === "revision-lost";
+  return isAboutMember && Number.isFinite(firstFaultMs) ? { ...finding, firstFaultMs } : finding;
 }
 
 function stepsBudget(): Budget {

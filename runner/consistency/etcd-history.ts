@@ -115,6 +115,12 @@ export class EtcdHistory {
     return (this.#text ?? this.keys.texts)[key]!;
   }
 
+  /** Undefined if the history doesn't say which member the operation's client asked. */
+  memberOf(item: number): string | undefined {
+    const name = this.members.texts[this.member.data[item]!]!;
+    return name === ownMember(this.client.data[item]!) ? undefined : name;
+  }
+
   get keyCount(): number {
     return this.keys.texts.length;
   }

@@ -61,6 +61,18 @@ export const violationSchema = oneOf("violation", "What is impossible about the 
     later: operation,
     isRead: z.boolean(),
   }),
+  fact(
+    "revision-lost",
+    "A member's revision went down; `write` is the last that it acknowledged with a lost revision",
+    {
+      member: text,
+      from: number,
+      to: number,
+      earlier: operation,
+      later: operation,
+      write: operation.optional(),
+    },
+  ),
   fact("same-revision", "Two writes claim one revision", { first: operation, second: operation, revision: number }),
   fact(
     "conflict",
@@ -169,6 +181,15 @@ export const counterexampleSchema = z.object({
   beforeFaultMs: number.optional().describe("How long before the first fault all its operations had returned"),
 });
 
+export const divergenceSchema = z
+  .object({
+    members: list(text).describe("The member that diverged; several if the evidence doesn't say which of them did"),
+    revision: number.describe("The first at which they are known to differ"),
+    agreedMs: number.optional().describe("The last time at which they had the same data as the others"),
+    differedMs: number.describe("The first time at which an answer showed the difference"),
+  })
+  .describe("Members of etcd began to hold different data");
+
 export const findingSchema = z.object({
   check: z.enum(["linearizability", "watch", "durability", "serializable reads", "members agree", "leases"]),
   verdict: z
@@ -177,6 +198,8 @@ export const findingSchema = z.object({
   basis: findingBasisSchema,
   counterexample: counterexampleSchema.optional(),
   otherCounterexamples: list(counterexampleSchema).optional().describe("One for each further kind of violation"),
+  diverged: list(divergenceSchema).optional().describe("In order, with times on the history's clock"),
+  firstFaultMs: number.optional().describe("On the history's clock; given if a member diverged or went back"),
 });
 
 export type NamedOperation = z.output<typeof operation>;
@@ -184,6 +207,7 @@ export type FindingBasis = z.output<typeof findingBasisSchema>;
 export type Violation = z.output<typeof violationSchema>;
 export type ShownOperation = z.output<typeof shownOperation>;
 export type Counterexample = z.output<typeof counterexampleSchema>;
+export type Divergence = z.output<typeof divergenceSchema>;
 export type Finding = z.output<typeof findingSchema>;
 
 export type Verdict = Finding["verdict"];

@@ -7,11 +7,13 @@ export type { HistoryCheck, JudgedConsistency } from "./checks.ts";
 export {
   blameSchema,
   counterexampleSchema,
+  divergenceSchema,
   findingBasisSchema,
   findingSchema,
   violationSchema,
   type Budget,
   type Counterexample,
+  type Divergence,
   type Finding,
   type FindingBasis,
   type NamedOperation,

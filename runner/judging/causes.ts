@@ -1,6 +1,7 @@
 import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { faultTraits } from "../core/index.ts";
 import type { Milestone } from "../journal/index.ts";
+import { memberAtFault } from "./causes/etcd-members.ts";
 import { podFails } from "./causes/failing-pods.ts";
 import { podWaits } from "./causes/kubernetes.ts";
 import { launchRefused, machineGone, replacementEnded, replacementUnhealthy, volumeGone } from "./causes/machines.ts";
@@ -63,16 +64,6 @@ const memberDown: FindCause = (trouble) => {
 function endsAgain({ news }: Missed): boolean {
   return news.filter(({ facet, state }) => facet === "member" && state === "starting").length > 1;
 }
-
-const memberLied: FindCause = ({ slo, consistency }) => {
-  if (slo.form !== "consistent") return undefined;
-  const findings = consistency.find(({ probe }) => probe === slo.probe)?.findings ?? [];
-  const blamed = findings.find(({ verdict, counterexample }) => verdict === "broken" && counterexample?.blamed)
-    ?.counterexample?.blamed;
-  if (blamed) return { code: "wrong-member", ...blamed };
-  const differ = findings.map(({ basis }) => basis).find((basis) => basis.code === "members-differ");
-  return differ?.isOutvoted && { code: "member-diverged", member: differ.second, revision: differ.revision };
-};
 
 /** Targets that stay unreachable after a verified undo: AWS shows the original rules, but doesn't apply them. */
 const stillCutOff: FindCause = (trouble) => {
@@ -158,7 +149,7 @@ const tooLate: FindCause = ({ slo, probe, missed, recoveries, toMs }) => {
  * a disk, and a disk a machine.
  */
 const causes: readonly FindCause[] = [
-  memberLied,
+  memberAtFault,
   alarmRaised,
   podWaits,
   podFails,

@@ -1,11 +1,13 @@
 import type { EtcdHistory } from "../etcd-history.ts";
 import type { Budget, Finding } from "../facts.ts";
+import { findDivergences } from "./divergence.ts";
 import { judgeDurability } from "./durability.ts";
 import { explain } from "./explain.ts";
 import { judgeMembers } from "./hashes.ts";
 import { judgeLeases } from "./leases.ts";
 import { judgeEtcd, type Judged } from "./linearizability.ts";
 import { findRefusedWrite } from "./refused-writes.ts";
+import { explainRollback, findRollbacks, type Rollback } from "./rollbacks.ts";
 import { judgeSerializable } from "./serializable.ts";
 import { judgeWatches } from "./watch.ts";
 
@@ -20,17 +22,24 @@ export function checkEtcd(history: EtcdHistory, budget: Budget): readonly Findin
     all.verdict === "held" || alone.verdict !== "held"
       ? all
       : judgeEtcd(history, { serializable: true, watches: false }, budget);
-  return [
-    linearizability(history, alone),
+  const rollbacks = all.verdict === "held" ? [] : findRollbacks(history);
+  const findings = [
+    linearizability(history, alone, rollbacks),
     judgeWatches(history, alone.verdict === "held" ? alone.problem.placed : undefined),
     judgeDurability(history),
     judgeSerializable(together, alone),
     judgeMembers(history),
     judgeLeases(history),
   ];
+  if (!findings.some(({ verdict }) => verdict === "broken")) return findings;
+  return findings.map((finding) => {
+    if (finding.check !== "members agree" || finding.verdict === "held") return finding;
+    const diverged = findDivergences(history, rollbacks);
+    return diverged.length > 0 ? { ...finding, diverged } : finding;
+  });
 }
 
-function linearizability(history: EtcdHistory, judged: Judged): Finding {
+function linearizability(history: EtcdHistory, judged: Judged, [rollback]: readonly Rollback[]): Finding {
   const check = "linearizability";
   if (judged.verdict === "held") {
     const { open, order } = judged.problem;
@@ -51,6 +60,6 @@ function linearizability(history: EtcdHistory, judged: Judged): Finding {
     check,
     verdict: "broken",
     basis: { code: "not-linearizable" },
-    counterexample: findRefusedWrite(history) ?? explain(judged),
+    counterexample: findRefusedWrite(history) ?? (rollback ? explainRollback(history, rollback) : explain(judged)),
   };
 }

@@ -65,10 +65,17 @@ function ofConflict(problem: Judged["problem"], conflict: Conflict): Counterexam
     ...(before !== undefined && { lastWrite: named(history, before) }),
   };
   return {
-    violation: { code: "conflict", operation: named(history, item), kind, key: history.keyText(key), ...facts, open },
+    violation: {
+      code: "conflict",
+      operation: named(history, item, key),
+      kind,
+      key: history.keyText(key),
+      ...facts,
+      open,
+    },
     operations: [
       ...[...others].sort((a, b) => problem.about[a]! - problem.about[b]!).map((other) => shown(history, other)),
-      shown(history, item, true),
+      shown(history, item, true, key),
     ],
     stuckAtMs: item < history.length && history.ret.data[item]! < Infinity ? history.ret.data[item]! : null,
   };

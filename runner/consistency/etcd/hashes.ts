@@ -1,10 +1,10 @@
-import { ownMember, type EtcdHistory } from "../etcd-history.ts";
+import type { EtcdHistory } from "../etcd-history.ts";
 import type { Counterexample, Finding } from "../facts.ts";
 import type { HashRecord } from "../records.ts";
 import { textOf } from "./shown.ts";
 
 /** Hashes from different compactions aren't comparable. */
-function comparable({ hashes }: EtcdHistory): HashRecord[][] {
+export function comparable({ hashes }: EtcdHistory): HashRecord[][] {
   return [...Map.groupBy(hashes, ({ at, compact }) => `${at} ${compact}`).values()];
 }
 
@@ -54,17 +54,16 @@ export function judgeMembers(history: EtcdHistory): Finding {
 
 /**
  * The member to blame for a read with a lower revision than an earlier answer. That answer may be the wrong one, if it
- * came from another member whose data has diverged, so the hashes have to rule that out.
+ * came from another member whose data has diverged, so the hashes have to rule that out, with one taken after it.
  */
 export function staleAnswer(history: EtcdHistory, earlier: number, later: number): Pick<Counterexample, "blamed"> {
-  const [witness, member] = [earlier, later].map((item) => {
-    const name = history.members.texts[history.member.data[item]!]!;
-    return name === ownMember(history.client.data[item]!) ? undefined : name;
-  });
+  const [witness, member] = [earlier, later].map((item) => history.memberOf(item));
   if (member === undefined) return {};
   const groups = comparable(history);
   const isSound = (name: string | undefined): boolean =>
-    groups.some((group) => majorityOf(group) && (name === undefined || membersOf(group).has(name))) &&
+    groups.some(
+      (group) => majorityOf(group) && group.some(({ m, t }) => (name ?? m) === m && t >= history.ret.data[earlier]!),
+    ) &&
     groups.every((group) => {
       const { hash } = majorityOf(group) ?? {};
       const isAlone = membersOf(group).size === 1;

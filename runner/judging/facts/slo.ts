@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { blameSchema, findingBasisSchema, violationSchema } from "../../consistency/index.ts";
+import { blameSchema, divergenceSchema, findingBasisSchema, violationSchema } from "../../consistency/index.ts";
 import { fact, flag, list, number, oneOf, text } from "../../core/index.ts";
 import { bar, endless, instant, recorded, stretch } from "./run.ts";
 
@@ -265,11 +265,24 @@ const heldUp = { targets: list(text), others: number };
 
 const survived = flag.describe("The step is that of the target itself, not of a replacement");
 
+const precedingFault = z
+  .object({ fault: text, hit: list(text) })
+  .describe("The fault that began between the last right answer and the first wrong one, and what it hit");
+
 export const causeSchema = oneOf("cause", "What was behind a verdict", [
   fact("wrong-member", "An etcd member gave a stale answer", blameSchema.shape),
   fact("member-diverged", "An etcd member's hash differed from that of the majority", {
     member: text,
     revision: number,
+  }),
+  fact("members-diverged", "Members of etcd began to differ; the times count from the first fault", {
+    divergences: list(divergenceSchema.extend({ after: precedingFault.optional() })),
+  }),
+  fact("member-went-back", "The revision of an etcd member went down across a fault", {
+    member: text,
+    from: number,
+    to: number,
+    after: precedingFault,
   }),
   fact("etcd-alarm", "etcd refused writes because of an alarm; `fault` raised it on purpose", {
     alarm: z.enum(["NOSPACE", "CORRUPT"]),

@@ -46,10 +46,11 @@ export function* etcdLog(options: EtcdLogOptions): Generator<HistoryRecord> {
       bug = undefined;
     }
     const c = now % clients;
-    const asked = { c, m: members[c % members.length]!, t: [now, now + 3], ...request(rng, store, leases, now) };
+    const when = { c, m: members[c % members.length]!, t: [now, now + 3] as const };
+    const asked = { ...when, ...request(rng, store, leases, now) } as OperationRecord;
     const isLost = sinceKill < lostPerKill;
     const before = store.revision;
-    const answer = isLost && rng.next() < 0.5 ? {} : store.apply(asked as OperationRecord);
+    const answer = isLost && rng.next() < 0.5 ? {} : store.apply(asked);
     yield (isLost ? { ...asked, t: [now, null], is: "ambiguous" } : { ...asked, ...answer }) as OperationRecord;
     const r = store.revision;
     if (r > before) for (const m of watches) yield { watch: m, m, t: now + 4, r, events: lastEvents(store) };

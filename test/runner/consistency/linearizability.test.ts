@@ -99,6 +99,14 @@ describe("etcd's linearizability, by revision", () => {
     );
   });
 
+  it("never accuses a correct store that lost many answers to transactions on leased keys", () => {
+    const tangled = small.map((workload) => ({ ...workload, operations: 30, leases: true }));
+    fc.assert(
+      fc.property(tangled, (workload) => assert.notEqual(verdictOn(simulate(workload), someLooks(5)), "broken")),
+      { numRuns: 1_000 },
+    );
+  });
+
   it("never accuses a correct store, whatever answers were lost, and nearly always decides", () => {
     let unknown = 0;
     const check = (workload: Workload): void => {
