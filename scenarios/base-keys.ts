@@ -20,6 +20,12 @@ export const faultBase = z.strictObject({
   minDuration: positiveDuration
     .optional()
     .describe("Instead of `for`: it stays at least this long, and then ends like any fault without `for`"),
+  until: z
+    .enum(["etcd-snapshot"])
+    .optional()
+    .describe(
+      "Undo it once this holds, with `for` or else `recovery.timeout` as the limit. `etcd-snapshot`: the etcd member that it keeps away has fallen so far behind that it needs a snapshot. To get there sooner, firedrill adds empty entries to etcd's log, at the rate that the probes leave of `etcd.maxRate`",
+    ),
   rolling: z
     .literal(true)
     .optional()

@@ -51,7 +51,7 @@ while :; do
   etcd --name ${member.short} --data-dir ${etcdDataDir} --wal-dir ${etcdDataDir}/${sparseFolder}/wal \\
     --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls ${member.clientUrl} \\
     --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls ${member.peerUrl} \\
-    --initial-cluster-token ${clusterToken} --initial-cluster-state new \\
+    --initial-cluster-token ${clusterToken} --initial-cluster-state new --snapshot-count 1000 \\
     --initial-cluster ${initialCluster}
   ${saysEnd("etcd")}
   ${waitsToStart}

@@ -219,6 +219,8 @@ export function noteInWords(note: NoteFact, calls?: RunFacts["calls"]): string {
       return `fault ${note.fault} stays in force for now: its groups would terminate machines that another fault has hit`;
     case "reduced":
       return `the target of fault ${note.fault} has grown since the plan, so to take no more than was planned it will ${note.says}`;
+    case "moment":
+      return `fault ${note.fault} ${note.isReached ? "was timed as planned" : "missed its moment"}: ${note.says}`;
     case "time-limit":
       return `fault ${note.fault} has reached its time limit of ${time(note.lastedMs)} and is being undone`;
     case "undone-early":

@@ -76,6 +76,12 @@ export function qualificationInWords(one: Qualification): QualificationWords {
         says: "the fault was smaller than the drill says",
         notTested: `the whole of fault “${one.fault}”: the workload had grown since the plan, and only the planned number of replicas was removed`,
       };
+    case "missed-moment":
+      return {
+        label: "timing missed",
+        says: `fault “${one.fault}” was not seen to last ${one.moment}`,
+        notTested: `fault “${one.fault}” ${one.moment}${one.why === undefined ? "" : `: ${one.why}`}`,
+      };
     case "not-reached":
       return {
         label: "not affected",

@@ -85,7 +85,8 @@ export function maxExtensionMs(id: string, slots: readonly Slot[]): number {
 /** Nothing keeps it in force: no key of its own, no SLO, and no other fault or response that it waits for. */
 export function hasNoDuration(fault: PlannedFault, drill: Drill): boolean {
   const spec = drill.faults.find(({ id }) => id === fault.id);
-  if (!spec || spec.for !== undefined || fault.hold || fault.movesTargets || isKill(fault)) return false;
+  if (!spec || spec.for !== undefined || fault.hold || fault.moment || fault.movesTargets || isKill(fault))
+    return false;
   const all: readonly FaultSpec[] = [...drill.faults, ...(drill.respond ?? [])];
   const { startMs } = startOf(spec, drill);
   return all.every(

@@ -74,6 +74,8 @@ export interface FaultPlan {
   readonly participle?: string;
   /** What its settings make of it, for a verdict: `30% of the CPU time taken`. */
   readonly how?: string;
+  /** The key of the drill that times it to an event, and how a verdict says that it met it: `during a compaction`. */
+  readonly moment?: { readonly key: "during" | "until"; readonly says: string };
   /** The command line that injects it, if that is the user's own. A verdict quotes it. */
   readonly runs?: string;
   /** It doesn't hold its targets down: they are meant to start elsewhere, and then it has done its work. */

@@ -348,6 +348,11 @@ export function differenceOf(environment: Environment, other: Environment): stri
   return own.length === others.size ? undefined : "only one of them names Kubernetes";
 }
 
+/** How many operations per second a drill may send to etcd. */
+export function maxEtcdRate({ etcd }: Pick<Environment, "etcd">): number {
+  return etcd?.maxRate ?? 200;
+}
+
 const minuteMs = 60_000;
 
 /** How long a fault with an undo may last: its `for`, or else `recovery.timeout`, capped by `maxFaultMinutes`. */

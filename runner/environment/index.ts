@@ -60,6 +60,7 @@ export {
   differenceOf,
   environmentSchema,
   inCluster,
+  maxEtcdRate,
   maxFaultDurationMs,
   observersNamespace,
   ownNamespace,

@@ -12,6 +12,7 @@ import { needsNewPreflight, preflightFault, preflightFaults } from "./preflight.
 import { noteFact } from "./record.ts";
 import { StalePlan, watchForStalls, type Stalls } from "./stalls.ts";
 import { stepsOfRepeats, stepsOfRolling, type Step } from "./steps.ts";
+import { undoAtCondition } from "./until.ts";
 
 const lookEveryMs = 50;
 /** Another machine watches a lock for longer than this before it takes it, whatever its clock says. */
@@ -190,6 +191,8 @@ export class Injector {
   async #undoWhenDue(spec: FaultSpec, injection: Injection | undefined, signal: AbortSignal): Promise<void> {
     const { clock } = this.#input;
     if (injection?.isOpen && spec.minDuration !== undefined) await clock.sleep(spec.minDuration, signal);
+    if (injection?.inForce && injection.plan.moment?.key === "until")
+      return undoAtCondition(injection, () => this.#undo(injection), this.#input, signal);
     if (spec.for === undefined) return;
     await clock.sleep(spec.for, signal);
     if (injection) await this.#overlaps.extend(injection, signal);

@@ -311,6 +311,8 @@ export class Injection {
       },
       note: this.#note,
       output: (text) => noteFact(this.#input, { code: "output", text }),
+      reportMoment: (isReached, says) =>
+        noteFact(this.#input, { code: "moment", fault: this.spec.id, isReached, says }),
       spareTargets: (ids, why) => this.strikes.spare(ids, why),
       blockedBy: (blocker) => void this.#blockers.push(blocker),
       strike: async (ids, call) => {

@@ -201,6 +201,11 @@ export const runNotes = [
     fault: text,
     says: text,
   }),
+  fact("moment", "Whether a fault met the event that its `during` or `until` names, and what was measured", {
+    fault: text,
+    isReached: z.boolean(),
+    says: text,
+  }),
   fact("time-limit", "A fault was undone because it had lasted as long as is allowed", {
     fault: text,
     lastedMs: number,

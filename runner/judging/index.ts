@@ -2,7 +2,8 @@
  * From a journal to facts: the verdict, outages, SLOs, the steps of a recovery, causes. Pure: a journal gives the same
  * facts wherever it is read. `reports/words` puts them into words.
  */
-export type { Doubt, JudgedObserver, NoteFact, Noticed, Qualification, Remark, Spared } from "./facts/run.ts";
+export type { NoteFact } from "./facts/notes.ts";
+export type { Doubt, JudgedObserver, Noticed, Qualification, Remark, Spared } from "./facts/run.ts";
 export { qualificationSchema } from "./facts/run.ts";
 export type { Cause, Gap, Measure, OutageCount } from "./facts/slo.ts";
 export { withNotifications } from "./notifications.ts";

@@ -44,7 +44,6 @@ import {
   instant,
   lifeSchema,
   loadSchema,
-  noteSchema,
   noticeSchema,
   observersSchema,
   probeSchema,
@@ -56,6 +55,7 @@ import {
 import { causeSchema, measuredTime, measureSchema, sloDetails, sloBasisSchema, surpriseSchema } from "./facts/slo.ts";
 import { callersSchema } from "./facts/callers.ts";
 import { capacitySchema } from "./facts/capacity.ts";
+import { noteSchema } from "./facts/notes.ts";
 import { scalingSchema, sentSurgeSchema } from "./facts/scaling.ts";
 import { verdictFields } from "./facts/verdict-fields.ts";
 import { writesSchema } from "./facts/writes.ts";

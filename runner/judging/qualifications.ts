@@ -3,6 +3,7 @@ import { measuresRequests } from "../core/index.ts";
 import { isSubject } from "./callers/limits.ts";
 import type { CallersFacts } from "./facts/callers.ts";
 import type { Doubt, Qualification } from "./facts/run.ts";
+import { missedMoments } from "./moments.ts";
 import type { Unreached } from "./reach.ts";
 import { measuredIn, type History } from "./run-history.ts";
 
@@ -18,6 +19,7 @@ export function qualificationsOf(
     noObjective(history),
     notReached(unreached),
     reduced(history),
+    ...missedMoments("until", history),
     noRequests(history, callers),
   ].filter((one) => !!one);
 }

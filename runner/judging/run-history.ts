@@ -26,7 +26,8 @@ import {
   type TargetRecord,
 } from "../journal/index.ts";
 import type { RequestWindow } from "../platform/index.ts";
-import type { NoteFact, Noticed } from "./facts/run.ts";
+import type { NoteFact } from "./facts/notes.ts";
+import type { Noticed } from "./facts/run.ts";
 import type { FaultFacts, JudgedChange, MeasuredWork, Note, RunFacts } from "./judged-run.ts";
 import type { ObservationColumns, Stall } from "./observations.ts";
 import type { Outages } from "./outages.ts";

@@ -8,6 +8,7 @@ import { missedFailovers } from "./failovers.ts";
 import { faultBar, hitBar } from "./fault-times.ts";
 import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
+import { missedMoments } from "./moments.ts";
 import { withoutGone } from "./observers.ts";
 import { qualificationsOf, requiredRequests } from "./qualifications.ts";
 import { unreachedOf } from "./reach.ts";
@@ -57,6 +58,7 @@ export function verdictOf(
       worst === "broken" ? [] : leftMissing({ ...history, probes }, records),
       // An SLO that did not hold has its own reason.
       worst === "held" ? notTogether(history, records) : [],
+      worst === "held" && outcome === "finished" ? missedMoments("during", history) : [],
       worst === "held" ? scaledByOthers(history) : [],
       worst === "held" ? shortPeaks(history) : [],
       worst === "held" ? tooShort(history) : [],

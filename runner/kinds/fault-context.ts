@@ -243,6 +243,12 @@ export interface InjectContext extends FaultContext {
    * no other fault can be undone.
    */
   allMarked?(): void;
+  /**
+   * For a plan with a `moment`: records whether the injection met it.
+   *
+   * @param says what was measured, as a clause
+   */
+  reportMoment?(isReached: boolean, says: string): void;
   /** Records a line of output of the command that is being measured. */
   output?(line: string): void;
   readonly kind: string;

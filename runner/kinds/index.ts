@@ -150,6 +150,7 @@ export {
 } from "./role-holders.ts";
 export { candidatePods, watchRole, type RoleWatchContext } from "./role-watch.ts";
 export type { EventRight } from "./families/events.ts";
+export { conditionOf, withCondition } from "./until/conditions.ts";
 export type { EtcdFaultRight, EtcdProbeRight } from "./families/etcd.ts";
 export type { Involved } from "./involved.ts";
 export { lookupsHitBy, type NamedLookup } from "./lookups.ts";

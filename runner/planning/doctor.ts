@@ -282,7 +282,10 @@ export async function lacksAtEtcd(
   const faultsNeeding = (right: EtcdFaultRight): string[] => [
     ...new Set(
       drills.flatMap(({ faults }) =>
-        faults.flatMap(({ id, kind }) => (kinds.faults[kind]?.etcd?.rights.includes(right) ? [id] : [])),
+        faults.flatMap((spec) => {
+          const { etcd } = kinds.faults[spec.kind] ?? {};
+          return etcd?.rights.includes(right) || etcd?.rightsFor?.(spec).includes(right) ? [spec.id] : [];
+        }),
       ),
     ),
   ];

@@ -47,7 +47,7 @@ export function withHolds(plan: Planned, scenario: Scenario, environment: Enviro
     const spec = specOf(fault, scenario);
     const [longest] = failoverLimits(fault.id, scenario, plan);
     const isHeld = fault.surge ?? spec.minDuration ?? longest ?? alertLimit(fault.id, scenario);
-    if (fault.undo === null || spec.for !== undefined || !isHeld) return fault;
+    if (fault.undo === null || spec.for !== undefined || fault.moment || !isHeld) return fault;
     const maxMs = maxFaultDurationMs(spec, scenario, environment);
     const peakMs = fault.surge ? fault.surge.rampMs + scenario.recovery.stableFor : 0;
     const minMs = Math.max(spec.minDuration ?? 0, peakMs, fault.movesTargets ? 0 : (longest?.limitMs ?? 0));

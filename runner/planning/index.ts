@@ -33,7 +33,7 @@ export { proposeLimits } from "./propose-limits.ts";
 export { addHarnessRules, bindingsFor, rolesFor, RuleSet, type Account, type Role, type Subject } from "./roles.ts";
 export { denialOfPod, namespacesHit, optInCommandsFor, targetPolicyRefusals } from "./target-policy.ts";
 export { credentialsUsed, needsApproval, sendsTo } from "./logins.ts";
-export { hostsToConnectTo, matchesHost, partsOf, trafficRefusals, type LoadPart } from "./traffic.ts";
+export { hostsToConnectTo, matchesHost, partsOf, spareEtcdRate, trafficRefusals, type LoadPart } from "./traffic.ts";
 export { clusterLister } from "./preflight.ts";
 export { undecidableRefusals } from "./decidable.ts";
 export { linksInWords } from "./links.ts";

@@ -21,7 +21,7 @@ import {
   type Target,
 } from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
-import { describeSelect, type AffectsContext, type Kinds, type PlanContext } from "../kinds/index.ts";
+import { describeSelect, withCondition, type AffectsContext, type Kinds, type PlanContext } from "../kinds/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import { withProtection } from "./group-protection.ts";
 import { betterCandidates, linksOf, relationOf, subjectsOf, type Relation } from "./links.ts";
@@ -333,7 +333,7 @@ export async function planFault({
   const { plan, among: leaders } = await aimedAtLeader(zoned, chosen, context, mayAim ? drawAmong : undefined);
   const { sparesZone, hitsZone } = kind;
   const own = {
-    ...roles.annotate(plan),
+    ...withCondition(roles.annotate(plan), spec, kind, inventory),
     id: spec.id,
     kind: spec.kind,
     when: whenOf(spec),

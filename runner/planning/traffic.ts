@@ -4,7 +4,7 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import type { Load } from "../../scenarios/traffic.ts";
 import { formatRate } from "../../scenarios/values.ts";
 import { advice, matchesPattern, observersOf, peakFactor, rounded, time, type Plan } from "../core/index.ts";
-import type { Environment } from "../environment/index.ts";
+import { maxEtcdRate, type Environment } from "../environment/index.ts";
 import { routeOf, serviceNamedBy, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import { hostsOfRequest, requestWarnings, type RequestSpec, type World } from "../platform/index.ts";
 
@@ -196,9 +196,6 @@ function copyOf({ serverName: _, ...spec }: RequestSpec, to: string): RequestSpe
   return { ...spec, url: `${to.replace(/\/$/, "")}${pathAndQuery(spec.url)}`, headers };
 }
 
-/** Operations per second, unless the environment sets a limit. */
-const usualMost = 200;
-
 export interface EtcdDemand {
   /** `probe consistency`. */
   readonly who: string;
@@ -220,12 +217,18 @@ export function etcdDemandsOf(
   });
 }
 
+/** The operations per second that the drill's probes leave of the environment's limit. */
+export function spareEtcdRate(scenario: Scenario, kinds: Kinds, plan: Plan, environment: Environment): number {
+  const used = etcdDemandsOf(scenario, kinds, plan).reduce((sum, { perSecond }) => sum + perSecond, 0);
+  return Math.max(0, maxEtcdRate(environment) - used);
+}
+
 export function etcdRateRefusal(
   demands: readonly EtcdDemand[],
   { name, etcd }: Pick<Environment, "name" | "etcd">,
 ): string | undefined {
   const perSecond = demands.reduce((sum, demand) => sum + demand.perSecond, 0);
-  const most = etcd?.maxRate ?? usualMost;
+  const most = maxEtcdRate({ etcd });
   if (perSecond <= most) return undefined;
   const together = demands.length > 1 ? " together" : "";
   return `${demands.map(({ who }) => who).join(", ")} would query etcd at ${formatRate(perSecond)}${together}, but etcd.maxRate of environment ${name} is ${formatRate(most)}; give a lower rate, or raise the limit`;

@@ -33,6 +33,12 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
         why: `${fault!.effect!.value === "hit-nothing" ? "" : "its check found: "}${effectOf(fault!, fault!.effect!)}`,
         next: `find out why ${name} had no effect, and run the drill again`,
       };
+    case "missed-moment":
+      return {
+        says: `fault “${doubt.fault}” was not seen to hit ${doubt.moment}`,
+        why: doubt.why,
+        next: "give the fault more tries with “repeat”",
+      };
     case "untried":
       return {
         says: `the SLO “${doubt.slo}” was not tested, because the fault missed its pods`,

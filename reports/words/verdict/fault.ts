@@ -111,7 +111,17 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
   const where =
     ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
-  return `${deed}${where}${aside(planned?.how)}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
+  return `${deed}${where}${momentOf(steps, run)}${aside(planned?.how)}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
+}
+
+/** ` during a compaction`, but only as often as that was measured. */
+function momentOf(steps: readonly FaultFacts[], run: RunFacts): string {
+  const says = plannedAct(steps[0]!, run)?.moment?.says;
+  const { length } = steps.filter(({ id }) =>
+    run.notes.some(({ fact }) => fact.code === "moment" && fact.fault === id && fact.isReached),
+  );
+  if (says === undefined || length === 0) return "";
+  return length === steps.length ? ` ${says}` : aside(`${length === 1 ? "once" : `${length} times`} ${says}`);
 }
 
 /** `fault “crash” (process-kill) was injected 12 times, on 7 of 9 etcd members, the first at 10:00:03 UTC` */
@@ -125,7 +135,7 @@ function repeatsOf(id: string, steps: readonly FaultFacts[], run: RunFacts): str
   const times = hits.length === 1 ? "once" : `${hits.length} times`;
   const when = whenOf(hits, startOf(first, run), run);
   const missed = misses > 0 ? `; no effect was seen of ${count(misses, "more attempt")}` : "";
-  return `${genericName(id, first, run)} was injected ${times}${who && `, on ${who}`}, ${when}${missed}`;
+  return `${genericName(id, first, run)} was injected ${times}${momentOf(hits, run)}${who && `, on ${who}`}, ${when}${missed}`;
 }
 
 /** `7 of 9 etcd members`. Repeats don't hit their targets together, so what those share is beside the point. */

@@ -1,13 +1,6 @@
 import { z } from "zod";
 import { connectionFailures, counts, fact, list, number, oneOf, targetSchema, text } from "../../core/index.ts";
-import {
-  absenceSchema,
-  blockerSchema,
-  comparedSchema,
-  endingSchema,
-  failedLogin,
-  runNotes,
-} from "../../journal/index.ts";
+import { absenceSchema, blockerSchema, comparedSchema, failedLogin } from "../../journal/index.ts";
 import { publishesSchema } from "./publishes.ts";
 
 export const instant = number.describe(
@@ -261,10 +254,21 @@ const noRequests = fact("no-requests", "No SLO is about requests, writes or even
   why: recorded.optional().describe("Why the drill's probe for requests was left out, if it has one"),
 });
 
+const missedMoment = fact(
+  "missed-moment",
+  "A fault was never seen to meet the event that its `during` or `until` names",
+  {
+    fault: text,
+    moment: recorded.describe("Such as `during a compaction`"),
+    why: recorded.optional().describe("What was measured the last time"),
+  },
+);
+
 export const qualificationSchema = oneOf("qualification", "What a run that held doesn't prove", [
   fact("command-failed", "The command of `firedrill during` failed", { exitCode: number }),
   fact("no-objective", "`firedrill during` was given no SLO"),
   fact("reduced", "A fault left more than the drill says, because its target had grown", { fault: text }),
+  missedMoment,
   fact("not-reached", "No SLO watches what the faults hit, and none noticed them", { targets: list(text) }),
   noRequests,
 ]);
@@ -272,6 +276,7 @@ export const qualificationSchema = oneOf("qualification", "What a run that held 
 export const doubtSchema = oneOf("doubt", "Why a run proves less than its drill says", [
   failedLogin,
   noRequests,
+  missedMoment,
   fact("no-effect", "A fault hit nothing, or was not seen to take effect", { fault: text }),
   fact("untried", "All the pods that an SLO is about were spared", { slo: text, spared: sparedSchema }),
   fact("ended-by-others", "Somebody else ended a fault early", { fault: text }),
@@ -366,54 +371,6 @@ export const remarkSchema = oneOf("remark", "What there is to know about a step 
   fact("last-slo", "The SLO that was met last", { slo: text }),
 ]);
 
-export const noteSchema = oneOf("note", "What the reader of a report should know", [
-  fact("recorded", "A note that the run wrote", { text: recorded }),
-  ...runNotes,
-  fact("cleaned-up", "The run died, and this command completed its record. Later times count on from its last entry", {
-    by: text,
-    at: text.optional().describe("When it did, in UTC"),
-  }),
-  fact("stop-condition", "A stop condition was met", { reason: recorded, because: endingSchema.optional() }),
-  fact("undelivered", "A notification wasn't delivered", { to: text, about: text, why: recorded }),
-  fact("stalls", "firedrill itself stalled, and couldn't observe", {
-    times: number,
-    longestMs: number,
-    totalMs: number,
-  }),
-  fact("by-address", "Requests to a name with several addresses failed", {
-    probe: text,
-    addresses: list(z.object({ address: text, failed: number, of: number })),
-  }),
-  fact("request-error", "The first error of one kind, in the words of the server, TLS or the system", {
-    of: z.enum(["probe", "load", "shadow"]),
-    name: text,
-    kind: text,
-    error: text,
-    commonest: z
-      .object({ message: text, count: number })
-      .optional()
-      .describe("The most frequent error of that kind, if it is another one, and how often it was counted"),
-  }),
-  fact("resent", "Requests were sent again, because the server closed their connection as they were on their way", {
-    of: z.enum(["probe", "load", "shadow"]),
-    name: text,
-    requests: number,
-  }),
-  fact("calls", "The calls to AWS were counted; they are in `calls`"),
-  fact("unsent", "firedrill couldn't keep up with a load", {
-    load: text,
-    endpoint: text,
-    copiedTo: text.optional(),
-    unsent: number,
-    of: number,
-  }),
-  fact("gap", "Entries are missing from the journal", { entry: number, after: number }),
-  fact("repeated", "Entries are in the journal twice", { entries: number }),
-  fact("newer-format", "A newer firedrill wrote the journal", { version: number, known: number }),
-  fact("unknown-type", "Entries of an unknown type were left out", { type: text }),
-  fact("unfinished", "The journal stops before the run ended"),
-]);
-
 export type Spared = z.output<typeof sparedSchema>;
 export type VerdictBasis = z.output<typeof verdictBasisSchema>;
 export type Doubt = z.output<typeof doubtSchema>;
@@ -421,4 +378,3 @@ export type Qualification = z.output<typeof qualificationSchema>;
 export type Breach = z.output<typeof breachSchema>;
 export type Noticed = z.output<typeof noticeSchema>;
 export type Remark = z.output<typeof remarkSchema>;
-export type NoteFact = z.output<typeof noteSchema>;

@@ -15,6 +15,8 @@ import type { Inspection, Settings } from "./session.ts";
 
 /** Keys that the engine reads from any probe. */
 const reservedKeys = [...Object.keys(probeBase.shape), "observers", "from", "via", "proxy"];
+/** Existing fault plugins may have settings of these names, which then replace the common keys. */
+const overridableKeys = ["until"];
 
 /**
  * Adds the kinds of an environment's `plugins`.
@@ -40,7 +42,7 @@ export function loadPlugins(
     if (Object.hasOwn(kinds[`${what}s`], name))
       throw new ExpectedError(`plugin ${file}: there is already a ${what} named ${name}; give it another name`);
     const common = isFault
-      ? Object.keys(faultBase.shape)
+      ? Object.keys(faultBase.shape).filter((key) => !overridableKeys.includes(key))
       : [...reservedKeys, ...(description.store ? Object.keys(writesShape) : [])];
     const reserved = common.find((key) => key in (schema.properties ?? {}));
     if (reserved)

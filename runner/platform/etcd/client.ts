@@ -6,6 +6,7 @@ import type { EtcdSelf } from "./data.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
 import { decodeHashKv, encodeHashKv, encodePut } from "./session.ts";
 import { EtcdLink, type Knocks } from "./link.ts";
+import { readMetrics } from "./metrics.ts";
 import { endOfPrefix } from "./prefix.ts";
 import { storeBelow, type EtcdStore } from "./store.ts";
 
@@ -53,6 +54,8 @@ export interface EtcdMemberClient {
    * @returns the revision in the answer's header
    */
   compact(revision: number, timeoutMs: number, options?: { readonly physical?: boolean }): Promise<number>;
+  /** Its Prometheus metrics, by series: `name{label="value"}`. */
+  metrics(timeoutMs: number): Promise<ReadonlyMap<string, number>>;
   /** The active alarms, as agreed by a quorum. */
   alarms(timeoutMs: number): Promise<EtcdAlarm[]>;
   /**
@@ -110,7 +113,11 @@ export async function connectEtcd(
   const dial = await etcdDialler(etcd, { clock, userAgent, mask }, ownPrefixes);
   const endpoints = new Map(etcd.endpoints.map((text) => new URL(text)).map((url) => [url.origin, url]));
   const links = [...endpoints.values()].map((endpoint) => new EtcdLink({ endpoint, dial, dns, clock }));
-  const members = links.map((link) => memberOf(link, nameOf(link, links), clock));
+  const clientOf = (link: EtcdLink, all: readonly EtcdLink[]): EtcdMemberClient => ({
+    ...memberOf(link, nameOf(link, all), clock),
+    metrics: (timeoutMs) => readMetrics(link.endpoint, { etcd, dns, clock }, timeoutMs),
+  });
+  const members = links.map((link) => clientOf(link, links));
   const joinedLinks = new Map<string, EtcdLink>();
   let knownIds: readonly string[] | undefined;
   let isClosed = false;
@@ -127,7 +134,7 @@ export async function connectEtcd(
       if (!endpoint || endpoints.has(endpoint.origin)) return undefined;
       const link = joinedLinks.get(endpoint.origin) ?? new EtcdLink({ endpoint, dial, dns, clock });
       joinedLinks.set(endpoint.origin, link);
-      return memberOf(link, nameOf(link, [...links, link]), clock);
+      return clientOf(link, [...links, link]);
     },
     async statuses(timeoutMs, silenceMs) {
       const answers = members.map((): EtcdSelf | EtcdFailure | undefined => undefined);
@@ -169,7 +176,7 @@ function nameOf({ host, port }: EtcdLink, all: readonly EtcdLink[]): string {
   return isShared || /^[\d.]+$|:/.test(host) ? `${host}:${port}` : shortName(host);
 }
 
-function memberOf(link: EtcdLink, name: string, clock: Clock): EtcdMemberClient {
+function memberOf(link: EtcdLink, name: string, clock: Clock): Omit<EtcdMemberClient, "metrics"> {
   return {
     host: link.host,
     port: link.port,

@@ -40,6 +40,7 @@ const graceMs = 60;
  * HTTP/2's own pings can't do this: etcd ends connections that ping more often than every 5 s.
  */
 export class EtcdLink {
+  readonly endpoint: URL;
   readonly host: string;
   readonly port: number;
   readonly #input: EtcdLinkInput;
@@ -63,6 +64,7 @@ export class EtcdLink {
 
   constructor(input: EtcdLinkInput) {
     this.#input = input;
+    this.endpoint = input.endpoint;
     this.host = hostOf(input.endpoint);
     this.port = portOf(input.endpoint);
   }

@@ -1,4 +1,6 @@
 import { z } from "zod";
+import type { Target } from "../../../core/index.ts";
+import type { Environment } from "../../../environment/index.ts";
 import { defineFault, machineSelects, type FaultState, type InjectContext } from "../../../kinds/index.ts";
 import { MachineUnreachable } from "../../../platform/index.ts";
 import { changeKey } from "../changes/change.ts";
@@ -11,11 +13,18 @@ import {
   type HitProcesses,
 } from "../selection/processes.ts";
 import { dependents, unitLibrary } from "../selection/units.ts";
+import { etcdWork, type EtcdWork } from "./etcd-work.ts";
+import { killDuring, type AroundKill, type Timing } from "./timed-kill.ts";
 
 interface ProcessesToKill extends HitProcesses {
   /** The PID, start time and name of each, at planning time. */
   readonly processes: readonly string[];
+  /** Set with `during`. */
+  readonly timing?: Timing;
 }
+
+/** The extra time for getting the work of `during` ready. */
+const preparesWithinMs = 60_000;
 
 export default defineFault({
   name: "process-kill",
@@ -24,6 +33,8 @@ export default defineFault({
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill needs `restartedBy`.",
   notes: [
     "If it kills a unit's main process, an etcd member that systemd stops or restarts with it counts towards the limits and the quorum. One in a container does not, even if it ends with such a unit.",
+    "With `during`, a run in which the member was never seen to die during that work is inconclusive. A defragmentation is repeated until the kill arrives, at most 100 times. Before a compaction, up to 20,000 revisions of empty keys are written and deleted, so that it lasts long enough.",
+    "A kill during a defragmentation leaves a partial copy of the database, `member/snap/db.tmp.*`. etcd 3.4 and 3.5 remove it when they start; with 3.7, delete it yourself.",
   ],
   example: { process: { unit: "payments.service" }, select: { pick: 1 } },
   schema: z.strictObject({
@@ -35,45 +46,66 @@ export default defineFault({
       .min(1)
       .optional()
       .describe("What restarts them, if the plan cannot find out, such as `a loop in our image`"),
+    during: z
+      .enum(["etcd-defrag", "etcd-compaction"])
+      .optional()
+      .describe(
+        "Starts this work on the etcd member, and kills it at a moment of the work that is drawn from the seed. With authentication, `etcd-defrag` needs the role `root`. `etcd-compaction` needs `etcd.allowCompaction`",
+      ),
   }),
   selects: machineSelects,
   needs: ["reach"],
+  etcd: { rights: [], rightsFor: ({ during }) => (during ? etcdWork[during].rights : []) },
   sparesZone: true,
   wording: { participle: "killed" },
   isSelfVerifying: true,
 
   async prepare(spec, context) {
+    const work = spec.during && etcdWork[spec.during];
     const chosen = await choosePlaces(
       spec,
       context,
       { process: spec.process },
       (process) =>
-        `${findsProcesses(process!)}\n${findsCollateral}\n${findsRestarters(spec.restartedBy === undefined)}`,
+        `${findsProcesses(process!)}\n${work?.trigger?.finds ?? ""}\n${findsCollateral}\n${findsRestarters(spec.restartedBy === undefined)}`,
     );
     const { targets, places } = chosen;
     const restarters = [...new Set(places.flatMap(({ facts }) => facts["restarter"] ?? spec.restartedBy ?? []))];
+    const memberOf = (id: string) => targets.find((target) => target.id === id)?.etcdMember;
     context.plan({
       targets: targets.map((target) => ({ ...target, silenced: true })),
-      says: `kill ${placeNames(chosen)} (SIGKILL, not undone: ${restarters.join(", ") || "nothing"} restarts ${targets.length === 1 ? "it" : "them"})`,
+      says: `kill ${placeNames(chosen)}${work ? ` during ${work.name} that firedrill starts` : ""} (SIGKILL, not undone: ${restarters.join(", ") || "nothing"} restarts ${targets.length === 1 ? "it" : "them"})`,
       ports: portsByTarget(places),
-      objections: refusalsOf(places),
+      objections: [...refusalsOf(places), ...(work ? objectionsTo(work, targets, context.world.environment) : [])],
+      ...(work && { moment: { key: "during", says: `during ${work.name}` }, waitsMs: preparesWithinMs }),
     });
     return {
-      places: places.map(
-        ({ target, machine, process, processes, footprint, facts: { services } }): ProcessesToKill => ({
-          target,
-          machine,
-          process: process!,
-          processes,
-          footprint,
-          services,
-        }),
-      ),
+      places: places.map(({ target, machine, process, processes, footprint, facts }): ProcessesToKill => ({
+        target,
+        machine,
+        process: process!,
+        processes,
+        footprint,
+        services: facts["services"],
+        ...(work && { timing: { memberId: memberOf(target) ?? "", share: context.rng.next(), facts } }),
+      })),
     };
   },
 
-  async inject(_settings, context) {
-    await Promise.all(placesOf(context).map((place) => kill(place, context)));
+  async inject({ during }, context) {
+    const places = placesOf(context);
+    if (!during) return void (await Promise.all(places.map((place) => kill(place, context))));
+    const found = await Promise.all(
+      places.map((place) =>
+        killDuring(etcdWork[during], { ...place.timing!, machine: place.machine }, context, (around) =>
+          kill(place, context, around),
+        ),
+      ),
+    );
+    context.reportMoment?.(
+      found.every(({ wasRunning }) => wasRunning),
+      found.map(({ says }, index) => `${places[index]!.name} ${says}`).join("; "),
+    );
   },
 
   async isActive(_settings, context) {
@@ -94,6 +126,14 @@ export default defineFault({
   checkRecovery: (_settings, context) => notRunning(placesOf(context), context),
 });
 
+function objectionsTo(work: EtcdWork, targets: readonly Target[], environment: Environment): string[] {
+  const others = targets.filter(({ etcdMember }) => etcdMember === undefined);
+  return [
+    ...others.map(({ name }) => `${name} is not an etcd member, so it cannot be killed during ${work.name}`),
+    ...[work.objection?.(environment)].filter((why) => why !== undefined),
+  ];
+}
+
 /** The places of the targets that were not spared. */
 function placesOf({ targets, state }: FaultState<{ readonly places: readonly ProcessesToKill[] }>) {
   return targets.map(({ id, name }) => ({ ...state.places.find(({ target }) => target === id)!, name }));
@@ -106,12 +146,19 @@ ${processes.join("\n")}
 firedrill-end`;
 
 /** One call for all: a parent that outlives its children even briefly would start new ones. */
-const killing = (processes: readonly string[]): string => `${identityLibrary}
+const killing = (
+  processes: readonly string[],
+  { before = "", after = "" }: AroundKill = {},
+): string => `${identityLibrary}
 there=
 ${each(processes, 'if runs "$pid" "$since"; then there="$there $pid"; fi')}
 [ -n "$there" ] || { echo gone; exit; }
-kill -KILL $there && exit
+${before && `${before}\n`}kill -KILL $there && ${after ? `{\n${awaitsEnd(processes)}\n${after}\nexit\n}` : "exit"}
 ${each(processes, 'if runs "$pid" "$since" && ! kill -0 "$pid"; then exit 1; fi')}`;
+
+/** A process in the middle of a system call finishes that call first. One that hangs in it is given up on. */
+const awaitsEnd = (processes: readonly string[]): string =>
+  each(processes, 'tries=0; while runs "$pid" "$since" && [ $((tries += 1)) -lt 1000 ]; do :; done');
 
 /** A unit ends with its main process, but those that only require it go on until it is restarted. Needs `findsProcesses`. */
 const findsCollateral = `${unitLibrary(dependents)}
@@ -130,26 +177,32 @@ const seenToEnd = (processes: readonly string[]): string => `${identityLibrary}
 ${each(processes, 'if runs "$pid" "$since"; then echo "not is still running ($comm, $pid)"; exit; fi')}
 echo 'took has exited'`;
 
-/** Kills exactly these processes, never one that has reused a PID. */
+/**
+ * Kills exactly these processes, never one that has reused a PID.
+ *
+ * @returns the output of the script
+ */
 async function kill(
   { target, name, machine, processes }: ProcessesToKill & { readonly name: string },
   { world, signal, strike, spareTargets, note }: InjectContext,
-): Promise<void> {
+  around?: AroundKill,
+): Promise<string> {
   const machines = await world.machines();
-  const once = (): Promise<string> => machines.act(machine, killing(processes), { signal });
   const said = await strike([target], async () => {
     try {
-      return await once();
+      return await machines.act(machine, killing(processes, around), { signal });
     } catch (error) {
       if (!(error instanceof MachineUnreachable)) throw error;
       // The connection may have depended on the process that was killed.
       note(`retrying: ${error.message}`);
-      return (await once()).replace("gone", "");
+      return (await machines.act(machine, killing(processes), { signal })).replace("gone", "");
     }
   });
-  if (said !== "gone") return;
-  spareTargets([target], "it had already exited");
-  note(`${name} exited before it could be killed`);
+  if (said === "gone") {
+    spareTargets([target], "it had already exited");
+    note(`${name} exited before it could be killed`);
+  }
+  return said;
 }
 
 /**

@@ -87,6 +87,7 @@ export function sampleFleet(size: number, clock: SimulatedClock): SampleFleet {
       port: 2379,
       takesConnections: async () => true,
       defragment: async () => {},
+      metrics: async () => new Map(),
       compact: async (revision) => revision,
       name: of.name,
       status: (timeoutMs) =>

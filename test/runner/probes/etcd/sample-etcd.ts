@@ -52,6 +52,7 @@ export class SampleEtcd {
       port: 2379,
       takesConnections: async () => true,
       defragment: async () => {},
+      metrics: async () => new Map(),
       compact: (revision, timeoutMs) => asked(timeoutMs, () => this.data.compact(revision)),
       name: `peer-${index}`,
       status: unused,
