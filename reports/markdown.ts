@@ -25,6 +25,7 @@ import { outputsInWords, outputsTitle } from "./words/outputs.ts";
 import { moment, momentWithError, nothing, utcOf, zeroOf } from "./words/times.ts";
 import { writesInLines, writesTitle } from "./words/writes.ts";
 import { lookOf, signs } from "./words/looks.ts";
+import { withKeyRepeats } from "./data/repeats.ts";
 import { changesTable, faultsTable, outagesTable, recoveriesTable, responsesTable } from "./tables/run.ts";
 import { headsOf, type Table } from "./tables/table.ts";
 
@@ -166,7 +167,7 @@ function objectives(run: JudgedRun): string {
 }
 
 function waterfalls(run: JudgedRun): readonly string[] {
-  const parts = run.waterfall.map((recovery) => {
+  const parts = withKeyRepeats(run).waterfall.map((recovery) => {
     const rows = recovery.steps.map((step) => [
       step.step === recovery.slowest ? `**${escaped(stepName(step.step))}** (slowest)` : escaped(stepName(step.step)),
       step.at === null ? "not seen" : momentWithError(step.at),

@@ -12,12 +12,14 @@ import {
   outputOf,
   type RunEvent,
 } from "../words/events.ts";
+import { omittedRepeats } from "../words/faults.ts";
 import { counterexamples } from "../words/findings.ts";
 import { inForceInWords } from "../words/recoveries.ts";
 import { totalRequests } from "../data/request-totals.ts";
 import { calledOf, firstLabel } from "../words/sentences.ts";
 import { flattened } from "../data/flattened.ts";
 import { cut } from "../data/cut.ts";
+import { withKeyRepeats } from "../data/repeats.ts";
 import { clock, moment, momentWithError, nothing, outageLength, utcOf } from "../words/times.ts";
 import { blastInWords, outagesInWords, plainWords, responsibility } from "../words/verdicts.ts";
 import { areOnlyStalls, certainOutages, longestOutage } from "../data/outages.ts";
@@ -38,9 +40,10 @@ const most = {
   lines: 300,
 };
 
-export function faultCards({ plan, faults }: JudgedRun): Markup {
+export function faultCards(run: JudgedRun): Markup {
+  const { plan, faults } = withKeyRepeats(run);
   return html`${plan && html`<p>${name(blastInWords(plan))}</p>`}
-<div class="cards">${faults.map(faultCard)}</div>`;
+<div class="cards">${faults.map(faultCard)}</div>${omittedRepeats(run).map((note) => html`<p class="faint">${note}</p>`)}`;
 }
 
 export function responseCards({ given, leftOut }: JudgedResponses): Markup {

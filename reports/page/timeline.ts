@@ -9,6 +9,7 @@ import { totalRequests } from "../data/request-totals.ts";
 import { targetsInWords } from "../words/faults.ts";
 import { firstLabel } from "../words/sentences.ts";
 import { cut } from "../data/cut.ts";
+import { byRepeatedFault } from "../data/repeats.ts";
 import { clock, moment, zeroOf } from "../words/times.ts";
 import { plainWords, streamInWords } from "../words/verdicts.ts";
 import { longestOutage } from "../data/outages.ts";
@@ -167,13 +168,19 @@ function phaseLane(run: JudgedRun, view: View): Markup {
 const faultRowPx = 32;
 
 function faultLane(run: JudgedRun, view: View, called: "faults" | "responses", faults: readonly JudgedFault[]): Markup {
-  const { shown, more } = cut(faults, most.faults);
+  // The repeats of a fault share a row.
+  const rows = byRepeatedFault(faults, run, ({ id }) => id);
+  const { shown, more } = cut(rows, most.faults);
+  const inWords = ([fault, ...later]: readonly JudgedFault[]): string =>
+    `${fault!.id}, ${faultInWords(fault!)}${later.length > 0 ? `; ${count(later.length, "more repeat")}` : ""}`;
   return laneRow(view, {
     name: called,
     detail: more > 0 && `and ${more} more`,
-    label: `${called}: ${shown.map((fault) => `${fault.id}, ${faultInWords(fault)}`).join("; ")}`,
+    label: `${called}: ${shown.map(inWords).join("; ")}`,
     heightPx: shown.length * faultRowPx + 6,
-    drawing: shown.map((fault, row) => faultMarks(run, view, fault, row * faultRowPx + 26)),
+    drawing: shown.flatMap((steps, row) =>
+      steps.map((fault, index) => faultMarks(run, view, fault, row * faultRowPx + 26, index === 0)),
+    ),
   });
 }
 
@@ -197,7 +204,7 @@ const cross = html`<line x1="-5" y1="-5" x2="5" y2="5"/><line x1="-5" y1="5" x2=
 const bull = html`<circle r="6"/><circle class="core" r="2"/>`;
 
 /** A bar as long as the fault was in force. Its label is above it, where it can't hide a short one. */
-function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): Markup {
+function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number, hasLabel: boolean): Markup {
   const { axis } = view;
   const { fromMs, toMs } = faultSpan(run, fault);
   const x = axis.at(fromMs);
@@ -213,7 +220,7 @@ function faultMarks(run: JudgedRun, view: View, fault: JudgedFault, y: number): 
 ${toMs > fromMs && block(axis, { fromMs, toMs, look: `fault-span ${look}`, hint }, y - 5, 10)}
 ${fault.undone && upright(axis, fault.undone.atMs, y - 8, y + 8, "undo")}
 <svg class="mark" x="${percent(x)}" y="${y}">${fault.injectedMs === null ? cross : bull}</svg>
-<text class="note" x="${percent(x)}" y="${y - 16}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}">${words.filter(Boolean).join(", ")}</text></g>`;
+${hasLabel && html`<text class="note" x="${percent(x)}" y="${y - 16}" dx="${side.dx}" dy="0.35em" text-anchor="${side.anchor}">${words.filter(Boolean).join(", ")}</text>`}</g>`;
 }
 
 function probeLanes(run: JudgedRun, view: View, probe: JudgedProbe): Markup {

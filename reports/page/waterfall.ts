@@ -6,6 +6,7 @@ import { eventsOf, type RunEvent } from "../words/events.ts";
 import { criticalPath, recoveryName, recoveryTime, unseenWay, stepName } from "../words/recoveries.ts";
 import { because } from "../words/sentences.ts";
 import { cut } from "../data/cut.ts";
+import { withKeyRepeats } from "../data/repeats.ts";
 import { clock, middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
 import { timeLink } from "./browser/time.ts";
 import { eventRows } from "./facts.ts";
@@ -16,7 +17,7 @@ const most = { targets: 24, steps: 30, events: 60 };
 
 /** One Gantt chart per lost target, all on the same scale so that they can be compared. */
 export function waterfalls(run: JudgedRun): Markup {
-  const { shown, more } = cut(run.waterfall, most.targets);
+  const { shown, more } = cut(withKeyRepeats(run).waterfall, most.targets);
   const axis = sharedAxis(run);
   const ids = targetIds(shown);
   const events = eventsOf(run);

@@ -1,8 +1,10 @@
 // The tables of what firedrill did in a run, and of what followed.
+import { entryOf } from "../../runner/core/fault-step.ts";
 import { listed } from "../../runner/core/counts.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
+import { withKeyRepeats } from "../data/repeats.ts";
 import { callOf, outagesByStep, purposeOf } from "../words/events.ts";
-import { targetsInWords } from "../words/faults.ts";
+import { omittedRepeats, targetsInWords } from "../words/faults.ts";
 import { criticalPath, inForceInWords, recoveryName, recoveryTime, stepName, unseenWay } from "../words/recoveries.ts";
 import { clauses } from "../words/sentences.ts";
 import { moment } from "../words/times.ts";
@@ -21,13 +23,14 @@ export function outagesTable(run: JudgedRun): Table {
   return { title: "Outages", rows, code: ["what was down", "after the output"], filesOnly: ["reason"] };
 }
 
-export function faultsTable({ faults, measured, plan }: JudgedRun): Table {
+export function faultsTable(run: JudgedRun): Table {
+  const { faults, measured, plan } = withKeyRepeats(run);
   const rows = (measured ? [] : faults).map((fault) => {
-    const alsoHit = plan?.faults.find(({ id }) => id === fault.id)?.alsoHit ?? [];
+    const alsoHit = entryOf(fault, plan?.faults)?.alsoHit ?? [];
     const targets = clauses(targetsInWords(fault), alsoHit.length > 0 && `also ${listed(alsoHit, 10)}`);
     return { when: injectedAt(fault), fault: fault.id, kind: fault.kind, targets, ...undoOf(fault), quorum: fault.sum };
   });
-  return { title: "Faults", rows, code: ["fault", "kind"], filesOnly: ["undo", "quorum"] };
+  return { title: "Faults", rows, notes: omittedRepeats(run), code: ["fault", "kind"], filesOnly: ["undo", "quorum"] };
 }
 
 export function responsesTable({ responses }: JudgedRun): Table {
@@ -54,8 +57,8 @@ function undoOf({ error, open, undone }: JudgedFault): { state: string; undo: st
   };
 }
 
-export function recoveriesTable({ waterfall }: JudgedRun): Table {
-  const rows = waterfall.map((recovery) => {
+export function recoveriesTable(run: JudgedRun): Table {
+  const rows = withKeyRepeats(run).waterfall.map((recovery) => {
     const check = recovery.steps.find(({ remark }) => remark?.code === "absent");
     const unseen = recovery.steps
       .filter((step) => step.at === null && step !== check && step.step !== "SLO met")

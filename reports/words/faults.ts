@@ -2,6 +2,7 @@ import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { EffectFacts, FaultFacts, JudgedFault, Noticed, RunFacts, Spared } from "../../runner/judging/index.ts";
 import { actsOf } from "../data/faults.ts";
+import { withKeyRepeats } from "../data/repeats.ts";
 import { aside, because, clauses, targetsByZone, was } from "./sentences.ts";
 
 export function faultInWords<Fault extends FaultFacts>(
@@ -65,6 +66,13 @@ export function targetsInWords({ targets, surge }: Pick<FaultFacts, "targets" | 
   if (surge)
     return `probe ${surge.probe}, from ${Number(surge.baseRate.toFixed(2))} to ${Number(surge.peakRate.toFixed(2))} requests a second`;
   return targets.length > 0 ? targetsByZone(targets) : "no named target";
+}
+
+/** The note under a list that has only the telling repeats; empty if it has all. */
+export function omittedRepeats(run: Pick<RunFacts, "scenario" | "faults" | "waterfall">): string[] {
+  const omitted = run.faults.length - withKeyRepeats(run).faults.length;
+  const shown = "Of a fault's repeats, the first and the slowest are shown, and the first and last that went wrong";
+  return omitted === 0 ? [] : [`${shown}. report.json has the other ${count(omitted, "repeat")}.`];
 }
 
 /** An id such as `zone` reads badly in a sentence: it is quoted, or left out if there is only one fault. */

@@ -60,7 +60,7 @@ export function notTogether(history: History, records: readonly TargetFacts[]): 
 /** The faults that were undone before they could have broken an SLO. */
 export function tooShort(history: History): Doubt[] {
   const { started, plan, probes } = history;
-  const doubtsAbout = ({ fault, ran, injectedMs, from, toMs, isChore }: Timed): Doubt[] => {
+  return timedFaults(history).flatMap(({ fault, ran, injectedMs, from, toMs, isChore }): Doubt[] => {
     if (isChore) return [];
     const probedFor = (slo: Slo): Probed => {
       const probe = probes.find(({ name }) => name === slo.probe);
@@ -78,10 +78,7 @@ export function tooShort(history: History): Doubt[] {
     const drill = { scenario: started.scenario, plan: plan! };
     const shortfall = shortfallOf(fault, lastedMs + roundingMs, drill, probedFor);
     return shortfall ? [{ code: "too-short", fault: ran.id, lastedMs, ...shortfall }] : [];
-  };
-  // One repeat stands for all of its fault.
-  const byFault = Map.groupBy(timedFaults(history), ({ spec }) => spec.id);
-  return [...byFault.values()].flatMap((steps) => steps.flatMap(doubtsAbout).slice(0, 1));
+  });
 }
 
 /** In the order in which they came into force. Empty for a run that was cut short, or has older rules. */

@@ -61,7 +61,7 @@ function widerSelections(select: Select = {}, { kind, environment }: RepeatInput
 
 function objectionsTo(fault: FaultPlan, spec: FaultSpec): string[] {
   return [
-    ...(isKill(fault) || (spec.for ?? spec["until"]) !== undefined
+    ...(isKill(fault) || (spec.for ?? spec.until) !== undefined
       ? []
       : ['each repeat is undone before the next one begins; say when with "for"']),
     ...(fault.surge ? ["repeat doesn't work with a surge, as what has scaled out stays so; use one fault"] : []),

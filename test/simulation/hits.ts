@@ -21,6 +21,8 @@ interface HitsInput {
   readonly clock: Pick<SimulatedClock, "now" | "wall">;
   readonly policy: DrawnPolicy | undefined;
   readonly limits: Scenario["limits"];
+  /** With repeats, only what is broken now or is gone counts as hit. */
+  readonly hasRepeats?: boolean;
   /** The last outside change that a read may have missed. */
   changedMs(): number;
   /** How stale a read may be. */
@@ -78,6 +80,16 @@ export class Hits {
     const nodes = this.#all("nodes").filter((node) =>
       hit.some(({ id, isWhole }) => id === node.metadata.uid || (isWhole && id === machineOf(node))),
     );
+    // A machine on which a script has acted keeps that mark for good.
+    const isBack = (id: string): boolean =>
+      [...(before.get(id) ?? [])].every((way) => way === "acted") &&
+      (aws.instances.get(id)?.state ?? "running") === "running";
+    if (this.#input.hasRepeats) {
+      for (const id of this.#machines) if (isBack(id)) this.#machines.delete(id);
+      for (const uid of this.#pods) if (isBack(uid) && podsBefore.has(uid)) this.#pods.delete(uid);
+      for (const node of this.#all("nodes"))
+        if (isBack(node.metadata.uid) && isBack(machineOf(node))) this.#nodes.delete(node.metadata.uid);
+    }
     for (const { id } of machines) this.#machines.add(id);
     for (const { metadata } of nodes) this.#nodes.add(metadata.uid);
     for (const { metadata } of pods) this.#pods.add(metadata.uid);

@@ -15,6 +15,8 @@ export interface DrawnLife {
   readonly hasWatchdog: boolean;
   /** Whether its processes use the SDKs instead of in-memory clients. */
   readonly hasRealClients?: boolean;
+  /** Whether it runs with `--plan`. */
+  readonly isApproved?: boolean;
   readonly accidents: readonly Accident[];
   /** What the environment file allows; everything by default. */
   readonly policy?: DrawnPolicy;

@@ -179,6 +179,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     clock,
     policy,
     limits: scenario.limits,
+    hasRepeats: scenario.faults.some(({ repeat }) => repeat !== undefined),
     changedMs: () => scene.changedMs(),
     looksWithinMs: scene.looksWithinMs(weather),
   });
@@ -231,6 +232,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     const versions = { firedrill: "0", node: "0" };
     const outcome = await run({
       ...prepared,
+      approved: life.isApproved ? prepared.plan : undefined,
       source: "drawn",
       world,
       kinds,

@@ -97,7 +97,7 @@ const firstHitMs = (lived: Lived): number => Math.min(...damagesOf(lived).map(({
 /** The names of the simulated machines, nodes and pods end in a number. */
 function namesIn(line: string): string[] {
   const plain = line.replaceAll(/“.*?”|\(.*?\)|eu-west-\w+/g, "");
-  return [...plain.matchAll(/\b[a-z][\w-]*-\w*\d\b|(?<=workload )\S+/g)].map(([name]) => name);
+  return [...plain.matchAll(/\b[a-z][\w-]*-\w*\d\b|(?<=workload )[^\s,]+/g)].map(([name]) => name);
 }
 
 /** As in `4 of 9 etcd members`; 0 for a line that has names. */

@@ -5,6 +5,7 @@ import { causeInWords } from "../causes.ts";
 import { reasonOfEnd } from "../endings.ts";
 import { commonErrorInWords } from "../errors.ts";
 import { actsOf } from "../../data/faults.ts";
+import { withKeyRepeats } from "../../data/repeats.ts";
 import { effectOf, faultName } from "../faults.ts";
 import { probeOfStream } from "../probes.ts";
 import { scalingInWords } from "../scaling.ts";
@@ -58,7 +59,7 @@ function reportedState({ probe, basis }: SloFacts): Maybe {
 
 /** Such as why a response did not help. A run that died or was interrupted had no time to see an effect. */
 function missingEffects(run: RunFacts): Maybe[] {
-  return actsOf(run).map(
+  return actsOf(withKeyRepeats(run)).map(
     (act) =>
       run.run.outcome !== null &&
       run.run.outcome !== "interrupted" &&

@@ -5,6 +5,7 @@ import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { Doubt, RunFacts } from "../../../runner/judging/index.ts";
 import { allSpared, effectOf, faultName } from "../faults.ts";
 import { actsOf } from "../../data/faults.ts";
+import { byRepeatedFault } from "../../data/repeats.ts";
 import { qualificationInWords } from "../looks.ts";
 import type { Maybe } from "../sentences.ts";
 import { isSeenDown } from "./recovery.ts";
@@ -13,6 +14,11 @@ interface Said {
   readonly says: string;
   readonly why?: Maybe;
   readonly next?: Maybe;
+}
+
+/** The first doubt about the repeats of a fault stands for the others. */
+export function distinctDoubts(doubts: readonly Doubt[], run: RunFacts): Doubt[] {
+  return byRepeatedFault(doubts, run, (doubt) => ("fault" in doubt ? doubt.fault : undefined)).map(([first]) => first!);
 }
 
 export function doubtInWords(doubt: Doubt, run: RunFacts): Said {

@@ -8,7 +8,7 @@ import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
 import { cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
 import { countOf, plural } from "../nouns.ts";
-import { aside, calledOf, said, was } from "../sentences.ts";
+import { aside, calledOf, clauses, said, was } from "../sentences.ts";
 import { clock } from "../times.ts";
 
 export const notBegun = {
@@ -121,35 +121,41 @@ function momentOf(steps: readonly FaultFacts[], run: RunFacts): string {
     run.notes.some(({ fact }) => fact.code === "moment" && fact.fault === id && fact.isReached),
   );
   if (says === undefined || length === 0) return "";
-  return length === steps.length ? ` ${says}` : aside(`${length === 1 ? "once" : `${length} times`} ${says}`);
+  return length === steps.length ? ` ${says}` : aside(`${timesInWords(length)} ${says}`);
 }
 
 /** `fault “crash” (process-kill) was injected 12 times, on 7 of 9 etcd members, the first at 10:00:03 UTC` */
 function repeatsOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string {
-  const isMiss = ({ effect }: FaultFacts): boolean => effect?.value === "hit-nothing" || effect?.value === "not-seen";
-  const [first, ...others] = steps.filter((step) => !isMiss(step));
-  if (!first) return deedOf(id, steps.slice(0, 1), run) + aside(steps.length > 1 ? `${steps.length} times` : undefined);
-  const hits = [first, ...others];
-  const who = repeatedOn(mainTargets(hits), first, run);
-  const misses = steps.length - hits.length;
-  const times = hits.length === 1 ? "once" : `${hits.length} times`;
-  const when = whenOf(hits, startOf(first, run), run);
-  const missed = misses > 0 ? `; no effect was seen of ${count(misses, "more attempt")}` : "";
-  return `${genericName(id, first, run)} was injected ${times}${momentOf(hits, run)}${who && `, on ${who}`}, ${when}${missed}`;
+  const hits = steps.filter(({ effect }) => effect?.value !== "hit-nothing");
+  const [first] = hits;
+  if (!first) return deedOf(id, steps, run);
+  // Some kinds hit a service as a whole, and never name their targets.
+  const namesTargets = faultTraits(first.kind, run).wording?.clause?.includes("{targets}") ?? true;
+  const who = namesTargets ? repeatedOn(mainTargets(hits), first, run) : "";
+  const unseen = hits.filter(({ effect }) => effect?.value === "not-seen").length;
+  const idle = steps.length - hits.length;
+  return clauses(
+    `${genericName(id, first, run)} was injected ${timesInWords(hits.length)}${momentOf(hits, run)}${who && `, on ${who}`}, ${whenOf(hits, startOf(first, run), run)}`,
+    unseen > 0 && `${timesInWords(unseen)} its effect was not seen`,
+    idle > 0 && `${count(idle, "other attempt")} found nothing to hit`,
+  );
 }
 
-/** `7 of 9 etcd members`. Repeats don't hit their targets together, so what those share is beside the point. */
+const timesInWords = (times: number): string => (times === 1 ? "once" : `${times} times`);
+
+/** `7 of 9 etcd members`. A replacement that has its predecessor's name counts as the same target. */
 function repeatedOn(targets: readonly Target[], fault: FaultFacts, run: RunFacts): string {
   const [first] = targets;
   if (!first) return "";
-  const isMembers = targets.every(({ etcdMember }) => etcdMember !== undefined);
-  const noun = isMembers ? nouns.member : nounOf(targets);
-  const hit = new Set(targets.map(({ id, etcdMember }) => (isMembers ? etcdMember : id)));
-  const candidates = plannedAct(fault, run)?.repeat?.candidates.filter(({ kind }) => kind === first.kind) ?? [];
-  const all = new Set(candidates.map(({ id, etcdMember }) => (isMembers ? etcdMember : id)));
-  // Replacements are not among those that the plan counted.
-  if (all.size < 2 || [...hit].some((one) => !all.has(one))) return countOf(hit.size, noun);
-  return hit.size === all.size ? `all ${countOf(all.size, noun)}` : `${hit.size} of ${countOf(all.size, noun)}`;
+  const noun = targets.every(({ etcdMember }) => etcdMember !== undefined) ? nouns.member : nounOf(targets);
+  const hit = [...new Set(targets.map(({ name }) => name))];
+  // The name of a process includes its machine, which is too long for a list.
+  if (hit.length <= maxNames && first.kind !== "process")
+    return `${hit.length === 1 ? noun : plural(noun)} ${listedInProse(hit)}`;
+  const candidates = plannedAct(fault, run)?.repeat?.candidates ?? [];
+  const all = new Set(candidates.flatMap(({ kind, name }) => (kind === first.kind ? name : [])));
+  if (all.size < 2 || hit.some((name) => !all.has(name))) return countOf(hit.length, noun);
+  return `${hit.length === all.size ? "all" : `${hit.length} of`} ${countOf(all.size, noun)}`;
 }
 
 /** The time for which it was in force ends with whatever ended it first. */

@@ -7,6 +7,7 @@ import { uncheckedCallers } from "../callers.ts";
 import { noteInWords } from "../endings.ts";
 import { faultName, sparedInPart } from "../faults.ts";
 import { actsOf } from "../../data/faults.ts";
+import { withKeyRepeats } from "../../data/repeats.ts";
 import { qualificationInWords } from "../looks.ts";
 import { plural } from "../nouns.ts";
 import { observerName, untestedWaysInWords } from "../observers.ts";
@@ -14,7 +15,7 @@ import { scalingInWords } from "../scaling.ts";
 import { aside, said, type Maybe } from "../sentences.ts";
 import { sparedByZone } from "../spared.ts";
 import { longestEarlyOutage } from "../../data/outages.ts";
-import { doubtInWords } from "./doubts.ts";
+import { distinctDoubts, doubtInWords } from "./doubts.ts";
 import { harmOf } from "./harm.ts";
 import type { Result } from "./result.ts";
 
@@ -22,7 +23,7 @@ import type { Result } from "./result.ts";
 export function notTestedField(run: RunFacts, result: Result): string[] {
   const { qualifications = [], doubts } = run.verdict;
   // The fields Recovery and Fault state these two.
-  const otherDoubts = doubts.filter(
+  const otherDoubts = distinctDoubts(doubts, run).filter(
     (one) => one.code !== "left-missing" && one.code !== "no-effect" && !result.doubts?.includes(one),
   );
   if (run.run.firstFaultAt === null && run.verdict.value !== "held")
@@ -101,7 +102,7 @@ function writesNotTested({ writes = [] }: RunFacts): Maybe[] {
 
 /** Targets that were spared, and effects that could not be seen or were partial. */
 function faultsNotTested(run: RunFacts): Maybe[] {
-  return actsOf(run).flatMap((fault) => {
+  return actsOf(withKeyRepeats(run)).flatMap((fault) => {
     const { value, saw = [], partly: [first, ...more] = [] } = fault.effect ?? {};
     return [
       sparedInPart(fault),

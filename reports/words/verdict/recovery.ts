@@ -1,6 +1,7 @@
 // The field Recovery: whether it is over, and how the platform got there.
 import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
+import { entryOf, isRepeat, parseFaultId } from "../../../runner/core/fault-step.ts";
 import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
 import type { Bar } from "../../../runner/core/index.ts";
@@ -9,6 +10,7 @@ import { failuresIn } from "../callers.ts";
 import { absenceInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
 import { actsOf, cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
+import { slowestOfRepeats, withKeyRepeats } from "../../data/repeats.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { traitsOf, watchedBy } from "../probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
@@ -40,7 +42,7 @@ export function recoveryField(run: RunFacts): string[] {
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
     ...scalingLines(run).map((line) => `time for each step: ${line}`),
     // A chore says what it changed, such as the id of a restored cluster.
-    ...run.faults.flatMap(({ tookMs, effect }) => (tookMs === undefined ? [] : (effect?.partly ?? []))),
+    ...withKeyRepeats(run).faults.flatMap(({ tookMs, effect }) => (tookMs === undefined ? [] : (effect?.partly ?? []))),
     untilUndo(run),
     ...newSizes(run),
   );
@@ -62,7 +64,9 @@ function undoOf(run: RunFacts): Maybe {
 
 function undoneNames(run: RunFacts): string {
   const undone = actsOf(run).filter((act) => !act.open && wasReversed(act, run));
-  return listedInProse([...new Set(undone.map((act) => faultName(act, run)))]);
+  // Repeats go by the name of their fault.
+  const names = undone.map((act) => faultName({ ...act, id: entryOf(act, run.scenario.faults)?.id ?? act.id }, run));
+  return listedInProse([...new Set(names)]);
 }
 
 function hasLostData({ writes = [], slos }: RunFacts): boolean {
@@ -259,23 +263,29 @@ function goneForGood({ targets, faults, measured }: RunFacts): string[] {
   });
 }
 
-/** Where each role and each Lease went. */
-function takeovers({ failovers = [], elections = [], faults, run }: RunFacts): Maybe[] {
+/** Where each role and each Lease went. The slowest takeover stands for those of a fault's repeats. */
+function takeovers(facts: RunFacts): Maybe[] {
+  const { failovers = [], elections = [], faults, run } = facts;
+  const takeoverMs = ({ fault, at }: (typeof failovers)[number]): number =>
+    (at?.max ?? Infinity) - (faults.find(({ id }) => id === fault)?.intentMs ?? 0);
   return [
-    ...failovers.map(({ fault, role, from, to, at, last }) => {
+    ...slowestOfRepeats(failovers, facts, takeoverMs).map(({ fault, role, from, to, at, last }) => {
       if (to === null || !at)
         return run.outcome === "finished" && `nobody else was seen to take over from ${from} as the ${role}`;
       const { began, intentMs = 0 } = faults.find(({ id }) => id === fault) ?? {};
       const startMs = Math.max(0, began?.min ?? intentMs);
       const after = lengthInWords({ min: Math.max(0, at.min - (began?.max ?? startMs)), max: at.max - startMs });
-      return `${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
+      const which = isRepeat(parseFaultId(fault), facts.scenario) ? `in the slowest repeat, ${fault}, ` : "";
+      return `${which}${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
     }),
-    ...elections.map(({ workload, lease, leaderless }) => {
-      if (!leaderless || (leaderless.max === Infinity && leaderless.min <= 0)) return undefined;
-      return leaderless.max === Infinity
-        ? `${workload} still had no leader after ${roughTime(leaderless.min, "down")} (Lease ${lease})`
-        : `${workload} had no leader for ${lengthInWords(leaderless)} (Lease ${lease})`;
-    }),
+    ...slowestOfRepeats(elections, facts, ({ leaderless }) => leaderless?.max ?? 0).map(
+      ({ workload, lease, leaderless }) => {
+        if (!leaderless || (leaderless.max === Infinity && leaderless.min <= 0)) return undefined;
+        return leaderless.max === Infinity
+          ? `${workload} still had no leader after ${roughTime(leaderless.min, "down")} (Lease ${lease})`
+          : `${workload} had no leader for ${lengthInWords(leaderless)} (Lease ${lease})`;
+      },
+    ),
   ];
 }
 

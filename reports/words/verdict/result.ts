@@ -10,7 +10,7 @@ import { because, interruption, type Maybe } from "../sentences.ts";
 import { measuredOf } from "../slo-measures.ts";
 import { adviceFor, whyOf } from "../slo-results.ts";
 import { clock } from "../times.ts";
-import { doubtInWords } from "./doubts.ts";
+import { distinctDoubts, doubtInWords } from "./doubts.ts";
 import { failedDrain } from "./drain.ts";
 import { notBegun } from "./fault.ts";
 import { callerInWords, userImpact } from "./impact.ts";
@@ -48,7 +48,7 @@ export function resultOf(run: RunFacts): Result {
         run,
       );
     case "doubts": {
-      const all = doubts.map((one) => doubtInWords(one, run));
+      const all = distinctDoubts(doubts, run).map((one) => doubtInWords(one, run));
       return { says: all[0]!.says, why: all.flatMap(({ why }) => why), next: all.flatMap(({ next }) => next), doubts };
     }
     case "callers":

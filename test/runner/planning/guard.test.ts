@@ -213,6 +213,11 @@ describe("guard", () => {
       kill([4], { approved: approved([1, 2], { rolling: true }) }),
       /^fault f no longer matches what was approved/,
     ],
+    [
+      "a repeat on something else than the approved candidates",
+      kill([4], { approved: approved([1], { repeat: { maxTimes: 2, candidates: [], scope: ["instance i-1"] } }) }),
+      /^fault f no longer matches what was approved/,
+    ],
     ["a fault that was not in the plan", kill([1], { approved: planOf() }), /approved: no such fault/],
     [
       "what would stay broken for longer than the environment allows",

@@ -29,7 +29,7 @@ const bridgedMs = 50_000;
  */
 export function overlapsFaults({ life, late, scenario: { faults } }: Lived, run: JudgedRun | undefined): string[] {
   const delaysMs = life.platform.lateEffects?.injectionsMs;
-  if (!late || !delaysMs || !run) return [];
+  if (!late || !delaysMs || !run || faults.some(({ repeat }) => repeat !== undefined)) return [];
   const isUnhindered =
     isFair(life) &&
     life.accidents.length === 0 &&
