@@ -45,6 +45,8 @@ export function environmentOf(status: Reached, lab: ProcessRef, before?: Written
       endpoints: members.map((member) => member.clientUrl),
       clusterId: status.clusterId ?? before?.etcd.clusterId ?? null,
       allowCompaction: true,
+      restartedBy: "a loop in the machine's user data",
+      maxRate: "1000/s",
       ...(status.etcd.auth ? { username: etcdRoot.name, password: etcdRoot.password } : {}),
     },
     ...(status.kubernetes ? { kubernetes: kubernetesPart(status.kubernetes, before?.kubernetes?.clusterUid) } : {}),

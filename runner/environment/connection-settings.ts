@@ -38,6 +38,12 @@ export const etcdSchema = z
       .default("firedrill/")
       .describe("All keys that drills write begin with this")
       .register(keys, { is: "plain" }),
+    restartedBy: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("What restarts a member whose process was killed, if the plan cannot find out")
+      .register(keys, { is: "plain" }),
     maxRate: rate
       .optional()
       .describe("The limit for all `etcd-consistency` probes and all observers together; by default `200/s`")

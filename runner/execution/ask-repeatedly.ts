@@ -245,7 +245,7 @@ export class StreamState {
   #restartedMs = -Infinity;
   /** While a key that failed has not been served yet: the share of the requests that have failed since. */
   failingKeysShare = 0;
-  readonly #recent = new RecentFailures();
+  #recent = new RecentFailures();
   /** When the latest skipped check was due, and for how much longer than usual the answer after it may take. */
   #skip = { dueMs: -Infinity, extraMs: 0 };
 
@@ -327,6 +327,11 @@ export class StreamState {
   hasRecovered(forMs: number, nowMs: number, toleratedShare: number): boolean {
     if (this.failingKeysShare > toleratedShare) return false;
     return this.isSteady(forMs, nowMs) && this.#recent.haveStopped(this.#pace.everyMs, toleratedShare);
+  }
+
+  /** Failures that each step of a fault causes anew would otherwise look like one partial outage. */
+  forgetFailures(): void {
+    this.#recent = new RecentFailures();
   }
 
   isKnownSince(ms: number): boolean {

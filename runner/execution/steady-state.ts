@@ -150,6 +150,7 @@ export async function waitUntilHealthy(
   const open = streams.filter(({ isWall, value }) => isWall && value === "bad");
   if (open.length > 0) throw halt("open-wall", open);
   if (!isWhole) throw halt("timeout", streams, hit.records.absent());
+  for (const stream of streams) stream.forgetFailures();
 }
 
 /** Checks that the end of a run cuts off count as unknown, which would keep a slow service from meeting a strict SLO. */

@@ -357,7 +357,7 @@ async function readRecorded(path: string, lines: number): Promise<HistoryCheck> 
     // Not about a run: what is wrong with a file.
     if (read.kind !== "etcd") return noHistory(`${path} is not a history of etcd`);
     const { history } = read;
-    const there = 1 + history.length + history.watches.length + history.hashes.length;
+    const there = 1 + history.length - history.parts.size + history.watches.length + history.hashes.length;
     // Not about a run: what is wrong with a file.
     return there === lines ? checkOf(history) : noHistory(`${path} has ${there} lines and was written with ${lines}`);
   } catch (error) {

@@ -30,7 +30,7 @@ export default defineFault({
   name: "process-kill",
   summary: "kills processes, for their supervisor to restart",
   description:
-    "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill needs `restartedBy`.",
+    "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If it finds none, the drill needs `restartedBy`, or for members of etcd the environment needs `etcd.restartedBy`.",
   notes: [
     "If it kills a unit's main process, an etcd member that systemd stops or restarts with it counts towards the limits and the quorum. One in a container does not, even if it ends with such a unit.",
     "With `during`, a run in which the member was never seen to die during that work is inconclusive. A defragmentation is repeated until the kill arrives, at most 100 times. Before a compaction, up to 20,000 revisions of empty keys are written and deleted, so that it lasts long enough.",
@@ -61,16 +61,17 @@ export default defineFault({
   isSelfVerifying: true,
 
   async prepare(spec, context) {
+    const restartedBy = spec.restartedBy ?? (spec.process ? undefined : context.world.environment.etcd?.restartedBy);
     const work = spec.during && etcdWork[spec.during];
     const chosen = await choosePlaces(
       spec,
       context,
       { process: spec.process },
       (process) =>
-        `${findsProcesses(process!)}\n${work?.trigger?.finds ?? ""}\n${findsCollateral}\n${findsRestarters(spec.restartedBy === undefined)}`,
+        `${findsProcesses(process!)}\n${work?.trigger?.finds ?? ""}\n${findsCollateral}\n${findsRestarters(restartedBy === undefined)}`,
     );
     const { targets, places } = chosen;
-    const restarters = [...new Set(places.flatMap(({ facts }) => facts["restarter"] ?? spec.restartedBy ?? []))];
+    const restarters = [...new Set(places.flatMap(({ facts }) => facts["restarter"] ?? restartedBy ?? []))];
     const memberOf = (id: string) => targets.find((target) => target.id === id)?.etcdMember;
     context.plan({
       targets: targets.map((target) => ({ ...target, silenced: true })),
