@@ -49,7 +49,10 @@ function withTimeBeforeFault(finding: Finding, faultAtMs: number): Finding {
 
 /** Lets the judge find the fault that preceded what happened to a member. */
 function withFirstFault(finding: Finding, firstFaultMs: number): Finding {
-  const isAboutMember = finding.diverged !== undefined || finding.counterexample?.violation.code === "revision-lost";
+  const { diverged, counterexample, otherCounterexamples = [] } = finding;
+  const isAboutMember =
+    diverged !== undefined ||
+    [counterexample, ...otherCounterexamples].some((one) => one?.violation.code === "revision-lost");
   return isAboutMember && Number.isFinite(firstFaultMs) ? { ...finding, firstFaultMs } : finding;
 }
 

@@ -1,5 +1,5 @@
 import type { EtcdHistory } from "../etcd-history.ts";
-import type { Budget, Finding } from "../facts.ts";
+import type { Budget, Counterexample, Finding } from "../facts.ts";
 import { findDivergences } from "./divergence.ts";
 import { judgeDurability } from "./durability.ts";
 import { explain } from "./explain.ts";
@@ -56,10 +56,27 @@ function linearizability(history: EtcdHistory, judged: Judged, [rollback]: reado
     };
   }
   if (judged.verdict === "unknown") return { check, verdict: "unknown", basis: judged.why! };
+  const [counterexample, ...others] = counterexamplesOf(judged, rollback);
   return {
     check,
     verdict: "broken",
     basis: { code: "not-linearizable" },
-    counterexample: findRefusedWrite(history) ?? (rollback ? explainRollback(history, rollback) : explain(judged)),
+    counterexample: counterexample!,
+    ...(others.length > 0 && { otherCounterexamples: others }),
   };
+}
+
+/**
+ * In the order of time. Many contradictions follow from a refused write that took effect, or from lost revisions, so
+ * any other is only given if it came before those.
+ */
+function counterexamplesOf(judged: Judged, rollback: Rollback | undefined): Counterexample[] {
+  const { history } = judged.problem;
+  const callsOf = ({ operations }: Counterexample): number[] => operations.map(({ callMs }) => callMs);
+  const roots = [findRefusedWrite(history), rollback && explainRollback(history, rollback)]
+    .filter((one) => one !== undefined)
+    .sort((a, b) => Math.min(...callsOf(a)) - Math.min(...callsOf(b)));
+  const other = explain(judged);
+  const lastMs = Math.max(...other.operations.map(({ returnMs, callMs }) => returnMs ?? callMs));
+  return lastMs < Math.min(...roots.flatMap(callsOf)) ? [other, ...roots] : roots;
 }

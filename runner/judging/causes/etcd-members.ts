@@ -36,7 +36,11 @@ function diverged({ diverged: all = [], firstFaultMs }: Finding, faults: readonl
   return { code: "members-diverged", divergences };
 }
 
-function wentBack({ counterexample, firstFaultMs }: Finding, faults: readonly FaultHistory[]): Cause | undefined {
+function wentBack(finding: Finding, faults: readonly FaultHistory[]): Cause | undefined {
+  const { firstFaultMs, otherCounterexamples = [] } = finding;
+  const counterexample = [finding.counterexample, ...otherCounterexamples].find(
+    (one) => one?.violation.code === "revision-lost",
+  );
   if (firstFaultMs === undefined || counterexample?.violation.code !== "revision-lost") return undefined;
   const { member, from, to } = counterexample.violation;
   const answered = counterexample.operations.filter(({ returnMs }) => returnMs !== null);

@@ -252,6 +252,16 @@ describe("the checks of an etcd history", () => {
         /put a = new\], failed \(required revision has been compacted\)” .* no effect, but “get a → new/,
       );
     });
+    it("doesn't hide a violation that came before it", () => {
+      const read: OperationRecord = { c: 2, t: [8, 9], op: "get", k: "a", kv: ["new", 5, 2, 3], r: 5 };
+      const codesWith = (c: number): unknown[] => {
+        const stale: OperationRecord = { c, t: [5.2, 5.4], op: "get", k: "b", kv: null, r: 3 };
+        const finding = findings([...written, stale, refused, read]).get("linearizability")!;
+        return [finding.counterexample!, ...finding.otherCounterexamples!].map(({ violation }) => violation?.code);
+      };
+      assert.deepEqual(codesWith(0), ["revision-lost", "refused-write"]);
+      assert.deepEqual(codesWith(1), ["revision-order", "refused-write"]);
+    });
     it("is the counterexample if only a watch saw that write", () => {
       const ahead: OperationRecord = { c: 2, t: [8, 9], op: "get", k: "b", kv: ["z", 4, 4, 1], r: 5 };
       const events = [opened("w0"), watched("w0", ofX, ofY, ofZ, ["put", "a", "new", 5, 2, 3])];
