@@ -8,7 +8,7 @@ import type { FaultPlan, FaultTraits, UndoRecord } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import type { MachineRef } from "../platform/index.ts";
 import type { AwsCapability } from "./families/aws.ts";
-import type { EtcdFaultCapability } from "./families/etcd.ts";
+import type { EtcdCapability, EtcdFaultRight } from "./families/etcd.ts";
 import type { EventsCapability } from "./families/events.ts";
 import type { KubernetesCapability } from "./families/kubernetes.ts";
 import type {
@@ -124,7 +124,7 @@ export interface Declarations<Settings> extends Involving<FaultSpec & Settings> 
   /** It hits the zones of its targets as a whole, so firedrill must not run in them, and plans it on the whole region. */
   readonly hitsZone?: true;
   readonly kubernetes?: KubernetesCapability;
-  readonly etcd?: EtcdFaultCapability<Settings>;
+  readonly etcd?: EtcdCapability<EtcdFaultRight, Settings>;
   readonly events?: EventsCapability<FaultSpec & Settings>;
 }
 

@@ -312,7 +312,7 @@ interface PlatformAccess<P> {
   readonly selects?: readonly string[];
   polls?(spec: ProbeSpec & P): Polled;
   readonly permissions?: Permissions;
-  readonly etcd?: EtcdCapability<EtcdProbeRight>;
+  readonly etcd?: EtcdCapability<EtcdProbeRight, ProbeSpec & P>;
   readonly events?: EventsCapability<ProbeSpec & P>;
   /** The sections that the environment must have, in addition to AWS if the probe needs IAM permissions. */
   readonly needs?: readonly Exclude<EnvironmentPart, "aws">[];

@@ -260,7 +260,7 @@ const timeoutMs = 3000;
 
 /**
  * The permissions that drills need and the etcd user lacks: members only hash (HashKV) or defragment their data for
- * root, and newer versions also let only root raise and clear alarms.
+ * root, and newer versions also let only root compact, and raise and clear alarms.
  *
  * @returns reasons to refuse, and warnings, without duplicates
  */
@@ -272,9 +272,10 @@ export async function lacksAtEtcd(
   const needing = (right: EtcdProbeRight): string[] => [
     ...new Set(
       drills.flatMap(({ probes }) =>
-        Object.entries(probes).flatMap(([name, spec]) =>
-          kinds.probes[spec.kind]?.etcd?.rights.includes(right) ? [name] : [],
-        ),
+        Object.entries(probes).flatMap(([name, spec]) => {
+          const { etcd } = kinds.probes[spec.kind] ?? {};
+          return etcd?.rights.includes(right) || etcd?.rightsFor?.(spec).includes(right) ? [name] : [];
+        }),
       ),
     ),
   ];
@@ -304,6 +305,15 @@ export async function lacksAtEtcd(
   ];
   const deniesKeys =
     isAsked(writing) && (await isDenied(world, async (member) => member.keys(`${etcd!.prefix}alarms/`, timeoutMs)));
+  const compacting = [
+    ...needing("compact").map((name) => `probe ${name}`),
+    ...faultsNeeding("compact").map((id) => `fault ${id}`),
+  ];
+  // etcd refuses to compact a future revision, so this changes nothing.
+  const deniesCompaction =
+    isAsked(compacting) &&
+    etcd?.allowCompaction === true &&
+    (await isDenied(world, (member) => member.compact(futureRevision, timeoutMs)));
   const login = etcd?.username === undefined ? "set etcd.username and etcd.password" : `grant it to ${etcd.username}`;
   const only = "only to users with the root role: set etcd.username to such a user";
   const why = `etcd gives the hash of its data (HashKV) ${only}`;
@@ -314,6 +324,7 @@ export async function lacksAtEtcd(
         : []),
       ...(deniesHash ? comparing.map((name) => `probe ${name}: ${why}, or leave the probe out`) : []),
       ...(deniesHash ? defragmenting.map((id) => `fault ${id}: etcd gives the right to defragment ${only}`) : []),
+      ...(deniesCompaction ? compacting.map((who) => `${who}: etcd gives the right to compact ${only}`) : []),
       ...(deniesAlarms
         ? raising.map((id) => `fault ${id}: etcd gives the right to raise and clear alarms ${only}`)
         : []),

@@ -67,7 +67,7 @@ const sampledTables = inFolder(
 );
 const tables = inFolder(
   "e2e",
-  "etcd-credentials etcd-endpoints etcd-link etcd-member-clients etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
+  "etcd-credentials etcd-endpoints etcd-known-bugs etcd-link etcd-member-clients etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
 );
 
 /** Unit tests that go through the whole catalogue, many generated cases, or long runs in simulated time. */

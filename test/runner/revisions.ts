@@ -99,6 +99,11 @@ export class Revisions {
     for (const watch of [...this.#watches]) this.#lose(watch);
   }
 
+  /** Drops all watches without telling them, as when a machine dies. */
+  hangWatches(): void {
+    this.#watches.clear();
+  }
+
   /** A member's view of the keys with this prefix. */
   below(prefix: string, way: Way): EtcdStore {
     const read = <T>(
@@ -189,7 +194,8 @@ export class Revisions {
       },
       pause() {},
       resume() {},
-      isConnected: (withinMs) => way.alone(withinMs, () => true).catch(() => false),
+      isConnected: (withinMs) =>
+        way.alone(withinMs, () => own.some((watch) => this.#watches.has(watch))).catch(() => false),
       close,
     };
   }

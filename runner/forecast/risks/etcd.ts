@@ -1,7 +1,6 @@
+import { defaultQuotaBytes } from "../../platform/index.ts";
 import { identify, type Finding, type Seen } from "../risk.ts";
 
-/** etcd's default database quota (--quota-backend-bytes). */
-const defaultQuotaBytes = 2 * 1024 ** 3;
 const nearQuota = 0.8;
 
 const inGiB = (bytes: number): string => `${(bytes / 1024 ** 3).toFixed(2)} GiB`;

@@ -121,7 +121,7 @@ const putsPerTxn = 125;
 
 const compaction: EtcdWork = {
   name: "a compaction",
-  rights: ["keys"],
+  rights: ["keys", "compact"],
   objection: ({ name, etcd }) =>
     etcd?.allowCompaction
       ? undefined

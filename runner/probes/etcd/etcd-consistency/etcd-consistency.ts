@@ -8,7 +8,16 @@ import {
   type HistoryRecord,
   type OperationRecord,
 } from "../../../consistency/index.ts";
-import { ExpectedError, hasCode, messageOf, seeded, seedFor, type Answer, type Mask } from "../../../core/index.ts";
+import {
+  ExpectedError,
+  hasCode,
+  messageOf,
+  seeded,
+  seedFor,
+  type Answer,
+  type Clock,
+  type Mask,
+} from "../../../core/index.ts";
 import type { JournalSink } from "../../../journal/index.ts";
 import { defineProbe, type ProbeContext } from "../../../kinds/index.ts";
 import { anyMember, type EtcdFleet, type World } from "../../../platform/index.ts";
@@ -50,7 +59,10 @@ export default defineProbe<Settings>({
   }),
   affectedBy: etcdMembers,
   needs: ["etcd"],
-  etcd: { rights: ["keys", "optional-hash"] },
+  etcd: {
+    rights: ["keys", "optional-hash"],
+    rightsFor: ({ workload }) => (workload === "kubernetes" ? ["compact"] : []),
+  },
   traits: { layer: "etcd", sendsRequests: true },
   etcdRate: ({ rate: perSecond }) => perSecond,
   sideEffect: ({ workload }) => (workload === "kubernetes" ? "compacts etcd" : undefined),
@@ -91,7 +103,7 @@ export default defineProbe<Settings>({
         rng: seeded(seedFor(0, run.id)),
         mix: spaceBytes === undefined ? undefined : (input) => new KubernetesMix(input, spaceBytes),
         async begin(head) {
-          const file = (writer = await HistoryWriter.create(openFile, head, world.mask));
+          const file = (writer = await HistoryWriter.create(openFile, head, world.mask, clock));
           return (record) => file.record(record);
         },
         onOperation: said.count,
@@ -164,22 +176,33 @@ function tally(): { count(record: OperationRecord): void; answer(): Answer } {
   };
 }
 
+/** Records are written in batches, because the watches produce hundreds a second. */
+const flushAfterMs = 100;
+
 class HistoryWriter {
   readonly #file: JournalSink;
   readonly #mask: Mask;
+  readonly #clock: Clock;
+  #cancelFlush: (() => void) | undefined;
   #queued: string[] = [];
   #writing: Promise<void> = Promise.resolve();
   #failure: string | undefined;
   #lines = 0;
   readonly #hash = createHash("sha256");
 
-  private constructor(file: JournalSink, mask: Mask) {
+  private constructor(file: JournalSink, mask: Mask, clock: Clock) {
+    this.#clock = clock;
     this.#file = file;
     this.#mask = mask;
   }
 
   /** Throws if the file already exists: a run has one history. */
-  static async create(openFile: ProbeContext["openFile"], head: HistoryHead, mask: Mask): Promise<HistoryWriter> {
+  static async create(
+    openFile: ProbeContext["openFile"],
+    head: HistoryHead,
+    mask: Mask,
+    clock: Clock,
+  ): Promise<HistoryWriter> {
     let file: JournalSink;
     try {
       file = await openFile(historyFileName);
@@ -188,7 +211,7 @@ class HistoryWriter {
         throw new ExpectedError(`${historyFileName} already exists; a drill can only have one etcd-consistency probe`);
       throw new ExpectedError(`${historyFileName} can't be created: ${messageOf(error)}`, undefined, { cause: error });
     }
-    const writer = new HistoryWriter(file, mask);
+    const writer = new HistoryWriter(file, mask, clock);
     writer.#add(head);
     return writer;
   }
@@ -200,6 +223,7 @@ class HistoryWriter {
 
   /** @returns the number of lines and their SHA-256; undefined if a write failed, with the reason in {@link failure} */
   async close(): Promise<{ readonly lines: number; readonly sha256: string } | undefined> {
+    this.#flush();
     await this.#writing;
     await this.#file.close();
     return this.#failure === undefined ? { lines: this.#lines, sha256: this.#hash.digest("hex") } : undefined;
@@ -212,6 +236,12 @@ class HistoryWriter {
   #add(record: HistoryHead | HistoryRecord): void {
     this.#lines += 1;
     this.#queued.push(recordLine(record));
+    this.#cancelFlush ??= this.#clock.schedule(this.#clock.now() + flushAfterMs, () => this.#flush());
+  }
+
+  #flush(): void {
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
     this.#writing = this.#writing.then(() => this.#drain());
   }
 
