@@ -22,7 +22,14 @@ import {
 } from "../../runner/planning/index.ts";
 import { storeWords } from "../../reports/words/store.ts";
 import { RunStore } from "../../runner/history/index.ts";
-import { namespacesInWords, StoreUnavailable, visibleNamespaces, type World } from "../../runner/platform/index.ts";
+import {
+  discoverEtcd,
+  namespacesInWords,
+  releaseWarnings,
+  StoreUnavailable,
+  visibleNamespaces,
+  type World,
+} from "../../runner/platform/index.ts";
 import { checkLockAccess } from "../../runner/recovery/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { boundsText, proposedBounds } from "../plan/bounds-text.ts";
@@ -68,6 +75,7 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     for (const line of missing) print(`missing   ${line}`);
     const conditional = await examineConditional(scenarios, kinds, world);
     for (const line of [...atEtcd.warnings, ...atBrokers.warnings, ...conditional.missing]) print(`warning   ${line}`);
+    for (const line of await checkEtcdRelease(world)) print(`warning   ${line}`);
     for (const line of await checkRunStore(world)) print(`warning   ${line}`);
     for (const { says, fix } of unverified) print(`warning   TLS is not verified: ${says}; ${fix}`);
     for (const line of [...unknown, ...conditional.unknown]) print(`unknown   ${line}`);
@@ -81,6 +89,17 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     process.stdout.write(await boundsOf(usual, { world, kinds, isGranted: missing.length === 0, file: chosen.file }));
     return absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
   });
+}
+
+/** An etcd that can't be asked gets no warning: that is no missing permission, and `plan` reports it. */
+async function checkEtcdRelease(world: World): Promise<string[]> {
+  const { etcd } = world.environment;
+  try {
+    return etcd ? releaseWarnings(await discoverEtcd(world), etcd.username !== undefined) : [];
+  } catch (error) {
+    if (error instanceof ExpectedError) return [];
+    throw error;
+  }
 }
 
 /** Only a warning: drills run without these rights. */

@@ -31,7 +31,7 @@ import {
   type InstancesFor,
   type Prepared,
 } from "../../runner/planning/index.ts";
-import { listingPodsOnce, type World } from "../../runner/platform/index.ts";
+import { listingPodsOnce, releaseWarnings, type World } from "../../runner/platform/index.ts";
 import { leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -140,6 +140,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const { planHash: hash, refusals } = prepared;
   const warnings = [
     ...(prepared.warnings ?? []),
+    ...releaseWarnings(prepared.inventory.etcd, environment.etcd?.username !== undefined),
     ...(lock.busy === undefined ? [] : [`it can't be run right now: ${obstacleInWords(lock.busy)}`]),
   ];
   const powers = powersFor(prepared.scenario, kinds, environment, prepared.plan);

@@ -67,7 +67,17 @@ export type {
 export * from "./scaling.ts";
 export { advice, adviseOn, adviseWith, type TypedPlatform } from "./advice.ts";
 export { commandLines, messageParts, outputOf, shellCommand, singleLine, type Word } from "./command-lines.ts";
-export { byName, count, listed, measuredTime, mostFrequent, truncated, uniqueName, type Bar } from "./counts.ts";
+export {
+  byName,
+  count,
+  listed,
+  listedInProse,
+  measuredTime,
+  mostFrequent,
+  truncated,
+  uniqueName,
+  type Bar,
+} from "./counts.ts";
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,

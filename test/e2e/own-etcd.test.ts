@@ -43,6 +43,16 @@ describe("an etcd of three plain processes", function () {
     );
   });
 
+  it("has the known bugs of its release named by doctor and plan, which still succeed", async () => {
+    for (const command of ["doctor", "plan"]) {
+      const { stdout } = await expect(0, command, "etcd-leader-paused");
+      assert.equal(
+        stdout.match(/^warning +etcd 3\.\d+\.\d+ has known bugs that can lose or corrupt data: /gm)?.length,
+        1,
+      );
+    }
+  });
+
   it("is planned and drilled without naming it again, and the report shows its leader back", async () => {
     const { stdout } = await expect(0, "plan", "etcd-leader-paused");
     assert.match(stdout, /quorum {9}kept: 2 of 3 voters would be left, and quorum needs 2/);

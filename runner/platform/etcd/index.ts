@@ -15,6 +15,7 @@ export type { Compare, EtcdSelf, Kv, Relation, Row, Step, StepAnswer, Target, Wa
 export { defaultQuotaBytes, revisionOf } from "./data.ts";
 export { askMembership, discoverEtcd, etcdRefusals, isEndpointOf, unlistedMember } from "./discovery.ts";
 export { EtcdFailure, noRoute } from "./failure.ts";
+export { releaseWarnings } from "./known-bugs.ts";
 export {
   alarmsOf,
   alarmTexts,
