@@ -4,7 +4,7 @@
  */
 import { messageOf, type Target } from "../../core/index.ts";
 import { askMembership, type EtcdMemberClient, type World } from "../../platform/index.ts";
-import type { Condition, ConditionContext, ConditionOutcome } from "./conditions.ts";
+import type { Condition, ConditionContext, ConditionOutcome } from "./contract.ts";
 
 const keptEntries = 5_000;
 /** A paused member still gets the up to 512 messages that wait in its sockets, and some have several entries. */
