@@ -69,6 +69,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
   for (const [during, name, evidence] of [
     ["etcd-defrag", "a defragmentation", /left the unfinished copy of its database behind/],
     ["etcd-compaction", "a compaction", /had begun the compaction, and died before it reported the end/],
+    ["etcd-transactions", "a burst of transactions", /died after \d+ transactions?, with more on their way/],
   ] as const)
     it(`kills a member during ${name}, and says what proves that`, async () => {
       const output = await run(0, `${kill}, during: ${during}, repeat: 3`);

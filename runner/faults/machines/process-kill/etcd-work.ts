@@ -1,9 +1,9 @@
 /** The work of an etcd member that a kill can be timed to, and the evidence that it was running when the member died. */
 import { quoted } from "../../../../scenarios/shell.ts";
-import { messageOf, type Clock } from "../../../core/index.ts";
+import { count, messageOf, type Clock } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import type { EtcdFaultRight } from "../../../kinds/index.ts";
-import { EtcdFailure, type EtcdMemberClient, type EtcdSelf, type Step } from "../../../platform/index.ts";
+import { EtcdFailure, type Compare, type EtcdMemberClient, type EtcdSelf, type Step } from "../../../platform/index.ts";
 
 interface WorkContext {
   readonly member: EtcdMemberClient;
@@ -131,16 +131,16 @@ const compaction: EtcdWork = {
   // old revisions to last for several round trips.
   async prepare({ member, clock, signal, prefix, maxRate, roundTripMs }) {
     const store = member.store(prefix);
-    const count = Math.min(batches.max, Math.max(batches.min, Math.ceil((4 * roundTripMs) / batch.pauseMs)));
+    const batchCount = Math.min(batches.max, Math.max(batches.min, Math.ceil((4 * roundTripMs) / batch.pauseMs)));
     const puts = Array.from({ length: putsPerTxn }, (_, key): Step => ["put", String(key), ""]);
     try {
-      for (let written = 0; written < count * batch.size; written += putsPerTxn)
+      for (let written = 0; written < batchCount * batch.size; written += putsPerTxn)
         await Promise.all([store.txn([], puts, [], requestTimeoutMs), clock.sleep(1_000 / maxRate, signal)]);
     } finally {
       await member.deletePrefix(prefix, requestTimeoutMs);
     }
     return {
-      windowMs: count * batch.pauseMs - roundTripMs,
+      windowMs: batchCount * batch.pauseMs - roundTripMs,
       async run(killed, onBegun) {
         let hasBegun = false;
         let isOver = false;
@@ -160,9 +160,7 @@ const compaction: EtcdWork = {
         });
         return () => {
           if (failure === undefined) return missed("had finished the compaction when it died");
-          // A request that timed out may have been finished since.
-          const isCutOff = failure instanceof EtcdFailure && ["lost", "refused"].includes(failure.kind);
-          return hasBegun && isCutOff
+          return hasBegun && isCutOff(failure)
             ? { wasRunning: true, says: "had begun the compaction, and died before it reported the end" }
             : missed("was not seen to be compacting when it died", failure);
         };
@@ -171,7 +169,56 @@ const compaction: EtcdWork = {
   },
 };
 
-export const etcdWork = { "etcd-defrag": defragmentation, "etcd-compaction": compaction } as const;
+/** Each transaction reads a large value many times before it writes, so that applying it takes milliseconds. */
+const burst = { writers: 4, comparisons: 100, valueBytes: 32 * 1024, warmUpMs: 300, windowMs: 200, maxMs: 5_000 };
+/** The keys of a burst expire by themselves, as the member that could delete them is dead by then. */
+const burstTtlSeconds = 30;
+
+const transactions: EtcdWork = {
+  name: "a burst of transactions",
+  rights: ["keys"],
+
+  async prepare({ member, clock, prefix, maxRate }) {
+    const store = member.store(prefix);
+    const lease = String(Math.round(clock.wall()));
+    await store.grant(lease, burstTtlSeconds, requestTimeoutMs);
+    await store.put("large", "x".repeat(burst.valueBytes), lease, requestTimeoutMs);
+    const comparisons = Array.from({ length: burst.comparisons }, (): Compare => ["large", "version", ">", 0]);
+    return {
+      windowMs: burst.windowMs,
+      async run(killed, onBegun) {
+        const startMs = clock.now();
+        let acknowledged = 0;
+        const keepWriting = async (key: string): Promise<void> => {
+          while (!killed.aborted && clock.now() < startMs + burst.maxMs) {
+            const paced = clock.sleep((1_000 * burst.writers) / maxRate);
+            await Promise.all([store.txn(comparisons, [["put", key, "", lease]], [], requestTimeoutMs), paced]);
+            acknowledged += 1;
+            if (clock.now() >= startMs + burst.warmUpMs) onBegun();
+          }
+        };
+        const failures = await Promise.all(
+          Array.from({ length: burst.writers }, (_, writer) => failureOf(() => keepWriting(String(writer)))),
+        );
+        return () =>
+          acknowledged > 0 && failures.some(isCutOff)
+            ? { wasRunning: true, says: `died after ${count(acknowledged, "transaction")}, with more on their way` }
+            : missed("was not seen to be applying transactions when it died", failures.find(Boolean));
+      },
+    };
+  },
+};
+
+export const etcdWork = {
+  "etcd-defrag": defragmentation,
+  "etcd-compaction": compaction,
+  "etcd-transactions": transactions,
+} as const;
+
+/** Whether a request failed because its member died. One that timed out may have been finished since. */
+function isCutOff(failure: unknown): boolean {
+  return failure instanceof EtcdFailure && ["lost", "refused"].includes(failure.kind);
+}
 
 /** What the work throws, or undefined. */
 function failureOf(work: () => Promise<unknown>): Promise<unknown> {

@@ -47,7 +47,7 @@ export default defineFault({
       .optional()
       .describe("What restarts them, if the plan cannot find out, such as `a loop in our image`"),
     during: z
-      .enum(["etcd-defrag", "etcd-compaction"])
+      .enum(["etcd-defrag", "etcd-compaction", "etcd-transactions"])
       .optional()
       .describe(
         "Starts this work on the etcd member, and kills it at a moment of the work that is drawn from the seed. With authentication, `etcd-defrag` needs the role `root`. `etcd-compaction` needs `etcd.allowCompaction`",
