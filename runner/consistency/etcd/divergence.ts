@@ -17,7 +17,10 @@ export function findDivergences(history: EtcdHistory, rollbacks: readonly Rollba
 class Tracker {
   readonly found: Divergence[] = [];
   readonly #rollbacks: readonly Pick<Claim, "member" | "atMs">[];
-  readonly #agreedMs = new Map<string, number>();
+  /** By member, for each kind of comparison. Data can differ at equal revisions, so writes don't vouch for hashes. */
+  readonly #agreedMs = { hash: new Map<string, number>(), write: new Map<string, number>() };
+  /** The kind of the comparison at hand. */
+  #of: Comparison["of"] = "hash";
   /** By member: the divergence that it is named in, for as long as that lasts. */
   readonly #current = new Map<string, Mutable<Divergence>>();
 
@@ -26,6 +29,7 @@ class Tracker {
   }
 
   compare(comparison: Comparison): void {
+    this.#of = comparison.of;
     if (comparison.of === "hash") this.#endDivergences(comparison);
     const voters = comparison.claims.filter(({ member }) => this.#current.get(member)?.members.length !== 1);
     if (voters.length === 0) return;
@@ -34,7 +38,11 @@ class Tracker {
     const wrong = comparison.claims.filter(({ answer }) => answer !== right);
     for (const claim of wrong) this.#blame(claim);
     const agreeing = membersOf(voters).filter((member) => !this.#current.has(member));
-    if (agreeing.length > 1) for (const member of agreeing) this.#agreedMs.set(member, comparison.sinceMs);
+    if (agreeing.length < 2) return;
+    for (const member of agreeing) {
+      this.#agreedMs.write.set(member, comparison.sinceMs);
+      this.#agreedMs[comparison.of].set(member, comparison.sinceMs);
+    }
   }
 
   /** Undefined if the evidence doesn't decide. */
@@ -52,7 +60,7 @@ class Tracker {
   /** Whether it gave two answers, or its revision went down between its last agreement and its answer. */
   #contradictsItself(member: string, claims: readonly Claim[]): boolean {
     const own = claims.filter((one) => one.member === member);
-    const agreedMs = this.#agreedMs.get(member) ?? -Infinity;
+    const agreedMs = this.#agreedMs[this.#of].get(member) ?? -Infinity;
     const untilMs = this.#current.get(member)?.differedMs ?? own[0]!.atMs;
     const wentBack = this.#rollbacks.some(
       (one) => one.member === member && agreedMs <= one.atMs && one.atMs <= untilMs,
@@ -64,7 +72,7 @@ class Tracker {
     const known = this.#current.get(member);
     if (!known) return this.#begin([member], revision, atMs);
     for (const other of known.members) if (other !== member) this.#current.delete(other);
-    if (known.members.length > 1) Object.assign(known, { members: [member], ...this.#lastAgreement([member]) });
+    known.members = [member];
     known.differedMs = Math.min(known.differedMs, atMs);
   }
 
@@ -83,7 +91,7 @@ class Tracker {
   }
 
   #lastAgreement(members: readonly string[]): Pick<Divergence, "agreedMs"> {
-    const agreedMs = Math.min(...members.map((member) => this.#agreedMs.get(member) ?? -Infinity));
+    const agreedMs = Math.min(...members.map((member) => this.#agreedMs[this.#of].get(member) ?? -Infinity));
     return agreedMs === -Infinity ? {} : { agreedMs };
   }
 

@@ -98,6 +98,11 @@ describe("the cause of an inconsistent etcd", () => {
     );
   });
 
+  it("goes by the last equal hash if only the hashes differ", () => {
+    const agreed = [put(1, 0, "v", 2), event(1.1, "b", "v", 2), event(1.1, "c", "v", 2)];
+    assert.equal(judged([...first, ...agreed]).cause, ofB);
+  });
+
   it("waits for the third member's answer before it takes sides", () => {
     const differed = [put(1, 0, "v", 2), event(1.5, "b", "v", 7)];
     assert.equal(
