@@ -4,7 +4,7 @@ import { suggest } from "./nearest.ts";
 import { isMapping, pathText, type Path, type Report } from "./yaml-tree.ts";
 import { checkOnceProbes } from "./once.ts";
 import { isWall } from "./values.ts";
-import { kindNamed, type Vocabulary } from "./schema.ts";
+import { kindNamed, repeatOf, type Vocabulary } from "./schema.ts";
 import { formDefinitions, sloForms } from "./slo-forms.ts";
 
 /** Works on the unvalidated drill, so that all problems are reported at once; wrong shapes are left to the schema. */
@@ -67,7 +67,7 @@ export function checkReferences(drill: Record<string, unknown>, report: Report, 
   mustDiffer(slos, "slos", "name", report);
   checkResponses(responses, faults, report);
   checkOrder(faults, report);
-  checkRepeats({ faults, responses, slos }, report);
+  checkRepeats({ faults, responses, slos }, report, vocabulary);
   checkOnceProbes(drill, report);
   checkObserving(drill, slos, report);
   checkTimes(drill, slos, report);
@@ -161,8 +161,11 @@ const notWithRepeat = {
 function checkRepeats(
   { faults, responses, slos }: Readonly<Record<"faults" | "responses" | "slos", readonly Entry[]>>,
   report: Report,
+  vocabulary: Vocabulary,
 ): void {
-  const repeating = faults.filter(([, fault]) => fault.repeat !== undefined);
+  const repeating = faults.filter(
+    ([, fault]) => repeatOf(fault, kindNamed(vocabulary.faults, fault.kind)) !== undefined,
+  );
   const refuse = (path: Path, why: string): void => report(path, "key", `${pathText(path)} ${why}`);
   for (const [index, fault] of repeating) {
     for (const [key, remedy] of Object.entries(notWithRepeat))

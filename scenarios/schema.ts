@@ -335,6 +335,11 @@ export function probeSchema(kind: Kind): z.ZodObject {
   );
 }
 
+/** How a fault repeats; undefined if it doesn't, or if `repeat` is a setting of its plugin. */
+export function repeatOf<T>({ repeat }: { readonly repeat?: T }, kind: Kind | undefined): T | undefined {
+  return kind && "repeat" in kind.schema.shape ? undefined : repeat;
+}
+
 export function kindNamed(kinds: Readonly<Record<string, Kind>>, name: unknown): Kind | undefined {
   return typeof name === "string" && Object.hasOwn(kinds, name) ? kinds[name] : undefined;
 }

@@ -42,7 +42,7 @@ export function startsWithEffect({ undo, effectWithinMs, hitsZone, unobservable 
 export function slotsOf(drill: Drill, plan: Planned): Slot[] {
   return drill.faults.flatMap((spec) => {
     const fault = plan.faults.find(({ id }) => id === spec.id);
-    if (!fault || hasSteps(spec)) return [];
+    if (!fault || spec.rolling || fault.repeat) return [];
     const start = startOf(spec, drill);
     const lastsMs = isKill(fault) ? Infinity : (spec.for ?? Math.max(spec.minDuration ?? 0, drill.recovery.timeout));
     return [{ spec, fault, ...start, endMs: start.startMs + lastsMs }];

@@ -1,5 +1,13 @@
 import { actsOf, isResponse, type FaultSpec } from "../../scenarios/schema.ts";
-import { isRepeat, messageOf, Refused, type FaultStep, type PlannedFault, type Target } from "../core/index.ts";
+import {
+  entryOf,
+  isRepeat,
+  messageOf,
+  Refused,
+  type FaultStep,
+  type PlannedFault,
+  type Target,
+} from "../core/index.ts";
 import { maxFaultDurationMs } from "../environment/index.ts";
 import { claimsOf, lastingDamage } from "../planning/index.ts";
 import { markedIn } from "../undoing/index.ts";
@@ -57,6 +65,7 @@ export class Injector {
   readonly #undoing = new Set<Promise<unknown>>();
   /** Their time is over, but they protect the machines of a fault that is still in force. */
   readonly #overdue = new Set<Injection>();
+  readonly #repeating: readonly FaultSpec[];
   /** The repeats from which the platform has recovered. */
   readonly #recovered = new Set<Injection>();
   readonly #toInject: Set<FaultSpec>;
@@ -67,6 +76,7 @@ export class Injector {
   constructor(input: InjectorInput) {
     this.#input = input;
     this.#toInject = new Set(input.scenario.faults);
+    this.#repeating = input.scenario.faults.filter((spec) => entryOf(spec, input.plan.faults)?.repeat);
     this.#overlaps = new Overlaps(input, this.#injections);
   }
 
@@ -99,7 +109,7 @@ export class Injector {
       await (spec.rolling ? this.#injectOneByOne(spec, signal) : this.#inject(spec, signal));
       this.#toInject.delete(spec);
     };
-    const once = actsOf(scenario).filter(({ repeat }) => repeat === undefined);
+    const once = actsOf(scenario).filter((spec) => !this.#repeating.includes(spec));
     const all = once.map(async (spec) => {
       await injectOnce(spec);
       const injection = this.#injections.find((one) => one.spec.id === spec.id);
@@ -239,7 +249,7 @@ export class Injector {
         this.#requireUnmarked(spec.id, claimsOf(fault, this.#input.kinds));
         await preflightFault(fault, this.#input, signal);
       }
-      if (isRepeat(fault, this.#input.scenario)) await this.#input.announceRepeat?.(fault, signal);
+      if (isRepeat(fault, this.#input.plan)) await this.#input.announceRepeat?.(fault, signal);
       signal.throwIfAborted();
       if (renewal && (this.#stalls?.since(renewal.askedMs) || lookedMs - renewal.answeredMs > maxRenewalAgeMs))
         return false;
@@ -266,11 +276,10 @@ export class Injector {
   }
 
   async #injectRepeats(signal: AbortSignal): Promise<void> {
-    const { scenario } = this.#input;
-    const specs = scenario.faults.filter(({ repeat }) => repeat !== undefined);
+    const specs = this.#repeating;
     const recover = async (): Promise<void> => {
       await this.#input.whole(signal);
-      for (const one of this.#injections) if (isRepeat(one.plan, scenario)) this.#recovered.add(one);
+      for (const one of this.#injections) if (isRepeat(one.plan, this.#input.plan)) this.#recovered.add(one);
     };
     await this.#injectSteps(stepsOfRepeats(specs, this.#input, recover, signal), signal);
     for (const spec of specs) this.#toInject.delete(spec);
@@ -281,7 +290,7 @@ export class Injector {
     for await (const { spec, step } of steps) {
       await this.#inject(spec, signal, step);
       const injection = this.#injections.find((one) => one.plan.step === step)!;
-      if (isRepeat(injection.plan, this.#input.scenario)) await this.#undoWhenDue(spec, injection, signal);
+      if (isRepeat(injection.plan, this.#input.plan)) await this.#undoWhenDue(spec, injection, signal);
       while (injection.isOpen && this.#overdue.has(injection)) await this.#input.clock.sleep(lookEveryMs, signal);
       if (!injection.plan.undo) continue;
       // An undo that only cleans up is not due at any time, but the target isn't checked before it.

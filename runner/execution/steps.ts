@@ -23,11 +23,12 @@ type Recover = () => Promise<void>;
 
 /** One step for each target of a rolling fault, with a recovery between every two. */
 export async function* stepsOfRolling(spec: FaultSpec, fault: PlannedFault, recover: Recover): AsyncGenerator<Step> {
+  const { rolling: _rolling, ...once } = spec;
   for (const [index, { id, name, namespace }] of rollingSteps(fault).entries()) {
     if (index > 0) await recover();
     // A command takes machines, unless it is given a namespace.
     const select = { names: [id], ...(fault.maySurvive && namespace !== undefined && { namespace }) };
-    yield stepOf({ ...spec, select }, { fault: spec.id, label: name });
+    yield stepOf({ ...once, select }, { fault: spec.id, label: name });
   }
 }
 
@@ -45,7 +46,7 @@ export async function* stepsOfRepeats(
 ): AsyncGenerator<Step> {
   const rng = seeded(seedFor(seed, "the order of repeats"));
   const startMs = clock.now();
-  const all = specs.map((spec) => {
+  const all = specs.map(({ repeat: _repeat, ...spec }) => {
     const { maxTimes, forMs = Infinity } = plan.faults.find(({ id }) => id === spec.id)!.repeat!;
     const fromMs = startMs + (spec.at ?? 0);
     return { spec, maxTimes, fromMs, untilMs: fromMs + forMs, times: 0 };
@@ -67,6 +68,6 @@ export async function* stepsOfRepeats(
   }
 }
 
-function stepOf({ rolling: _rolling, repeat: _repeat, ...once }: FaultSpec, step: FaultStep): Step {
+function stepOf(once: FaultSpec, step: FaultStep): Step {
   return { spec: { ...once, id: formatStepId(step) }, step };
 }

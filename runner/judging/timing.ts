@@ -4,6 +4,7 @@ import {
   entryOf,
   faultTraits,
   isKill,
+  isRepeat,
   overlapsOf,
   rollingSteps,
   shortfallOf,
@@ -89,7 +90,7 @@ function timedFaults(history: History): Timed[] {
   return faults
     .flatMap((ran) => {
       const { id, kind, intentMs, injectedMs } = ran;
-      const slot = ran.isRepeat ? slotOfRepeat(ran, history) : slots.find(({ spec }) => spec.id === id);
+      const slot = isRepeat(ran, plan) ? slotOfRepeat(ran, history) : slots.find(({ spec }) => spec.id === id);
       if (!slot || injectedMs === null) return [];
       const seen = startsWithEffect(slot.fault) ? effectOf(ran)?.at : undefined;
       const isChore = faultTraits(kind, started).isChore === true;

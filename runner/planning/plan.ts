@@ -1,5 +1,5 @@
 import { formatDuration } from "../../scenarios/duration.ts";
-import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import { repeatOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import type { Select, ZoneChoice } from "../../scenarios/select.ts";
 import {
   count,
@@ -106,7 +106,8 @@ async function planAll(input: PlanInput): Promise<Plan> {
         relation: () => (relation ??= relationOf(probesIn(subjectsOf(scenario, kinds), zones), kinds, input)),
         earlier: { inventory, planned: targetsBefore(spec, scenario, faults) },
       });
-    const free = spec.overlaps ? inventory : spec.repeat ? leftToRepeats : left;
+    const repeats = repeatOf(spec, kinds.faults[spec.kind]) !== undefined;
+    const free = spec.overlaps ? inventory : repeats ? leftToRepeats : left;
     const fault = await planOn(free).catch(async (error: unknown) => {
       if (spec.optional && error instanceof NothingSelected)
         return { id: spec.id, why: reasonAbout({ kind: "fault", id: spec.id }, error) };
@@ -122,10 +123,17 @@ async function planAll(input: PlanInput): Promise<Plan> {
       continue;
     }
     const planOnce = (wider: FaultSpec) => planOn(free, wider);
-    const kind = kinds.faults[spec.kind]!;
-    faults.push(await withRepeats(fault, { spec, kind, scenario, environment: world.environment, planOnce }));
+    faults.push(
+      await withRepeats(fault, {
+        spec,
+        kind: kinds.faults[spec.kind]!,
+        scenario,
+        environment: world.environment,
+        planOnce,
+      }),
+    );
     left = without(left, fault.targets);
-    if (!spec.repeat) leftToRepeats = without(leftToRepeats, fault.targets);
+    if (!repeats) leftToRepeats = without(leftToRepeats, fault.targets);
   }
   // With only its databases failed over, a zone drill would hold without having taken any capacity away.
   const missesZone =
@@ -290,8 +298,9 @@ export async function planFault({
   if (!kind) throw ExpectedError.ofFault(spec.id, `there is no kind ${spec.kind}`);
   const roles = await resolveRoles(spec, kind, { world, clock, signal, inventory: left }, earlier);
   const { inventory } = roles;
+  const repeat = repeatOf(spec, kind);
   // The plan of a fault that repeats has the draw of its first repeat.
-  const drawnFor = spec.repeat ? formatStepId(repeatStep(spec.id, 1)) : spec.id;
+  const drawnFor = repeat ? formatStepId(repeatStep(spec.id, 1)) : spec.id;
   const drawBy = spec.overlaps ? describeSelect(spec.select) : `fault ${drawnFor}`;
   const zoned = { ...roles.spec, ...withZones(roles.spec, zones) };
   const planOn = (some: Inventory, names?: readonly string[]): Promise<FaultPlan> =>
@@ -336,7 +345,7 @@ export async function planFault({
     ...withCondition(roles.annotate(plan), spec, kind, inventory),
     id: spec.id,
     kind: spec.kind,
-    when: whenOf(spec),
+    when: whenOf(spec, repeat),
     ...(better && { among }),
     ...(spec.overlaps && leaders && { among: leaders }),
     ...(sparesZone && { sparesZone }),
@@ -400,8 +409,7 @@ export function withZones(
   };
 }
 
-function whenOf(spec: FaultSpec): string {
-  const { repeat } = spec;
+function whenOf(spec: FaultSpec, repeat: FaultSpec["repeat"]): string {
   const at = `${formatDuration(spec.at ?? 0)}${spec.rolling ? ", one by one" : ""}`;
   if (typeof repeat === "number") return `${at}, ${count(repeat, "time")}`;
   if (repeat) return `${at}, repeatedly for ${formatDuration(repeat.for)}`;

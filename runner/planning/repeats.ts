@@ -1,5 +1,5 @@
 /** What a plan says about faults that repeat: how often, among which targets, and how they count towards limits. */
-import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
+import { repeatOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
 import { ExpectedError, isKill, type FaultPlan, type PlannedFault, type Target } from "../core/index.ts";
 import { lookupOf, type Environment } from "../environment/index.ts";
@@ -23,7 +23,8 @@ interface RepeatInput {
  * of any other fault is returned as it is.
  */
 export async function withRepeats(first: PlannedFault, input: RepeatInput): Promise<PlannedFault> {
-  const { repeat, ...once } = input.spec;
+  const { repeat: _repeat, ...once } = input.spec;
+  const repeat = repeatOf(input.spec, input.kind);
   if (repeat === undefined) return first;
   const plans = [first];
   for (const select of widerSelections(once.select, input))

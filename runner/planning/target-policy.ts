@@ -356,9 +356,9 @@ export function notToChoose(
   const [kind, ...others] = new Set(targets.map((target) => target.kind));
   if (typeof select?.pick !== "number" || others.length > 0 || !targets.some(isKept)) return [];
   if (kind === "pod") return (inventory.kubernetes?.pods ?? []).map(podTarget).filter(isKept);
-  if (kind === "instance")
+  if (kind === "instance" || kind === "process")
     return machinesIn(inventory)
-      .instances.map((instance) => targetOf(instance, inventory))
+      .instances.map((instance) => ({ ...targetOf(instance, inventory), kind }))
       .filter(isKept);
   return [];
 }

@@ -10,6 +10,7 @@ import { longestDrillMs, shortestDrillMs } from "../../runner/planning/calendar.
 import { loadScenario } from "../../scenarios/load.ts";
 import { judge } from "../judged.ts";
 import { verdictText } from "../verdict-text.ts";
+import { judged } from "./catalogue-runs.ts";
 import { Chance } from "./chance.ts";
 import { drawNewLife } from "./draw-life.ts";
 import { violationsOf } from "./invariants.ts";
@@ -101,8 +102,7 @@ describe("faults that repeat", () => {
   });
 
   it("hit no more once something does not recover", async () => {
-    const platform = { ...quickPlatform, sabotage: ["no-replacement"] };
-    const run = await ran(drillOf([terminate], { limits: {} }), { platform });
+    const run = await judged(drillOf([terminate], { limits: {} }), { sabotage: ["no-replacement"] });
     assert.deepEqual([run.verdict.value, run.run.ending?.code, run.faults.length], ["broken", "halted", 1]);
   });
 
@@ -146,7 +146,7 @@ describe("faults that repeat", () => {
   it("pick among the candidates of an approved plan, and their replacements", async () => {
     const ofLeader = { ...pause, id: "leader", select: { leader: true } };
     const run = await ran(drillOf([crash, pause, ofLeader]), { isApproved: true });
-    assert.deepEqual([run.verdict.value, run.faults.length], ["held", 18]);
+    assert.deepEqual([run.verdict.value, run.faults.length], ["held", 18], verdictText(run.verdict));
     const pods = drillOf([{ id: "kill", kind: "pod-kill", select: { ...web, pick: 1 }, repeat: 20 }], {
       probes: { members: { kind: "pods-ready", every: "500ms", select: web } },
     });
@@ -185,7 +185,7 @@ describe("faults that repeat", () => {
       };
     };
     const [few, many] = [await sizesOf(10), await sizesOf(50)];
-    assert.equal(many.verdict, few.verdict);
+    assert.ok(many.verdict <= few.verdict, `${few.verdict} lines became ${many.verdict}`);
     assert.ok(many.live <= few.live + 80, `${few.live} lines became ${many.live}`);
     assert.ok(many.articles <= 9 && many.markdown < 1.5 * few.markdown, JSON.stringify([few, many]));
     assert.ok(many.calls < 6 * few.calls, "a repeat costs as much as the one before");

@@ -16,7 +16,7 @@ import type { Inspection, Settings } from "./session.ts";
 /** Keys that the engine reads from any probe. */
 const reservedKeys = [...Object.keys(probeBase.shape), "observers", "from", "via", "proxy"];
 /** Existing fault plugins may have settings of these names, which then replace the common keys. */
-const overridableKeys = ["until"];
+const overridableKeys = ["until", "repeat"];
 
 /**
  * Adds the kinds of an environment's `plugins`.
