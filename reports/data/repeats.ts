@@ -1,6 +1,6 @@
 // A fault may repeat hundreds of times, so reports for people let a few repeats stand for all.
 import { idInDrill, isRepeat, parseFaultId } from "../../runner/core/fault-step.ts";
-import type { FaultFacts, RunFacts } from "../../runner/judging/index.ts";
+import type { JudgedRun, RunFacts } from "../../runner/judging/index.ts";
 
 type Drill = Pick<RunFacts, "scenario">;
 
@@ -28,23 +28,28 @@ export function slowestOfRepeats<T extends { readonly fault: string }>(
   );
 }
 
-type Run = Drill & Pick<RunFacts, "faults" | "waterfall">;
+/** What a run has of its faults both before and after it is put into words. */
+interface Recoveries {
+  readonly faults: readonly (RunFacts | JudgedRun)["faults"][number][];
+  readonly waterfall: readonly Pick<RunFacts["waterfall"][number], "fault" | "whole">[];
+}
 
 /**
  * The run with only the telling repeats of each fault: the first, the one with the slowest recovery, and the first and
  * the last that went wrong.
  */
-export function withKeyRepeats<R extends Run>(run: R): R {
+export function withKeyRepeats<R extends RunFacts | JudgedRun>(run: R): R {
+  const all: Recoveries = run;
   const kept = new Set([
-    ...slowestOfRepeats(run.waterfall, run, ({ whole }) => whole?.max ?? Infinity).map(({ fault }) => fault),
-    ...byRepeatedFault(run.faults, run, ({ id }) => id).flatMap((steps) =>
+    ...slowestOfRepeats(all.waterfall, run, ({ whole }) => whole?.max ?? Infinity).map(({ fault }) => fault),
+    ...byRepeatedFault(all.faults, run, ({ id }) => id).flatMap((steps) =>
       [steps[0], steps.find(wentWrong), steps.findLast(wentWrong)].flatMap((step) => step?.id ?? []),
     ),
   ]);
-  const faults = run.faults.filter(({ id }) => kept.has(id));
-  return { ...run, faults, waterfall: run.waterfall.filter(({ fault }) => kept.has(fault)) };
+  const faults = all.faults.filter(({ id }) => kept.has(id));
+  return { ...run, faults, waterfall: all.waterfall.filter(({ fault }) => kept.has(fault)) };
 }
 
-function wentWrong({ injectedMs, open, effect }: FaultFacts): boolean {
+function wentWrong({ injectedMs, open, effect }: Recoveries["faults"][number]): boolean {
   return injectedMs === null || open || effect?.over !== undefined || (effect?.value ?? "seen") !== "seen";
 }

@@ -1,6 +1,14 @@
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import type { EffectFacts, FaultFacts, JudgedFault, Noticed, RunFacts, Spared } from "../../runner/judging/index.ts";
+import type {
+  EffectFacts,
+  FaultFacts,
+  JudgedFault,
+  JudgedRun,
+  Noticed,
+  RunFacts,
+  Spared,
+} from "../../runner/judging/index.ts";
 import { actsOf } from "../data/faults.ts";
 import { withKeyRepeats } from "../data/repeats.ts";
 import { aside, because, clauses, targetsByZone, was } from "./sentences.ts";
@@ -69,7 +77,7 @@ export function targetsInWords({ targets, surge }: Pick<FaultFacts, "targets" | 
 }
 
 /** The note under a list that has only the telling repeats; empty if it has all. */
-export function omittedRepeats(run: Pick<RunFacts, "scenario" | "faults" | "waterfall">): string[] {
+export function omittedRepeats(run: JudgedRun): string[] {
   const omitted = run.faults.length - withKeyRepeats(run).faults.length;
   const shown = "Of a fault's repeats, the first and the slowest are shown, and the first and last that went wrong";
   return omitted === 0 ? [] : [`${shown}. report.json has the other ${count(omitted, "repeat")}.`];
