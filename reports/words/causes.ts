@@ -1,8 +1,8 @@
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { Cause } from "../../runner/judging/index.ts";
-import { blameInWords, divergencesInWords, faultBefore } from "./findings.ts";
-import { clauses } from "./sentences.ts";
+import { blameInWords, divergenceLines, faultBefore } from "./findings.ts";
+import { clauses, firstClauses } from "./sentences.ts";
 
 /** The cause of a verdict, as a clause; the platform's own words are quoted. */
 export function causeInWords(cause: Cause): string {
@@ -20,7 +20,7 @@ function mainCause(cause: Cause): string {
     case "member-diverged":
       return `the hash of member ${cause.member} differs from the majority's at revision ${cause.revision}`;
     case "members-diverged":
-      return divergencesInWords(cause.divergences, 0);
+      return firstClauses(divergenceLines(cause.divergences));
     case "member-went-back":
       return `member ${cause.member} went back from revision ${cause.from} to ${cause.to}${faultBefore(cause.after, [cause.member])}`;
     case "etcd-alarm":

@@ -9,7 +9,7 @@ import type {
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
 import type { JudgedCounterexample, JudgedFinding, JudgedRun } from "../../runner/judging/index.ts";
-import { aside, because, clauses, was } from "./sentences.ts";
+import { aside, because, clauses, firstClauses, was } from "./sentences.ts";
 import type { Table } from "../tables/table.ts";
 
 /** Adds the words to a consistency finding. */
@@ -18,7 +18,7 @@ export function findingInWords({ counterexample, otherCounterexamples, ...findin
     ...finding,
     says: clauses(
       basisInWords(finding.basis),
-      finding.diverged && divergencesInWords(finding.diverged, finding.firstFaultMs),
+      finding.diverged && firstClauses(divergenceLines(finding.diverged, finding.firstFaultMs)),
     ),
     ...(counterexample && { counterexample: counterexampleInWords(counterexample) }),
     ...(otherCounterexamples && { otherCounterexamples: otherCounterexamples.map(counterexampleInWords) }),
@@ -46,28 +46,22 @@ interface PrecedingFault {
   readonly hit: readonly string[];
 }
 
-const mostDivergences = 3;
+type Divergences = readonly (Divergence & { readonly after?: PrecedingFault | undefined })[];
 
 /**
  * Such as `member b diverged between 12.1 s and 14.3 s, after fault crash hit it`.
  *
  * @param firstFaultMs the times are given from then on, like all times of a run; without it, as in the history
  */
-export function divergencesInWords(
-  all: readonly (Divergence & { readonly after?: PrecedingFault | undefined })[],
-  firstFaultMs = 0,
-): string {
+export function divergenceLines(all: Divergences, firstFaultMs = 0): string[] {
   const at = (ms: number): string => `${((ms - firstFaultMs) / 1000).toFixed(2)} s`;
-  return clauses(
-    ...all.slice(0, mostDivergences).map(({ members, agreedMs, differedMs, after }) => {
-      const who =
-        members.length === 1 ? `member ${members[0]} diverged` : `members ${listedInProse(members)} began to differ`;
-      const when = agreedMs === undefined ? `by ${at(differedMs)}` : `between ${at(agreedMs)} and ${at(differedMs)}`;
-      const doubt = members.length > 1 ? " (the evidence doesn't say which is wrong)" : "";
-      return `${who} ${when}${after ? faultBefore(after, members) : ""}${doubt}`;
-    }),
-    all.length > mostDivergences && `report.json has ${count(all.length - mostDivergences, "more divergence")}`,
-  );
+  return all.map(({ members, agreedMs, differedMs, after }) => {
+    const who =
+      members.length === 1 ? `member ${members[0]} diverged` : `members ${listedInProse(members)} began to differ`;
+    const when = agreedMs === undefined ? `by ${at(differedMs)}` : `between ${at(agreedMs)} and ${at(differedMs)}`;
+    const doubt = members.length > 1 ? " (the evidence doesn't say which is wrong)" : "";
+    return `${who} ${when}${after ? faultBefore(after, members) : ""}${doubt}`;
+  });
 }
 
 export function faultBefore({ fault, hit }: PrecedingFault, members: readonly string[]): string {

@@ -13,6 +13,7 @@ export const leftOut: readonly string[] = [
   ...Object.entries(shardsLeftOut).map(([name, reason]) => `the shard ${name}: ${reason}`),
   ...Object.values(shards).flatMap(({ untested = [] }) => untested),
   "dependencies by NetworkPolicy: FIREDRILL_NETWORK_POLICIES names no enforcer",
+  "etcd-robustness on other releases: needs FIREDRILL_ETCD_RELEASES",
   "real AWS: moto and the lab emulate it",
   "real Istio: its shards use a stand-in",
   "npm run soak, and a build of the image: they are steps of a release",

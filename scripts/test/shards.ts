@@ -109,7 +109,8 @@ const withNightlyTests = [...quickUnit, ...quickEndToEnd, ...slowEndToEnd, ...re
 /** `faults` and `safety` run these whole. */
 const inCi = testFiles("*/fault-effects", "in-lab/{runs,stop}", "in-cluster/killed-run");
 
-const labRuns = inFolder("in-lab", "approval bad-weather disk-full during etcd-* init");
+const labRuns = inFolder("in-lab", "approval bad-weather disk-full during etcd-auth etcd-lies init");
+const labEtcdBugs = inFolder("in-lab", "etcd-robustness");
 const labRecovery = inFolder("in-lab", "killed-* sweep watchdog machine-ways");
 const labCampaigns = inFolder("in-lab", "gameday gate margin schedule");
 const clusterFaults = inFolder("in-cluster", "kubernetes-* killed-midway");
@@ -285,11 +286,12 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
   ...needing(programsFor.lab, {
     "lab-runs": oneStep("approvals, failing APIs and etcd's consistency, in the lab", labRuns),
+    "lab-etcd-bugs": oneStep("the known bugs of etcd's releases, in the lab", labEtcdBugs),
     "lab-recovery": oneStep("killed runs and sweeps, in the lab", labRecovery),
     "lab-campaigns": oneStep("gates, game days, schedules and margins, in the lab", labCampaigns),
     "lab-commands": oneStep(
       "the other tests in the lab without Kubernetes",
-      restOf("in-lab", inCi, labRuns, labRecovery, labCampaigns),
+      restOf("in-lab", inCi, labRuns, labEtcdBugs, labRecovery, labCampaigns),
     ),
   }),
   ...needing(programsFor.cluster, {

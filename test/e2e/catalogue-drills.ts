@@ -18,6 +18,9 @@ export async function catalogueDrill(name: string): Promise<Scenario> {
   return loadScenario((await findDrill(name)).text, { file: name, vocabulary });
 }
 
+/** It does not hold on Debian's etcd, and needs the real program. `test/in-lab/etcd-robustness.test.ts` runs it. */
+export const findsRealBugs = "etcd-robustness";
+
 /** `none` gives the drills that no lab can run. */
 export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
   const all = await Promise.all((await catalogue()).map(catalogueDrill)).catch((error: unknown) => {
@@ -26,6 +29,7 @@ export async function drillsFor(lab: LabSort | "none"): Promise<Scenario[]> {
     throw error;
   });
   return all.filter((drill) => {
+    if (drill.name === findsRealBugs) return false;
     if (drill.lab === "none") return lab === "none";
     const { kubernetes, specimen, events } = labFor(drill, vocabulary);
     return lab === (events ? "events" : specimen ? "specimen" : kubernetes ? "kubernetes" : "plain");

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parse } from "yaml";
+import { findsRealBugs } from "../e2e/catalogue-drills.ts";
 import type { DrawnDrill } from "./life.ts";
 
 export interface CatalogueDrill extends DrawnDrill {
@@ -9,6 +10,7 @@ export interface CatalogueDrill extends DrawnDrill {
   readonly parameters?: Readonly<Record<string, { readonly default: unknown }>>;
   readonly probes: Readonly<Record<string, { readonly kind: string }>>;
   readonly slos: readonly { readonly name: string; readonly probe: string }[];
+  readonly abort: readonly { readonly probe: string }[];
   readonly failsWhen?: readonly { readonly slo?: string | readonly string[] }[];
 }
 
@@ -27,18 +29,19 @@ export const catalogue: ReadonlyMap<string, CatalogueDrill> = new Map(
       basename(file, ".yaml"),
       parse(readFileSync(join(folder, file), "utf8")) as CatalogueDrill,
     ])
-    .filter(([, { failsWhen }]) => failsWhen !== undefined)
+    .filter(([name, { failsWhen }]) => failsWhen !== undefined && name !== findsRealBugs)
     .filter(([, { probes }]) => !Object.values(probes).some((probe) => "observers" in probe)),
 );
 
-/** Removes the probes that record histories, and their SLOs. */
+/** Removes the probes that record histories, and their SLOs and stop conditions. */
 export function withoutHistories(drill: CatalogueDrill): CatalogueDrill {
   const probes = Object.fromEntries(Object.entries(drill.probes).filter(([, { kind }]) => kind !== talkative));
   const slos = drill.slos.filter(({ probe }) => probe in probes);
   const failsWhen = drill.failsWhen?.filter(
     ({ slo }) => slo === undefined || [slo].flat().some((name) => slos.some((one) => one.name === name)),
   );
-  return { ...drill, probes, slos, ...(failsWhen && { failsWhen }) };
+  const abort = drill.abort.filter(({ probe }) => probe in probes);
+  return { ...drill, probes, slos, abort, ...(failsWhen && { failsWhen }) };
 }
 
 /** Sets every parameter whose name has this ending. */

@@ -87,7 +87,7 @@ export function simulated(name: string): Trial {
   const isEtcdAlone = /^(zone-partition|aws-zone-loss)/.test(name);
   const fleet = written.lab === "none" && ({ role: workerRole, keptBy: "group" } as const);
   return {
-    drill: withoutUnused({ ...written, probes, parameters }),
+    drill: withoutUnused({ ...written, probes, parameters, faults: written.faults.map(withoutMoment) }),
     platform: {
       ...quickPlatform,
       cluster: isEtcdAlone ? undefined : cluster,
@@ -96,6 +96,14 @@ export function simulated(name: string): Trial {
     },
     backdrop,
   };
+}
+
+/**
+ * The simulated etcd does no maintenance and takes no snapshots. A simulated machine can't tell a restarted process from
+ * the one that was killed before, so each fault that repeats gets a member of its own.
+ */
+function withoutMoment({ during: _during, until: _until, ...fault }: DrawnFault, index: number): DrawnFault {
+  return { ...fault, ...("repeat" in fault && { repeat: 2, select: { role: "etcd", names: [`peer-${index + 2}`] } }) };
 }
 
 /** Gives up on a recovery after a minute, as nothing comes back that never went away. */

@@ -1,4 +1,5 @@
 // The field Cause: why the run has its verdict, in the platform's own words where it gave any.
+import { listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { causeInWords } from "../causes.ts";
@@ -8,6 +9,7 @@ import { actsOf } from "../../data/faults.ts";
 import { withKeyRepeats } from "../../data/repeats.ts";
 import { effectOf, faultName } from "../faults.ts";
 import { probeOfStream } from "../probes.ts";
+import { divergenceLines } from "../findings.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";
@@ -37,9 +39,10 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
   return said(
     ...failedUndos(run),
     ...why,
+    watchViolations(run),
     ...(doubts ? [] : missingEffects(run)),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).why),
-    cause && causeInWords(cause),
+    ...(cause?.code === "members-diverged" ? divergenceLines(cause.divergences) : [cause && causeInWords(cause)]),
     violationBeforeFault(run),
     error,
     ...baselineErrors(run),
@@ -67,6 +70,23 @@ function missingEffects(run: RunFacts): Maybe[] {
       act.effect.saw.length > 0 &&
       `the check of ${faultName(act, run)} found: ${effectOf(act, act.effect)}`,
   );
+}
+
+/** The other violations of a watch follow from members that differ. */
+const watchErrors: Readonly<Record<string, string>> = {
+  "watch-skipped": "skipped events",
+  "watch-order": "repeated events",
+  "watch-early": "reported events from before their start",
+  "watch-progress": "announced progress too early",
+};
+
+/** The sentence only names the first violation. The report has a counterexample for each of these. */
+function watchViolations({ consistency = [] }: RunFacts): Maybe {
+  const found = consistency
+    .flatMap(({ findings }) => findings)
+    .flatMap(({ counterexample, otherCounterexamples = [] }) => [counterexample ?? [], otherCounterexamples].flat());
+  const errors = new Set(found.flatMap(({ violation }) => watchErrors[violation.code] ?? []));
+  return found.length > 1 && errors.size > 0 && `watches ${listedInProse([...errors])}`;
 }
 
 /** Nobody should look for the cause of such a violation in the fault. */
