@@ -52,7 +52,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
     put(
       cwd,
       "environments/compacting.yaml",
-      file.replace(/^etcd:.*\n/m, "$&  allowCompaction: true\n  maxRate: 1000/s\n"),
+      file.replace(/^etcd:.*\n/m, "$&  allowCompaction: true\n  maxRate: 1000/s\n  restartedBy: the test\n"),
     );
   });
   after(async () => {
@@ -89,6 +89,19 @@ limits: { instances: 3, etcdMembersDown: 1 }
     assert.match(
       output,
       /Not tested:? fault “f” until it needed a snapshot: it fell [\d,]+ entries behind in the time allowed/,
+    );
+  });
+
+  // It comes last, as it may leave the members with different data.
+  it("runs etcd-robustness on hosts if the environment allows compaction, and names what Debian's etcd gets wrong", async () => {
+    const refusal = await expect(3, "plan", "etcd-robustness", "--env", "environments/default.yaml");
+    assert.match(refusal, /set etcd\.allowCompaction: true/);
+    const env = "environments/compacting.yaml";
+    const output = await expect(1, "run", "etcd-robustness", "--env", env, "--set", "duration=30s", "--yes");
+    assert.match(output, /Cause:? watches .*announced progress too early/);
+    assert.deepEqual(
+      new Set(report().faults.map(({ step }) => step?.fault)),
+      new Set(["crash", "defrag", "compaction", "behind"]),
     );
   });
 });

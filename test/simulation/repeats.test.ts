@@ -176,10 +176,12 @@ describe("faults that repeat", () => {
       const { journal, calls } = await lifeOf(drillOf([crash, pause].map((fault) => ({ ...fault, repeat }))));
       const entries = parseJournal(journal, "journal");
       const [run, tell] = [judge(entries), lineTeller()];
+      // What the final recovery prints depends on which fault came last.
+      const recoversAt = entries.findIndex((entry) => entry.type === "phase" && entry.phase === "recover");
       return {
         calls,
         verdict: verdictText(run.verdict).split("\n").length,
-        live: entries.filter((entry) => tell(entry, 0) !== undefined).length,
+        live: entries.slice(0, recoversAt).filter((entry) => tell(entry, 0) !== undefined).length,
         articles: html.render(run).split("<article").length,
         markdown: markdown.render(run).length,
       };

@@ -39,10 +39,20 @@ export function checkEtcd(history: EtcdHistory, budget: Budget): readonly Findin
   });
 }
 
+/** How many deletions the watches reported at revisions that no answer accounts for, such as the expiry of a lease. */
+function unansweredDeletions({ history, order, about, sees }: Judged["problem"]): number {
+  const revisions = new Set<number>();
+  for (const { events = [] } of history.watches)
+    for (const event of events) if (event[0] === "delete" && history.keyNumber(event[1]) >= 0) revisions.add(event[2]);
+  for (const item of order) if (sees[item] === 0) revisions.delete(about[item]!);
+  return revisions.size;
+}
+
 function linearizability(history: EtcdHistory, judged: Judged, [rollback]: readonly Rollback[]): Finding {
   const check = "linearizability";
   if (judged.verdict === "held") {
     const { open, order } = judged.problem;
+    const witnessed = Math.min(open.length, unansweredDeletions(judged.problem));
     return {
       check,
       verdict: "held",
@@ -50,8 +60,8 @@ function linearizability(history: EtcdHistory, judged: Judged, [rollback]: reado
         code: "linearizable",
         operations: history.length - history.parts.size,
         keys: history.keyCount,
-        ordered: order.length - history.parts.size,
-        open: open.length,
+        ordered: order.length - history.parts.size + witnessed,
+        open: open.length - witnessed,
       },
     };
   }

@@ -1,4 +1,5 @@
 import type { Problem } from "./problem.ts";
+import { emptyStore } from "./settle.ts";
 
 /**
  * Consecutive revisions that no operation is known to have made: those after `lo`, up to `hi`. They belong to open
@@ -10,9 +11,6 @@ export interface Gap {
   /** The index in the problem's order of the first item after it. */
   readonly position: number;
 }
-
-/** The revision of a store in which nothing was ever written. */
-export const emptyStore = 1;
 
 /** The gaps in ascending order. They are split so that an open operation may have all revisions of a gap, or none. */
 export function findGaps({ order, about, sees, open }: Problem): Gap[] {

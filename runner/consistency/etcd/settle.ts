@@ -1,7 +1,9 @@
 import { firstFrom } from "../../core/index.ts";
 import { outcomes, steps, type EtcdHistory } from "../etcd-history.ts";
 import type { FindingBasis } from "../facts.ts";
-import { emptyStore } from "./gaps.ts";
+
+/** The revision of a store in which nothing was ever written. */
+export const emptyStore = 1;
 
 export interface Evidence {
   readonly serializable: boolean;

@@ -62,7 +62,7 @@ describe("a rolling fault", () => {
 
   it("has its steps again when its report.json, which has only their ids, is read", async () => {
     const run = judge((await roll(() => true)).entries);
-    const steps = ["peer-1", "peer-2", "peer-3"].map((name) => ({ fault: "f", target: name }));
+    const steps = ["peer-1", "peer-2", "peer-3"].map((name) => ({ fault: "f", label: name }));
     const text = json.render(run);
     for (const { faults } of [run, parseReport(text)])
       assert.deepEqual(

@@ -3,7 +3,14 @@ import { quoted } from "../../../../scenarios/shell.ts";
 import { count, messageOf, type Clock } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import type { EtcdFaultRight } from "../../../kinds/index.ts";
-import { EtcdFailure, type Compare, type EtcdMemberClient, type EtcdSelf, type Step } from "../../../platform/index.ts";
+import {
+  EtcdFailure,
+  type Compare,
+  type EtcdMemberClient,
+  type EtcdSelf,
+  type EtcdStore,
+  type Step,
+} from "../../../platform/index.ts";
 
 interface WorkContext {
   readonly member: EtcdMemberClient;
@@ -132,7 +139,8 @@ const compaction: EtcdWork = {
   async prepare({ member, clock, signal, prefix, maxRate, roundTripMs }) {
     const store = member.store(prefix);
     const batchCount = Math.min(batches.max, Math.max(batches.min, Math.ceil((4 * roundTripMs) / batch.pauseMs)));
-    const puts = Array.from({ length: putsPerTxn }, (_, key): Step => ["put", String(key), ""]);
+    const lease = await grantLease(store, clock, (batchCount * batch.size) / putsPerTxn / maxRate);
+    const puts = Array.from({ length: putsPerTxn }, (_, key): Step => ["put", String(key), "", lease]);
     try {
       for (let written = 0; written < batchCount * batch.size; written += putsPerTxn)
         await Promise.all([store.txn([], puts, [], requestTimeoutMs), clock.sleep(1_000 / maxRate, signal)]);
@@ -171,8 +179,6 @@ const compaction: EtcdWork = {
 
 /** Each transaction reads a large value many times before it writes, so that applying it takes milliseconds. */
 const burst = { writers: 4, comparisons: 100, valueBytes: 32 * 1024, warmUpMs: 300, windowMs: 200, maxMs: 5_000 };
-/** The keys of a burst expire by themselves, as the member that could delete them is dead by then. */
-const burstTtlSeconds = 30;
 
 const transactions: EtcdWork = {
   name: "a burst of transactions",
@@ -180,8 +186,7 @@ const transactions: EtcdWork = {
 
   async prepare({ member, clock, prefix, maxRate }) {
     const store = member.store(prefix);
-    const lease = String(Math.round(clock.wall()));
-    await store.grant(lease, burstTtlSeconds, requestTimeoutMs);
+    const lease = await grantLease(store, clock);
     await store.put("large", "x".repeat(burst.valueBytes), lease, requestTimeoutMs);
     const comparisons = Array.from({ length: burst.comparisons }, (): Compare => ["large", "version", ">", 0]);
     return {
@@ -214,6 +219,17 @@ export const etcdWork = {
   "etcd-compaction": compaction,
   "etcd-transactions": transactions,
 } as const;
+
+const leaseSeconds = 30;
+/** Keeps the ids apart when several members are killed in the same millisecond. */
+let leasesGranted = 0;
+
+/** Keys with this lease expire by themselves, even if the member or firedrill dies before they can be deleted. */
+async function grantLease(store: EtcdStore, clock: Clock, extraSeconds = 0): Promise<string> {
+  const lease = String(BigInt(Math.round(clock.wall())) * 1_000n + BigInt(leasesGranted++ % 1_000));
+  await store.grant(lease, leaseSeconds + Math.ceil(extraSeconds), requestTimeoutMs);
+  return lease;
+}
 
 /** Whether a request failed because its member died. One that timed out may have been finished since. */
 function isCutOff(failure: unknown): boolean {
