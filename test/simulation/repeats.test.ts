@@ -186,11 +186,12 @@ describe("faults that repeat", () => {
         markdown: markdown.render(run).length,
       };
     };
-    const [few, many] = [await sizesOf(10), await sizesOf(50)];
+    // A check asks each member that was hit so far, so the cost of a repeat is only steady once all were hit.
+    const [few, many] = [await sizesOf(20), await sizesOf(50)];
     assert.ok(many.verdict <= few.verdict, `${few.verdict} lines became ${many.verdict}`);
-    assert.ok(many.live <= few.live + 80, `${few.live} lines became ${many.live}`);
+    assert.ok(many.live <= few.live + 60, `${few.live} lines became ${many.live}`);
     assert.ok(many.articles <= 9 && many.markdown < 1.5 * few.markdown, JSON.stringify([few, many]));
-    assert.ok(many.calls < 6 * few.calls, "a repeat costs as much as the one before");
+    assert.ok(many.calls < 3 * few.calls, "a repeat costs as much as the one before");
   });
 
   it("meet the invariants in random drills", async function () {
