@@ -7,6 +7,8 @@ import { findProgram } from "../../lab/programs.ts";
 /** For a process that is on its way out, such as a watchdog whose run has just ended, on a busy machine. */
 const graceMs = Number(process.env["FIREDRILL_TEST_GRACE_MS"] ?? 15_000);
 
+const maxLoadingMs = 500;
+
 /** How long a process may live: until the end of the current test, of the tests, or of this process. */
 type Life = "test" | "tests" | "process";
 
@@ -33,14 +35,23 @@ export function markProcesses(): void {
   mark = new RegExp(`^Max file locks +${process.pid} `, "m");
 }
 
-/** `spawn` returns while the kernel is still loading the program, and until that ends the command line is empty. */
-function commandOf(ref: ProcessRef): string {
-  const read = (): string => (readProc(`/proc/${ref.pid}/cmdline`) ?? "").replaceAll(/[\0\s]+/g, " ").trim();
-  const deadline = performance.now() + graceMs;
-  let command = read();
-  for (; command === "" && isAlive(ref) && performance.now() < deadline; command = read())
+/**
+ * Whether the kernel is still loading a process's program, as it may be when `spawn` returns: it has memory, but no end
+ * of its environment yet. These are fields 23 and 51 of its `stat`.
+ */
+function isLoading(pid: number): boolean {
+  const fields = readProc(`/proc/${pid}/stat`)?.split(") ").at(-1)!.split(" ");
+  return fields !== undefined && fields[20] !== "0" && fields[48] === "0";
+}
+
+/** A command line is empty while its program is loading. Some stay empty, such as those of User-Mode Linux. */
+function commandOf({ pid }: ProcessRef): string {
+  const read = (): string => (readProc(`/proc/${pid}/cmdline`) ?? "").replaceAll(/[\0\s]+/g, " ").trim();
+  const command = read();
+  if (command !== "") return command;
+  for (let waitedMs = 0; waitedMs < maxLoadingMs && isLoading(pid); waitedMs += 1)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
-  return command;
+  return read();
 }
 
 const parentOf = (pid: number): number => Number(/^PPid:\s+(\d+)/m.exec(readProc(`/proc/${pid}/status`) ?? "")?.[1]);
