@@ -93,7 +93,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
   });
 
   // It comes last, as it may leave the members with different data.
-  it("runs etcd-robustness on hosts if the environment allows compaction, and names what Debian's etcd gets wrong", async () => {
+  it("runs etcd-robustness on hosts if the environment allows compaction, and names what Debian's etcd gets wrong @nightly", async () => {
     const refusal = await expect(3, "plan", "etcd-robustness", "--env", "environments/default.yaml");
     assert.match(refusal, /set etcd\.allowCompaction: true/);
     const env = "environments/compacting.yaml";

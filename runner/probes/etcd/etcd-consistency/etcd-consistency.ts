@@ -9,6 +9,7 @@ import {
   type OperationRecord,
 } from "../../../consistency/index.ts";
 import {
+  exitCodes,
   ExpectedError,
   hasCode,
   messageOf,
@@ -140,6 +141,7 @@ async function spaceForKubernetes(name: string, world: World): Promise<number> {
   if (environment.etcd?.allowCompaction !== true)
     throw new ExpectedError(
       `probe ${name} would compact etcd, which discards the old revisions of all its keys, but environment ${environment.name} doesn't allow that; set etcd.allowCompaction: true there, or remove workload: kubernetes`,
+      exitCodes.refused,
     );
   const fleet = await world.etcd();
   await fleet.warm(dialTimeoutMs);
