@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { idInDrill, parseFaultId } from "../../runner/core/index.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill } from "./firedrill.ts";
@@ -100,7 +101,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
     const output = await expect(1, "run", "etcd-robustness", "--env", env, "--set", "duration=30s", "--yes");
     assert.match(output, /Cause:? watches .*announced progress too early/);
     assert.deepEqual(
-      new Set(report().faults.map(({ step }) => step?.fault)),
+      new Set(report().faults.map(({ id }) => idInDrill(parseFaultId(id)))),
       new Set(["crash", "defrag", "compaction", "behind"]),
     );
   });
