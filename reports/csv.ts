@@ -1,7 +1,7 @@
 import type { JudgedFault, JudgedObservation, JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { csvLine, csvText } from "./escaping/untrusted.ts";
-import { zeroTimeOf } from "./words/times.ts";
+import { zeroTimeOf } from "./data/times.ts";
 
 const columns = [
   "time",

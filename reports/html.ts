@@ -30,7 +30,7 @@ import { changesTable } from "./tables/run.ts";
 import { callersTable } from "./words/callers.ts";
 import { consistencyTable } from "./words/findings.ts";
 import { comparisonTable } from "./words/recoveries.ts";
-import { requestsTable, shadowsTable } from "./words/requests.ts";
+import { requestsTable, shadowsTable } from "./tables/requests.ts";
 
 export default defineFormat({
   summary:

@@ -3,9 +3,10 @@ import { time } from "../runner/core/durations.ts";
 import type { JudgedRun } from "../runner/judging/index.ts";
 import { defineFormat } from "./format.ts";
 import { notesBesides } from "./words/events.ts";
-import { consistencyTable, counterexamples, operationLines } from "./words/findings.ts";
+import { operationLines, consistencyTable } from "./words/findings.ts";
+import { counterexamples } from "./data/counterexamples.ts";
 import { fieldMarkdown } from "./fields/render.ts";
-import { requestsTable, shadowsTable } from "./words/requests.ts";
+import { requestsTable, shadowsTable } from "./tables/requests.ts";
 import {
   code,
   codeBlock,

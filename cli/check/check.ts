@@ -1,4 +1,5 @@
-import { counterexamplesOf, findingInWords, operationLines } from "../../reports/words/findings.ts";
+import { findingInWords, operationLines } from "../../reports/words/findings.ts";
+import { counterexamplesOf } from "../../reports/data/counterexamples.ts";
 import { budgetOf, loadChecks, type Budget, type Finding, type ReadHistory } from "../../runner/consistency/index.ts";
 import { exitCodes, ExpectedError, realClock, type ExitCode } from "../../runner/core/index.ts";
 import type { JudgedFinding } from "../../runner/judging/index.ts";

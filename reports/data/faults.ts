@@ -1,5 +1,6 @@
 import { idInDrill, type FaultRef } from "../../runner/core/fault-step.ts";
 import type { FaultFacts, JudgedFault, JudgedRun, RunFacts } from "../../runner/judging/index.ts";
+import type { Target } from "../../runner/core/index.ts";
 
 /** The faults and the responses. */
 export function actsOf({ faults, responses }: RunFacts): FaultFacts[] {
@@ -24,4 +25,30 @@ export function wasReversed(fault: FaultFacts, run: RunFacts): boolean {
 /** The command that completed the record of a run that died, if any. */
 export function cleanedUpBy({ notes }: RunFacts): string | undefined {
   return notes.flatMap(({ fact }) => (fact.code === "cleaned-up" ? fact.by : []))[0];
+}
+
+/** Whether a target was gone, changed, or answering again before the undo, since a time that nobody saw. */
+export function mayHaveEnded({ id, targets, undone, injectedMs, lastedMs = 0 }: FaultFacts, run: RunFacts): boolean {
+  const silenced = new Set(targets.flatMap((target) => (target.silenced ? target.id : [])));
+  const undoMs = (injectedMs ?? 0) + lastedMs;
+  return (
+    Boolean(undone?.notAsBefore?.length) ||
+    run.targets.some((one) => one.fault === id && silenced.has(one.id) && one.back && one.back.max < undoMs)
+  );
+}
+
+/** Whether an etcd member, or the holder of a Lease, was the leader when the fault hit it. */
+export function wasLeader({ name }: Target, fault: FaultFacts, run: RunFacts): boolean {
+  const { id, intentMs } = fault;
+  const { waterfall, elections = [] } = run;
+  return (
+    // The selection is made again right before the injection.
+    run.scenario.faults.some((spec) => spec.id === idInDrill(fault) && spec.select?.leader === true) ||
+    run.leader.some(({ leader, fromMs, toMs }) => leader === name && fromMs <= intentMs && intentMs <= toMs) ||
+    elections.some(({ fault, from }) => fault === id && from === name) ||
+    waterfall.some(
+      ({ fault, target, steps }) =>
+        fault === id && target === name && steps.some(({ remark }) => remark?.code === "was-leader"),
+    )
+  );
 }

@@ -1,4 +1,5 @@
-import type { Outage, RunFacts } from "../../runner/judging/index.ts";
+import type { Outage, RunFacts, JudgedProbe } from "../../runner/judging/index.ts";
+import { total } from "./probes.ts";
 
 /** The outage that may have been the longest, as an SLO on the longest outage picks it. */
 export function longestOutage(outages: readonly Outage[]): Outage | null {
@@ -28,4 +29,40 @@ export function longestEarlyOutage({
     .flatMap(({ name, outages }) => certainOutages(outages).map((outage) => ({ ...outage, stream: name })))
     .filter(({ end, late }) => !late && end !== null && end.min <= 0)
     .toSorted((a, b) => b.lengthMs - a.lengthMs)[0];
+}
+
+export interface ProbeFailures {
+  /** The number of bad answers since the first fault. */
+  readonly bad: number;
+  /** The most that one of its streams had. */
+  readonly outages: number;
+  readonly longest: Outage | undefined;
+  /** Some of its failures were too short to be part of an outage. */
+  readonly isScattered: boolean;
+}
+
+/** What failed in a part of the run; by default, from the first fault on. */
+export function failuresOf(probe: JudgedProbe, part = { fromMs: 0, toMs: Infinity }): ProbeFailures {
+  // A failure shows an outage, however short. A late answer only does if it was certainly too late.
+  const byStream = probe.streams.map(({ outages }) =>
+    outages.filter(
+      ({ start, end, length, late }) =>
+        (end?.max ?? Infinity) > part.fromMs && start.min < part.toMs && (!late || length.min > 0),
+    ),
+  );
+  const [longest] = byStream.flat().toSorted((a, b) => b.lengthMs - a.lengthMs);
+  const outages = Math.max(0, ...byStream.map(({ length }) => length));
+  const isScattered = probe.streams.some((stream) =>
+    stream.segments.some(
+      ({ value, fromMs, toMs }) =>
+        value === "bad" &&
+        toMs > 0 &&
+        !stream.outages.some(({ start, end }) => start.min <= toMs && fromMs <= (end?.max ?? Infinity)),
+    ),
+  );
+  return { bad: total(probe, "bad"), outages, longest, isScattered };
+}
+
+export function isHarmed({ bad, longest }: ProbeFailures): boolean {
+  return bad > 0 || longest !== undefined;
 }

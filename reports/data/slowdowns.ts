@@ -1,5 +1,5 @@
 // How much slower a probe was answered than before the first fault.
-import type { LatencySlice } from "../../runner/judging/index.ts";
+import type { LatencySlice, JudgedProbe } from "../../runner/judging/index.ts";
 
 /** The judge's shortest slice, used as the length of an isolated one. */
 const shortestSliceMs = 1_000;
@@ -39,4 +39,31 @@ export function slowdowns(
     usualMs,
     slices: known.map(({ atMs, p50 }) => ({ fromMs: atMs - halfMs, toMs: atMs + halfMs, p50, factor: p50 / usualMs })),
   };
+}
+
+/** Users notice answers that take this many times as long as usual, and this much longer, if that goes on for a while. */
+const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
+
+/** The slices of each stream in which answers were noticeably slower than before the fault. */
+export function slowSpells({ streams }: JudgedProbe) {
+  return streams.flatMap(({ latency }) => {
+    const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
+    const slow = slices.filter(
+      ({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= noticeable.byMs,
+    );
+    const forMs = slow.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+    if (forMs < noticeable.forMs) return [];
+    return { usualMs, forMs, peakMs: Math.max(...slow.map(({ p50 }) => p50)), endMs: slow.at(-1)!.toMs };
+  });
+}
+
+/** Users notice a single request that takes this long. */
+const slowRequestMs = 1_000;
+
+/** The slowest request since the first fault, which a median hides; zero unless it was noticeably slower than before. */
+export function slowestRequestMs({ streams }: JudgedProbe): number {
+  const slices = streams.flatMap(({ requests, latency }) => (requests ? latency : []));
+  const slowest = (isAfter: boolean): number =>
+    slices.reduce((most, { atMs, max }) => (atMs > 0 === isAfter ? Math.max(most, max) : most), 0);
+  return slowest(true) >= Math.max(slowRequestMs, noticeable.factor * slowest(false)) ? slowest(true) : 0;
 }

@@ -7,13 +7,15 @@ import type {
   MeasuredWork,
   RequestSlice,
 } from "../../runner/judging/index.ts";
-import { outputOf, phaseCalled } from "../words/events.ts";
+import { phaseCalled } from "../words/events.ts";
+import { outputOf } from "../data/command-output.ts";
 import { loadName, notSent } from "../words/requests.ts";
 import { totalRequests } from "../data/request-totals.ts";
 import { firstLabel } from "../words/sentences.ts";
 import { cut } from "../data/cut.ts";
 import { segmentInWords } from "../words/verdicts.ts";
-import { moment, zeroTimeOf } from "../words/times.ts";
+import { moment } from "../words/times.ts";
+import { zeroTimeOf } from "../data/times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/time.ts";
 import { faultSpan } from "./fault-span.ts";

@@ -3,17 +3,11 @@ import { time } from "../../runner/core/durations.ts";
 import type { Target } from "../../runner/core/index.ts";
 import type { JudgedFault, JudgedResponses, JudgedRun, JudgedStream } from "../../runner/judging/index.ts";
 import { affectedBy } from "../words/affected.ts";
-import {
-  cutEvents,
-  eventKinds,
-  eventsOf,
-  notesBesides,
-  outagesByStep,
-  outputOf,
-  type RunEvent,
-} from "../words/events.ts";
+import { cutEvents, eventKinds, eventsOf, notesBesides, type RunEvent } from "../words/events.ts";
+import { outagesByStep } from "../tables/run.ts";
+import { outputOf } from "../data/command-output.ts";
 import { omittedRepeats } from "../words/faults.ts";
-import { counterexamples } from "../words/findings.ts";
+import { counterexamples } from "../data/counterexamples.ts";
 import { inForceInWords } from "../words/recoveries.ts";
 import { totalRequests } from "../data/request-totals.ts";
 import { calledOf, firstLabel } from "../words/sentences.ts";

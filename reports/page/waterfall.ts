@@ -7,7 +7,8 @@ import { criticalPath, recoveryName, recoveryTime, unseenWay, stepName } from ".
 import { because } from "../words/sentences.ts";
 import { cut } from "../data/cut.ts";
 import { withKeyRepeats } from "../data/repeats.ts";
-import { clock, middle, moment, momentWithError, nothing, utc } from "../words/times.ts";
+import { clock, moment, momentWithError, nothing, utc } from "../words/times.ts";
+import { middle } from "../data/times.ts";
 import { timeLink } from "./browser/time.ts";
 import { eventRows } from "./facts.ts";
 import { anchorAt, errorBar, percent, timeAxis, upright, type Axis } from "./lanes.ts";

@@ -7,14 +7,13 @@ import { askedLines } from "../words/survey-requests.ts";
 import {
   cellDescription,
   cellTitle,
-  isSelected,
-  isWeakness,
   surveyAlarm,
   surveyHeadline,
   surveyTitle,
   surveyWarnings,
   surveyWords,
 } from "../words/survey.ts";
+import { isSelected, isWeakness } from "../data/survey-cells.ts";
 import { findingLines, type Finding } from "./findings.ts";
 import { cellsByService, findingsOf, surveyLook } from "./view.ts";
 

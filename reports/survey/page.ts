@@ -6,9 +6,6 @@ import { measureNotes } from "../words/survey-requests.ts";
 import {
   dependencyHeads,
   dependencyRow,
-  isSelected,
-  isUndecided,
-  isWeakness,
   strengthLabel,
   strengthMeanings,
   surveyAlarm,
@@ -17,6 +14,7 @@ import {
   surveyWarnings,
   surveyWords,
 } from "../words/survey.ts";
+import { isSelected, isUndecided, isWeakness } from "../data/survey-cells.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
 import { utcOf } from "../words/times.ts";
 import { copyable, searchable } from "./controls.ts";

@@ -20,9 +20,6 @@ import {
   dependencyHeads,
   dependencyRow,
   failureTitle,
-  isSelected,
-  isUndecided,
-  isWeakness,
   serviceDetail,
   skipWords,
   strengthLabel,
@@ -31,6 +28,7 @@ import {
   symptom,
   unexplainedWords,
 } from "../words/survey.ts";
+import { isSelected, isUndecided, isWeakness } from "../data/survey-cells.ts";
 import { zoneNotes } from "../words/survey-zones.ts";
 import { nothing } from "../words/times.ts";
 import { anchorOf } from "./controls.ts";

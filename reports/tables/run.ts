@@ -3,13 +3,15 @@ import { entryOf } from "../../runner/core/fault-step.ts";
 import { listed } from "../../runner/core/counts.ts";
 import type { JudgedFault, JudgedRun } from "../../runner/judging/index.ts";
 import { withKeyRepeats } from "../data/repeats.ts";
-import { callOf, outagesByStep, purposeOf } from "../words/events.ts";
+import { callOf, purposeOf } from "../words/events.ts";
 import { omittedRepeats, targetsInWords } from "../words/faults.ts";
 import { criticalPath, inForceInWords, recoveryName, recoveryTime, stepName, unseenWay } from "../words/recoveries.ts";
 import { clauses } from "../words/sentences.ts";
-import { moment } from "../words/times.ts";
+import { moment, outageLength } from "../words/times.ts";
 import { plainWords } from "../words/verdicts.ts";
 import type { Table } from "./table.ts";
+import { certainOutages } from "../data/outages.ts";
+import { outputOf } from "../data/command-output.ts";
 
 /** For a run that measures a command instead of injecting faults. */
 export function outagesTable(run: JudgedRun): Table {
@@ -86,4 +88,35 @@ export function changesTable({ changes = [] }: JudgedRun): Table {
     outcome: change.outcome,
   }));
   return { title: "Calls that changed something", rows, code: ["call", "request id in the audit log"] };
+}
+
+interface OutageInStep {
+  readonly atMs: number;
+  readonly stream: string;
+  readonly lasted: string;
+  readonly why: string;
+  /** The command's latest line of output, if any. */
+  readonly after: string | undefined;
+}
+
+/** The certain outages in order, each with the step of the command in which it began. */
+export function outagesByStep(run: JudgedRun): readonly OutageInStep[] {
+  // A table's border or a row of dots names no step.
+  const output = outputOf(run).filter(({ text }) => /[\p{L}\p{N}]/u.test(text));
+  const endMs = run.measured?.toMs ?? Infinity;
+  const lastSaid = (atMs: number): string | undefined =>
+    output.length > 0 && atMs > endMs ? "the end of the command" : output.findLast((line) => line.atMs <= atMs)?.text;
+  return run.probes
+    .flatMap(({ streams }) =>
+      streams.flatMap(({ name: stream, outages }) => certainOutages(outages).map((outage) => ({ stream, outage }))),
+    )
+    .filter(({ outage }) => outage.start.max >= 0)
+    .map(({ stream, outage }) => ({
+      atMs: outage.start.max,
+      stream,
+      lasted: outageLength(outage),
+      why: outage.why,
+      after: lastSaid(outage.start.max),
+    }))
+    .sort((a, b) => a.atMs - b.atMs);
 }

@@ -1,6 +1,6 @@
 import { count, truncated } from "../../runner/core/counts.ts";
 import type { ProbeError, RunFacts } from "../../runner/judging/index.ts";
-import { traitsOf } from "./probes.ts";
+import { traitsOf } from "../data/probes.ts";
 import { was } from "./sentences.ts";
 
 const maxQuoted = 100;

@@ -6,7 +6,6 @@ import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork }
 import { because, calledOf } from "./sentences.ts";
 import { cut, type Cut } from "../data/cut.ts";
 import { moment, outageLength } from "./times.ts";
-import { certainOutages } from "../data/outages.ts";
 
 /** In order of priority, for when there are too many to show. */
 export const eventKinds = ["run", "phase", "fault", "undo", "outage", "note", "platform", "call"] as const;
@@ -97,15 +96,6 @@ function ofCall(change: JudgedChange): RunEvent {
   return event("call", change.atMs, `${callOf(change)} on ${change.target}: ${change.outcome}${purpose}`);
 }
 
-export interface OutputLine {
-  readonly atMs: number;
-  readonly text: string;
-}
-
-export function outputOf({ notes }: JudgedRun): readonly OutputLine[] {
-  return notes.flatMap(({ atMs, fact }) => (fact?.code === "output" ? [{ atMs, text: fact.text }] : []));
-}
-
 /** The notes without the command's output, which has its own section, plus the basis of an old run's verdict. */
 export function notesBesides(run: JudgedRun): JudgedRun["notes"] {
   const notes = run.notes.filter(({ fact }) => fact?.code !== "output");
@@ -125,37 +115,6 @@ export function endOfWork({ exitCode, fromMs, toMs }: MeasuredWork): string {
 /** A run that only measures injects nothing, so its phases have other names. */
 export function phaseCalled({ measured }: Pick<JudgedRun, "measured">, phase: PhaseName): string {
   return measured && phase === "inject" ? "measure" : phase;
-}
-
-interface OutageInStep {
-  readonly atMs: number;
-  readonly stream: string;
-  readonly lasted: string;
-  readonly why: string;
-  /** The command's latest line of output, if any. */
-  readonly after: string | undefined;
-}
-
-/** The certain outages in order, each with the step of the command in which it began. */
-export function outagesByStep(run: JudgedRun): readonly OutageInStep[] {
-  // A table's border or a row of dots names no step.
-  const output = outputOf(run).filter(({ text }) => /[\p{L}\p{N}]/u.test(text));
-  const endMs = run.measured?.toMs ?? Infinity;
-  const lastSaid = (atMs: number): string | undefined =>
-    output.length > 0 && atMs > endMs ? "the end of the command" : output.findLast((line) => line.atMs <= atMs)?.text;
-  return run.probes
-    .flatMap(({ streams }) =>
-      streams.flatMap(({ name: stream, outages }) => certainOutages(outages).map((outage) => ({ stream, outage }))),
-    )
-    .filter(({ outage }) => outage.start.max >= 0)
-    .map(({ stream, outage }) => ({
-      atMs: outage.start.max,
-      stream,
-      lasted: outageLength(outage),
-      why: outage.why,
-      after: lastSaid(outage.start.max),
-    }))
-    .sort((a, b) => a.atMs - b.atMs);
 }
 
 /** A call as policies and logs name it, such as `ec2:TerminateInstances`. */

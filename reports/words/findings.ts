@@ -33,15 +33,6 @@ function counterexampleInWords(counterexample: Counterexample): JudgedCounterexa
   };
 }
 
-/** One for each kind of violation that a check found. */
-export function counterexamplesOf<T>(finding: {
-  readonly counterexample?: T | undefined;
-  readonly otherCounterexamples?: readonly T[] | undefined;
-}): T[] {
-  const { counterexample, otherCounterexamples = [] } = finding;
-  return counterexample ? [counterexample, ...otherCounterexamples] : [];
-}
-
 interface PrecedingFault {
   readonly fault: string;
   readonly hit: readonly string[];
@@ -232,6 +223,14 @@ function onKey(key: string): string {
   return key === "" ? "" : `key ${JSON.stringify(key)}: `;
 }
 
+/** One line per operation of a counterexample. */
+export function operationLines({ operations }: JudgedCounterexample): readonly string[] {
+  return operations.map(({ client, callMs, returnMs, text, impossible, line }) => {
+    const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;
+    return `${impossible ? ">" : " "} client ${client}  ${when}  ${text}${line > 0 ? `  (line ${line})` : ""}`;
+  });
+}
+
 /** The findings in each probe's history, and what recording it cost the cluster. */
 export function consistencyTable({ consistency = [] }: JudgedRun): Table {
   const rows = consistency.map(({ probe, findings, cost }) => ({
@@ -247,20 +246,4 @@ export function consistencyTable({ consistency = [] }: JudgedRun): Table {
       : "",
   }));
   return { title: "Consistency", rows, code: ["probe"] };
-}
-
-export function counterexamples(
-  run: JudgedRun,
-): readonly { readonly probe: string; readonly check: string; readonly shown: JudgedCounterexample }[] {
-  return (run.consistency ?? []).flatMap(({ probe, findings }) =>
-    findings.flatMap((finding) => counterexamplesOf(finding).map((shown) => ({ probe, check: finding.check, shown }))),
-  );
-}
-
-/** One line per operation of a counterexample. */
-export function operationLines({ operations }: JudgedCounterexample): readonly string[] {
-  return operations.map(({ client, callMs, returnMs, text, impossible, line }) => {
-    const when = returnMs === null ? `${callMs} …` : `${callMs} … ${returnMs}`;
-    return `${impossible ? ">" : " "} client ${client}  ${when}  ${text}${line > 0 ? `  (line ${line})` : ""}`;
-  });
 }

@@ -1,23 +1,13 @@
 import type { ProbeTraits, ProbeWording } from "../../runner/core/index.ts";
 import { probeTraits } from "../../runner/core/recorded-traits.ts";
 import type { JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
+import { traitsOf, total } from "../data/probes.ts";
 
 const defaultWording: ProbeWording = { failed: "checks failed", still: "checks were still failing" };
 
 /** For a record that carries its probe's wording; older ones have only the kind. */
 export function wordingOf({ kind, wording }: Pick<ProbeTraits, "wording"> & { readonly kind: string }): ProbeWording {
   return wording ?? probeTraits(kind).wording ?? defaultWording;
-}
-
-/** The traits of the run's probe with this name. */
-export function traitsOf(name: string, run: RunFacts): ProbeTraits {
-  const probe = run.probes.find((one) => one.name === name);
-  return probe ? probeTraits(probe.kind, run) : {};
-}
-
-/** The probe that a stream belongs to. */
-export function probeOfStream(stream: string, { probes }: RunFacts): JudgedProbe | undefined {
-  return probes.find(({ streams }) => streams.some(({ name }) => name === stream));
 }
 
 /**
@@ -49,11 +39,6 @@ export function watchedBy(
   return words.stalled === undefined
     ? { ...words, failed: "checks stalled", label: `probe ${name}`, probe }
     : { ...words, failed: words.stalled, label, probe };
-}
-
-/** Since the first fault. */
-export function total({ streams }: JudgedProbe, of: "good" | "bad"): number {
-  return streams.reduce((sum, stream) => sum + stream[of] - (stream[`${of}Before`] ?? 0), 0);
 }
 
 export function latencyOf(percentile: string): string {

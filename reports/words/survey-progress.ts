@@ -2,7 +2,8 @@
 import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
 import { count, listed, listedInProse } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import { isSelected, planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
+import { planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
+import { isSelected } from "../data/survey-cells.ts";
 import { zoneNotes } from "./survey-zones.ts";
 import { visible } from "../escaping/untrusted.ts";
 

@@ -24,14 +24,11 @@ import {
 } from "./survey-dependencies.ts";
 import { failedRequests, shallowEvidence } from "./survey-requests.ts";
 import { autoscalerWarnings } from "./survey-scaling.ts";
-import { middle, nothing } from "./times.ts";
+import { nothing } from "./times.ts";
+import { middle } from "../data/times.ts";
 import { alarmWords } from "./verdicts.ts";
 import { qualifiedRuns, signs } from "./looks.ts";
-
-export const isWeakness = ({ state }: SurveyCell): boolean =>
-  state === "broken" || state === "forecast-down" || state === "blocked";
-export const isUndecided = ({ state }: SurveyCell): boolean => state === "inconclusive" || state === "aborted";
-export const isSelected = ({ skipped }: PlannedCell): boolean => skipped?.code !== "not-selected";
+import { isWeakness, isUndecided, isSelected } from "../data/survey-cells.ts";
 
 /** `zone-lost` leaves the zone up, so it is called by what it does hit. */
 export function failureTitle(failure: FailureId | "other", kind: string): string {

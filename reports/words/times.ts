@@ -3,6 +3,7 @@ import type { Bar } from "../../runner/core/index.ts";
 import type { JudgedRun, Outage } from "../../runner/judging/index.ts";
 import { nothing, roughTime, time } from "../../runner/core/durations.ts";
 import { moment, seconds } from "./lengths.ts";
+import { middle, zeroTimeOf } from "../data/times.ts";
 
 export { nothing } from "../../runner/core/durations.ts";
 export { moment } from "./lengths.ts";
@@ -18,13 +19,6 @@ export function momentWithError(bar: Bar): string {
   if (!Number.isFinite(bar.min)) return Number.isFinite(bar.max) ? `before ${moment(bar.max)}` : nothing;
   if (!Number.isFinite(bar.max)) return `after ${moment(bar.min)}`;
   return `${moment(middle(bar))} ± ${seconds((bar.max - bar.min) / 2)}`;
-}
-
-/** The best single figure for a bar; its finite end when one is infinite. */
-export function middle(bar: Bar): number {
-  if (!Number.isFinite(bar.max)) return bar.min;
-  if (!Number.isFinite(bar.min)) return bar.max;
-  return (bar.min + bar.max) / 2;
 }
 
 /** `2026-11-23 10:21:33.123 UTC`. */
@@ -55,12 +49,6 @@ export function zeroOf(run: JudgedRun): string {
         ? "the start of the command"
         : "the start of the measurement";
   return `${what}, ${utcOf(run.run.firstFaultAt)}`;
-}
-
-/** UTC of `t+0` in milliseconds since 1970; null when the run's times can't be read. */
-export function zeroTimeOf({ run }: Timed): number | null {
-  const zeroMs = run.firstFaultAt === null ? Date.parse(run.startedAt) - run.startMs : Date.parse(run.firstFaultAt);
-  return Number.isNaN(zeroMs) ? null : zeroMs;
 }
 
 function isoOf(run: Timed, atMs: number): string | null {

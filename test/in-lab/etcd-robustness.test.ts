@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { counterexamples } from "../../reports/words/findings.ts";
+import { counterexamples } from "../../reports/data/counterexamples.ts";
 import type { JudgedRun } from "../../runner/judging/index.ts";
 import { catalogueDrill, expectReasons, findsRealBugs, sabotaged } from "../e2e/catalogue-drills.ts";
 import { expectExit, firedrill, RunsFolder } from "../e2e/firedrill.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
-import { slowestRequestMs } from "../../reports/words/verdict/harm.ts";
+import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
 import type { JudgedProbe } from "../../runner/judging/index.ts";
 import type { Entry } from "../../runner/journal/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";

@@ -3,7 +3,7 @@ import { count } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts, SloFacts, WriteFacts } from "../../../runner/judging/index.ts";
 import { countOf, stored } from "../nouns.ts";
-import { traitsOf } from "../probes.ts";
+import { traitsOf } from "../../data/probes.ts";
 import { said, was } from "../sentences.ts";
 import { partOf } from "../slos.ts";
 import { harmOf } from "./harm.ts";

@@ -6,7 +6,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
-import { cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
+import { cleanedUpBy, plannedAct, wasReversed, mayHaveEnded, wasLeader } from "../../data/faults.ts";
 import { countOf, plural } from "../nouns.ts";
 import { aside, calledOf, clauses, said, was } from "../sentences.ts";
 import { clock } from "../times.ts";
@@ -203,16 +203,6 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
   return `${each}for ${isExact ? "" : "at least "}${roughTime(lastedMs)}, starting ${at}`;
 }
 
-/** Whether a target was gone, changed, or answering again before the undo, since a time that nobody saw. */
-function mayHaveEnded({ id, targets, undone, injectedMs, lastedMs = 0 }: FaultFacts, run: RunFacts): boolean {
-  const silenced = new Set(targets.flatMap((target) => (target.silenced ? target.id : [])));
-  const undoMs = (injectedMs ?? 0) + lastedMs;
-  return (
-    Boolean(undone?.notAsBefore?.length) ||
-    run.targets.some((one) => one.fault === id && silenced.has(one.id) && one.back && one.back.max < undoMs)
-  );
-}
-
 /** The planned rate is only stated if it was reached, and its requests were really sent. */
 function surgeInWords({ surge, lastedMs = 0 }: FaultFacts): string {
   const { baseRate, peakRate, rampMs, sent, scheduled } = surge!;
@@ -287,19 +277,4 @@ function nounOf(targets: readonly Target[]): string {
   if (first.kind === "instance" && targets.every(({ node }) => node !== undefined)) return "node";
   if (first.kind === "process" && targets.every(({ unit }) => unit !== undefined)) return "unit";
   return first.external?.noun ?? nouns[first.kind];
-}
-
-function wasLeader({ name }: Target, fault: FaultFacts, run: RunFacts): boolean {
-  const { id, intentMs } = fault;
-  const { waterfall, elections = [] } = run;
-  return (
-    // The selection is made again right before the injection.
-    run.scenario.faults.some((spec) => spec.id === idInDrill(fault) && spec.select?.leader === true) ||
-    run.leader.some(({ leader, fromMs, toMs }) => leader === name && fromMs <= intentMs && intentMs <= toMs) ||
-    elections.some(({ fault, from }) => fault === id && from === name) ||
-    waterfall.some(
-      ({ fault, target, steps }) =>
-        fault === id && target === name && steps.some(({ remark }) => remark?.code === "was-leader"),
-    )
-  );
 }

@@ -6,7 +6,8 @@ import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/in
 import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
-import { subjectOf, total, traitsOf } from "../probes.ts";
+import { subjectOf } from "../probes.ts";
+import { total, traitsOf } from "../../data/probes.ts";
 import { aside, clauses, said, was } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
 import { lengthInWords } from "../times.ts";
@@ -16,12 +17,12 @@ import {
   failuresInWords,
   harmInWords,
   harmOf,
-  isHarmed,
-  slowestRequestMs,
   slownessInWords,
   whoFailed,
   type Harm,
 } from "./harm.ts";
+import { isHarmed } from "../../data/outages.ts";
+import { slowestRequestMs } from "../../data/slowdowns.ts";
 import { sloClause } from "./slo.ts";
 
 /**

@@ -5,7 +5,8 @@ import type { RunFacts } from "../../../runner/judging/index.ts";
 import { actsOf, cleanedUpBy } from "../../data/faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
-import { divergedMembers, isSeenDown, missingAtEnd, unconfirmed } from "./recovery.ts";
+import { isSeenDown, missingAtEnd } from "./recovery.ts";
+import { divergedMembers, unconfirmed } from "../../data/recovery.ts";
 import type { Result } from "./result.ts";
 
 export function nextField(run: RunFacts, { next = [] }: Result): string[] {

@@ -12,12 +12,21 @@ import { faultName } from "../faults.ts";
 import { actsOf, cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
 import { slowestOfRepeats, withKeyRepeats } from "../../data/repeats.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
-import { traitsOf, watchedBy } from "../probes.ts";
+import { watchedBy } from "../probes.ts";
+import { traitsOf, watchedProbes } from "../../data/probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
 import { scalingInWords, scalingLines } from "../scaling.ts";
 import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
 import { lengthInWords } from "../times.ts";
-import { slowSpells } from "./harm.ts";
+import { slowSpells } from "../../data/slowdowns.ts";
+import {
+  recoveredAfter,
+  unconfirmed,
+  divergedMembers,
+  hasLostData,
+  settlesMs,
+  endedWithUndo,
+} from "../../data/recovery.ts";
 
 const maxMissing = 2;
 
@@ -77,13 +86,6 @@ function undoneNames(run: RunFacts): string {
   return listedInProse([...new Set(names)]);
 }
 
-function hasLostData({ writes = [], slos }: RunFacts): boolean {
-  return (
-    writes.some(({ lost }) => lost.count > 0) ||
-    slos.some(({ measure }) => (measure.code === "lost" || measure.code === "time-lost") && measure.events > 0)
-  );
-}
-
 function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
@@ -126,19 +128,6 @@ function countedFrom(run: RunFacts): string {
   if (run.measured || !first) return "the start";
   if (later.length > 0) return "the first fault";
   return wasReversed(first, run) ? `the ${first.surge ? "surge" : "fault"} began` : "the fault";
-}
-
-/** The probes that have to pass in the end. */
-function watchedProbes({ probes, slos }: RunFacts): RunFacts["probes"] {
-  return probes.filter(
-    ({ name }) =>
-      !slos.some(({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts")),
-  );
-}
-
-/** The targets that were not seen to recover. */
-export function unconfirmed({ targets }: RunFacts): string[] {
-  return [...new Set(targets.flatMap(({ state, name }) => (state === "not-proven" ? name : [])))];
 }
 
 /** What was still down when the run ended or, failing that, which probes were still failing; a clause each. */
@@ -191,18 +180,6 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
   ];
 }
 
-/** A probe needs about this long to show that an undo has worked. */
-const settlesMs = 2_000;
-
-/** An interrupted run does not wait after its undo, so its probes' last answers may be from before it. */
-function endedWithUndo(run: RunFacts): boolean {
-  const { outcome, endMs } = run.run;
-  return (
-    outcome === "interrupted" &&
-    run.faults.some((fault) => wasReversed(fault, run) && endMs - fault.undone!.atMs < settlesMs)
-  );
-}
-
 /** For a run that did not record why it stopped waiting. */
 function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
   const { verdict, run: about, slos } = run;
@@ -220,29 +197,6 @@ function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
   });
 }
 
-/** When the last target, probe and fault were back to normal; undefined if nothing was seen to go down. */
-function recoveredAfter(run: RunFacts): Bar | undefined {
-  const exactly = (ms: number): Bar => ({ min: ms, max: ms });
-  const isInDoubt = (id: string): boolean =>
-    run.verdict.doubts.some((one) => (one.code === "no-effect" || one.code === "unnoticed") && one.fault === id);
-  const ends = [
-    ...run.targets.flatMap(({ fault, down, back }) => (back && (down || !isInDoubt(fault)) ? back : [])),
-    ...watchedProbes(run)
-      .flatMap(({ streams }) => streams)
-      .flatMap(({ outages, segments }) => [
-        ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end : [])),
-        ...segments.flatMap(({ value, toMs }) => (value === "bad" ? exactly(toMs) : [])),
-      ]),
-    ...(run.failovers ?? []).flatMap(({ at }) => at ?? []),
-  ].filter(({ max }) => max > 0 && max < Infinity);
-  if (ends.length === 0) return undefined;
-  // Nothing has recovered while a fault is in force. A service has to carry a surge, so its end does not count.
-  const undos = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
-    undone && !surge && healedWithinMs === undefined && !effect?.over ? exactly(undone.atMs) : [],
-  );
-  return [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
-}
-
 /** Slow answers are no outage, but users notice them, so it is not over while they go on. */
 function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
   const endMs = Math.max(0, ...watchedProbes(run).flatMap((probe) => slowSpells(probe).map((spell) => spell.endMs)));
@@ -250,14 +204,6 @@ function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
   return run.run.endMs - endMs < settlesMs
     ? "answers were still slow when the run ended"
     : `answers were as fast as before ${roughTime(endMs, "up")} after ${countedFrom(run)}`;
-}
-
-/** The etcd members that were seen to hold other data than the rest. */
-export function divergedMembers({ slos }: RunFacts): string[] {
-  const divergences = slos.flatMap(({ causedBy }) =>
-    causedBy?.code === "members-diverged" ? causedBy.divergences : [],
-  );
-  return [...new Set(divergences.flatMap(({ members }) => members))];
 }
 
 /** Such a member answers like any other, and etcd does not repair it. */

@@ -5,7 +5,8 @@ import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts
 import { partsOfEnding, reasonOfEnd } from "../endings.ts";
 import { cleanedUpBy } from "../../data/faults.ts";
 import { qualificationInWords } from "../looks.ts";
-import { probeOfStream, wordingOf } from "../probes.ts";
+import { wordingOf } from "../probes.ts";
+import { probeOfStream } from "../../data/probes.ts";
 import { because, interruption, type Maybe } from "../sentences.ts";
 import { measuredOf } from "../slo-measures.ts";
 import { adviceFor, whyOf } from "../slo-results.ts";

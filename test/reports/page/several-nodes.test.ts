@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import html from "../../../reports/html.ts";
 import text from "../../../reports/text.ts";
-import { requestsTable } from "../../../reports/words/requests.ts";
+import { requestsTable } from "../../../reports/tables/requests.ts";
 import { totalRequests } from "../../../reports/data/request-totals.ts";
 import { outageLength } from "../../../reports/words/times.ts";
 import { nodes, nodesRun } from "../sample/requests.ts";

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { counterexamplesOf, findingInWords } from "../../../reports/words/findings.ts";
+import { findingInWords } from "../../../reports/words/findings.ts";
+import { counterexamplesOf } from "../../../reports/data/counterexamples.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { judgeWatches } from "../../../runner/consistency/etcd/watch.ts";
 import type { HistoryRecord } from "../../../runner/consistency/records.ts";

@@ -1,0 +1,28 @@
+// Looks up the probes of a run.
+import type { ProbeTraits } from "../../runner/core/index.ts";
+import { probeTraits } from "../../runner/core/recorded-traits.ts";
+import type { JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
+
+/** The traits of the run's probe with this name. */
+export function traitsOf(name: string, run: RunFacts): ProbeTraits {
+  const probe = run.probes.find((one) => one.name === name);
+  return probe ? probeTraits(probe.kind, run) : {};
+}
+
+/** The probe that a stream belongs to. */
+export function probeOfStream(stream: string, { probes }: RunFacts): JudgedProbe | undefined {
+  return probes.find(({ streams }) => streams.some(({ name }) => name === stream));
+}
+
+/** Since the first fault. */
+export function total({ streams }: JudgedProbe, of: "good" | "bad"): number {
+  return streams.reduce((sum, stream) => sum + stream[of] - (stream[`${of}Before`] ?? 0), 0);
+}
+
+/** The probes that have to pass in the end. */
+export function watchedProbes({ probes, slos }: RunFacts): RunFacts["probes"] {
+  return probes.filter(
+    ({ name }) =>
+      !slos.some(({ probe, form, counts }) => probe === name && (form === "never" || counts === "attempts")),
+  );
+}

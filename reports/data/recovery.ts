@@ -1,0 +1,60 @@
+// What a run saw of the recovery, taken together over its targets, probes and faults.
+import type { Bar } from "../../runner/core/index.ts";
+import type { RunFacts } from "../../runner/judging/index.ts";
+import { wasReversed } from "./faults.ts";
+import { watchedProbes } from "./probes.ts";
+
+/** When the last target, probe and fault were back to normal; undefined if nothing was seen to go down. */
+export function recoveredAfter(run: RunFacts): Bar | undefined {
+  const exactly = (ms: number): Bar => ({ min: ms, max: ms });
+  const isInDoubt = (id: string): boolean =>
+    run.verdict.doubts.some((one) => (one.code === "no-effect" || one.code === "unnoticed") && one.fault === id);
+  const ends = [
+    ...run.targets.flatMap(({ fault, down, back }) => (back && (down || !isInDoubt(fault)) ? back : [])),
+    ...watchedProbes(run)
+      .flatMap(({ streams }) => streams)
+      .flatMap(({ outages, segments }) => [
+        ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end : [])),
+        ...segments.flatMap(({ value, toMs }) => (value === "bad" ? exactly(toMs) : [])),
+      ]),
+    ...(run.failovers ?? []).flatMap(({ at }) => at ?? []),
+  ].filter(({ max }) => max > 0 && max < Infinity);
+  if (ends.length === 0) return undefined;
+  // Nothing has recovered while a fault is in force. A service has to carry a surge, so its end does not count.
+  const undos = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
+    undone && !surge && healedWithinMs === undefined && !effect?.over ? exactly(undone.atMs) : [],
+  );
+  return [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
+}
+
+/** The targets that were not seen to recover. */
+export function unconfirmed({ targets }: RunFacts): string[] {
+  return [...new Set(targets.flatMap(({ state, name }) => (state === "not-proven" ? name : [])))];
+}
+
+/** The etcd members that were seen to hold other data than the rest. */
+export function divergedMembers({ slos }: RunFacts): string[] {
+  const divergences = slos.flatMap(({ causedBy }) =>
+    causedBy?.code === "members-diverged" ? causedBy.divergences : [],
+  );
+  return [...new Set(divergences.flatMap(({ members }) => members))];
+}
+
+export function hasLostData({ writes = [], slos }: RunFacts): boolean {
+  return (
+    writes.some(({ lost }) => lost.count > 0) ||
+    slos.some(({ measure }) => (measure.code === "lost" || measure.code === "time-lost") && measure.events > 0)
+  );
+}
+
+/** A probe needs about this long to show that an undo has worked. */
+export const settlesMs = 2_000;
+
+/** An interrupted run does not wait after its undo, so its probes' last answers may be from before it. */
+export function endedWithUndo(run: RunFacts): boolean {
+  const { outcome, endMs } = run.run;
+  return (
+    outcome === "interrupted" &&
+    run.faults.some((fault) => wasReversed(fault, run) && endMs - fault.undone!.atMs < settlesMs)
+  );
+}
