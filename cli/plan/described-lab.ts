@@ -1,4 +1,4 @@
-import { objectionText, realClock } from "../../runner/core/index.ts";
+import { realClock } from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import { prepareFault, type FaultHost, type Kinds } from "../../runner/kinds/index.ts";
 import { prepare, type Prepared } from "../../runner/planning/index.ts";
@@ -60,11 +60,8 @@ function withoutSkippedChecks(
       const checks = [...new Set(skipped.splice(0))];
       if (checks.length === 0) return planned;
       untried.add(`for ${spec.id} (${name}): ${checks.join("; ")}`);
-      const { unobservable: _, verifiedBy: _by, objections, ...rest } = planned;
-      return {
-        ...rest,
-        objections: objections.filter((one) => !checks.some((check) => objectionText(one).includes(check))),
-      };
+      const { unobservable: _, verifiedBy: _by, ...rest } = planned;
+      return rest;
     };
     return [name, { ...kind, host: { ...kind.host, plan } }];
   });
