@@ -2,7 +2,7 @@ import { realClock } from "../../runner/core/index.ts";
 import { environmentSchema, type Environment } from "../../runner/environment/index.ts";
 import { prepareFault, type FaultHost, type Kinds } from "../../runner/kinds/index.ts";
 import { prepare, type Prepared } from "../../runner/planning/index.ts";
-import { askAws, connectDescribed, withGroups } from "../../runner/platform/index.ts";
+import { askAws, connectDescribed, withGroups, type SkippedCheck } from "../../runner/platform/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { labFor } from "../platform/own-lab.ts";
 import { mask } from "../terminal/output.ts";
@@ -21,7 +21,7 @@ export async function prepareForLab(
   const lab = await describeLab(labFor(scenario, kinds));
   try {
     const environment = environmentSchema.parse(lab.environment);
-    const skipped: string[] = [];
+    const skipped: SkippedCheck[] = [];
     const options = { version: version(), clock: realClock, mask };
     const { world, inventory } = await connectDescribed(environment, lab, options, (check) => skipped.push(check));
     const aws = withGroups(await askAws(world), inventory);
@@ -50,18 +50,18 @@ export async function prepareForLab(
 function withoutSkippedChecks(
   { faults, respond = [] }: Scenario,
   kinds: Kinds,
-  skipped: string[],
+  skipped: SkippedCheck[],
   untried: Set<string>,
 ): Kinds {
   const wrapped = [...faults, ...respond].map(({ kind: name }): [string, Kinds["faults"][string]] => {
     const kind = kinds.faults[name]!;
     const plan: FaultHost["plan"] = async (spec, context) => {
       const planned = await prepareFault(kind, spec, context);
-      const checks = [...new Set(skipped.splice(0))];
+      const checks = skipped.splice(0);
       if (checks.length === 0) return planned;
-      untried.add(`for ${spec.id} (${name}): ${checks.join("; ")}`);
+      untried.add(`for ${spec.id} (${name}): ${[...new Set(checks.map(({ what }) => what))].join("; ")}`);
       const { unobservable: _, verifiedBy: _by, ...rest } = planned;
-      return rest;
+      return checks.some(({ causesObjections }) => causesObjections) ? { ...rest, objections: [] } : rest;
     };
     return [name, { ...kind, host: { ...kind.host, plan } }];
   });

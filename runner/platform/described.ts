@@ -26,16 +26,23 @@ interface Listed {
   readonly spec?: unknown;
 }
 
+/** A check that needs a running platform. */
+export interface SkippedCheck {
+  readonly what: string;
+  /** It was answered with a failure, so the objections of the fault that made it prove nothing. */
+  readonly causesObjections?: true;
+}
+
 /**
  * A platform that answers from its description, for planning. It opens no socket and starts no program.
  *
- * @param skipped called for each check that needs a running platform; a command in a container fails with that text
+ * @param skipped called for each check that needs a running platform
  */
 export async function connectDescribed(
   environment: Environment,
   { dialAws, members, objects, serviceAddresses }: Description,
   options: Parameters<typeof connect>[1],
-  skipped: (check: string) => void,
+  skipped: (check: SkippedCheck) => void,
 ): Promise<{ world: World; inventory: Inventory }> {
   const { kubernetes, etcd, reach: _, traffic: _traffic, events: _events, ...rest } = environment;
   const httpAgent = Object.assign(new Agent(), { createConnection: dialAws });
@@ -48,7 +55,7 @@ export async function connectDescribed(
     .map(({ hostname, port }) => ({ host: hostname, port: Number(port) }));
   const skipConnecting = (): never => {
     const check = "connecting to its machines";
-    skipped(check);
+    skipped({ what: check });
     throw new Error(check);
   };
   const world: World = {
@@ -59,7 +66,7 @@ export async function connectDescribed(
     machines: async () =>
       ({
         async run() {
-          skipped("looking at the processes, disks and tools of its machines");
+          skipped({ what: "looking at the processes, disks and tools of its machines" });
           return { exitCode: 0, output: "" };
         },
       }) as unknown as MachinesClient,
@@ -93,10 +100,10 @@ export async function connectDescribed(
   };
 }
 
-function apiOf(objects: Description["objects"], skipped: (check: string) => void): KubernetesConnection {
+function apiOf(objects: Description["objects"], skipped: (check: SkippedCheck) => void): KubernetesConnection {
   function answer({ verb, resource, namespace, name, query }: KubernetesRequest): object {
     if (verb !== "get" && verb !== "list") {
-      skipped(`asking Kubernetes for a dry run on ${resource}`);
+      skipped({ what: `asking Kubernetes for a dry run on ${resource}` });
       return {};
     }
     const node = /^spec\.nodeName=(.+)$/.exec(String(query?.["fieldSelector"]))?.[1];
@@ -115,7 +122,7 @@ function apiOf(objects: Description["objects"], skipped: (check: string) => void
     request: async (request: KubernetesRequest) => answer(request),
     async exec() {
       const output = "running a command in its containers";
-      skipped(output);
+      skipped({ what: output, causesObjections: true });
       return { exitCode: 127, output };
     },
   } as unknown as KubernetesConnection;

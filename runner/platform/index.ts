@@ -69,6 +69,7 @@ export type { SeenCertificate } from "./tls.ts";
 export { unverifiedLinks, type UnverifiedLink } from "./identity.ts";
 export type { World } from "./world.ts";
 
+export type { SkippedCheck } from "./described.ts";
 /** Loaded on first use: only `plan` needs it. */
 export const connectDescribed: typeof described.connectDescribed = async (...args) =>
   (await import("./described.ts")).connectDescribed(...args);
