@@ -64,7 +64,8 @@ export async function sabotage(lab: string, name: string | undefined, state: str
   const near = typed && nearest(typed, names);
   if (near && near !== typed) throw new ExpectedError(`there is no sabotage "${name}"; did you mean ${near}?`);
   const switches = name === undefined ? known : await labSabotage(lab, name, state === "on");
-  printTable(switches.map((each) => [each.on ? "on " : "off", each.name, each.description]));
+  const shown = switches.filter((each) => name === undefined || each.on || each.name === typed);
+  printTable(shown.map((each) => [each.on ? "on " : "off", each.name, each.description]));
 }
 
 export async function showLab(lab: string, json = false): Promise<void> {

@@ -277,6 +277,7 @@ describe("the lab's network and disks, as AWS changes them", () => {
   it("explains the syntax of a sabotage with a number", async () => {
     const { stdout } = await expectExit(0, "lab", "sabotage", "api-throttled:40", "on", "--lab", lab);
     assert.match(stdout, /^on {3}api-throttled/m);
+    assert.doesNotMatch(stdout, /^off/m);
     assert.match(
       (await expectExit(2, "lab", "sabotage", "api-down", "on", "--lab", lab)).stderr,
       /needs a number of seconds from 1 to 3600, as in api-down:10/,
