@@ -47,7 +47,7 @@ const machines = inFolder(
 );
 const workflows = inFolder(
   "e2e",
-  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during etcd-how-to fault-contract fault-plugins* gameday gate-retry init margin-runs package plugins survey-page tutorial watch",
+  "ci-* contributing copied-environment credentials credentials-{issuer,policy} during etcd-how-to fault-contract fault-plugins* gameday gate-retry init margin-runs package plugins reference-examples survey-page tutorial watch",
 );
 const servers = inFolder(
   "e2e",

@@ -21,11 +21,16 @@ interface Reader {
   readonly installed?: string;
   /** The names under which the reader saves the page's blocks of code and YAML, in their order. */
   readonly files?: readonly string[];
+  /** Markdown with the steps that the reader has taken before coming to the page. */
+  readonly before?: string;
+  /** Leaves out the commands whose output the page doesn't show, as they need the reader's own platform. */
+  readonly onlyWithOutput?: boolean;
 }
 
 /**
  * Runs each line of the page's `sh` blocks, which has to succeed unless it says `# exits with N`. A `text` block right
- * after one is the output of its last line.
+ * after one is the output of its last line. A block of YAML or code whose first line is a comment with a file's name is
+ * saved under that name.
  *
  * @returns the folder in which the shell started
  */
@@ -65,11 +70,11 @@ export async function followPage(page: string, reader: Reader): Promise<string> 
   let output = "";
   shell.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
 
-  const blocks = [...adapted(page).matchAll(/^```sh\n(.*?)\n```(?:\n\n```text\n(.*?)\n```)?/gms)];
-  assert.ok(blocks.length > 0, `${page} has no commands`);
+  const steps = stepsOf(adapted(page), reader.onlyWithOutput);
+  assert.ok(steps.length > 0, `${page} has no commands`);
   const prompt = /<exit (\d+)>\n/;
-  for (const [, lines = "", shown] of blocks) {
-    for (const line of lines.split("\n")) {
+  for (const { lines, shown } of [...stepsOf(reader.before ?? ""), ...steps]) {
+    for (const line of lines) {
       output = "";
       shell.stdin.write(`{ ${line}\n} </dev/null 2>&1; echo "<exit $?>"\n`);
       while (!prompt.test(output)) await once(shell.stdout, "data");
@@ -78,10 +83,27 @@ export async function followPage(page: string, reader: Reader): Promise<string> 
     }
     if (shown === undefined) continue;
     const matches = (): boolean => isShown(shown, output.replace(prompt, ""));
-    if (lines.includes(" & ")) await eventually(shown, matches, 60_000);
+    if (lines.some((line) => line.includes(" & "))) await eventually(shown, matches, 60_000);
     assert.ok(matches(), `${page} shows:\n${shown}\n\nbut the output is:\n${output}`);
   }
   return cwd;
+}
+
+interface Step {
+  readonly lines: readonly string[];
+  /** The output of the last line, if the page shows it. */
+  readonly shown?: string | undefined;
+}
+
+/** What a reader types in, in the order of the page. */
+export function stepsOf(markdown: string, onlyWithOutput = false): Step[] {
+  const blocks = markdown.matchAll(/^```(\w+)\n(.*?)\n```(?:\n\n```text\n(.*?)\n```)?/gms);
+  return [...blocks].flatMap(([, language, text = "", shown]): Step[] => {
+    if (language === "sh") return onlyWithOutput && shown === undefined ? [] : [{ lines: text.split("\n"), shown }];
+    const file = /^(?:#|\/\/) ([\w./-]+\.\w+)\n/.exec(text)?.[1];
+    if (file === undefined) return [];
+    return [{ lines: [`mkdir -p ${dirname(file)} && cat >${file} <<'END_OF_FILE'\n${text}\nEND_OF_FILE`] }];
+  });
 }
 
 const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
