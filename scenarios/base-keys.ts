@@ -8,14 +8,16 @@ export const maxRepeats = 1_000;
 export const faultBase = z.strictObject({
   id: identifier.describe("Its name in the rest of the drill and in reports"),
   kind: z.string(),
-  at: duration.optional().describe("When it starts, counted from the end of the baseline; by default at once"),
+  at: duration
+    .optional()
+    .describe("When the fault starts, counted from the end of the steady state. By default, it starts at once"),
   after: identifier
     .optional()
-    .describe("The id of another fault: this one starts once that one was injected, plus `at`"),
+    .describe("The id of another fault. This fault starts after that one has been injected, and `at` counts from then"),
   for: positiveDuration
     .optional()
     .describe(
-      "Undo it after this time, or up to a minute later if a fault that is to overlap with it is late. By default it stays for as long as an SLO allows an outage or an alert to take, up to `recovery.timeout`, and waits for the faults that are to overlap with it. With nothing to wait for, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and refuses a longer `for`. A fault that keeps a group from replacing machines outlasts its `for` while others are in force on them",
+      "How long the fault lasts before it is undone. It can last up to a minute longer if it has to overlap with another fault that starts late. By default, it lasts for the longest outage or alert delay that an SLO allows, up to `recovery.timeout`, and waits for the faults that have to overlap with it. If there is nothing to wait for, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and a longer `for` is refused. A fault that keeps a group from replacing machines stays until the other faults on those machines have ended",
     ),
   minDuration: positiveDuration
     .optional()
@@ -24,13 +26,13 @@ export const faultBase = z.strictObject({
     .enum(["etcd-snapshot"])
     .optional()
     .describe(
-      "Undo it once this holds, with `for` or else `recovery.timeout` as the limit. `etcd-snapshot`: the etcd member that it keeps away has fallen so far behind that it needs a snapshot. To get there sooner, firedrill adds empty entries to etcd's log, at the rate that the probes leave of `etcd.maxRate`",
+      "A condition that ends the fault. The fault ends after `for` at the latest, or after `recovery.timeout` if it has no `for`. `etcd-snapshot` waits until the etcd member that was hit is so far behind that it needs a snapshot. To get there sooner, firedrill adds empty entries to etcd's log, using the part of `etcd.maxRate` that the probes don't use",
     ),
   rolling: z
     .literal(true)
     .optional()
     .describe(
-      "Hits one target after another, each once every probe has been good for `recovery.stableFor`. If a target does not recover within `recovery.timeout`, no more targets are hit. Only for faults without an undo, which `command` and `container-signal` can be too",
+      "Hits one target after another. Before each target, it waits until every probe has been good for `recovery.stableFor`. If a target does not recover within `recovery.timeout`, no more targets are hit. It only applies to faults without an undo, including `command` and `container-signal` faults that have none",
     ),
   repeat: z
     .union([z.int().min(1).max(maxRepeats), z.strictObject({ for: positiveDuration })], {
@@ -44,25 +46,25 @@ export const faultBase = z.strictObject({
     .literal(true)
     .optional()
     .describe(
-      "Lets it hit the same targets as other faults of the drill; faults that have it and the same `select` pick the same ones, but each `zone: any` is drawn separately unless it comes from one parameter. By default, a whole machine or a pod that an earlier fault targets is left out, unless it holds the selected `roleLookups` role",
+      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. Each `zone: any` is still drawn separately, so use one parameter to get the same zone. Without `overlaps`, the fault skips a pod or a whole machine that an earlier fault targets, unless that target holds the selected `roleLookups` role",
     ),
   optional: z
     .boolean()
     .optional()
     .describe(
-      "Where its selection matches nothing, it is left out, and the plan says so. Planning fails if that leaves no fault, no SLO, or only the databases and caches of a zone outage",
+      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if no fault or no SLO remains, or if a zone outage would then hit only databases and caches",
     ),
   comesBack: z
     .boolean()
     .optional()
     .describe(
-      "With `false`, its targets needn't recover, but a node's pods still must, except those of DaemonSets and etcd. By default all must, unless the plan says that the run won't wait for them, or they are scaled away meanwhile",
+      "Set it to `false` if the targets don't have to recover. The pods of a lost node still have to recover, except those of DaemonSets and etcd. By default, every target has to recover, unless the plan says otherwise or the target is removed by scaling during the run",
     ),
   failover: z
     .enum(["required", "optional"])
     .optional()
     .describe(
-      "Whether the role that it selects has to move for the drill to hold. By default it has to if firedrill itself keeps its holder stopped, frozen or cut off from all other candidates, except with `overlaps` or `outageUntilUndo: expected`. Set it yourself for `command` and `chaos-mesh`",
+      "Whether the selected role, such as a primary, has to move to another server for the drill to hold. The default is `required` if firedrill keeps the role's holder stopped, frozen or cut off from all other candidates. That default doesn't apply with `overlaps` or `outageUntilUndo: expected`. Set this key yourself for `command` and `chaos-mesh` faults",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });
@@ -89,12 +91,16 @@ export const probeBase = z.strictObject({
   every: positiveDuration.optional().describe("How often it checks; a check is skipped if too many are still running"),
   timeout: positiveDuration
     .optional()
-    .describe("How long an answer may take before it counts as bad, or as unknown for a probe that reads a state"),
+    .describe(
+      "How long a check may take before it counts as bad. For a probe that reads the platform's state, a timeout counts as unknown instead",
+    ),
   select: selectSchema.optional().describe("What it watches"),
   optional: z
     .boolean()
     .optional()
-    .describe("Where it can't run, the drill runs without it, and its SLOs are not tested"),
+    .describe(
+      "Skips the probe if it can't run in the environment. The drill then runs without testing the probe's SLOs",
+    ),
   formerly: identifier
     .optional()
     .describe("Its original name, if it was renamed: baselines, histories and metrics keep using that one"),

@@ -22,7 +22,7 @@ export const observersSchema = z
   .union([place, z.array(place).min(1)], { error })
   .optional()
   .describe(
-    "Where it asks from: `here`, pods (`each-zone`, `{ zone: eu-west-1a }`, `{ pods: 12 }`), machines (`{ machines: { role: web } }`), or a list of those",
+    "Where the checks are sent from: `here`, pods (`each-zone`, `{ zone: eu-west-1a }`, `{ pods: 12 }`), machines (`{ machines: { role: web } }`), or a list of those",
   );
 
 export function placesOf(probe: object): readonly Place[] {

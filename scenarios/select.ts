@@ -38,7 +38,7 @@ export const selectSchema = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      "The machines of a role in the environment file. A fault may also name one under `roleLookups`, for whoever holds it at the moment of injection",
+      "The machines of a role in the environment file. A fault may also name a role from `roleLookups`, which selects the holder of that role at the moment of injection",
     ),
   notRole: z
     .string()
@@ -85,11 +85,15 @@ export const selectSchema = z.strictObject({
   mesh: z
     .enum(["proxy", "discovery", "identity", "injector", "control-plane"])
     .optional()
-    .describe("Instead of the pods that the other keys match, this part of their mesh (Linkerd 2 or Istio)"),
+    .describe(
+      "Hits this part of the service mesh (Linkerd 2 or Istio) that the selected pods use, instead of the pods themselves",
+    ),
   optedIn: z
     .literal(true)
     .optional()
-    .describe("Only what has opted in and isn't denied; without it, another match may refuse the drill"),
+    .describe(
+      "Selects only targets that have opted in and aren't denied. Without this key, the drill may be refused if another target matches",
+    ),
   pick: pick
     .optional()
     .describe(

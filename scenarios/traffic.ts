@@ -79,7 +79,7 @@ export const requestShape = {
         .array(status)
         .optional()
         .describe(
-          "Further statuses that are good as long as no response has had one of `status`, such as `[401, 404]`",
+          "Other statuses to accept, such as `[401, 404]`. They stop being accepted once any response has matched `status`",
         ),
       body: z.string().min(1).optional().describe("Text that the response must contain"),
       bodyMatches: pattern.optional().describe("A regular expression that the response must match"),

@@ -208,12 +208,12 @@ export type WallSide = z.output<typeof sideSchema>;
 const port = z.int().min(1).max(65_535);
 
 export const outOfReachSchema = z.strictObject({
-  to: sideSchema.optional().describe("What is behind the wall: machines or pods, selected in the same way"),
+  to: sideSchema.optional().describe("The machines or pods that must be out of reach, with the same keys as `select`"),
   hosts: z
     .array(z.string().min(1))
     .min(1)
     .optional()
-    .describe("Additional names and addresses behind the wall, such as those of a database or a load balancer"),
+    .describe("More names and addresses that must be out of reach, such as those of a database or a load balancer"),
   ports: z
     .union([port, z.array(port).min(1)], { error: "give a port such as 5432, or a list of them" })
     .describe(

@@ -68,13 +68,15 @@ const optionalRbac = [
 const mesh = z
   .boolean()
   .optional()
-  .describe("With `service`: whether to ask from an observer inside its mesh; by default wherever that is possible");
+  .describe(
+    "With `service`: whether to send the checks from an observer pod inside the Service's mesh. By default, firedrill does so if it can",
+  );
 
 const waysIn = z
   .boolean()
   .optional()
   .describe(
-    "With `service`: `false` asks only the Service's name, and lists its other ways in, such as its pods' own names, as not tested",
+    "With `service`: set it to `false` to check only the Service's own name. Other ways to reach the Service, such as its pods' names, are then listed as not tested",
   );
 
 /** Adds `service`, `mesh` and `waysIn` to a kind. If it has a `service` of its own, that applies whenever an address is given. */

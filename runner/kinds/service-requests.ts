@@ -68,25 +68,25 @@ export const httpService: ServiceSupport = {
       .regex(/^\/\S*$/, { error: "give a path such as /health" })
       .optional()
       .describe(
-        "With `service`: the path and query. The default is that of the port's readiness probe, where a redirect is good too, or else `/` with `anyStatus`",
+        "With `service`: the path and query. The default is the path of the port's readiness probe, for which a redirect is good too. Without a readiness probe, the default is `/` with `anyStatus`",
       ),
     perPod: z
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it asks each pod that is ready at the start. As a draining pod may fail its readiness check on purpose, any response to that check is good then, even a 503, unless `expect` is other than `status: 2xx`",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. A pod that is shutting down may fail its readiness check on purpose, so any response on the readiness path is then good, even a 503. To turn that off, set `expect` to something other than `status: 2xx`",
       ),
     anyStatus: z
       .boolean()
       .optional()
       .describe(
-        "With `service`, for a `path` that is a guess: in place of `expect.status`, 2xx and 3xx are good, and so is a steady 400, 401, 404, 405, 406, 415, 422 or, outside a mesh, 403",
+        "With `service`: use it instead of `expect.status` if you don't know whether `path` exists. Statuses 2xx and 3xx are good. So are 400, 401, 404, 405, 406, 415 and 422, until the first 2xx or 3xx response. Outside a mesh, the same applies to 403",
       ),
     tcpFallback: z
       .boolean()
       .optional()
       .describe(
-        "With `service` and no `path`, outside a mesh: only opens TCP connections if nothing shows that the port speaks HTTP, or if it speaks HTTPS and there is no `traffic.ca`. It is on by default for an `optional` probe",
+        "Falls back to opening TCP connections if nothing shows that the port speaks HTTP, or if it speaks HTTPS and there is no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
       ),
   },
   validate(written) {

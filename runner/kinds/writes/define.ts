@@ -27,7 +27,7 @@ export const writesShape = {
     .describe("What reports call one write, such as `payment`"),
   maxLag: positiveDuration
     .prefault("10s")
-    .describe("How far reads may lag behind writes: missing ids and failed reads are asked for again this long"),
+    .describe("How far reads may lag behind writes. The probe retries missing ids and failed reads for this long"),
   readTimeout: positiveDuration
     .prefault("2m")
     .describe("How long reading everything back may take, in addition to twice `maxLag`"),

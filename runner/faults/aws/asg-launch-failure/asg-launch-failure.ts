@@ -69,7 +69,7 @@ export default defineFault({
   name: "asg-launch-failure",
   summary: "makes launches fail in Auto Scaling Groups",
   description:
-    "Gives the groups a launch template whose spot price is too low. With `select.zone`, a group that has several zones, mixed instances or a launch configuration is kept out of that zone instead. A balanced-only group then launches in no zone at all.",
+    "It gives the groups a launch template whose spot price is too low. With `select.zone`, it instead keeps a group out of that zone if the group has several zones, mixed instances or a launch configuration. A group with the `balanced-only` distribution then launches in no zone at all.",
   undoneBy: "restoring the original launch template, or zones and processes",
   triesUndo: true,
   example: { for: "2m", select: { role: "etcd", zone: "any" } },

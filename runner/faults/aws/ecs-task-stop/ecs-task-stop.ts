@@ -25,7 +25,7 @@ export default defineFault({
     "ECS drains each task, sends SIGTERM and, after its stop timeout, SIGKILL. `select.names` takes a service, a cluster, `cluster/service` or a task's ARN.",
   notes: [
     optInNote,
-    "Tags are those of the task, so its service has to propagate them.",
+    "firedrill reads the tags of the task, so the service has to propagate its tags to its tasks.",
     "This is gentler than a crash, and ECS may start the replacement in the same zone.",
   ],
   example: { select: { names: ["web"], pick: 1 } },

@@ -26,7 +26,7 @@ export default defineFault({
     "ElastiCache takes a shard's primary down, promotes a replica and replaces the node. With `select.zone`, it hits the shards whose primary is there. `select.names` takes a replication group, or one of several shards as `sessions/0002`.",
   notes: [
     optInNote,
-    `AWS allows ${maxShardsPerDay} shards in 24 hours. It takes one shard of a replication group at a time: use \`rolling\` for several.`,
+    `AWS allows failover tests on ${maxShardsPerDay} shards in 24 hours, and on one shard of a replication group at a time. Use \`rolling\` to hit several shards.`,
     "A shard has recovered when its node has been replaced, which can take over 10 minutes. Set `recovery.timeout` accordingly.",
   ],
   example: { select: { tags: { team: "shop" }, pick: 1 } },

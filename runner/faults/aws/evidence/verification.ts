@@ -22,7 +22,7 @@ export type EvidenceContext = CheckContext & { readonly state: { readonly eviden
 export const portSchema = portNumber
   .optional()
   .describe(
-    "A TCP port that the machines listen on, to verify that they stop answering and recover. It is not checked if etcd members or, for a reboot, boot ids can show the effect",
+    "A TCP port that the machines listen on, to verify that they stop answering and recover. The port is not used if firedrill can see the effect on etcd members, or can detect a reboot by the machine's boot id",
   );
 
 /** Without these, the health checks of load balancers are no evidence. */

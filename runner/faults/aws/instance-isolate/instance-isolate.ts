@@ -43,7 +43,7 @@ type Interface = Isolation["interfaces"][number];
 export default defineFault({
   name: "instance-isolate",
   summary: "blocks new connections to and from EC2 instances",
-  description: "Replaces their security groups with an empty one. Connections that are already open may survive.",
+  description: "It replaces their security groups with an empty one. Connections that are already open may survive.",
   undoneBy: "restoring the original security groups",
   triesUndo: true,
   example: { for: "1m", select: { role: "etcd", follower: true, pick: 1 } },

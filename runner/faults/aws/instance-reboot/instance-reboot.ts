@@ -16,7 +16,7 @@ export default defineFault({
   name: "instance-reboot",
   summary: "reboots EC2 instances, as a kernel update does",
   description:
-    "Whatever runs on them has to come back up by itself. EC2 reports them as running throughout, so the reboot is detected by their boot ids, or by something on them that stops answering; `plan` says which, if any.",
+    "Whatever runs on them has to come back up by itself. EC2 reports them as running throughout. firedrill therefore detects the reboot by their boot ids, or by a service on them that stops answering. `plan` says whether it can use either method.",
   example: { select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({ port: portSchema }),
   selects: machineSelects,

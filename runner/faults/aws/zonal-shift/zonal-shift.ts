@@ -28,7 +28,7 @@ const schema = z.strictObject({
     .enum(["load-balancer", "group", "eks-cluster"])
     .optional()
     .describe(
-      "What `select.names` names, in full and without `*`: load balancers (the default), Auto Scaling Groups or an EKS cluster. Without names, all load balancers in the zone are shifted, except gateways",
+      "The type of resource in `select.names`: load balancers (the default), Auto Scaling Groups or an EKS cluster. Give full names, without `*`. Without names, all load balancers in the zone are shifted, except gateways",
     ),
 });
 
@@ -61,9 +61,9 @@ export default defineFault({
   responds: true,
   summary: "moves traffic, or groups' launches, away from a zone",
   description:
-    "Uses a zonal shift of the Application Recovery Controller (ARC). It has taken effect once the DNS name of a load balancer no longer resolves to an address in that zone, a group launches only elsewhere, or the cluster's nodes there are cordoned.",
+    "It uses a zonal shift of the Application Recovery Controller (ARC). It has taken effect once the DNS name of a load balancer no longer resolves to an address in that zone, a group launches only elsewhere, or the cluster's nodes there are cordoned.",
   notes: [
-    "The shift of a group moves no traffic, so shift its load balancer too. That of an EKS cluster affects every pod in the zone, so all of them have to pass the environment's `deny` and `optIn.labels`.",
+    "Shifting an Auto Scaling Group moves no traffic, so shift its load balancer too. Shifting an EKS cluster affects every pod in the zone, so all of those pods have to pass the environment's `deny` and `optIn.labels`.",
   ],
   undoneBy: "cancelling the shift; if that never happens, it ends by itself about 15 minutes after its time limit",
   example: { select: { names: ["front"], zone: "any" } },

@@ -44,8 +44,8 @@ export default defineFault({
   undoneBy: "restoring the original ACL",
   triesUndo: true,
   notes: [
-    "Every subnet in which a selected machine has an interface is cut off, unless `subnets` leaves it out. `otherSubnets` adds more. Other machines there are bystanders: limits, opt-in, `deny` and the quorum count them, and `limits.bystanders` has to allow their roles.",
-    "Pods with an address there but a node elsewhere, as on Fargate, are bystanders with the role `pods` if firedrill reads the cluster, as it does when the drill, `deny` or `optIn.labels` needs it. Otherwise it only sees their own interfaces, if they have any.",
+    "Every subnet in which a selected machine has an interface is cut off, unless `subnets` leaves it out. `otherSubnets` adds more. Other machines in those subnets are cut off too, and are called bystanders. The limits, opt-in, `deny` and the quorum check apply to them, and `limits.bystanders` has to allow their roles.",
+    "A pod can have an address in such a subnet although its node is elsewhere, as on Fargate. If firedrill reads the cluster, it counts that pod as a bystander with the role `pods`. It reads the cluster when the drill, `deny` or `optIn.labels` needs it. Otherwise it only notices the pods that have their own network interface.",
     "Everything else in the subnets, except the account's load balancers, is a bystander too, with the role `databases`, `caches`, `nat-gateways`, `aws-services`, `managed-instances` or `unknown-owners`.",
   ],
   example: { scope: "all", for: "2m", select: { role: "etcd", zone: "any" } },
@@ -54,7 +54,7 @@ export default defineFault({
       .enum(["zone", "all"])
       .default("zone")
       .describe(
-        "`zone` cuts it off from the other zones of its VPC, `all` cuts each subnet off from everything outside it that an ACL can block, which excludes the VPC's DNS resolver",
+        "`zone` cuts the zone off from the other zones of its VPC. `all` cuts each subnet off from everything outside it. An ACL can't block the VPC's DNS resolver, so that stays reachable",
       ),
     subnets: z
       .record(z.string(), z.string().min(1))

@@ -32,10 +32,10 @@ export default defineFault({
   name: "zone-power-loss",
   summary: "cuts the power of a zone's instances, and blocks launches",
   description:
-    "The Auto Scaling Groups that match the selection or have a selected machine can't launch in the zone while it lasts. If Karpenter runs a selected machine, neither can any node pool of its cluster that firedrill may change. Those that have other zones refill there, except groups with a balanced-only distribution.",
+    "During the fault, an Auto Scaling Group can't launch in the zone if it matches the selection or has a selected machine. If Karpenter runs a selected machine, firedrill also blocks the zone for every node pool of that cluster that it may change. Groups and pools that have other zones launch replacements there, except groups with the `balanced-only` distribution.",
   notes: [
     "The drill can't hold if a machine that matches the selection starts in the zone while the fault lasts.",
-    "With `machines: stop`, a group of one zone only gets its health checks back once its machines are healthy. The undo waits up to 15m for that.",
+    "With `machines: stop`, the health checks of a single-zone group are only resumed once its machines are healthy. The undo waits up to 15m for that.",
   ],
   undoneBy: "starting the machines that it stopped, and allowing launches in the zone again",
   triesUndo: true,

@@ -43,7 +43,7 @@ export const choreSchema = z.strictObject({
   settleTimeout: positiveDuration
     .default(60_000)
     .describe(
-      "How long etcd may take to show the result, once the command has exited. The undo gets this, the command's `timeout` and 30s",
+      "How long etcd may take to show the result, once the command has exited. The undo may take this long, plus the command's `timeout`, plus 30s",
     ),
 });
 

@@ -14,9 +14,9 @@ export default defineFault({
   name: "etcd-defrag",
   summary: "defragments etcd members one at a time, the leader last",
   description:
-    "Asks each member to rewrite its database file, as `etcdctl defrag` does. The member serves no reads or writes meanwhile. Nothing is compacted.",
+    "It asks each member to rewrite its database file, as `etcdctl defrag` does. The member serves no reads or writes meanwhile. Nothing is compacted.",
   notes: [
-    "For several members, set `rolling: true`: each then waits for the probes to be good, and the guard counts one as down instead of all.",
+    "For several members, set `rolling: true`. The fault then waits for the probes to be good before each member, and the guard counts only one member as down.",
     "With authentication, it needs the role `root`. A member needs disk space for a second copy of its data.",
   ],
   example: { select: { follower: true, pick: 1 } },

@@ -21,7 +21,7 @@ export default defineFault({
   name: "etcd-member-add",
   summary: "adds an etcd member for a while, by your own command",
   description:
-    "Runs the command that has `use: etcd-member-add`. It has worked once one new member votes and has caught up, and `for` counts from then.",
+    "It runs the command that has `use: etcd-member-add`. The fault has taken effect once one new member votes and has caught up, and `for` counts from then.",
   notes: [
     "The guard counts the new member as a voter that is down, since it raises the quorum even if it never starts.",
     "firedrill dials the new member at the client URL that it advertises, with the credentials of `etcd`.",

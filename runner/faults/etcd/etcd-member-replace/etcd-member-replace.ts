@@ -16,10 +16,10 @@ export default defineFault({
   name: "etcd-member-replace",
   summary: "replaces an etcd member, by your own command",
   description:
-    "Runs the command that has `use: etcd-member-replace`, with the member's name as `$names` and its id as `$ids`. It has worked once that id is gone, and one new member votes and has caught up.",
+    "It runs the command that has `use: etcd-member-replace`, with the member's name as `$names` and its id as `$ids`. The fault has taken effect once that id is gone, and one new member votes and has caught up.",
   notes: [
     "A replacement that is cut short is not rolled back. If a voter is then missing or unhealthy, or there is an extra member, the run says what state each member is in, and exits with 6.",
-    "`select.pick` defaults to 1, and more members are refused.",
+    "`select.pick` defaults to 1. A drill that selects more than one member is refused.",
   ],
   undoneBy: "checking that etcd has all its voters again",
   example: { select: { follower: true, pick: 1 } },

@@ -41,10 +41,10 @@ export default defineFault({
   name: "etcd-restore",
   summary: "restores etcd from a snapshot, by your own commands",
   description:
-    "Runs the command that has `use: etcd-snapshot`, waits, and runs the one that has `use: etcd-restore`. It has worked once every voter is healthy and has the data of that snapshot.",
+    "It runs the command that has `use: etcd-snapshot`, waits, and runs the one that has `use: etcd-restore`. The fault has taken effect once every voter is healthy and has the data of that snapshot.",
   notes: [
     "Whatever any client writes between the snapshot and the restore is lost for good. It takes every member down, so it needs `quorumLoss: expected`.",
-    "If the restore changes the cluster's id, this run follows it. Put the new id into `etcd.clusterId` before the next one.",
+    "If the restore changes the cluster's id, the current run continues with the new id. Put that id into `etcd.clusterId` before the next run.",
   ],
   undoneBy: "checking that etcd has all its voters again, and deleting two marker keys",
   example: { snapshotAge: "5s" },

@@ -27,11 +27,11 @@ export default defineFault({
   name: "etcd-space",
   summary: "makes etcd refuse writes, as when it is out of space",
   description:
-    "Raises the `NOSPACE` alarm, as etcd does when it exceeds `--quota-backend-bytes`. The whole cluster then refuses writes and new leases; reads, deletes and compactions still work. No data is written to fill it.",
+    "It raises the `NOSPACE` alarm, as etcd does when it exceeds `--quota-backend-bytes`. The whole cluster then refuses writes and new leases; reads, deletes and compactions still work. No data is written to fill it.",
   undoneBy: "disarming that alarm only",
   notes: [
     "It counts as the loss of every member, so it needs `quorumLoss: expected` and an `etcdMembersDown` that allows them all. It is refused with `watchdog.job`, which can't reach etcd.",
-    "The alarm's id belongs to no member; `firedrill status --health` says that it is a drill's. `etcdctl alarm disarm` clears it by hand, along with all other alarms. If a member really runs out of space meanwhile, its alarm stays and the drill can't hold.",
+    "The alarm is raised under an id that belongs to no member. To see whether a drill raised it, run `firedrill status --health`. `etcdctl alarm disarm` clears it by hand, along with all other alarms. If a member really runs out of space meanwhile, its alarm stays and the drill can't hold.",
     "Some health checks restart an etcd that has an alarm. The drill `etcd-out-of-space` can miss that: its alarm lasts 20s by default, and its SLOs allow a member to restart.",
     "With authentication, etcd 3.5.30 requires the role `root` to raise or disarm alarms; 3.5.16 doesn't.",
   ],

@@ -75,7 +75,7 @@ export default defineFault({
   name: "chaos-mesh",
   summary: "breaks pods with a Chaos Mesh experiment",
   description:
-    "Needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after its time limit.",
+    "It needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after its time limit.",
   undoneBy: "deleting the object and waiting until Chaos Mesh has recovered every pod",
   notes: [
     "`HTTPChaos` may do nothing to a pod in a service mesh, whatever its status says. Such a drill is only held if a probe notices the fault; prefer `route-error` and `route-delay`.",
@@ -95,10 +95,14 @@ export default defineFault({
       .refine((spec) => ownKeys.every((key) => !(key in spec) || (key === "target" && typeof spec[key] === "string")), {
         error: `leave out ${ownKeys.join(", ")}: use select, peers and for instead`,
       })
-      .describe("Its `spec`, without `scheduler`, `remoteCluster` and what `select`, `peers` and `for` replace"),
+      .describe(
+        "The object's `spec`. Leave out `scheduler`, `remoteCluster`, and the fields that `select`, `peers` and `for` replace",
+      ),
     peers: peerSchema
       .optional()
-      .describe("For `NetworkChaos`: only between the selected pods and these; `target` in Chaos Mesh"),
+      .describe(
+        "Limits a `NetworkChaos` to the traffic between the selected pods and these pods. Chaos Mesh calls this `target`",
+      ),
   }),
   involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
   selects: podSelects,

@@ -108,9 +108,9 @@ export default defineFault({
   triesUndo: true,
   timeouts: { undoMs: (state) => (state?.mesh ? outageUndoMs : 60_000) },
   notes: [
-    "If the workload has grown since the plan, so that the limits or an approval no longer allow `to`, it removes as many replicas as were planned, and the verdict says so. That doesn't apply to `to: 0`.",
-    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. Where its controller has another name, as on GKE and k3s, recognising it takes the right to get and list horizontalpodautoscalers.",
-    "With `select.mesh` and `to: 0`, it takes down that part of the control plane of the selected pods' mesh, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of those pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
+    "The workload may grow after the plan is made, so that scaling it to `to` would exceed the limits or an approval. The fault then removes only as many replicas as were planned, and the verdict says so. That doesn't apply to `to: 0`.",
+    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. On GKE, k3s and other clusters that rename its controller, firedrill needs permission to get and list horizontalpodautoscalers to recognise it.",
+    "With `select.mesh` and `to: 0`, the fault takes down that part of the mesh's control plane, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of the selected pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({ to: z.int().min(0).default(0).describe("The number of replicas") }),

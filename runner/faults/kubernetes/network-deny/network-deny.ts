@@ -42,8 +42,8 @@ export default defineFault({
   summary: "cuts Kubernetes pods off with a NetworkPolicy",
   undoneBy: "deleting the policy",
   notes: [
-    "Policies add up, so the drill is refused if another policy allows the traffic. Cutting one `direction` may still work. Open connections may survive, depending on the network plugin.",
-    "Enforcement is verified by connecting from the pod, or from another to a port that it declares. That needs `pods/exec` and `nc`, `bash` or `curl` in the connecting pod, or else `reach` to its node. Without either, a probed service has to notice the fault.",
+    "NetworkPolicies are additive, so the drill is refused if another policy allows the traffic. Cutting one `direction` may still work. Open connections may survive, depending on the network plugin.",
+    "To verify that the policy is enforced, firedrill connects from the pod, or from another pod to a port that the target declares. That needs `pods/exec` and `nc`, `bash` or `curl` in the connecting pod, or else `reach` to its node. Without either, a probed service has to notice the fault.",
   ],
   example: { direction: "ingress", for: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
   schema: z.strictObject({

@@ -44,10 +44,10 @@ export default defineFault({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [
-    "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. DaemonSet, static and finished pods stay. A pod without a controller refuses the drill, unless `force` is set.",
-    "The drain is complete once every evicted pod is gone. It has failed, and the drill is broken whatever its SLOs say, if a disruption budget still refuses an eviction after `within`, or a pod is still there a minute after its grace period.",
+    "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. DaemonSet, static and finished pods stay. The drill is refused if a pod has no controller, unless `force` is set.",
+    "The drain is complete once every evicted pod is gone. It fails if a disruption budget still refuses an eviction after `within`, or if a pod is still there a minute after its grace period. The drill is then broken, whatever its SLOs say.",
     "With a number for `pick`, it prefers nodes whose pods the environment lets it evict.",
-    "With `workloads`, the drill can't hold if a new pod of theirs is on a drained node at the end or, without `pick`, on a matching node that was added meanwhile.",
+    "With `workloads`, the drill can't hold if a new pod of those workloads is on a drained node at the end. Without `pick`, the same applies to a matching node that was added during the run.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({
@@ -57,7 +57,9 @@ export default defineFault({
     force: z
       .boolean()
       .default(false)
-      .describe("Also evicts pods that no controller would recreate; otherwise they refuse the drill"),
+      .describe(
+        "Also evicts pods that no controller would recreate. Without it, the drill is refused if there are such pods",
+      ),
     deleteEmptyDirData: z
       .boolean()
       .default(true)
@@ -67,7 +69,7 @@ export default defineFault({
       .min(1)
       .optional()
       .describe(
-        "Removes only the pods of these, such as `shop/deployment/web`. Without `pick`, it also cordons the selected nodes that have none",
+        "Removes only the pods of these workloads, such as `shop/deployment/web`. Without `pick`, it also cordons the selected nodes that have no such pod",
       ),
     kill: z
       .boolean()

@@ -7,7 +7,7 @@ export default changesMachines({
   name: "cpu-pressure",
   summary: "takes CPU time from machines, services or containers",
   description:
-    "Runs busy loops on a whole machine, or lowers the cgroup limit of a service or container. Without cgroup v2 or root, the loops run at `nice` 5, and may take more or less than `take`.",
+    "It runs busy loops on a whole machine, or lowers the cgroup limit of a service or container. Without cgroup v2 or root, the loops run at `nice` 5, and may take more or less than `take`.",
   undoneBy: "releasing the CPU",
   example: { take: "90%", for: "30s", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({

@@ -7,7 +7,7 @@ const errors = ["EIO", "ENOSPC", "EDQUOT", "EROFS"] as const;
 export default changesMachines({
   name: "disk-fail",
   summary: "makes disk calls fail for selected processes",
-  description: "Each `fsync`, or whichever calls `calls` lists, returns an error and does nothing.",
+  description: "Each system call that is listed in `calls` returns an error and does nothing. The default is `fsync`.",
   undoneBy: "detaching `strace`",
   notes: ["It has the same needs and limits as `disk-slow`: see `firedrill explain disk-slow`."],
   example: { error: "EIO", for: "30s", select: { follower: true, pick: 1 } },

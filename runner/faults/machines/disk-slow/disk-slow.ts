@@ -7,7 +7,7 @@ import { callsShape, callWords, missesSomeFiles, tampersWith } from "../changes/
 export default changesMachines({
   name: "disk-slow",
   summary: "makes disk calls slow for selected processes",
-  description: "Each `fsync`, or whichever calls `calls` lists, takes longer.",
+  description: "Each system call that is listed in `calls` takes longer. The default is `fsync`.",
   undoneBy: "detaching `strace`",
   notes: [
     "The machine needs `strace`, and nothing else may be tracing the process. Tracing slows down all of its system calls. If the process is replaced, its successor is hit as well.",

@@ -57,7 +57,7 @@ export default changesMachines({
   name: "dns-failure",
   summary: "makes DNS fail or slow on machines",
   description:
-    "Affects lookups on port 53 and TCP port 853, including those that the machine routes for containers. Names that programs have cached, and those in /etc/hosts, still resolve.",
+    "It affects lookups on port 53 and TCP port 853, including those that the machine routes for containers. Names that programs have cached, and those in /etc/hosts, still resolve.",
   undoneBy: "removing the packet rules",
   example: { for: "1m", select: { zone: "any" }, answers: "error" },
   schema: z.strictObject({
@@ -67,7 +67,11 @@ export default changesMachines({
       .describe(
         "`none`, the default, makes lookups time out; `error` fails them at once with SERVFAIL; `nothing` answers that the name does not exist. Over TCP or IPv6, all three time out",
       ),
-    delay: positiveDuration.optional().describe("Instead of `answers`: delays queries on a default route's device"),
+    delay: positiveDuration
+      .optional()
+      .describe(
+        "Delays queries by this long, instead of making them fail. It applies to network interfaces that have a default route",
+      ),
   }),
   sparesZone: true,
   wording: { clause: "DNS was disrupted on {targets}" },

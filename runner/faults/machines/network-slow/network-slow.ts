@@ -40,7 +40,7 @@ export default changesMachines({
   name: "network-slow",
   summary: "delays, drops, duplicates or throttles packets on machines",
   description:
-    "Affects outgoing packets; loss and bandwidth also affect incoming ones. Container traffic is included. The SSH connection of firedrill is not affected.",
+    "It affects outgoing packets. `loss` and `bandwidth` also affect incoming ones. Container traffic is included. The SSH connection of firedrill is not affected.",
   undoneBy: "removing the queues and rules that it created",
   involves: ({ select = {}, peers }) => (peers ? [select, peers] : [select]),
   example: { for: "1m", select: { role: "etcd", zone: "any" }, loss: "10%" },
@@ -55,7 +55,7 @@ export default changesMachines({
     peers: peersSchema
       .optional()
       .describe(
-        "Only traffic between the selected machines and these, not among the selected ones; defaults to all traffic on the interfaces that have a default route or lead to the environment's other machines",
+        "Limits the fault to traffic between the selected machines and these peers. Traffic among the selected machines is then not affected. By default, the fault affects all traffic on the interfaces that have a default route or lead to the environment's other machines",
       ),
     ports: portsSchema.optional().describe("Only traffic to or from these ports; defaults to all traffic"),
   }),

@@ -43,7 +43,7 @@ export default changesMachines({
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that require them.",
   notes: [
-    "An etcd member in one of those units counts towards the limits and the quorum. One in a container does not, even if it ends with such a unit, as with `docker run` in `ExecStart`.",
+    "The guard counts an etcd member in one of those units towards the limits and the quorum. It doesn't count a member in a container, even if the container stops together with the unit, as with `docker run` in `ExecStart`.",
   ],
   undoneBy: "starting them again",
   example: { for: "30s", select: { leader: true } },

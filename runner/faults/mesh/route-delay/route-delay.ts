@@ -11,7 +11,7 @@ export default defineFault({
   name: "route-delay",
   summary: "makes the mesh delay a share of a Service's requests",
   description:
-    "A VirtualService delays them itself. An HTTPRoute sends them through the helper pod, so they arrive with its identity.",
+    "With a VirtualService, the mesh itself delays the requests. With an HTTPRoute, they are sent through a helper pod that firedrill starts, so they arrive with that pod's identity.",
   example: { delay: "1s", share: "20%", for: "1m", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     delay: duration

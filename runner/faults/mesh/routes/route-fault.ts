@@ -91,9 +91,9 @@ export const routeFault: Omit<
 > = {
   undoneBy: "restoring the Service's routes and deleting the helper pod",
   notes: [
-    "Needs a plain HTTP/1 port, and Linkerd 2, Istio with sidecars, or Istio ambient with a waypoint. Only callers in the mesh are affected, so give probes `mesh: true`.",
-    "A helper pod from the observers' image joins the mesh, and has to see the effect in its own requests.",
-    "Of the optional rights, it needs those for your mesh's routes. The built-in `admin` role usually lacks them.",
+    "It needs a plain HTTP/1 port, and Linkerd 2, Istio with sidecars, or Istio ambient with a waypoint. Only callers in the mesh are affected, so give probes `mesh: true`.",
+    "firedrill starts a helper pod in the mesh, from the observers' image. The fault has taken effect once that pod's own requests are affected.",
+    "It needs those of the optional permissions that cover your mesh's routes. The built-in `admin` role usually lacks them.",
   ],
   selects: workloadSelects,
   needs: ["kubernetes"],

@@ -25,13 +25,13 @@ const about = {
   name: "dependency-failure",
   summary: "makes one dependency of pods or machines fail",
   description:
-    "A Service, a host name or an address range is refused, hangs, doesn't resolve or is slow, for the targets alone. Packet rules hit open connections too, and callers still get their answers.",
+    "The dependency is a Service, a host name or an address range. It refuses connections, hangs, doesn't resolve or is slow, but only for the targets. The fault's packet rules also affect open connections. The targets can still answer their own callers.",
   undoneBy: "removing the packet rules or the NetworkPolicy",
   notes: [
     "In pods, it needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
-    "Where that isn't allowed, `mode: hang` uses a NetworkPolicy. The network plugin has to enforce it, the pods must not be in a mesh or under another egress policy, and their image needs a shell with `nc`, `bash` or `curl`, and `getent` for a host name. The run is inconclusive if an open connection outlasts the policy.",
+    "Without those permissions, `mode: hang` uses a NetworkPolicy, which the network plugin has to enforce. The pods must not be in a mesh or under another egress policy. Their image needs a shell with `nc`, `bash` or `curl`. To block a host name, it also needs `getent`. The run is inconclusive if an open connection outlasts the policy.",
     "On machines, it needs `reach`, nftables, iproute2, `bash`, `getent`, `timeout` and util-linux's `setpriv` instead.",
-    "The run is inconclusive if no target tries to reach the dependency, if that is seen at a new address (except with `unresolved`), or if a workload that is hit as a whole has a new pod running at the end.",
+    "The run is inconclusive if no target tries to reach the dependency. In every mode but `unresolved`, it is also inconclusive if the dependency appears at a new address. If all pods of a workload are hit, a new pod that is running at the end makes it inconclusive too.",
   ],
   example: {
     for: "30s",

@@ -17,16 +17,18 @@ const schema = z.strictObject({
   ramp: duration.optional().describe("How long the rate takes to rise; by default it steps up at once"),
   maxDuration: positiveDuration
     .optional()
-    .describe("Instead of `for`: when to give up if the load is still not carried; by default `recovery.timeout`"),
+    .describe(
+      "How long to wait for the service to handle the load, if the fault has no `for`. The default is `recovery.timeout`",
+    ),
 });
 
 export default defineFault({
   name: "surge",
   summary: "raises the request rate of an http probe",
   description:
-    "Without `for`, it stays for as long as its SLOs allow an outage to last, and then until the probes are steady at the peak, or `maxDuration` is over.",
+    "Without `for`, the surge first lasts for the longest outage that its SLOs allow. It then continues until the probes are steady at the peak rate, or until `maxDuration` is over.",
   notes: [
-    "`recoversWithin` on its probe is the time until the load is carried. The end of the surge never counts as a recovery.",
+    "On the surge's probe, `recoversWithin` limits the time until the service handles the higher load. The end of the surge never counts as a recovery.",
     "The peak has to be within the environment's `traffic` limits. If less than 95% of the load was sent, the run is inconclusive.",
     "If the probe names a Service, `optIn` and `deny` apply to its pods. For a URL, `traffic.hosts` alone decides.",
   ],

@@ -8,7 +8,7 @@ export const hitGroupsSchema = z.strictObject({
     .enum(["hit", "hit-multi-zone", "hit-rebalancing"])
     .optional()
     .describe(
-      "Of the selected groups, only those in which a machine is hit. `hit-multi-zone` also requires several zones, and `hit-rebalancing` that AZRebalance isn't suspended and no member is protected from scale-in",
+      "`hit` watches only the selected groups in which a machine is hit. `hit-multi-zone` also requires that the group has several zones. `hit-rebalancing` further requires that AZRebalance isn't suspended, and that no member is protected from scale-in",
     ),
 });
 export type HitGroups = z.output<typeof hitGroupsSchema>;

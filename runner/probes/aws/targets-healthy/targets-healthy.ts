@@ -37,7 +37,7 @@ const searchAgainMs = 15_000;
 export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   summary: "checks that target groups have enough healthy targets",
   description:
-    "Good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists target groups; without `select`, all that have a healthy target are watched, within `aws.scope.vpcs`, and a release is followed to its new target group if the old one is unharmed. A target that a fault has taken down doesn't count until it has answered, or the load balancer has had time to check it.",
+    "The result is good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists the target groups. Without `select`, it watches all groups within `aws.scope.vpcs` that have a healthy target. If a release then moves a service to a new target group, the probe follows it, provided that the old group was not harmed. A target that a fault has taken down doesn't count until it has answered, or the load balancer has had time to check it.",
   example: { select: { names: ["web"] } },
   schema: z.strictObject({
     atLeast: atLeastSchema

@@ -16,7 +16,7 @@ import { needsEach, selectedInstances } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that data volumes are attached to running instances",
-  description: "Watches the non-root volumes that the selected instances had when the run began.",
+  description: "It watches the non-root volumes that the selected instances had when the run began.",
   example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
   traits: { wording: { failed: "volumes were detached", still: "volumes were still detached" }, layer: "volumes" },

@@ -41,9 +41,9 @@ export default defineProbe<Settings>({
   summary: "runs a check defined in the environment file",
   isClient: true,
   description:
-    "Exit code 0 is good; any other but 126 and 127, or a timeout, is bad. The report shows the end of its output.",
+    "Exit code 0 is good. A timeout is bad, and so is any other exit code except 126 and 127. The report shows the end of its output.",
   notes: [
-    "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the drill is guarded like one that breaks something.",
+    "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the guard treats the drill like one that injects faults.",
     "A command that can't be started, or exits with 126 or 127, is unknown.",
     "With `once`, it needs an SLO with `always: true`, which is inconclusive if the command never ran.",
   ],

@@ -24,7 +24,7 @@ export default defineProbe<{
     groups: z
       .array(z.string().min(1))
       .min(1)
-      .describe("The consumer groups (durable consumers in NATS); each gets its own stream"),
+      .describe("The consumer groups (durable consumers in NATS); each is measured separately"),
     atMost: z
       .int()
       .min(0)
@@ -35,12 +35,12 @@ export default defineProbe<{
       .min(1)
       .optional()
       .describe(
-        "Raises `atMost` to this many times the group's largest backlog in the baseline, if the backlog also fell by more than half there. For Kafka consumers that commit every few seconds: their backlog grows until each commit",
+        "Raises `atMost` to this multiple of the group's largest backlog in the steady state. It only applies if the backlog also fell by more than half during that time. Use it for Kafka consumers that commit every few seconds, whose backlog grows until each commit",
       ),
     stalledAfter: positiveDuration
       .optional()
       .describe(
-        "A group has stalled if events wait in a partition this long and it processes none; 10s by default. One event may wait, as may the initial backlog of a partition that has made no progress since. A partition that still makes progress this long after the last hit gets at least twice the baseline's longest wait. Make it longer than the time between commits. The run watches this much longer",
+        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. If a partition still makes progress this long after the last fault, it may pause for at least twice its longest wait in the steady state. The run is extended by this time",
       ),
   }),
   needs: ["events"],

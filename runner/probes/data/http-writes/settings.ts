@@ -59,7 +59,7 @@ const read = z
   .strictObject({
     ...requestShape,
     url: requestShape.url.describe(
-      "The address of one write, with `{{uuid}}` for its id or `{{id}}` for the server's own; with neither anywhere in the request, of a list of all",
+      "The address from which to read one write back. Use `{{uuid}}` for the write's id, or `{{id}}` for the id that the server gave it. If the request contains neither, the address has to list all writes",
     ),
     method: requestShape.method.describe("The HTTP method, such as GET, or POST for a search"),
     body: requestShape.body.describe("The request body, with the same placeholders as `url`"),

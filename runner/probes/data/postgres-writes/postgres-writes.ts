@@ -20,7 +20,7 @@ export default defineWritesProbe<Settings>({
     "It commits rows to a table of its own, reads them back from the primary after recovery, and drops the table.",
   notes: [
     "It commits with the `synchronous_commit` of its user and database, so give them your application's setting.",
-    "Its ids are a primary key, so it can't book twice. To test your application's retries, use `http-writes`.",
+    "Each write's id is a primary key, so a retry can't create a duplicate. To test your application's retries, use `http-writes`.",
   ],
   example: { database: "ledger" },
   schema: z.strictObject({
@@ -29,7 +29,7 @@ export default defineWritesProbe<Settings>({
       .min(1)
       .optional()
       .describe(
-        "Its name under `postgres` in the environment file; by default the one at the RDS database that the drill hits or, if it hits none, the only one",
+        "Its name under `postgres` in the environment file; the default is the entry for the RDS database that the drill hits. If the drill hits none, the default is the only entry",
       ),
   }),
   needs: ["postgres"],

@@ -38,7 +38,7 @@ interface Settings {
 export default defineProbe<Settings>({
   summary: "records what etcd answers, to check its consistency",
   description:
-    "Good if any operation has succeeded since the last check. The SLO `consistent: true` judges what was recorded.",
+    "The result is good if any operation has succeeded since the last check. The SLO `consistent: true` judges what was recorded.",
   example: { rate: "20/s" },
   schema: z.strictObject({
     clients: z

@@ -14,7 +14,7 @@ const digits = 8;
 export default defineProbe({
   summary: "checks that its acknowledged etcd writes can be read",
   description:
-    "Keeps a numbered ledger in etcd, to which each check adds an entry. Beyond 5,000, it deletes the oldest, up to 100 at a time, unless any entry is missing. Unknown while nothing can be read.",
+    "It keeps a numbered list of entries in etcd, and each check adds one. Above 5,000 entries, it deletes the oldest, up to 100 at a time. It deletes none while an entry is missing. The result is unknown while nothing can be read.",
   example: { every: "1s" },
   schema: z.strictObject({}),
   affectedBy: etcdMembers,

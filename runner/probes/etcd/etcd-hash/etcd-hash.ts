@@ -8,7 +8,8 @@ import { needsEach, etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe({
   summary: "checks that all etcd voters have the same data",
-  description: "Compares their hashes at the same revision. Unknown while a voter is down, unless the others differ.",
+  description:
+    "It compares their hashes at the same revision. While a voter is down, the result is bad if the other voters differ, and unknown otherwise.",
   example: { every: "2s" },
   schema: z.strictObject({}),
   etcd: { rights: ["hash"] },

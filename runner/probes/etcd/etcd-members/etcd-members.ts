@@ -10,7 +10,8 @@ import { needsEach, etcdMembers } from "../../affected-by.ts";
 
 export default defineProbe<{ behind: number }>({
   summary: "checks that every etcd voter answers and has caught up",
-  description: "All of them must follow the same leader. Open connections count: etcd-reachable tries new ones.",
+  description:
+    "All of them must follow the same leader. It reuses open connections. To test new connections, use `etcd-reachable`.",
   example: { behind: 100 },
   schema: z.strictObject({
     behind: z

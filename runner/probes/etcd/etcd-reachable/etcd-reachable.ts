@@ -8,7 +8,7 @@ import { needsEach, etcdMembers } from "../../affected-by.ts";
 /** Tries new connections, since open ones may survive whatever blocks those. */
 export default defineProbe({
   summary: "checks that every etcd endpoint accepts connections",
-  description: "Opens a new TCP connection to each.",
+  description: "It opens a new TCP connection to each endpoint.",
   example: { every: "1s" },
   schema: z.strictObject({}),
   traits: { wording: { failed: "members were unreachable", still: "members were still unreachable" }, layer: "etcd" },

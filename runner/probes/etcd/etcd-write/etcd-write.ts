@@ -17,8 +17,8 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   summary: "checks that a quorum of etcd acknowledges a small write",
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
-    "Clients stay with a member that accepts connections but hangs or rejects writes. That is an outage for its clients once it has lasted for `timeout`, unless the drill hit that member and it hasn't served since.",
-    "With `hedge` or `readBack`, or if a fault may have hit it, such a member is listed as not tested instead. Observers always fail over, so with them every member is listed.",
+    "Clients stay with a member that accepts connections but hangs or rejects writes. The probe counts that as an outage for those clients once it has lasted for `timeout`. It doesn't count a member that the drill hit, until that member has served a write again.",
+    "With `hedge` or `readBack`, a member that hangs or rejects writes is listed as not tested instead. So is one that a fault may have hit. Observers always fail over to another member, so with observers every member is listed as not tested.",
   ],
   example: { every: "20ms" },
   schema: z.strictObject({

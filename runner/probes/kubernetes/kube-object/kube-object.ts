@@ -56,7 +56,7 @@ export default defineProbe<Settings>({
   summary: "checks a condition or field of a Kubernetes object",
   notes: [
     "An object that is missing or being deleted is bad, as is a missing condition or field.",
-    "A good status whose `observedGeneration` is behind the object's generation is unknown.",
+    "The result is unknown if the status looks good, but its `observedGeneration` is behind the object's generation.",
     "It can't read Secrets, and reports only show values from `status`.",
   ],
   example: { object: "cluster.postgresql.cnpg.io/main", namespace: "db", condition: "Ready" },

@@ -18,7 +18,7 @@ const badForMs = 1_000;
 export default defineProbe({
   summary: "checks that no container is restarted",
   description:
-    "Only pods that exist at the start are watched, each as a stream. A stream is bad from when the kubelet stops a container for its liveness probe, or else from a restart, until a second after the restart.",
+    "It watches each pod that exists at the start. A pod counts as bad from a restart until a second later. If the kubelet stops a container because of its liveness probe, the pod counts as bad from that moment.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({}),
   traits: { wording: { failed: "containers were restarting", still: "containers were still restarting" } },

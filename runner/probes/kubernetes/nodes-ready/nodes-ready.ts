@@ -19,7 +19,7 @@ import { needsEach } from "../../affected-by.ts";
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that as many nodes are ready as at the start",
   description:
-    "Killed nodes never count, but their replacements do. A working node that Cluster Autoscaler or Karpenter removes is not missed, unless `atLeast` is a number.",
+    "Killed nodes never count, but their replacements do. If Cluster Autoscaler or Karpenter removes a working node, that node doesn't count as missing, unless `atLeast` is a number.",
   example: { atLeast: "80%" },
   schema: z.strictObject({
     atLeast: atLeastSchema

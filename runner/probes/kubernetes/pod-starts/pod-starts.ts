@@ -18,10 +18,10 @@ const leftover = z.object({ namespace: z.string().regex(/^[\w-]+$/), key: z.stri
 export default defineProbe<TrialSettings>({
   summary: "checks that a new pod can start",
   description:
-    "Each check starts a pod, which has to be admitted, scheduled, pulled, ready and meshed like its workload within the timeout. It must also be reached, if it names a TCP port, no network policy covers it, and `pods/proxy` is allowed. In Linkerd, only containers with an HTTP readiness probe are asked.",
+    "Each check starts a pod, which has to become ready within the timeout. If the workload is in a mesh, the pod has to join it too. The pod also has to answer a request if it declares a TCP port, no network policy covers it, and `pods/proxy` is allowed. In Linkerd, that request is only sent to containers with an HTTP readiness probe.",
   notes: [
     "Its pods lack the workload's labels, so they get no traffic from its Services, and its controller and budgets don't apply to them. Quotas and namespace-wide network policies do.",
-    "A copy runs your application with its secrets: it may consume messages, win an election or migrate a database. Its persistent volumes are replaced by empty ones.",
+    "With `start: copy`, the pod runs your application with its secrets: it may consume messages, win an election or migrate a database. Its persistent volumes are replaced by empty ones.",
   ],
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
@@ -29,7 +29,7 @@ export default defineProbe<TrialSettings>({
       .enum(["placeholder", "copy"])
       .default("placeholder")
       .describe(
-        "An idle pod from the observers' image, with the workload's choice of nodes and mesh; or a copy of its pod",
+        "`placeholder` starts an idle pod from the observers' image, with the workload's settings for nodes and the mesh. `copy` starts a copy of the workload's pod",
       ),
     alwaysPull: z
       .boolean()

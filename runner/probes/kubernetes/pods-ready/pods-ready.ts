@@ -40,7 +40,8 @@ const none: Count = { good: 0, unknown: 0 };
 
 export default defineProbe<{ atLeast?: AtLeast }>({
   summary: "checks that workloads have all their pods ready",
-  description: "Killed pods never count, but their replacements do. So does a Job's pod that succeeds during the run.",
+  description:
+    "Killed pods never count, but their replacements do. A Job's pod that succeeds during the run also counts as ready.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     atLeast: atLeastSchema

@@ -37,10 +37,11 @@ type Spec = z.output<typeof schema>;
 
 export default defineProbe<Spec>({
   summary: "watches a CloudWatch alarm, or compares a metric",
-  description: "Good while the alarm is `OK`, or while the metric satisfies `is`. A metric without data is unknown.",
+  description:
+    "The result is good while the alarm is `OK`, or while the metric satisfies `is`. A metric without data is unknown.",
   notes: [
     "`ALARM` is bad. `INSUFFICIENT_DATA` is unknown, as is an `OK` that was not evaluated in full or has a part without data. With `firesWithin`, these count as not firing, and no lag applies.",
-    "With the defaults, the lag is 4m for a metric, and 6m for an alarm on three periods of 1m. A log alarm's periods are those of its schedule, and the time that its query reads back is added. A composite has the longest lag of its parts. PromQL alarms, and log alarms on a cron schedule, need their whole lag as `delay`.",
+    "The lag is how long an event on the platform can take to show in the result. With the defaults, it is 4m for a metric, and 6m for an alarm on three periods of 1m. For a log alarm, the periods are those of its schedule, and the time range of its query is added. A composite has the longest lag of its parts. PromQL alarms, and log alarms on a cron schedule, need their whole lag as `delay`.",
     "CloudWatch charges for reading metrics.",
   ],
   example: { alarm: "checkout-errors" },

@@ -40,10 +40,10 @@ type Spec = z.output<typeof schema>;
 export default defineProbe<Spec>({
   summary: "watches a Datadog monitor, or compares a query",
   description:
-    "Good while the monitor is `OK`, or while every point of the query satisfies `is`. A query without data is unknown.",
+    "The result is good while the monitor is `OK`, or while every point of the query satisfies `is`. A query without data is unknown.",
   notes: [
     "`Alert` is bad, even while muted. `No Data`, `Unknown`, `Skipped`, `Ignored`, drafts and an exhausted rate limit are unknown. With `firesWithin`, `No Data` and drafts count as not firing, and no lag applies.",
-    "With the defaults, the lag is 3m for a query, and 7m for a monitor on `last_5m`. A composite has the longest lag of its parts. Service checks and synthetic tests have no rolling window, so they need `delay`.",
+    "The lag is how long an event on the platform can take to show in the result. With the defaults, it is 3m for a query, and 7m for a monitor on `last_5m`. A composite has the longest lag of its parts. Service checks and synthetic tests have no rolling window, so they need `delay`.",
   ],
   example: { monitor: 12_345_678 },
   schema,

@@ -33,11 +33,11 @@ const emptyQuery = 'no data; check the names in the query, or add "or vector(0)"
 export default defineProbe<Spec>({
   summary: "watches a Prometheus alert, or compares a PromQL query",
   description:
-    "Good while every value satisfies `is`, or while the alert is not firing. By default, an otherwise good query is unknown if data is missing, partial or stale.",
+    "The result is good while every value satisfies `is`, or while the alert is not firing. By default, an otherwise good query is unknown if data is missing, partial or stale.",
   notes: [
     "The run waits for `delay` and for the query's longest range, up to 5m of it, so that the last answers come from samples taken after the fault.",
     "Set `delay` for a query of recording rules or `ALERTS`, whose own ranges and `for` are not read.",
-    "A pending alert is not firing, but the baseline and the recovery wait for it to clear.",
+    "A pending alert is not firing, but the steady state and the recovery wait for it to clear.",
   ],
   example: { query: 'sum(up{job="shop"})', is: ">= 3" },
   schema,

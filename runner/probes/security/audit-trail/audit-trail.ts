@@ -18,7 +18,7 @@ type Audited = Change & { readonly requestId: string };
 export default defineProbe<{ patience?: number }>({
   summary: "checks that audit logs record the faults' API calls",
   description:
-    "Looks in CloudTrail and the Kubernetes audit log for firedrill's own successful calls that injected or undid a fault. It is unknown if the faults end without any, as over ssh.",
+    "It looks in CloudTrail and the Kubernetes audit log for firedrill's own successful calls that injected or undid a fault. The result is unknown if the faults make no such calls, as with faults over ssh.",
   notes: [
     "CloudTrail may take 15 minutes, so raise the example's `recoversWithin` to 20m for it, and `recovery.timeout` beyond that. AWS allows two lookups a second per account and region, so keep `every` at several seconds.",
     "For Kubernetes, the environment file needs `kubernetes.auditLog`.",

@@ -27,9 +27,9 @@ const podRules = [...clusterRules, inNamespaces("", ["pods"], ["list"]), inNames
 export default defineProbe<Spec>({
   summary: "checks that one part of the platform can't reach another",
   description:
-    "Tries to connect to what must be out of reach, over IPv4 and IPv6. It tries from one of the selected machines or pods in each zone: `pick` is `one-per-zone` by default, and can otherwise only be `all`. Connections that are refused or time out are good, but unknown from a pod in a mesh. A successful connection is a breach: it leads the verdict, which is then never held.",
+    "It tries to connect to what must be out of reach, over IPv4 and IPv6. It tries from one of the selected machines or pods in each zone: `pick` is `one-per-zone` by default, and can otherwise only be `all`. A connection that is refused or times out is good. From a pod in a mesh, it is unknown instead. A successful connection is a breach. The verdict then reports the breach first, and the drill can't hold.",
   notes: [
-    "Each address of a name in `hosts` is tried. The answer is unknown if the name doesn't resolve, or if it times out and `getent` is missing or gave no address.",
+    "Each address of a name in `hosts` is tried. The result is unknown if the name doesn't resolve. A connection that times out is also unknown if `getent` is missing or returned no address.",
     "It tries 32 pairs of host and port at a time, for up to 3s each. Raise `timeout` if more than 96 may get no answer.",
   ],
   example: { select: { role: "web" }, to: { role: "vault" }, ports: [22, 5432] },

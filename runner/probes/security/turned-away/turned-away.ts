@@ -19,7 +19,7 @@ const schema = z.strictObject({
         .describe("Text in its body, so that a response from the service is not mistaken for a refusal"),
     })
     .prefault({})
-    .describe("How the edge refuses a request; defaults to what AWS WAF does on a load balancer"),
+    .describe("How the firewall refuses a request; defaults to what AWS WAF does on a load balancer"),
 });
 type Spec = z.output<typeof schema>;
 
@@ -28,7 +28,7 @@ const defaults = { everyMs: 250, timeoutMs: 5_000 };
 
 export default defineProbe<Spec>({
   summary: "checks that marked requests are refused at the edge",
-  description: `Sends requests marked with the run's \`${markHeader}\` header, and ordinary ones. Good while the edge refuses all marked requests and the ordinary ones succeed. In a drill with the fault \`${ruleKind}\`, marked requests only have to be refused while its rule is in place.`,
+  description: `It sends requests marked with the run's \`${markHeader}\` header, and ordinary ones. The result is good while the firewall refuses all marked requests and the ordinary ones succeed. In a drill with the fault \`${ruleKind}\`, marked requests only have to be refused while its rule is in place.`,
   example: { url: "http://shop.example.com/", rate: "40/s" },
   schema,
   traits: {

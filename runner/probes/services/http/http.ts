@@ -44,7 +44,7 @@ const schema = z.strictObject({
   rate: rate
     .prefault("10/s")
     .describe(
-      "The request rate, such as `50/s` or `30/m`, shared by its observers. Each needs one request per `every`, which by default grows to fit",
+      "The request rate, such as `50/s` or `30/m`, shared by its observers. Each observer has to send at least one request per `every`, so the default of `every` is longer at low rates",
     ),
   badAbove: percentage.prefault("0%").describe("The share of failed requests above which a window is bad"),
   via: z
@@ -67,7 +67,8 @@ const defaults = { everyMs: 100, timeoutMs: 1000 };
 
 const probe = defineProbe<Spec>({
   summary: "sends HTTP requests at a constant rate",
-  description: "Each window of length `every` gives one answer: bad if more than `badAbove` of its requests failed.",
+  description:
+    "It groups the requests into windows of length `every`. A window is bad if more than `badAbove` of its requests failed.",
   example: { url: "http://shop.example.com/health", rate: "50/s" },
   schema,
   isClient: true,
