@@ -321,7 +321,7 @@ export const shards: Readonly<Record<string, Shard>> = {
     ci: oneStep("the CI templates, under act and gitlab-ci-local", restOf("ci"), 2),
   }),
   ...needing(programsFor.release, {
-    release: oneStep("the release workflow under act, and the README's container command", restOf("release")),
+    release: oneStep("the release workflow under act, and the pages that use containers", restOf("release")),
   }),
   ...needing(programsFor.moto, {
     moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),
