@@ -1,5 +1,10 @@
 // Each system's sequence is that of the table in docs/reference/ci.md. Instead of waiting for a grace period to run out, the
 // undo is held up until the system has done its worst.
+//
+// The sequences come from these sources. GitHub: the runner's ProcessInvoker.cs and JobExtension.cs; GitLab, shell:
+// helpers/process/killer.go; GitLab, Docker: shells/bash.go, executors/docker/; GitLab, Kubernetes:
+// executors/kubernetes/; Jenkins: ProcessTree.java, durable-task's FileMonitoringTask.java; Argo: the controller's
+// pod cleanup; Tekton: cmd/entrypoint/runner.go.
 import assert from "node:assert/strict";
 import { setTimeout as wait } from "node:timers/promises";
 import { eventually } from "../eventually.ts";

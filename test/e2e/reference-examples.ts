@@ -7,7 +7,7 @@ const pages = globSync("docs/{reference/*,start/concepts}.md", { cwd: root })
   .sort()
   .filter((page) => stepsOf(textAt(root, page)).some(({ shown }) => shown !== undefined));
 
-const startsLab = (page: string): boolean => textAt(root, page).includes("lab.md#a-temporary-lab)");
+const startsLab = (page: string): boolean => /lab\.md#a-temporary-lab\)|^## A temporary lab$/m.test(textAt(root, page));
 
 export const pagesWithoutLab = pages.filter((page) => !startsLab(page));
 export const pagesWithLab = pages.filter(startsLab);
