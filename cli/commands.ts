@@ -92,7 +92,7 @@ Usage: firedrill <command> [options]
 
 ${lists.join("\n")}
 ${all ? "Version: firedrill --version [--json]" : "More commands: firedrill help --all"}    Options: firedrill <command> --help
-Manual: firedrill help tutorial, help ci, help troubleshooting or help glossary
+Manual: firedrill help tutorial, help concepts, help ci, or help <any words>
 
 Examples:
   firedrill survey                   # try it, in a lab on this machine

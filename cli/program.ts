@@ -17,14 +17,13 @@ class UsageError extends Error {
 
 /** Loads only the named command's declaration before parsing. The exit codes are in docs/reference/exit-codes.md. */
 export async function runProgram(args: readonly string[]): Promise<number> {
-  const [first, second] = args.filter((word) => !word.startsWith("-"));
-  const named = first === "help" ? second : first;
+  const [first, ...others] = args.filter((word) => !word.startsWith("-"));
+  const named = first === "help" ? others[0] : first;
   let work: Work;
   try {
     if (named !== undefined && named !== "help" && !commands.some(({ name }) => name === named)) {
       if (first !== "help") throw unknown(named);
-      const page = manualPage(named);
-      if (page === undefined) throw unknownTopic(named);
+      const page = await pageOrSearch(others.join(" "));
       await new Promise((written) => void process.stdout.on("error", written).write(page, written));
       return 0;
     }
@@ -60,6 +59,16 @@ export function makeProgram(choose: (work: Work) => void, only?: readonly string
       choose,
     );
   return throwing(program);
+}
+
+/** The page of the manual with this name, or else the pages that have these words. */
+async function pageOrSearch(words: string): Promise<string> {
+  const page = manualPage(words);
+  if (page !== undefined) return page;
+  const { searchManual, searchResultsText } = await import("./terminal/manual-search.ts");
+  const results = searchManual(words);
+  if (results.length === 0) throw unknownTopic(words);
+  return searchResultsText(results, process.stdout.isTTY ? process.stdout.columns : undefined);
 }
 
 function manualLine(command: string): string {
@@ -185,7 +194,7 @@ function unknownTopic(word: string): UsageError {
     near === undefined
       ? "see firedrill help --all, or firedrill help manual"
       : `did you mean ${renamed[near] ?? near}?`;
-  return new UsageError(`unknown command or page '${word}'; ${hint}`);
+  return new UsageError(`no command or page of the manual has '${word}'; ${hint}`);
 }
 
 function unknown(word: string): UsageError {

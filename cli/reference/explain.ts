@@ -4,7 +4,6 @@ import { catalogue, findDrill } from "../../scenarios/find.ts";
 import { nearest, suggestOne } from "../../scenarios/nearest.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { environmentWithPlugins } from "../drills/known-kinds.ts";
-import { manualPath } from "../terminal/manual.ts";
 import { catalogueEntries, search } from "./catalogue.ts";
 import { explanationsOf } from "./explanation.ts";
 import type { SchemaKind } from "./command.ts";
@@ -41,7 +40,7 @@ export async function explainCommand(
   ];
   if (pages.length === 0) {
     const near = nearest(name, [...Object.keys(kinds.faults), ...Object.keys(kinds.probes), ...files, ...drills]);
-    const all = `see firedrill list faults, firedrill list probes and firedrill list drills, or name a kind of file: ${files.join(", ")}; other terms are in ${manualPath("glossary")}`;
+    const all = `see firedrill list faults, firedrill list probes and firedrill list drills, or name a kind of file: ${files.join(", ")}; to search the manual, run firedrill help ${quoted(name)}`;
     const hasMatches = near === undefined && search(await catalogueEntries(), name).length > 0;
     const matches = hasMatches ? `\nDrills that match it: firedrill list drills ${quoted(name)}` : "";
     throw new ExpectedError(

@@ -20,14 +20,25 @@ function pathOf(page: string): string {
   return fileURLToPath(new URL(`${top}/docs/${page}.md`, import.meta.resolve("#own/cli/version.js")));
 }
 
-export function findPage(topic: string): string | undefined {
-  if (!/^(?:[a-z-]+\/)?[a-z-]+$/.test(topic)) return undefined;
+/** @param name a topic, or a page's path as any version has printed it, such as `docs/etcd.md` */
+export function findPage(name: string): string | undefined {
+  const topic = /^(?:(?:.*\/)?docs\/)?((?:[a-z-]+\/)?[a-z-]+)(?:\.md)?$/.exec(name)?.[1];
+  if (topic === undefined) return undefined;
   return folders.map((folder) => pathOf(folder + (aliases.get(topic) ?? topic))).find((path) => existsSync(path));
 }
 
+/** Every page but the index. Each topic has its folder, as in `how-to/gate`. */
+export function manualPages(): { readonly topic: string; readonly path: string }[] {
+  return folders.slice(1).flatMap((folder) =>
+    readdirSync(dirname(pathOf(`${folder}README`)))
+      .filter((file) => file.endsWith(".md"))
+      .map((file) => folder + basename(file, ".md"))
+      .map((topic) => ({ topic, path: pathOf(topic) })),
+  );
+}
+
 export function manualTopics(): string[] {
-  const files = folders.flatMap((folder) => readdirSync(dirname(pathOf(`${folder}README`))));
-  return files.map((file) => basename(file, ".md")).filter((topic) => findPage(topic));
+  return manualPages().map(({ topic }) => basename(topic));
 }
 
 /** The path of a topic's page, or else of the index. */

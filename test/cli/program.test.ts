@@ -25,12 +25,12 @@ describe("the help", () => {
 
   it("prints the pages of the manual that it names, and no other file", async () => {
     const pages = firstScreen({ all: false }).match(/(?<=help )[a-z]+/g)!;
-    assert.equal(pages.length, 4);
+    assert.equal(pages.length, 3);
     for (const page of [...pages, "drills", "faults", "probes", "reference/gate"]) {
       const { stdout } = await firedrill("help", page);
       assert.ok(stdout.startsWith(textAt(root, /docs\/[\w-]+\/[\w-]+\.md(?=\n$)/.exec(stdout)![0])), page);
     }
-    assert.equal((await firedrill("help", "../README")).code, 2);
+    assert.equal((await firedrill("help", "../CHANGELOG")).stdout.includes("# Changelog"), false);
   });
 
   it("has examples that can be typed as they are", () => {
@@ -65,13 +65,12 @@ describe("a mistake on the command line", () => {
   }
 
   for (const [topic, hint] of [
-    ["mesh", "did you mean meshes?"],
-    ["exit", "did you mean exit-codes?"],
+    ["meshez", "did you mean meshes?"],
     ["rnu", "did you mean run?"],
     ["giraffes", "see firedrill help --all, or firedrill help manual"],
   ] as const) {
     it(`leads on from help ${topic}`, async () => {
-      const stderr = `unknown command or page '${topic}'; ${hint}\n`;
+      const stderr = `no command or page of the manual has '${topic}'; ${hint}\n`;
       assert.deepEqual(await firedrill("help", topic), { code: 2, stdout: "", stderr });
     });
   }

@@ -148,11 +148,7 @@ describe("the command line", () => {
       () => ["plan", file("suite.yaml", "name: web\ndrills: [pod-kill]")],
       /^\S+ is a suite; name one of its drills, or use firedrill gate\n$/,
     ],
-    [
-      "a term in place of a kind",
-      () => ["explain", "guard"],
-      /other terms are in \S+\/docs\/reference\/glossary\.md$/m,
-    ],
+    ["a term in place of a kind", () => ["explain", "guard"], /to search the manual, run firedrill help guard$/m],
     [
       "a kind that is mistyped",
       () => ["explain", "pod-kil"],
