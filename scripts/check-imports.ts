@@ -20,7 +20,7 @@ const dependencies = declared("bundled/package.json", "dependencies");
 const tools = declared("package.json", "devDependencies");
 const files = globSync(
   folders.map((folder) => `${folder}/**/*.{ts,js}`),
-  { cwd: root, exclude: ["test/programs"] },
+  { cwd: root, exclude: ["test/programs", "site"] },
 )
   .sort()
   .map((path) => {

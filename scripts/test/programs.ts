@@ -22,6 +22,7 @@ export const programsFor = {
   faults: [...cluster, ...hosts, "nginx", "moto"],
   ci: [...basic, "ci"],
   release: [...basic, "release"],
+  site: ["chromium"],
   moto: [...basic, "aws", "moto", "opentofu"],
   toxiproxy: ["clients", "toxiproxy"],
   keda: [...kubelets, "nats"],

@@ -34,7 +34,7 @@ const oneStep = (description: string, files: string[], jobs = 1): ShardTests => 
 const unit = restOf(
   "**",
   testFiles(
-    "{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,cnpg,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,release,toxiproxy}/*",
+    "{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,cnpg,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,release,site,toxiproxy}/*",
   ),
 );
 
@@ -322,6 +322,9 @@ export const shards: Readonly<Record<string, Shard>> = {
   }),
   ...needing(programsFor.release, {
     release: oneStep("the release workflow under act, and the pages that use containers", restOf("release")),
+  }),
+  ...needing(programsFor.site, {
+    site: oneStep("the manual's site: its links, its search, and its layout on a phone", restOf("site")),
   }),
   ...needing(programsFor.moto, {
     moto: oneStep("AWS faults and Terraform plans, against moto", restOf("moto")),

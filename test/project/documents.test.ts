@@ -190,7 +190,7 @@ describe("the documents", () => {
   }
 
   it("docs/reference/gate.md shows a suite that loads, and describes every key", () => {
-    const [suite] = blocks("docs/reference/gate.md", "yaml");
+    const [, suite] = blocks("docs/reference/gate.md", "yaml");
     assert.equal(loadSuite(suite!, "docs/reference/gate.md").name, "before-infrastructure");
     const keys = [...Object.keys(suiteDrillSchema.shape), ...Object.keys(suiteSchema.shape)].filter(
       (key) => !["title", "baseline", "whole"].includes(key),
@@ -322,11 +322,13 @@ describe("the documents", () => {
       .filter((line) => line.startsWith("| `"))
       .flatMap((line) => [...line.split("|")[1]!.matchAll(/`([^`]+)`/g)].map((match) => match[1]!));
     const { dependencies } = JSON.parse(read("bundled/package.json")) as { dependencies: Record<string, string> };
-    const declared = Object.keys({ ...manifest.devDependencies, ...dependencies });
+    const site = JSON.parse(read("site/package.json")) as Pick<typeof manifest, "devDependencies">;
+    const declared = Object.keys({ ...manifest.devDependencies, ...site.devDependencies, ...dependencies });
     assert.deepEqual(explained.sort(), declared.sort());
   });
 
   it("the lock file names no download address", () => {
-    assert.doesNotMatch(read("package-lock.json"), /"resolved": "\w+:/);
+    for (const file of ["package-lock.json", "site/package-lock.json"])
+      assert.doesNotMatch(read(file), /"resolved": "\w+:/);
   });
 });
