@@ -22,7 +22,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: sweep
-              image: registry.invalid/firedrill:0.4.0
+              image: registry.invalid/firedrill:0.5.0
               workingDir: /gate
               command: [/usr/bin/tini, --, /nodejs/bin/node, /app/dist/cli/main.js]
               args: [recover, --sweep, --expired, --yes, --env=environment.yaml]

@@ -36,7 +36,7 @@ spec:
       terminationGracePeriodSeconds: 1800
       containers:
         - name: firedrill
-          image: "registry.invalid/firedrill:0.4.0"
+          image: "registry.invalid/firedrill:0.5.0"
           envFrom: [ { secretRef: { name: "firedrill", optional: true } } ]
           resources:
             limits:

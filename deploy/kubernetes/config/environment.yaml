@@ -2,4 +2,4 @@
 name: nowhere
 kubernetes: { kubeconfig: in-cluster, context: in-cluster }
 lock: { lease: { namespace: firedrill, name: firedrill } }
-watchdog: { job: { namespace: firedrill, image: 'registry.invalid/firedrill:0.4.0', serviceAccount: firedrill } }
+watchdog: { job: { namespace: firedrill, image: 'registry.invalid/firedrill:0.5.0', serviceAccount: firedrill } }
