@@ -174,6 +174,7 @@ export function authorize(
   client: { readonly identity: string | undefined; readonly address: string },
   request: InboundRequest | undefined,
 ): Decision {
+  // This assumes Linkerd's default `probeNetworks`, which lets any address request the path of a kubelet's probe.
   if (request?.method === "GET" && probePaths.includes(new URL(request.url).pathname)) return { outcome: "allowed" };
   const route = request && bestRoute(routes, request);
   if (request && routes.length > 0 && !route) return { outcome: "no-route" };
