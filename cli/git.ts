@@ -86,6 +86,7 @@ export async function changedPaths(range: string): Promise<string[]> {
   });
   const [start, end = ""] = range.split(/\.{2,3}/);
   const hasCommits = async (span: string) => (await git(".", what, ["rev-list", "-1", span, "--"])) !== "";
+  // A reversed range is only recognised if it starts with `HEAD`. Any other one may select nothing without an error.
   if (listed === "" && start === "HEAD" && (await hasCommits(`${end}..HEAD`)))
     throw new ExpectedError(
       `${what} is reversed, so it would select nothing; put the base first, as in origin/main...HEAD`,

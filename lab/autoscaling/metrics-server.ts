@@ -1,4 +1,7 @@
-/** The program of the image `lab/metrics-server`. It scrapes the kubelets, and serves the resource metrics API. */
+/**
+ * The program of the image `lab/metrics-server`. It scrapes the kubelets, and serves the resource metrics API. Unlike
+ * the real metrics server, it doesn't authenticate its callers.
+ */
 import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, createServer, get } from "node:https";

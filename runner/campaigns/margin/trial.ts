@@ -8,6 +8,10 @@ const share = number.nullable();
 export const trialSchema = z.object({
   run: text,
   value: number,
+  /**
+   * An inconclusive run counts neither for nor against its value. A run counts as broken, whatever its verdict, if the
+   * platform stayed down or the load alone was too much.
+   */
   result: z.enum(["held", "broken", "inconclusive"]),
   qualifications: list(qualificationSchema).optional(),
   /** The sentence of the run's verdict, and its fields. */

@@ -46,7 +46,8 @@ export async function s3Store(
   const write = async (key: string, Body: Buffer, ifVersion: string | undefined, signal: AbortSignal) => {
     const headers = {
       ...(ifVersion === undefined ? { IfNoneMatch: "*" } : { IfMatch: ifVersion }),
-      // Object Lock needs a checksum. Every server knows MD5, which Node lacks in FIPS mode.
+      // Object Lock needs a checksum. Every server knows MD5, which Node lacks in FIPS mode. A bucket with Object Lock
+      // keeps every renewal of the lock, about a kilobyte each, for its retention period.
       ...(getFips() ? { ChecksumSHA256: hash("sha256", Body, "base64") } : { ContentMD5: hash("md5", Body, "base64") }),
       ...(encryption && { ServerSideEncryption: encryption }),
       ...(kmsKeyId && { SSEKMSKeyId: kmsKeyId }),
