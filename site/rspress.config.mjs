@@ -10,6 +10,7 @@ export default {
   // A link to a page or a heading that doesn't exist fails the build.
   markdown: { link: { checkDeadLinks: true, checkAnchors: true }, shiki: { fallbackLanguage: "text" } },
   search: { codeBlocks: false },
+  llms: false,
   themeConfig: {
     nav: [
       { text: "Tutorial", link: "/start/tutorial" },
