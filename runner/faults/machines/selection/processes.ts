@@ -87,11 +87,13 @@ const pidsByUnit = (unit: string): string => `
   group=$(systemctl show --property=ControlGroup --value ${quoted(unit)} 2>/dev/null)
   if [ -n "$group" ]; then cat $(find /sys/fs/cgroup /sys/fs/cgroup/systemd -maxdepth 0 2>/dev/null | sed "s|$|$group/cgroup.procs|") 2>/dev/null | sort -u; fi`;
 
+/** A container without a cgroup of its own shares one with processes of the host, which have the host's mounts. */
 const pidsByContainer = (container: string): string => `
   for tool in docker podman nerdctl; do
     first=$($tool inspect -f '{{.State.Pid}}' ${quoted(container)} 2>/dev/null) || continue
     group=$(cat "/proc/$first/cgroup" 2>/dev/null) || continue
     for each in /proc/[0-9]*/cgroup; do
+      if [ "\${each%/cgroup}/ns/mnt" -ef /proc/self/ns/mnt ]; then continue; fi
       if [ "$(cat "$each" 2>/dev/null)" = "$group" ]; then pid=\${each#/proc/}; echo "\${pid%/cgroup}"; fi
     done
     break
