@@ -16,7 +16,7 @@ interface Section {
 }
 
 export interface SearchResult extends Omit<Section, "text"> {
-  /** The sentence of that section which fits the words best. */
+  /** The sentence that fits the words best, from that section or else from the page's opening. */
   readonly excerpt: string;
 }
 
@@ -44,7 +44,8 @@ export function searchManual(words: string): SearchResult[] {
   const byPage = Map.groupBy(hits, ({ id }) => sections[id as number]!.topic);
   return [...byPage.values()].slice(0, maxResults).map(([best]) => {
     const { text, ...section } = sections[best!.id as number]!;
-    return { ...section, excerpt: excerptOf(text, best!.terms) };
+    const opening = sections.find(({ topic }) => topic === section.topic)!;
+    return { ...section, excerpt: excerptOf(text, best!.terms) || excerptOf(opening.text, best!.terms) };
   });
 }
 
