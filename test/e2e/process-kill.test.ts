@@ -58,7 +58,7 @@ describe("process-kill", () => {
     const fault = faultHere(processKill);
     assert.match(
       (await fault.plan({ process: { port } })).objections.join(),
-      /^peer-1: found nothing that would restart shop \(\d+\); if something does, name it with restartedBy, or for a built-in drill with its parameter restarted-by$/,
+      /^peer-1: found nothing that would restart shop \(\d+\); if something does, name it with restartedBy, or for a built-in drill with --set restarted-by=NAME$/,
     );
     const { objections, says } = await fault.plan({ process: { port }, restartedBy: "our loop" });
     assert.deepEqual(objections, []);

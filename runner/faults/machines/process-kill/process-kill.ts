@@ -262,7 +262,7 @@ for pid in $all; do
   ${
     refuses
       ? `else
-    echo "refused: found nothing that would restart $(name_of "$pid") ($pid); if something does, name it with restartedBy, or for a built-in drill with its parameter restarted-by"
+    echo "refused: found nothing that would restart $(name_of "$pid") ($pid); if something does, name it with restartedBy, or for a built-in drill with --set restarted-by=NAME"
   `
       : ""
   }fi
