@@ -17,7 +17,7 @@ const groups = {
   kubernetes: { title: "Kubernetes", page: "pods" },
   autoscaling: { title: "Kubernetes autoscaling (HPA)", page: "autoscaling" },
   mesh: { title: "Service meshes: Linkerd 2 and Istio", page: "meshes" },
-  linkerd: { title: "Service meshes: linkerd 1.x, a daemon on each node", page: "reference/lab" },
+  linkerd: { title: "Service meshes: linkerd 1.x, a daemon on each node", page: "meshes" },
   etcd: { title: "etcd", page: "etcd" },
   chores: { title: "etcd maintenance", page: "etcd-chores" },
   databases: { title: "Databases: PostgreSQL, Redis, MariaDB and others", page: "failover" },
