@@ -17,22 +17,20 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "How long the fault lasts before it is undone. It can last up to a minute longer if it has to overlap with another fault that starts late. By default, it lasts for the longest outage or alert delay that an SLO allows, up to `recovery.timeout`, and waits for the faults that have to overlap with it. If there is nothing to wait for, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and a longer `for` is refused. A fault that keeps a group from replacing machines stays until the other faults on those machines have ended",
+      "How long the fault lasts before it is undone. By default, it lasts for the longest outage or alert delay that an SLO allows, up to `recovery.timeout`. If no SLO sets such a time, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and a longer `for` is refused. If two faults are meant to overlap, the first waits for the second, but at most a minute beyond its `for`. A fault that keeps an Auto Scaling Group from replacing machines stays until the other faults on those machines have ended",
     ),
-  minDuration: positiveDuration
-    .optional()
-    .describe("Instead of `for`: it stays at least this long, and then ends like any fault without `for`"),
+  minDuration: positiveDuration.optional().describe("The shortest time that a fault without `for` lasts"),
   until: z
     .enum(["etcd-snapshot"])
     .optional()
     .describe(
-      "A condition that ends the fault. The fault ends after `for` at the latest, or after `recovery.timeout` if it has no `for`. `etcd-snapshot` waits until the etcd member that was hit is so far behind that it needs a snapshot. To get there sooner, firedrill adds empty entries to etcd's log, using the part of `etcd.maxRate` that the probes don't use",
+      "Ends the fault once the etcd member that was hit is so far behind that it needs a snapshot. To get there sooner, firedrill adds empty entries to etcd's log, within the environment's `etcd.maxRate`. The fault ends after `for` at the latest, or after `recovery.timeout` if it has no `for`",
     ),
   rolling: z
     .literal(true)
     .optional()
     .describe(
-      "Hits one target after another. Before each target, it waits until every probe has been good for `recovery.stableFor`. If a target does not recover within `recovery.timeout`, no more targets are hit. It only applies to faults without an undo, including `command` and `container-signal` faults that have none",
+      "Hits one target after another. Before each target, it waits until every probe has been good for `recovery.stableFor`. If a target does not recover within `recovery.timeout`, no more targets are hit. Only faults without an undo can use this key, such as a kill, or a `command` that defines no undo",
     ),
   repeat: z
     .union([z.int().min(1).max(maxRepeats), z.strictObject({ for: positiveDuration })], {
@@ -40,31 +38,31 @@ export const faultBase = z.strictObject({
     })
     .optional()
     .describe(
-      "Injects it this many times, or with `{ for: 5m }` until that time is over. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. Faults that repeat take turns. If something does not recover within `recovery.timeout`, nothing more is hit",
+      "How many times to inject the fault. With `{ for: 5m }`, it is repeated for five minutes. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. Faults that repeat take turns. If something does not recover within `recovery.timeout`, nothing more is hit",
     ),
   overlaps: z
     .literal(true)
     .optional()
     .describe(
-      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. Each `zone: any` is still drawn separately, so use one parameter to get the same zone. Without `overlaps`, the fault skips a pod or a whole machine that an earlier fault targets, unless that target holds the selected `roleLookups` role",
+      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. However, each `zone: any` picks its own zone. To get the same zone, give both faults one parameter, as in `zone: $zone`. Without `overlaps`, the fault skips the pods and machines that an earlier fault targets. A target that is selected by a role under `roleLookups`, such as the primary, is never skipped",
     ),
   optional: z
     .boolean()
     .optional()
     .describe(
-      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if no fault or no SLO remains, or if a zone outage would then hit only databases and caches",
+      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. It also fails if a zone outage is left with only databases and caches to hit",
     ),
   comesBack: z
     .boolean()
     .optional()
     .describe(
-      "Set it to `false` if the targets don't have to recover. The pods of a lost node still have to recover, except those of DaemonSets and etcd. By default, every target has to recover, unless the plan says otherwise or the target is removed by scaling during the run",
+      "By default, every target has to recover, unless the plan says otherwise or scaling removes it during the run. Set this key to `false` if the targets may stay down. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
     ),
   failover: z
     .enum(["required", "optional"])
     .optional()
     .describe(
-      "Whether the selected role, such as a primary, has to move to another server for the drill to hold. The default is `required` if firedrill keeps the role's holder stopped, frozen or cut off from all other candidates. That default doesn't apply with `overlaps` or `outageUntilUndo: expected`. Set this key yourself for `command` and `chaos-mesh` faults",
+      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. The default is `required` if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. With `overlaps` or `outageUntilUndo: expected`, the default is `optional`. Set this key yourself for `command` and `chaos-mesh` faults",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });
@@ -76,12 +74,12 @@ export const responseBase = z.strictObject({
   at: duration
     .optional()
     .describe(
-      "How long after that fault it begins: the time that people or automation need to notice and act; by default at once",
+      "How long after that fault the response begins; by default at once. Use it for the time that people or automation need to notice and act",
     ),
   for: positiveDuration
     .optional()
     .describe(
-      "Undo it after this time, by default when all faults are undone, or at `recovery.timeout` or `maxFaultMinutes` if that is sooner",
+      "How long the response lasts. By default, it lasts until all faults are undone, but no longer than `recovery.timeout` or `maxFaultMinutes`",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });
@@ -103,5 +101,7 @@ export const probeBase = z.strictObject({
     ),
   formerly: identifier
     .optional()
-    .describe("Its original name, if it was renamed: baselines, histories and metrics keep using that one"),
+    .describe(
+      "The probe's original name, if you have renamed it. Saved baselines, the history of runs and metrics keep using the original name",
+    ),
 });

@@ -22,7 +22,7 @@ export const observersSchema = z
   .union([place, z.array(place).min(1)], { error })
   .optional()
   .describe(
-    "Where the checks are sent from: `here`, pods (`each-zone`, `{ zone: eu-west-1a }`, `{ pods: 12 }`), machines (`{ machines: { role: web } }`), or a list of those",
+    "Where the checks are sent from: one place, or a list. `here` is where firedrill runs. `each-zone`, `{ zone: eu-west-1a }` and `{ pods: 12 }` start temporary pods, and `{ machines: { role: web } }` starts processes on machines. Those pods and processes are called observers",
   );
 
 export function placesOf(probe: object): readonly Place[] {

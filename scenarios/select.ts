@@ -38,14 +38,14 @@ export const selectSchema = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      "The machines of a role in the environment file. A fault may also name a role from `roleLookups`, which selects the holder of that role at the moment of injection",
+      "A role, which is a set of machines that the environment file names, such as `etcd`. A fault may also name a role under `roleLookups` in that file, such as `primary`, to hit whichever server has it at that moment",
     ),
   notRole: z
     .string()
     .min(1)
     .optional()
     .describe(
-      "The candidates for a role under `roleLookups` that don't hold it at the moment of injection, such as replicas",
+      "The servers that could have this role under `roleLookups`, but don't at the moment of injection. For example, `notRole: primary` selects the replicas",
     ),
   zone: zone
     .optional()
@@ -56,7 +56,7 @@ export const selectSchema = z.strictObject({
     .array(z.string().min(1))
     .min(1)
     .optional()
-    .describe("By name or id; in names of Auto Scaling Groups, databases, caches and tasks, `*` matches any text"),
+    .describe("Names or ids. In the names of Auto Scaling Groups, databases, caches and tasks, `*` matches any text"),
   leader: z
     .boolean()
     .optional()
@@ -72,7 +72,9 @@ export const selectSchema = z.strictObject({
     .string()
     .min(1)
     .optional()
-    .describe("The name of a Kubernetes node, or `*` for any; for a fault on machines, the machine of that node"),
+    .describe(
+      "The name of a Kubernetes node, or `*` for any. A fault on machines hits the machine that the node runs on",
+    ),
   owner: z
     .string()
     .regex(/^[a-z][a-z0-9]*\/(?:[a-z0-9.-]+|\*)$/, {
@@ -92,7 +94,7 @@ export const selectSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe(
-      "Selects only targets that have opted in and aren't denied. Without this key, the drill may be refused if another target matches",
+      "Skips the targets that haven't opted in, or that the environment's `deny` forbids. Without this key, the drill may be refused if it selects one of them",
     ),
   pick: pick
     .optional()

@@ -51,7 +51,9 @@ export const requestShape = {
     .regex(/^[A-Z][A-Z_-]*$/, { error: "give a method in capitals, such as GET, HEAD, POST, PUT, PATCH or DELETE" })
     .refine((method) => method !== "CONNECT", { error: "CONNECT opens a tunnel, and has no response to check" })
     .default("GET")
-    .describe("The HTTP method. All but GET, HEAD and OPTIONS count as writes"),
+    .describe(
+      "The HTTP method. With any method but GET, HEAD and OPTIONS, the guard treats the drill like one that injects faults",
+    ),
   headers: z
     .record(headerName, z.string().regex(/^[\t\u0020-\u007e]*$/, { error: "give printable ASCII" }))
     .refine(
@@ -61,13 +63,13 @@ export const requestShape = {
     )
     .default({})
     .describe(
-      "Request headers. Their values and parameters are masked in all records, apart from standard ones such as `host` and `content-type`",
+      "Request headers. Their values, and the drill's parameters that supply them, are masked in all that firedrill stores. Standard headers such as `host` and `content-type` are not masked",
     ),
   body: z
     .string()
     .optional()
     .describe(
-      "The request body, which is recorded too. Here, in `url` and in `headers`, `{{uuid}}` and `{{n}}` differ for each request",
+      "The request body, which is stored with the run. In the body, `url` and `headers`, `{{uuid}}` becomes a unique id for each request, and `{{n}}` its number",
     ),
   expect: z
     .strictObject({
@@ -103,7 +105,7 @@ export const requestShape = {
     .enum(["mixed", "keep-alive", "close"])
     .default("mixed")
     .describe(
-      "`mixed` reuses connections for as long as new ones work too; `keep-alive` always reuses them; `close` opens a new one for each request",
+      "`mixed` reuses connections, but also keeps opening new ones, and drops the old ones if the new ones fail; `keep-alive` always reuses them; `close` opens a new one for each request",
     ),
   http2: z
     .boolean()

@@ -44,8 +44,9 @@ async function cataloguePage(kinds: Kinds): Promise<string> {
   return `${[
     "<!-- Generated from the catalogue. Don't edit it: run `npm run reference`. -->",
     "# All drills",
-    "`firedrill list drills postgres` searches the built-in drills by a word, `--tag` by a tag, and `--fits` shows which ones your platform can run. The lab's own drills are listed only by a search or with `--all`, and the survey's only with `--all` or if nothing else matches. `firedrill explain <drill>` prints a drill's parameters, faults and SLOs, and the command that runs it.",
-    "*Needs* names sections of the environment file, apart from those that define the roles which a drill selects, *set* the parameters to give with `--set`, and *lab* says whether the lab can run the drill.",
+    "`firedrill list drills postgres` searches the built-in drills for a word. Add `--tag` to filter them by a tag, or `--fits` to see which ones your platform can run. Add `--all` to include the last two groups on this page, which are written for [the lab](lab.md) and for `firedrill survey`. `firedrill explain <drill>` prints a drill's parameters, faults and SLOs, and the command that runs it.",
+    'The column *needs* lists the sections that your [environment file](environments.md) must have. Where it says "on hosts" or "on pods", those sections apply if etcd or the nodes run there instead of on EC2. If a drill selects machines by a role, such as `etcd`, the file has to define that role too.',
+    "The column *set* lists the parameters to give with `--set`, and *lab* says whether the lab can run the drill. The tag `gray` marks a gray failure, in which the target keeps running but works badly.",
     ...(await Promise.all(groups)).flat(),
   ].join("\n\n")}\n`;
 }
@@ -60,8 +61,8 @@ function reference(title: "faults" | "probes", pages: readonly Page[]): string {
   return `${[
     "<!-- Generated from the schemas. Don't edit it: run `npm run reference`. -->",
     `# All ${title}`,
-    `\`firedrill explain <kind>\` prints the same in a terminal. For an introduction, see [the guide to ${title}](${title.slice(0, -1)}-behaviour.md).`,
-    "Some keys and platforms need more permissions than are listed here: `firedrill permissions <drill>` prints them for a whole drill.",
+    `\`firedrill explain <kind>\` prints a section of this page in a terminal. For an introduction, see [the guide to ${title}](${title.slice(0, -1)}-behaviour.md). The [glossary](glossary.md) explains terms such as observer, opt-in and watchdog.`,
+    "Some keys and platforms need more permissions than are listed here. `firedrill permissions <drill>` prints all that a drill needs.",
     table(
       ["kind", "what it does"],
       pages.map(({ name, kind }) => [`[\`${name}\`](#${name})`, kind.summary]),

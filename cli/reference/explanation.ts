@@ -113,7 +113,7 @@ export function sections(parts: readonly (readonly [title: string, lines: readon
 function undoOf(fault: Fault): string {
   if (!fault.undo) return "Not undone: the platform has to recover by itself.";
   const varies = typeof fault.timeouts?.undoMs === "function" ? " with default settings" : "";
-  return `Undone by ${fault.undoneBy}. This is tried for up to ${formatDuration(undoMs(fault))}${varies}, or for recovery.undoTimeout if that is set.`;
+  return `Undone by ${fault.undoneBy}. The undo is tried for up to ${formatDuration(undoMs(fault))}${varies}, unless recovery.undoTimeout sets another limit.`;
 }
 
 export function keyLines(

@@ -68,7 +68,7 @@ export const httpService: ServiceSupport = {
       .regex(/^\/\S*$/, { error: "give a path such as /health" })
       .optional()
       .describe(
-        "With `service`: the path and query. The default is the path of the port's readiness probe, for which a redirect is good too. Without a readiness probe, the default is `/` with `anyStatus`",
+        "With `service`: the path and query. The default is the path of the port's readiness probe, and a redirect from that path counts as good. Without a readiness probe, the default is `/` with `anyStatus`",
       ),
     perPod: z
       .boolean()
@@ -80,7 +80,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "With `service`: use it instead of `expect.status` if you don't know whether `path` exists. Statuses 2xx and 3xx are good. So are 400, 401, 404, 405, 406, 415 and 422, until the first 2xx or 3xx response. Outside a mesh, the same applies to 403",
+        "With `service`: use it instead of `expect.status` if you don't know whether `path` exists. Statuses 2xx and 3xx are good. Until the first such response, 400, 401, 404, 405, 406, 415 and 422 are good too, and so is 403 outside a mesh",
       ),
     tcpFallback: z
       .boolean()

@@ -19,7 +19,9 @@ export const writesShape = {
     .min(0)
     .max(10)
     .default(0)
-    .describe("How often an unacknowledged write is sent again, with the same id. Outages count first attempts only"),
+    .describe(
+      "How often an unacknowledged write is sent again, with the same id. A write whose first attempt fails counts towards an outage, even if a retry succeeds",
+    ),
   noun: z
     .string()
     .regex(/^\p{L}[\p{L} -]{0,39}$/u, { error: "give a noun in the singular, such as payment" })
@@ -30,7 +32,7 @@ export const writesShape = {
     .describe("How far reads may lag behind writes. The probe retries missing ids and failed reads for this long"),
   readTimeout: positiveDuration
     .prefault("2m")
-    .describe("How long reading everything back may take, in addition to twice `maxLag`"),
+    .describe("The time limit for reading everything back. firedrill adds twice `maxLag` to it"),
 };
 export type WritesSettings = z.output<z.ZodObject<typeof writesShape>>;
 

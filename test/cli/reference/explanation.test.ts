@@ -9,8 +9,8 @@ const explained = (name: string, columns = 80): string => explanationsOf(kinds, 
 
 describe("the explanation of a kind", () => {
   it("says what undoes a fault and how long that may take", () => {
-    assert.match(explained("instance-stop"), /Undone by starting them again\. This is tried for up to 6m,/);
-    assert.match(explained("cpu-throttle"), /Undone by restoring the original limit\. This is tried for up to 1m,/);
+    assert.match(explained("instance-stop"), /Undone by starting them again\. The undo is tried for up to 6m,/);
+    assert.match(explained("cpu-throttle"), /Undone by restoring the original limit\. The undo is tried for up to 1m,/);
     for (const kind of ["pod-kill", "instance-reboot", "event-poison"])
       assert.match(explained(kind), /Not undone: the platform has to recover by itself\./);
   });

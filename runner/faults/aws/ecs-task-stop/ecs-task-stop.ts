@@ -26,7 +26,7 @@ export default defineFault({
   notes: [
     optInNote,
     "firedrill reads the tags of the task, so the service has to propagate its tags to its tasks.",
-    "This is gentler than a crash, and ECS may start the replacement in the same zone.",
+    "Stopping a task is gentler than a crash, and ECS may start the replacement in the same zone.",
   ],
   example: { select: { names: ["web"], pick: 1 } },
   schema: z.strictObject({}),

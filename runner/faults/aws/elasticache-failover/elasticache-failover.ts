@@ -23,7 +23,7 @@ export default defineFault({
   name: "elasticache-failover",
   summary: "fails ElastiCache shards over to a replica",
   description:
-    "ElastiCache takes a shard's primary down, promotes a replica and replaces the node. With `select.zone`, it hits the shards whose primary is there. `select.names` takes a replication group, or one of several shards as `sessions/0002`.",
+    "ElastiCache takes a shard's primary down, promotes a replica and replaces the node. With `select.zone`, it hits the shards whose primary is there. `select.names` takes a replication group, such as `sessions`, or one of its shards, such as `sessions/0002`.",
   notes: [
     optInNote,
     `AWS allows failover tests on ${maxShardsPerDay} shards in 24 hours, and on one shard of a replication group at a time. Use \`rolling\` to hit several shards.`,

@@ -43,10 +43,10 @@ export default defineFault({
     "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, deny capacity to groups and roles, pause or slow down volumes, cut off subnets, fail over databases and caches, and shift load balancers. Any other action is refused.",
   undoneBy: "stopping the experiment, and starting the instances that it leaves stopped",
   notes: [
-    "FIS chooses the targets, with the rights of the template's role. The guard counts every target that FIS could choose. A volume or a subnet counts together with its machines. An experiment that chooses anything else is stopped at once.",
+    "FIS chooses the targets, using the template's IAM role. The guard counts every target that FIS could choose. A volume or a subnet counts together with its machines. If FIS chooses a target that the guard didn't count, firedrill stops the experiment at once.",
     "A Spot interruption can't be withdrawn, and databases and caches are not failed back.",
-    "A parameter or filter that firedrill can't evaluate is refused. If the template only stops and reboots instances, firedrill accepts such a filter and assumes that it excludes nothing.",
-    "With the selection modes `COUNT` and `PERCENT`, the guard checks etcd's quorum against the worst choice that FIS could make, and `limits.instances` against the largest. `limits.zones`, `limits.groupPercent` and `deny` apply to every candidate, and `optIn` applies to all candidates except roles, volumes and subnets.",
+    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. The exception is a filter in a template that only stops and reboots instances: firedrill assumes that it matches them all.",
+    "With the selection modes `COUNT` and `PERCENT`, FIS picks some of the matching resources at random. The guard assumes the worst pick when it checks etcd's quorum and `limits.instances`. `limits.zones`, `limits.groupPercent` and `deny` apply to all matching resources. They all have to opt in too, except IAM roles, volumes and subnets.",
   ],
   example: { template: "EXT1a2b3c4d5e6f7", for: "5m" },
   schema: z.strictObject({
@@ -61,7 +61,7 @@ export default defineFault({
       .min(1)
       .optional()
       .describe(
-        "What the template may hit besides stopping and rebooting instances. The printed permissions follow from it",
+        "What the template may hit besides stopping and rebooting instances. `firedrill permissions` adds what these entries need",
       ),
   }),
   selects: ["role", "zone", "notZone", "tags", "names"],

@@ -29,7 +29,7 @@ import { denialOfManaged } from "../../../undoing/index.ts";
 export const managedSelects = ["zone", "tags", "names", "pick", "optedIn"] as const;
 
 export const optInNote =
-  "A target needs the environment's `optIn.tags`, or the tag `chaos: allowed` if there are none. With `select.optedIn`, a target that lacks these tags or can't be hit at the moment is skipped, and the drill is not refused.";
+  "A target has to opt in with the tags under `optIn.tags` in the environment file, by default `chaos: allowed`. If it lacks them, or can't be hit at the moment, the drill is refused. Set `select.optedIn` to skip such a target instead.";
 
 const nouns = { rds: "database", elasticache: "cache", ecs: "task" } as const;
 

@@ -28,7 +28,7 @@ const schema = z.strictObject({
     .enum(["load-balancer", "group", "eks-cluster"])
     .optional()
     .describe(
-      "The type of resource in `select.names`: load balancers (the default), Auto Scaling Groups or an EKS cluster. Give full names, without `*`. Without names, all load balancers in the zone are shifted, except gateways",
+      "The type of resource in `select.names`: load balancers (the default), Auto Scaling Groups or an EKS cluster. Give full names, without `*`. Without names, all load balancers in the zone are shifted, except Gateway Load Balancers",
     ),
 });
 
@@ -61,11 +61,12 @@ export default defineFault({
   responds: true,
   summary: "moves traffic, or groups' launches, away from a zone",
   description:
-    "It uses a zonal shift of the Application Recovery Controller (ARC). It has taken effect once the DNS name of a load balancer no longer resolves to an address in that zone, a group launches only elsewhere, or the cluster's nodes there are cordoned.",
+    "It uses a zonal shift of the Application Recovery Controller (ARC). It goes under the drill's `respond`, as it responds to a fault. For a load balancer, it has taken effect once the DNS name no longer resolves to an address in that zone. An Auto Scaling Group has to launch only in other zones, and an EKS cluster's nodes in the zone have to be cordoned.",
   notes: [
     "Shifting an Auto Scaling Group moves no traffic, so shift its load balancer too. Shifting an EKS cluster affects every pod in the zone, so all of those pods have to pass the environment's `deny` and `optIn.labels`.",
   ],
-  undoneBy: "cancelling the shift; if that never happens, it ends by itself about 15 minutes after its time limit",
+  undoneBy:
+    "cancelling the shift. If it is never cancelled, the shift ends by itself about 15 minutes after its time limit",
   example: { select: { names: ["front"], zone: "any" } },
   schema,
   selects: ["names", "zone"],

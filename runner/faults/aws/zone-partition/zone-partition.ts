@@ -45,7 +45,7 @@ export default defineFault({
   triesUndo: true,
   notes: [
     "Every subnet in which a selected machine has an interface is cut off, unless `subnets` leaves it out. `otherSubnets` adds more. Other machines in those subnets are cut off too, and are called bystanders. The limits, opt-in, `deny` and the quorum check apply to them, and `limits.bystanders` has to allow their roles.",
-    "A pod can have an address in such a subnet although its node is elsewhere, as on Fargate. If firedrill reads the cluster, it counts that pod as a bystander with the role `pods`. It reads the cluster when the drill, `deny` or `optIn.labels` needs it. Otherwise it only notices the pods that have their own network interface.",
+    "A pod can have an address in such a subnet although its node is elsewhere, as on Fargate. That pod is a bystander with the role `pods`. firedrill only looks up pods in Kubernetes if the drill, `deny` or `optIn.labels` needs Kubernetes anyway. Otherwise it only notices the pods that have their own network interface.",
     "Everything else in the subnets, except the account's load balancers, is a bystander too, with the role `databases`, `caches`, `nat-gateways`, `aws-services`, `managed-instances` or `unknown-owners`.",
   ],
   example: { scope: "all", for: "2m", select: { role: "etcd", zone: "any" } },
@@ -66,7 +66,7 @@ export default defineFault({
       })
       .optional()
       .describe(
-        "Also these subnets of the zone in the same VPC, even if `subnets` leaves them out: `all`, or those with these tags",
+        "More subnets to cut off, in the same zone and VPC: `all`, or those with these tags. They are cut off even if `subnets` leaves them out",
       ),
     port: portSchema,
   }),

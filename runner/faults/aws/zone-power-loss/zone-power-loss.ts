@@ -32,9 +32,9 @@ export default defineFault({
   name: "zone-power-loss",
   summary: "cuts the power of a zone's instances, and blocks launches",
   description:
-    "During the fault, an Auto Scaling Group can't launch in the zone if it matches the selection or has a selected machine. If Karpenter runs a selected machine, firedrill also blocks the zone for every node pool of that cluster that it may change. Groups and pools that have other zones launch replacements there, except groups with the `balanced-only` distribution.",
+    "During the fault, an Auto Scaling Group can't launch in the zone if it matches the selection or has a selected machine. If Karpenter runs a selected machine, firedrill also blocks the zone in each of that cluster's node pools that it is allowed to change. Groups and pools that have other zones launch replacements there, except groups with the `balanced-only` distribution.",
   notes: [
-    "The drill can't hold if a machine that matches the selection starts in the zone while the fault lasts.",
+    "The drill can't pass if a machine that matches the selection starts in the zone while the fault lasts.",
     "With `machines: stop`, the health checks of a single-zone group are only resumed once its machines are healthy. The undo waits up to 15m for that.",
   ],
   undoneBy: "starting the machines that it stopped, and allowing launches in the zone again",
@@ -44,7 +44,7 @@ export default defineFault({
     machines: z.enum(["terminate", "stop"]).optional().meta({
       default: "terminate",
       description:
-        "`terminate` destroys the machines, `stop` starts them again afterwards with their disks; neither lets the OS shut down. Even with `stop`, Karpenter or a group that refills elsewhere may replace them, and the Spot and instance-store machines of groups and pools are terminated",
+        "`terminate` destroys the machines. `stop` keeps their disks, and starts them again afterwards. Neither lets the OS shut down. Karpenter or an Auto Scaling Group may replace a stopped machine in another zone. Their Spot and instance-store machines are terminated even with `stop`",
     }),
   }),
   selects: ["role", "zone", "tags", "names", "optedIn"],

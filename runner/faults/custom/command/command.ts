@@ -50,7 +50,7 @@ export default defineFault({
   description:
     "A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.",
   notes: [
-    "A command with `use: response`, such as a runbook, goes under `respond` instead.",
+    "A command with `use: response`, such as a runbook, goes under the drill's `respond` instead of `faults`.",
     "The undo gets the command's `timeout` plus 30s, which is 90s by default. A command without `undo` is not undone.",
   ],
   undoneBy: "running its undo command from the environment file",

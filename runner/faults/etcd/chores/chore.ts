@@ -39,7 +39,9 @@ export const choreSchema = z.strictObject({
     .string()
     .min(1)
     .optional()
-    .describe("Its name under `commands` in the environment file; by default the only one with this `use`"),
+    .describe(
+      "The command's name under `commands` in the environment file. You can leave it out if only one command has the `use` that this fault needs",
+    ),
   settleTimeout: positiveDuration
     .default(60_000)
     .describe(

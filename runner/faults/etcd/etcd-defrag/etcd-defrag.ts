@@ -17,7 +17,7 @@ export default defineFault({
     "It asks each member to rewrite its database file, as `etcdctl defrag` does. The member serves no reads or writes meanwhile. Nothing is compacted.",
   notes: [
     "For several members, set `rolling: true`. The fault then waits for the probes to be good before each member, and the guard counts only one member as down.",
-    "With authentication, it needs the role `root`. A member needs disk space for a second copy of its data.",
+    "If etcd has authentication enabled, firedrill's user needs the etcd role `root`. A member needs disk space for a second copy of its data.",
   ],
   example: { select: { follower: true, pick: 1 } },
   schema: z.strictObject({ timeout: positiveDuration.default(300_000).describe("How long one member may take") }),

@@ -24,7 +24,7 @@ export default defineFault({
     "It runs the command that has `use: etcd-member-add`. The fault has taken effect once one new member votes and has caught up, and `for` counts from then.",
   notes: [
     "The guard counts the new member as a voter that is down, since it raises the quorum even if it never starts.",
-    "firedrill dials the new member at the client URL that it advertises, with the credentials of `etcd`.",
+    "firedrill dials the new member at the client URL that it advertises, with the credentials under `etcd` in the environment file.",
   ],
   undoneBy: "running the command's undo, and checking that the member is gone",
   example: { for: "30s" },

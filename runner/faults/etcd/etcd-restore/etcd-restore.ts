@@ -25,7 +25,7 @@ const schema = choreSchema.extend({
     .string()
     .min(1)
     .optional()
-    .describe("The command that takes the snapshot; by default the only one with `use: etcd-snapshot`"),
+    .describe("The command that takes the snapshot; you can leave it out if only one has `use: etcd-snapshot`"),
   snapshotAge: duration
     .default(5_000)
     .describe("How long after the snapshot the restore begins. What is written meanwhile is lost"),
@@ -43,7 +43,7 @@ export default defineFault({
   description:
     "It runs the command that has `use: etcd-snapshot`, waits, and runs the one that has `use: etcd-restore`. The fault has taken effect once every voter is healthy and has the data of that snapshot.",
   notes: [
-    "Whatever any client writes between the snapshot and the restore is lost for good. It takes every member down, so it needs `quorumLoss: expected`.",
+    "Whatever any client writes between the snapshot and the restore is lost for good. The restore takes every member down, so the drill needs `quorumLoss: expected`.",
     "If the restore changes the cluster's id, the current run continues with the new id. Put that id into `etcd.clusterId` before the next run.",
   ],
   undoneBy: "checking that etcd has all its voters again, and deleting two marker keys",

@@ -78,8 +78,8 @@ export default defineFault({
     "It needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after its time limit.",
   undoneBy: "deleting the object and waiting until Chaos Mesh has recovered every pod",
   notes: [
-    "`HTTPChaos` may do nothing to a pod in a service mesh, whatever its status says. Such a drill is only held if a probe notices the fault; prefer `route-error` and `route-delay`.",
-    "Pods are passed by name, so the guard counts exactly those that Chaos Mesh selects, including `peers`. Kinds for clouds and physical machines are not supported, as they have no pods to count.",
+    "`HTTPChaos` may do nothing to a pod in a service mesh, whatever its status says. The drill can then only pass if a probe notices the fault, so prefer `route-error` and `route-delay`.",
+    "firedrill gives Chaos Mesh the names of the pods, including `peers`, so it hits exactly those that the guard has checked. Chaos Mesh's experiments on clouds and physical machines are not supported, as they have no pods to check.",
   ],
   example: {
     chaos: "NetworkChaos",

@@ -108,9 +108,9 @@ export default defineFault({
   triesUndo: true,
   timeouts: { undoMs: (state) => (state?.mesh ? outageUndoMs : 60_000) },
   notes: [
-    "The workload may grow after the plan is made, so that scaling it to `to` would exceed the limits or an approval. The fault then removes only as many replicas as were planned, and the verdict says so. That doesn't apply to `to: 0`.",
-    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery, except with `select.mesh` and `to: 0`. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. On GKE, k3s and other clusters that rename its controller, firedrill needs permission to get and list horizontalpodautoscalers to recognise it.",
-    "With `select.mesh` and `to: 0`, the fault takes down that part of the mesh's control plane, and the undo gets 5m. It only counts as having taken effect once something has tried to replace one of the selected pods, so add a `pod-kill` or a `rollout-restart` with `after`.",
+    "If the workload grows after the plan is made, scaling it down could remove more replicas than the limits or an approval allow. The fault then removes only as many as were planned, and the verdict says so. A fault with `to: 0` is never reduced in this way.",
+    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery. It doesn't count if the fault scaled a part of the mesh to 0. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone. On some clusters, such as GKE and k3s, firedrill can only recognise the autoscaler's changes if it may get and list horizontalpodautoscalers.",
+    "With `select.mesh` and `to: 0`, the fault takes down that part of the mesh's control plane, and the undo gets 5m. The effect only shows when one of the selected pods has to be replaced, so add a `pod-kill` or a `rollout-restart` that starts `after` this fault.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({ to: z.int().min(0).default(0).describe("The number of replicas") }),

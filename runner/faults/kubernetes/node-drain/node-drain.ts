@@ -46,8 +46,8 @@ export default defineFault({
   notes: [
     "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. DaemonSet, static and finished pods stay. The drill is refused if a pod has no controller, unless `force` is set.",
     "The drain is complete once every evicted pod is gone. It fails if a disruption budget still refuses an eviction after `within`, or if a pod is still there a minute after its grace period. The drill is then broken, whatever its SLOs say.",
-    "With a number for `pick`, it prefers nodes whose pods the environment lets it evict.",
-    "With `workloads`, the drill can't hold if a new pod of those workloads is on a drained node at the end. Without `pick`, the same applies to a matching node that was added during the run.",
+    "If `select.pick` is a number, firedrill prefers nodes whose pods the environment allows it to evict.",
+    "With `workloads`, the drill can't pass if a new pod of those workloads is on a drained node at the end. If `select` has no `pick`, a node that joins during the run and matches `select` counts as drained too.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({
@@ -69,7 +69,7 @@ export default defineFault({
       .min(1)
       .optional()
       .describe(
-        "Removes only the pods of these workloads, such as `shop/deployment/web`. Without `pick`, it also cordons the selected nodes that have no such pod",
+        "Removes only the pods of these workloads, such as `shop/deployment/web`. If `select` has no `pick`, all selected nodes are cordoned, even those without such a pod",
       ),
     kill: z
       .boolean()

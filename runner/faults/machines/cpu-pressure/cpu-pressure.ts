@@ -11,7 +11,11 @@ export default changesMachines({
   undoneBy: "releasing the CPU",
   example: { take: "90%", for: "30s", select: { role: "etcd", pick: 1 } },
   schema: z.strictObject({
-    take: percentage.default(0.8).describe("The share to take, up to 95%: of all CPUs, or of what the cgroup may use"),
+    take: percentage
+      .default(0.8)
+      .describe(
+        "The share of the machine's CPU time to take, up to 95%. With `process`, it is a share of what the process's cgroup may use",
+      ),
   }),
   sparesZone: true,
   wording: { participle: "put under CPU pressure" },

@@ -34,7 +34,8 @@ holders() { ls -l /proc/[0-9]*/fd 2>/dev/null | awk -F / -v file="/$key (deleted
 export default changesMachines({
   name: "disk-fill",
   summary: "fills a file system on machines to a given level",
-  description: "On the file systems of /, /usr, /etc, /var, /var/log, /tmp and /home, 10% stays free, up to 1 GB.",
+  description:
+    "On the file systems of /, /usr, /etc, /var, /var/log, /tmp and /home, it leaves 10% or 1 GB free, whichever is less.",
   undoneBy: "freeing the space",
   notes: [
     "A process holds the space with a deleted file, which `lsof +L1` shows. The space is freed when that process ends, or on reboot.",

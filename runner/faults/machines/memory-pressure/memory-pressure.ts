@@ -13,7 +13,9 @@ export default changesMachines({
   schema: z.strictObject({
     take: percentage
       .default(0.5)
-      .describe("The share to take, up to 95%: of the available memory of the machine, or of what the cgroup uses"),
+      .describe(
+        "The share of the machine's available memory to take, up to 95%. With `process`, it is a share of what the process's cgroup uses",
+      ),
   }),
   sparesZone: true,
   wording: { participle: "put under memory pressure" },

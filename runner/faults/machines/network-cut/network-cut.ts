@@ -46,7 +46,7 @@ export default changesMachines({
       .union([peersSchema, z.literal("everything")])
       .optional()
       .describe(
-        "The machines to cut them off from, with the same keys as `select`; defaults to the environment's other machines. Machines that are selected together stay connected. `everything` needs `reach.ssh`, and drops all traffic on the interfaces that have a default route or lead to those machines",
+        "The machines to cut them off from, with the same keys as `select`; defaults to the environment's other machines. Machines that are selected together stay connected. `everything` needs `reach.ssh`. It drops all traffic on the interfaces that have a default route or lead to the environment's other machines",
       ),
     direction: z
       .enum(directions)

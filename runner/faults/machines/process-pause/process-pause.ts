@@ -17,7 +17,7 @@ export default changesMachines({
     pause: positiveDuration
       .optional()
       .describe(
-        "With `every`: how long each pause lasts, such as `300ms`. Without the two, one pause lasts for the whole fault",
+        "With `every`: how long each pause lasts, such as `300ms`. Without `pause` and `every`, one pause lasts for the whole fault",
       ),
     every: positiveDuration
       .optional()

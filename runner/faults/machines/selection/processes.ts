@@ -25,7 +25,9 @@ const processShape = {
     .string()
     .min(1)
     .optional()
-    .describe("The processes in the cgroup of this container's PID 1; its name or id in docker, podman or nerdctl"),
+    .describe(
+      "The name or id of a container in docker, podman or nerdctl. It selects the processes in the cgroup of the container's PID 1",
+    ),
 };
 
 export const processSchema = z

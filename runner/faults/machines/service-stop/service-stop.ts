@@ -43,7 +43,7 @@ export default changesMachines({
   summary: "gracefully stops systemd services on machines",
   description: "Sockets and timers that would restart them are stopped too, as are the units that require them.",
   notes: [
-    "The guard counts an etcd member in one of those units towards the limits and the quorum. It doesn't count a member in a container, even if the container stops together with the unit, as with `docker run` in `ExecStart`.",
+    "If an etcd member runs in one of the stopped units, the guard counts it towards the limits and the quorum. It doesn't count a member in a container, even if the container stops together with the unit, as with `docker run` in `ExecStart`.",
   ],
   undoneBy: "starting them again",
   example: { for: "30s", select: { leader: true } },

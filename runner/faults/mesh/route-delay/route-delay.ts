@@ -17,7 +17,7 @@ export default defineFault({
     delay: duration
       .refine((ms) => ms >= 100 && ms <= 30_000, { error: "give a delay from 100ms to 30s" })
       .default(1_000)
-      .describe("How long each of them is delayed, from 100ms to 30s"),
+      .describe("How long each affected request is delayed, from 100ms to 30s"),
     ...routeShape,
   }),
   permissions: { ...permissions, rbac: [...permissions!.rbac!, inNamespaces("", ["services"], ["create"])] },

@@ -55,7 +55,7 @@ export const routeShape = {
       error: "give a whole percentage of 5% or more: a smaller share takes too many requests to see",
     })
     .default("20%")
-    .describe("The share of the requests, a whole percentage from 5%"),
+    .describe("The share of requests to affect, as a whole percentage of at least 5%"),
   service: z.string().min(1).optional().describe("The name of the Service, if the workload has several"),
   port: portNumber
     .optional()
@@ -65,7 +65,7 @@ export const routeShape = {
     .regex(/^\/[!-~]*$/, { error: "give a path such as /health" })
     .optional()
     .describe(
-      "What is requested to see the effect; by default the path of a readiness probe on that port, or `/`. All paths are hit",
+      "The path that firedrill requests to see the effect. It defaults to the path of the port's readiness probe, or `/`. The fault itself affects all paths",
     ),
 };
 
@@ -92,8 +92,8 @@ export const routeFault: Omit<
   undoneBy: "restoring the Service's routes and deleting the helper pod",
   notes: [
     "It needs a plain HTTP/1 port, and Linkerd 2, Istio with sidecars, or Istio ambient with a waypoint. Only callers in the mesh are affected, so give probes `mesh: true`.",
-    "firedrill starts a helper pod in the mesh, from the observers' image. The fault has taken effect once that pod's own requests are affected.",
-    "It needs those of the optional permissions that cover your mesh's routes. The built-in `admin` role usually lacks them.",
+    "firedrill starts a helper pod in the mesh, from the same image as its observer pods. The fault has taken effect once that pod's own requests are affected.",
+    "Of the optional permissions, it needs those for the kinds of route that your mesh uses. The built-in `admin` role usually lacks them.",
   ],
   selects: workloadSelects,
   needs: ["kubernetes"],

@@ -29,9 +29,9 @@ const about = {
   undoneBy: "removing the packet rules or the NetworkPolicy",
   notes: [
     "In pods, it needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
-    "Without those permissions, `mode: hang` uses a NetworkPolicy, which the network plugin has to enforce. The pods must not be in a mesh or under another egress policy. Their image needs a shell with `nc`, `bash` or `curl`. To block a host name, it also needs `getent`. The run is inconclusive if an open connection outlasts the policy.",
+    "If firedrill can't add such an ephemeral container, `mode: hang` uses a NetworkPolicy instead, which the network plugin has to enforce. The pods must not be in a mesh or under another egress policy. Their image needs a shell with `nc`, `bash` or `curl`. To block a host name, the image also needs `getent`. The run is inconclusive if a connection stays open despite the policy.",
     "On machines, it needs `reach`, nftables, iproute2, `bash`, `getent`, `timeout` and util-linux's `setpriv` instead.",
-    "The run is inconclusive if no target tries to reach the dependency. In every mode but `unresolved`, it is also inconclusive if the dependency appears at a new address. If all pods of a workload are hit, a new pod that is running at the end makes it inconclusive too.",
+    "The run is inconclusive if no target tries to reach the dependency. In every mode but `unresolved`, it is also inconclusive if the dependency appears at a new address. A new pod escapes the fault, so if you hit all pods of a workload, the run is inconclusive if a new one is running at the end.",
   ],
   example: {
     for: "30s",

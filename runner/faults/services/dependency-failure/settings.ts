@@ -38,9 +38,11 @@ export const failureSchema = z.strictObject({
     .enum(["refuse", "hang", "unresolved", "slow"])
     .default("refuse")
     .describe(
-      "`refuse` resets connections, `hang` drops packets, `unresolved` resets open connections and answers that the name doesn't exist (lookups over TCP are reset, and those over IPv6 get no answer), and `slow` delays or throttles packets",
+      "`refuse` resets connections, `hang` drops packets, and `slow` delays or throttles them. `unresolved` resets open connections, and DNS answers that the name doesn't exist. In that mode, lookups over TCP are reset, and those over IPv6 get no answer",
     ),
-  delay: positiveDuration.optional().describe("For `slow`: how late each packet is sent; `200ms` without `bandwidth`"),
+  delay: positiveDuration
+    .optional()
+    .describe("For `slow`: how long each packet is delayed. The default is `200ms`, unless `bandwidth` is set"),
   bandwidth: bitRate.optional().describe("For `slow`: the limit in each direction, such as `64kbit`"),
   restart: z
     .boolean()
@@ -53,7 +55,7 @@ export const failureSchema = z.strictObject({
   requireUse: z
     .boolean()
     .optional()
-    .describe("`false` lets the drill hold even if no target tried to reach the dependency"),
+    .describe("`false` lets the drill pass even if no target tried to reach the dependency"),
 });
 
 /** As the undo record for machines has it, with the delay in milliseconds. */

@@ -28,9 +28,9 @@ export default defineFault({
   description:
     "Without `for`, the surge first lasts for the longest outage that its SLOs allow. It then continues until the probes are steady at the peak rate, or until `maxDuration` is over.",
   notes: [
-    "On the surge's probe, `recoversWithin` limits the time until the service handles the higher load. The end of the surge never counts as a recovery.",
+    "For the probe whose rate rises, the SLO `recoversWithin` limits how long the service may take to handle the higher load. The end of the surge never counts as a recovery.",
     "The peak has to be within the environment's `traffic` limits. If less than 95% of the load was sent, the run is inconclusive.",
-    "If the probe names a Service, `optIn` and `deny` apply to its pods. For a URL, `traffic.hosts` alone decides.",
+    "If the probe names a Service, the environment's `optIn` and `deny` apply to its pods. If it names a URL, the host only has to be in `traffic.hosts`.",
   ],
   raisesLoad: true,
   undoneBy: "returning to the probe's own rate",

@@ -20,7 +20,9 @@ const schema = z.strictObject({
   expect: z
     .union([z.string().max(200), z.int()], { error: "give a text of up to 200 characters, or a whole number" })
     .optional()
-    .describe("Its whole standard output, without surrounding white space. By default, the exit code alone decides"),
+    .describe(
+      "The standard output that the command must print, compared in full but without surrounding white space. By default, the exit code alone decides",
+    ),
   once: z
     .literal("after-recovery")
     .optional()
@@ -45,7 +47,7 @@ export default defineProbe<Settings>({
   notes: [
     "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the guard treats the drill like one that injects faults.",
     "A command that can't be started, or exits with 126 or 127, is unknown.",
-    "With `once`, it needs an SLO with `always: true`, which is inconclusive if the command never ran.",
+    "With `once`, give the probe an SLO with `always: true`. That SLO is inconclusive if the command never ran.",
   ],
   example: { run: "redis-ping", expect: "PONG" },
   schema,

@@ -17,7 +17,7 @@ export default defineProbe<{
 }>({
   summary: "watches how many events consumers have not processed yet",
   description:
-    "A backlog above `atMost` is an outage: `recoversWithin` says how long it may last. A group that has stalled has not recovered either, even below `atMost`. With Kafka, a group must have committed an offset in the topic, and a partition without one counts from its first event.",
+    "A backlog above `atMost` is an outage: `recoversWithin` says how long it may last. A group that has stalled has not recovered either, even below `atMost`. With Kafka, a group must have committed an offset in the topic. In a partition where it has committed none, all events count as backlog.",
   example: { topic: "payments.made", groups: ["ledger"] },
   schema: z.strictObject({
     topic: z.string().min(1).describe("The consumed topic (a subject in NATS)"),
@@ -35,12 +35,12 @@ export default defineProbe<{
       .min(1)
       .optional()
       .describe(
-        "Raises `atMost` to this multiple of the group's largest backlog in the steady state. It only applies if the backlog also fell by more than half during that time. Use it for Kafka consumers that commit every few seconds, whose backlog grows until each commit",
+        "Raises `atMost` to this multiple of the group's largest backlog in the steady state. Use it for Kafka consumers that commit every few seconds, whose backlog grows until each commit. The key is ignored unless the backlog fell by more than half at some point in the steady state, because a backlog that only grows is not normal",
       ),
     stalledAfter: positiveDuration
       .optional()
       .describe(
-        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. If a partition still makes progress this long after the last fault, it may pause for at least twice its longest wait in the steady state. The run is extended by this time",
+        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. Once a group has shown that it survived the last fault, it may also pause for twice as long as it did in the steady state. The run lasts `stalledAfter` longer, so that a late stall is seen",
       ),
   }),
   needs: ["events"],

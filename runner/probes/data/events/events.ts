@@ -34,11 +34,13 @@ const schema = z.strictObject({
   overdueAfter: positiveDuration
     .prefault("2s")
     .describe(
-      "Delivery is bad while an acknowledged event has been undelivered for longer than this, and doesn't count as lost yet. At a low `rate`, this limit is raised to 2.5 times the interval between events",
+      "Delivery is bad once an acknowledged event has been undelivered for this long. It stays bad until the event arrives or counts as lost. At a low `rate`, `overdueAfter` is raised to 2.5 times the interval between events",
     ),
   lostAfter: positiveDuration
     .prefault("10s")
-    .describe("How long to wait for an undelivered event before it can count as lost, also at the end of the run"),
+    .describe(
+      "How long to wait for an undelivered event before it can count as lost. The probe also waits this long at the end of the run",
+    ),
   readTimeout: positiveDuration
     .optional()
     .describe("How long reading the topic again after the recovery may take; a minute by default"),
@@ -53,11 +55,11 @@ export default defineProbe<Spec>({
   description:
     "Publishing and delivery are measured separately, and the results for delivery are named `<probe>/delivery`. The SLOs `lossless` and `rpo` judge what the topic has after the recovery; `duplicates`, `ordered` and `latency` judge what arrived.",
   notes: [
-    "Without `readFrom`, a duplicate means that the event is in the log twice. With it, events go through your consumers, and their mistakes count too.",
+    "Without `readFrom`, a duplicate means that the event is in the log twice. With `readFrom`, events go through your consumers, so an event that they duplicate or lose counts too.",
     "Nothing is sent twice. An unacknowledged event may or may not have been stored, so it never counts as missing or lost.",
     "With Kafka, it publishes with `acks=all` to every partition, and reads committed events only. It needs `Write` on `topic`, and `Read` on the topic that it reads.",
-    "After the recovery it reads everything again. An acknowledged event counts as lost if it is missing although later events are there. An event that never came through your consumers only counts as lost if a later event with the same key did. If a partition can't be read, or retention or compaction has removed events, `lossless` and `rpo` can't hold.",
-    "Order is checked only if the second event was published after the first was acknowledged.",
+    "After the recovery it reads everything again. An acknowledged event counts as lost if it is missing although later events are there. An event that never came through your consumers only counts as lost if a later event with the same key came through. If a partition can't be read, or retention or compaction has removed events, the SLOs `lossless` and `rpo` can't be met.",
+    "The order of two events is checked only if the second was published after the first was acknowledged.",
     "`latency` is the time from publishing to delivery, `availability` covers publishing only, and `longestOutage` and `recoversWithin` cover both. A delivery outage begins when the first missing event should have arrived.",
   ],
   example: { topic: "drills.events", rate: "50/s" },

@@ -9,9 +9,9 @@ export default defineWritesProbe<Settings>({
     "Each write has a unique id, which is looked for after the recovery. The SLOs `lossless`, `duplicates` and `rpo` judge what was found, and the others judge the writes as requests.",
   notes: [
     "The writes stay in the service, so use a test account.",
-    "`duplicates` needs a read that shows every copy: a list, or a search by `{{uuid}}` that returns a list or a `read.count`. With any other, the drill is refused before its first fault.",
+    "`duplicates` needs a read that shows every copy: a list, or a search by `{{uuid}}` that returns a list or a `read.count`. With any other kind of read, the drill is refused before its first fault.",
     "With `write.id`, the response to a read by `{{id}}` must also contain the write's `{{uuid}}`, as a server may give the id of a lost write to another one.",
-    "It counts against `traffic.maxRate` with every attempt and one read for each write: `rate` × (`retries` + 2).",
+    "The environment's `traffic.maxRate` has to allow `rate` × (`retries` + 2), because each write is sent, may be retried, and is read back once.",
   ],
   example: {
     write: { url: "http://shop.example.com/orders", body: '{"ref":"{{uuid}}"}' },

@@ -36,7 +36,7 @@ const write = z
       .default("POST")
       .describe("The HTTP method, such as POST or PUT"),
     body: requestShape.body.describe(
-      "The request body. Here, in `url` and in `headers`, `{{uuid}}` is the write's id and `{{n}}` its number",
+      "The request body. In the body, `url` and `headers`, `{{uuid}}` is the write's id and `{{n}}` its number",
     ),
     expect: requestShape.expect.describe("The response that acknowledges a write"),
     id: z
@@ -69,7 +69,7 @@ const read = z
     items: path
       .optional()
       .describe(
-        "The JSON path of the list, unless the body itself is one. Each item that contains a write's id is a copy of it",
+        "The JSON path of the list, unless the body itself is one. Each item that contains a write's id counts as one copy of that write",
       ),
     count: path.optional().describe("For a read by `{{uuid}}`: the JSON path of the number of copies"),
     next: path

@@ -29,7 +29,7 @@ export default defineWritesProbe<Settings>({
       .min(1)
       .optional()
       .describe(
-        "Its name under `postgres` in the environment file; the default is the entry for the RDS database that the drill hits. If the drill hits none, the default is the only entry",
+        "Its name under `postgres` in the environment file; you can leave it out if the drill hits an RDS database that has an entry there. If the drill hits none, you can leave it out if there is only one entry",
       ),
   }),
   needs: ["postgres"],

@@ -24,10 +24,10 @@ const roundShare = 0.4;
 export default defineProbe<{ role: string }>({
   summary: "checks that at most one machine or pod holds a role",
   description:
-    "Two holders at the same time are bad. To count as recovered, the role needs exactly one holder. Every candidate also has to answer, except those that were killed or are still under a fault. The report shows who held the role when.",
+    "Two holders at the same time are bad. To count as recovered, the role needs exactly one holder. Every machine or pod that could hold the role (a candidate) also has to answer, except those that were killed or are still under a fault. The report shows who held the role when.",
   notes: [
     "Define the role under `roleLookups` in the environment file. It must have exactly one holder when the drill starts.",
-    "Each candidate gets 40% of `timeout`. A candidate that doesn't answer makes the check unknown. The exceptions are a new candidate and one that a fault has hit. If the drill holds, the verdict names those candidates.",
+    "Each candidate has 40% of `timeout` to answer. If it doesn't, the check is unknown, unless the candidate is new or a fault has hit it. If the drill passes, the verdict names the candidates that didn't answer.",
     "Ask the service itself if you can: while Patroni hangs, its API is silent, but PostgreSQL may still accept writes.",
   ],
   example: { role: "primary" },

@@ -18,7 +18,7 @@ export default defineProbe<{ election: number }>({
   description: "The leader must be part of that majority.",
   notes: [
     "Set `election` if the drill may lose the leader: an election takes a second or two, and would break `always: true` on a healthy cluster. To measure the time without a leader, use the longest outage of `etcd-write`.",
-    "A `timeout` of 2s keeps a short pause on a busy machine from making the run inconclusive, but can miss a shorter loss of quorum.",
+    "On a busy machine, a short pause can make the run inconclusive. A `timeout` of 2s avoids that, but the probe may then miss a loss of quorum that lasts less than 2s.",
   ],
   example: { timeout: "2s", election: "10s" },
   schema: z.strictObject({

@@ -17,8 +17,8 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   summary: "checks that a quorum of etcd acknowledges a small write",
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
-    "Clients stay with a member that accepts connections but hangs or rejects writes. The probe counts that as an outage for those clients once it has lasted for `timeout`. It doesn't count a member that the drill hit, until that member has served a write again.",
-    "With `hedge` or `readBack`, a member that hangs or rejects writes is listed as not tested instead. So is one that a fault may have hit. Observers always fail over to another member, so with observers every member is listed as not tested.",
+    "If a member accepts connections but hangs or rejects writes, its clients don't move to another. The probe counts that as an outage once it has lasted for `timeout`. A member that the drill hit is exempt until it has served a write again.",
+    "With `hedge` or `readBack`, a member that hangs or rejects writes is no outage, and the verdict lists it as not tested. The same goes for a member that a fault may have hit. Observers always fail over to another member, so with `observers` the verdict lists every member as not tested.",
   ],
   example: { every: "20ms" },
   schema: z.strictObject({
@@ -26,7 +26,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
       .enum(["any", "each"])
       .default("any")
       .describe(
-        "`any` writes like a client that fails over, starting with a different member each time; `each` writes through every member, with one stream per member",
+        "`any` writes like a client that fails over, starting with a different member each time; `each` writes through every member, and reports each one separately",
       ),
     hedge: duration
       .optional()
@@ -36,7 +36,9 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
     observers: observersSchema,
     readBack: recordedWrites.schema
       .optional()
-      .describe("Gives each write a key of its own, and reads them all back after recovery, for `lossless` and `rpo`"),
+      .describe(
+        "Gives each write a key of its own, and reads them all back after recovery, for the SLOs `lossless` and `rpo`",
+      ),
   }),
   recordsWrites: true,
   recordsOnlyWith: "readBack",

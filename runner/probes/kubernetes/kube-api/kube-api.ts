@@ -32,7 +32,7 @@ export default defineProbe<{ namespace?: string }>({
     "It reads and writes its own Lease, and reports the results separately as `<name>/read` and `<name>/write`.",
   notes: [
     "If there are several API servers, it also writes through each of them in turn, so that an outage of one server counts. These results are named `<name>/servers`. It finds the servers by resolving the kubeconfig's host name, and in the endpoints of the Service `default/kubernetes`. To read those endpoints, it needs permission to get `endpointslices` in `default`.",
-    "A server that is no longer listed there, or whose port is closed, is skipped, because clients then connect to another.",
+    "A server is skipped if its port is closed, or if firedrill no longer finds it in those two places, because clients then connect to another.",
     "A server is only used if it has a valid certificate for the kubeconfig's host. Those that can't be reached at the start are listed as not tested.",
   ],
   example: { every: "250ms" },

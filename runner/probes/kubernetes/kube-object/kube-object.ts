@@ -13,7 +13,7 @@ const schema = z.strictObject({
     })
     .refine((text) => !isSecret(parseObjectName(text)), { error: "a drill can't read Secrets" })
     .describe(
-      "As for kubectl: `deploy/web`, or with its group if its type is custom or rare: `certificate.cert-manager.io/web`",
+      "The object, written as for kubectl, such as `deploy/web`. For a custom or rare type, add the API group, as in `certificate.cert-manager.io/web`",
     ),
   namespace: z
     .string()
@@ -24,12 +24,16 @@ const schema = z.strictObject({
     .string()
     .regex(/^[a-z][a-z\d-]*$/, { error: "give a name that kubectl api-resources lists" })
     .optional()
-    .describe("The plural of a custom type, if it is irregular or `object` has a short name"),
+    .describe(
+      "The plural name of a custom type. Set it if the plural is irregular, or if `object` uses the type's short name",
+    ),
   condition: z
     .string()
     .regex(/^[\w./-]+(?:=(?:[Tt]rue|[Ff]alse))?$/, { error: "give a condition such as Ready or Degraded=False" })
     .optional()
-    .describe("A condition that must be true, or `Degraded=False`. Without `field`, it defaults to `Ready`"),
+    .describe(
+      "A condition that must be true, such as `Ready`. For one that must be false, write it as in `Degraded=False`. Without `field`, it defaults to `Ready`",
+    ),
   field: z
     .strictObject({
       path: z

@@ -20,7 +20,7 @@ export default defineProbe<TrialSettings>({
   description:
     "Each check starts a pod, which has to become ready within the timeout. If the workload is in a mesh, the pod has to join it too. The pod also has to answer a request if it declares a TCP port, no network policy covers it, and `pods/proxy` is allowed. In Linkerd, that request is only sent to containers with an HTTP readiness probe.",
   notes: [
-    "Its pods lack the workload's labels, so they get no traffic from its Services, and its controller and budgets don't apply to them. Quotas and namespace-wide network policies do.",
+    "Its pods lack the workload's labels, so they get no traffic from its Services, and its controller and budgets don't apply to them. Quotas and namespace-wide network policies still apply.",
     "With `start: copy`, the pod runs your application with its secrets: it may consume messages, win an election or migrate a database. Its persistent volumes are replaced by empty ones.",
   ],
   example: { select: { namespace: "shop", owner: "deployment/web" } },
@@ -34,7 +34,9 @@ export default defineProbe<TrialSettings>({
     alwaysPull: z
       .boolean()
       .optional()
-      .describe("Asks the registry each time, even if the node has the image; not for init containers"),
+      .describe(
+        "Pulls the image from the registry each time, even if the node has it. It doesn't apply to init containers",
+      ),
     reach: z.boolean().optional().describe("With `false`, being ready is enough: no request is sent to the pod"),
     once: z.literal("after-recovery").optional().describe("Starts only one pod, when the platform has recovered"),
   }),

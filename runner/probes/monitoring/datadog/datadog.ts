@@ -26,7 +26,7 @@ const schema = z.strictObject({
     .refine((ms) => ms % 1_000 === 0, { error: "give whole seconds" })
     .optional()
     .describe(
-      "A period in which the query has at least one point; defaults to 1m, or the query's `rollup` if that is longer",
+      "The longest time between two points of the query; defaults to 1m, or the query's `rollup` if that is longer",
     ),
   delay: duration
     .optional()
@@ -42,8 +42,8 @@ export default defineProbe<Spec>({
   description:
     "The result is good while the monitor is `OK`, or while every point of the query satisfies `is`. A query without data is unknown.",
   notes: [
-    "`Alert` is bad, even while muted. `No Data`, `Unknown`, `Skipped`, `Ignored`, drafts and an exhausted rate limit are unknown. With `firesWithin`, `No Data` and drafts count as not firing, and no lag applies.",
-    "The lag is how long an event on the platform can take to show in the result. With the defaults, it is 3m for a query, and 7m for a monitor on `last_5m`. A composite has the longest lag of its parts. Service checks and synthetic tests have no rolling window, so they need `delay`.",
+    "`Alert` is bad, even while muted. `No Data`, `Unknown`, `Skipped`, `Ignored`, drafts and an exhausted rate limit are unknown. For an SLO with `firesWithin`, `No Data` and drafts count as not firing, and the lag described below doesn't apply.",
+    "The lag is how long an event on the platform can take to show in the result. With the defaults, it is 3m for a query, and 7m for a monitor on `last_5m`. A composite monitor has the longest lag of its parts. For service checks and synthetic tests, firedrill can't work out the lag, so set `delay`.",
   ],
   example: { monitor: 12_345_678 },
   schema,

@@ -17,7 +17,7 @@ const schema = z
     delay: duration
       .optional()
       .describe(
-        "How long data takes to reach Prometheus; defaults to the scrape interval, or two for the result of a rule, plus up to 10s for the scrape",
+        "How long data takes to reach Prometheus; defaults to one scrape interval plus up to 10s for the scrape. For the result of a rule, it is two intervals instead of one",
       ),
     missingSeries: missingSeriesSchema.describe(
       `${missingSeriesSchema.description}. \`ignore\` also accepts stale samples`,
@@ -35,8 +35,8 @@ export default defineProbe<Spec>({
   description:
     "The result is good while every value satisfies `is`, or while the alert is not firing. By default, an otherwise good query is unknown if data is missing, partial or stale.",
   notes: [
-    "The run waits for `delay` and for the query's longest range, up to 5m of it, so that the last answers come from samples taken after the fault.",
-    "Set `delay` for a query of recording rules or `ALERTS`, whose own ranges and `for` are not read.",
+    "The last answers have to come from samples taken after the fault. The run therefore waits for `delay`, plus the longest range in the query, such as `[1m]`. A range counts for at most 5m.",
+    "If the query uses recording rules or `ALERTS`, set `delay` to cover their ranges and their `for`, because firedrill doesn't read those.",
     "A pending alert is not firing, but the steady state and the recovery wait for it to clear.",
   ],
   example: { query: 'sum(up{job="shop"})', is: ">= 3" },

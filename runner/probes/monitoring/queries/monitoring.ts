@@ -35,7 +35,9 @@ export const comparisonSchema = z
 export const missingSeriesSchema = z
   .enum(["unknown", "ignore"])
   .optional()
-  .describe("How an otherwise good answer counts if it has fewer series than before the fault; defaults to `unknown`");
+  .describe(
+    "If a query is good but returns fewer series than before the fault, the result is unknown by default. With `ignore`, it is good",
+  );
 type MissingSeries = z.output<typeof missingSeriesSchema>;
 
 export type Asking = Pick<ProbeContext, "world" | "clock" | "name" | "timeoutMs" | "expectsAlert">;

@@ -57,7 +57,7 @@ const machinesMeant = ({ select, buckets }: Spec): Select | undefined =>
 export default defineProbe<z.output<typeof schema>>({
   summary: "checks that access rules are the same as at the start",
   description:
-    "For the selected machines and their replacements, it compares security groups, network ACLs, route tables and the role of their instance profile with its policies; with `select: { namespace: … }`, the network policies there. Drift is reported by field. Changes made by firedrill itself are ignored.",
+    "For the selected machines and their replacements, it compares security groups, network ACLs, route tables and the role of their instance profile with its policies. With `select: { namespace: … }`, it compares the network policies of that namespace. Drift is reported by field. Changes made by firedrill itself are ignored.",
   example: { select: { role: "vault" } },
   schema,
   polls: (spec) => ({ instances: [machinesMeant(spec) ?? []].flat() }),

@@ -41,11 +41,11 @@ const isGroup = ({ role, tags, names }: Select): boolean => (role ?? tags ?? nam
 export default defineProbe<{ scalesBack?: boolean }>({
   summary: "records how an autoscaler reacts, and what stops it",
   description:
-    "It follows a workload's HorizontalPodAutoscaler, including one that KEDA manages. It records the metric, the desired and ready pods, and the nodes. With `role`, `tags` or `names`, it follows an Auto Scaling Group and the alarms of its scaling policies. The report shows where the time went, and names the obstacles that it recognises, such as a quota. The run has not recovered while the autoscaler is still at work.",
+    "It follows a workload's HorizontalPodAutoscaler, including one that KEDA manages. It records the metric, the desired and ready pods, and the nodes. With `role`, `tags` or `names`, it follows an Auto Scaling Group and the alarms of its scaling policies. The report shows how long each step of scaling took, and names the obstacles that it recognises, such as a quota. The run has not recovered while the autoscaler is still at work.",
   notes: [
     "An obstacle to scaling, such as the maximum number of replicas, doesn't make this probe's result bad. Put the SLOs on the service's requests.",
     "For a workload, it lists and watches horizontalpodautoscalers and pods. For a group, it needs autoscaling:DescribeAutoScalingGroups, autoscaling:DescribePolicies, cloudwatch:DescribeAlarms and ec2:DescribeInstances.",
-    "Without permission to list pods.metrics.k8s.io, the report can't separate the time that the metric takes to rise from the time that the autoscaler takes to decide. It also can't tell when long-lived connections keep the load away from new pods. To name a quota, it needs permission to list events. KEDA's pause and fallback only show with the right to list and watch scaledobjects.keda.sh.",
+    "Without permission to list pods.metrics.k8s.io, the report can't separate the time that the metric takes to rise from the time that the autoscaler takes to decide. It also can't tell when long-lived connections keep the load away from new pods. To name a quota that blocks scaling, the probe needs permission to list events. KEDA's pause and fallback only show with the right to list and watch scaledobjects.keda.sh.",
   ],
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({

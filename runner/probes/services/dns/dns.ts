@@ -56,7 +56,7 @@ export default defineProbe({
       })
       .optional()
       .describe(
-        "The name server's IP address, with a port unless it is 53. By default the environment's `dns.server`, or the machine's; observers ask their own",
+        "The name server's IP address, with a port unless it is 53. The default is the environment's `dns.server`, or else the name server of firedrill's machine. Observers ask their own name server by default",
       ),
     expect: z
       .union([z.string(), z.array(z.string()).min(1)], { error: "give a value or a list of values" })

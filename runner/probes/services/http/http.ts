@@ -44,7 +44,7 @@ const schema = z.strictObject({
   rate: rate
     .prefault("10/s")
     .describe(
-      "The request rate, such as `50/s` or `30/m`, shared by its observers. Each observer has to send at least one request per `every`, so the default of `every` is longer at low rates",
+      "The request rate, such as `50/s` or `30/m`, shared by its observers. Each observer has to send at least one request in each window, so at low rates `every` defaults to a longer time",
     ),
   badAbove: percentage.prefault("0%").describe("The share of failed requests above which a window is bad"),
   via: z

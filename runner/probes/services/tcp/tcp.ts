@@ -8,7 +8,7 @@ export default defineProbe({
   name: "tcp",
   summary: "opens a TCP connection, and can check the reply",
   description:
-    "Each check opens a new connection. The kernel accepts connections for a frozen process, and so does a proxy without a backend: give `expect` to hear from the service itself.",
+    "Each check opens a new connection. The kernel accepts connections for a frozen process, and a proxy accepts them even without a backend. Set `expect` to check that the service itself answers.",
   wording: {
     failed: "TCP checks failed",
     stalled: "TCP checks stalled",
@@ -30,7 +30,7 @@ export default defineProbe({
           error: "a drill can't read secrets; use a command probe or a plugin to log in",
         })
         .optional()
-        .describe("Text to send once connected. A probe that sends counts as writing"),
+        .describe("Text to send once connected. With `send`, the guard treats the drill like one that injects faults"),
       expect: z.string().min(1).optional().describe("Text that the first 64 KiB of the reply must contain"),
     })
     .refine(({ send, expect }) => expect || !send, {
