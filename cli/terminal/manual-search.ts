@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import MiniSearch from "minisearch";
 import { sentenceLines } from "../../reports/terminal/columns.ts";
-import { truncated } from "../../runner/core/counts.ts";
+import { truncated } from "../../runner/core/index.ts";
 import { manualPages } from "./manual.ts";
 
 /** The text under one heading of a page. */
