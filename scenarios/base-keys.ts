@@ -17,7 +17,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "How long the fault lasts before it is undone. By default, it lasts for the longest outage or alert delay that an SLO allows, up to `recovery.timeout`. If no SLO sets such a time, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and a longer `for` is refused. If two faults are meant to overlap, the first waits for the second, but at most a minute beyond its `for`. A fault that keeps an Auto Scaling Group from replacing machines stays until the other faults on those machines have ended",
+      "How long the fault lasts before it is undone. By default, it lasts for the longest outage or alert delay that an SLO allows, up to `recovery.timeout`. If no SLO sets such a time, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and a longer `for` is refused. If the drill's timing makes two faults overlap and the second is injected late, the first is extended by up to a minute, so that they still overlap. A fault that keeps an Auto Scaling Group from replacing machines stays until the other faults on those machines have ended",
     ),
   minDuration: positiveDuration.optional().describe("The shortest time that a fault without `for` lasts"),
   until: z
@@ -50,19 +50,19 @@ export const faultBase = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. It also fails if a zone outage is left with only databases and caches to hit",
+      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. It also fails if a drill that simulates a zone outage would hit only databases and caches",
     ),
   comesBack: z
     .boolean()
     .optional()
     .describe(
-      "By default, every target has to recover, unless the plan says otherwise or scaling removes it during the run. Set this key to `false` if the targets may stay down. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
+      "By default, every target has to recover, unless scaling removes it during the run, or the plan says that the run won't wait for it. Set this key to `false` if the targets may stay down. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
     ),
   failover: z
     .enum(["required", "optional"])
     .optional()
     .describe(
-      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. The default is `required` if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. With `overlaps` or `outageUntilUndo: expected`, the default is `optional`. Set this key yourself for `command` and `chaos-mesh` faults",
+      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. The default is `required` if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. If the fault has `overlaps`, or an SLO has `outageUntilUndo: expected`, the default is `optional`. Set this key yourself for `command` and `chaos-mesh` faults",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });

@@ -52,7 +52,7 @@ export const requestShape = {
     .refine((method) => method !== "CONNECT", { error: "CONNECT opens a tunnel, and has no response to check" })
     .default("GET")
     .describe(
-      "The HTTP method. With any method but GET, HEAD and OPTIONS, the guard treats the drill like one that injects faults",
+      "The HTTP method. With any method but GET, HEAD and OPTIONS, the environment's rules on protection, approvals and hours apply even to a drill without faults",
     ),
   headers: z
     .record(headerName, z.string().regex(/^[\t\u0020-\u007e]*$/, { error: "give printable ASCII" }))
@@ -81,7 +81,7 @@ export const requestShape = {
         .array(status)
         .optional()
         .describe(
-          "Other statuses to accept, such as `[401, 404]`. They stop being accepted once any response has matched `status`",
+          "Other statuses to accept, such as `[401, 404]`. Once any response has matched `status`, the probe knows that the service can give it, and these statuses count as bad",
         ),
       body: z.string().min(1).optional().describe("Text that the response must contain"),
       bodyMatches: pattern.optional().describe("A regular expression that the response must match"),

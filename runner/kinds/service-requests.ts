@@ -74,7 +74,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. A pod that is shutting down may fail its readiness check on purpose, so any response on the readiness path is then good, even a 503. To turn that off, set `expect` to something other than `status: 2xx`",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. A pod that is shutting down may fail its readiness check on purpose, so any response on the readiness path is then good, even a 503. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
       ),
     anyStatus: z
       .boolean()
@@ -86,7 +86,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "Falls back to opening TCP connections if nothing shows that the port speaks HTTP, or if it speaks HTTPS and there is no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
+        "Only opens TCP connections if firedrill can't tell that the port speaks HTTP, for example from its `appProtocol`, name or number. It also does so for an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
       ),
   },
   validate(written) {

@@ -61,7 +61,7 @@ export default defineFault({
       .min(1)
       .optional()
       .describe(
-        "What the template may hit besides stopping and rebooting instances. `firedrill permissions` adds what these entries need",
+        "What the template may hit besides stopping and rebooting instances. Each entry may need more permissions, which `firedrill permissions` prints",
       ),
   }),
   selects: ["role", "zone", "notZone", "tags", "names"],

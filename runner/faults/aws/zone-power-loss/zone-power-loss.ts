@@ -44,7 +44,7 @@ export default defineFault({
     machines: z.enum(["terminate", "stop"]).optional().meta({
       default: "terminate",
       description:
-        "`terminate` destroys the machines. `stop` keeps their disks, and starts them again afterwards. Neither lets the OS shut down. Karpenter or an Auto Scaling Group may replace a stopped machine in another zone. Their Spot and instance-store machines are terminated even with `stop`",
+        "`terminate` destroys the machines. `stop` keeps their disks, and starts them again afterwards. Neither lets the OS shut down. Karpenter or an Auto Scaling Group may replace a stopped machine in another zone. Spot and instance-store machines can't be stopped, so `stop` terminates them if a group or node pool would replace them. Otherwise the drill is refused",
     }),
   }),
   selects: ["role", "zone", "tags", "names", "optedIn"],

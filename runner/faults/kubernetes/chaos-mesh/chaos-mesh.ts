@@ -75,7 +75,7 @@ export default defineFault({
   name: "chaos-mesh",
   summary: "breaks pods with a Chaos Mesh experiment",
   description:
-    "It needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault two minutes after its time limit.",
+    "It needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault by itself, two minutes after the latest time at which firedrill would have undone it.",
   undoneBy: "deleting the object and waiting until Chaos Mesh has recovered every pod",
   notes: [
     "`HTTPChaos` may do nothing to a pod in a service mesh, whatever its status says. The drill can then only pass if a probe notices the fault, so prefer `route-error` and `route-delay`.",

@@ -14,9 +14,9 @@ export default defineFault({
   undoneBy: "sending `CONT`, if the signal was `STOP`",
   notes: [
     "`via: exec` needs a shell in the image. With it, `STOP` and `KILL` reach every process except PID 1, which the kernel protects.",
-    "`via: node` reaches PID 1 in any image, and needs `reach` in the environment file.",
+    "`via: node` reaches PID 1 in any image, and needs a way to run commands on the node (`reach` in the environment file).",
     "`via: ephemeral-container` reaches PID 1 too, by ptrace. It needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks. The ephemeral container stays listed in the pod afterwards. Under Pod Security `baseline` or `restricted`, a `STOP` or `KILL` of PID 1 needs the node's `kernel.yama.ptrace_scope` to be 0 or absent.",
-    "Signals other than `STOP` and `KILL` go to the main process. With `via: exec`, the drill is refused if that process has no handler for the signal. After `TERM`, `INT` or `QUIT`, the process has to exit. After `HUP`, `USR1` or `USR2`, a probe of a service has to see an effect. If the process doesn't exit, or no effect is seen, the run is inconclusive. Pods that share their node's process namespace are refused.",
+    "Signals other than `STOP` and `KILL` go to the main process. With `via: exec`, the drill is refused if that process has no handler for the signal. After `TERM`, `INT` or `QUIT`, the process has to exit. After `HUP`, `USR1` or `USR2`, a probe that calls a service, such as `http`, has to see an effect. If the process doesn't exit, or no effect is seen, the run is inconclusive. Pods that share their node's process namespace are refused.",
   ],
   example: { signal: "STOP", for: "30s", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
   schema: z.strictObject({

@@ -43,7 +43,7 @@ export default defineFault({
   undoneBy: "deleting the policy",
   notes: [
     "NetworkPolicies are additive, so the drill is refused if another policy allows the traffic. Cutting one `direction` may still work. Open connections may survive, depending on the network plugin.",
-    "To verify that the policy is enforced, firedrill connects from the pod, or from another pod to a port that the target declares. That needs `pods/exec` and `nc`, `bash` or `curl` in the connecting pod, or else `reach` to its node. Without either, the drill can only pass if a probe of a service notices the fault.",
+    "To verify that the policy is enforced, firedrill connects from the pod, or from another pod to a port that the target declares. That needs `pods/exec` and `nc`, `bash` or `curl` in the connecting pod, or else a way to run commands on its node (`reach` in the environment file). Without either, the drill can only pass if a probe that calls a service, such as `http`, notices the fault.",
   ],
   example: { direction: "ingress", for: "1m", select: { namespace: "shop", owner: "deployment/web", pick: 1 } },
   schema: z.strictObject({

@@ -20,7 +20,7 @@ import { needsEach, selectedGroups } from "../../affected-by.ts";
 export default defineProbe<HitGroups>({
   summary: "checks that Auto Scaling Groups are spread over their zones",
   description:
-    "The result is good while each group is at its desired capacity and is evenly spread. The capacity in two of its zones may differ by that of its largest instance, or by as much as it did before the faults. A group with the distribution `reservations-then-balanced` only has to be at its desired capacity. The result can stay bad while a zone is lost, so use it with `recoversWithin`.",
+    "The result is good while each group is at its desired capacity and is evenly spread. A group is evenly spread if its zones differ by at most one instance. If the instances have weights, the allowed difference is the largest weight. A group that was less even before the faults may stay as uneven as it was. A group with the distribution `reservations-then-balanced` only has to be at its desired capacity. The result can stay bad while a zone is lost, so use it with `recoversWithin`.",
   example: { select: { role: "etcd" } },
   schema: hitGroupsSchema,
   traits: {

@@ -23,7 +23,7 @@ const callsPerSecond = 5;
 export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   summary: "checks that ECS services have enough running, healthy tasks",
   description:
-    "The result is good while each service has as many tasks as at the start. If its desired count is lowered, that count is enough, but it always needs at least one task. `names` takes a service, a cluster or `cluster/service`; without `select`, it watches the services that lose a task or a host. If a service that was hit starts tasks in a lost zone, those tasks don't count. With many clusters or tasks, the default `every` and `timeout` are longer.",
+    "The result is good while each service has as many tasks as at the start. If its desired count is lowered, that count is enough, but it always needs at least one task. `names` takes a service, a cluster or `cluster/service`; without `select`, it watches the services that lose a task or a host. If the drill simulates the outage of a zone, replacement tasks in that zone don't count, because they couldn't start in a real outage. With many clusters or tasks, the default `every` and `timeout` are longer.",
   example: { select: { names: ["web"] }, atLeast: "50%" },
   schema: z.strictObject({
     atLeast: atLeastSchema.optional().describe("How many tasks each service needs, such as `2` or `50%`"),

@@ -45,7 +45,7 @@ export default defineProbe<Settings>({
   description:
     "Exit code 0 is good. A timeout is bad, and so is any other exit code except 126 and 127. The report shows the end of its output.",
   notes: [
-    "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the guard treats the drill like one that injects faults.",
+    "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the environment's rules on protection, approvals and hours apply even to a drill without faults.",
     "A command that can't be started, or exits with 126 or 127, is unknown.",
     "With `once`, give the probe an SLO with `always: true`. That SLO is inconclusive if the command never ran.",
   ],

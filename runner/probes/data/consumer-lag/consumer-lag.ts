@@ -17,7 +17,7 @@ export default defineProbe<{
 }>({
   summary: "watches how many events consumers have not processed yet",
   description:
-    "A backlog above `atMost` is an outage: `recoversWithin` says how long it may last. A group that has stalled has not recovered either, even below `atMost`. With Kafka, a group must have committed an offset in the topic. In a partition where it has committed none, all events count as backlog.",
+    "A backlog above `atMost` is an outage: `recoversWithin` says how long it may last. A consumer group that has stopped processing events (see `stalledAfter`) doesn't count as recovered, however small its backlog is. With Kafka, a group must have committed an offset in the topic. In a partition where it has committed none, all events count as backlog.",
   example: { topic: "payments.made", groups: ["ledger"] },
   schema: z.strictObject({
     topic: z.string().min(1).describe("The consumed topic (a subject in NATS)"),
@@ -40,7 +40,7 @@ export default defineProbe<{
     stalledAfter: positiveDuration
       .optional()
       .describe(
-        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. Once a group has shown that it survived the last fault, it may also pause for twice as long as it did in the steady state. The run lasts `stalledAfter` longer, so that a late stall is seen",
+        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. A group that commits rarely gets more time if it is still processing events `stalledAfter` after the last fault. It may then pause for twice its longest pause in the steady state, if that is longer. The run lasts `stalledAfter` longer, so that a late stall is seen",
       ),
   }),
   needs: ["events"],

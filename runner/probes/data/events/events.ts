@@ -56,7 +56,7 @@ export default defineProbe<Spec>({
     "Publishing and delivery are measured separately, and the results for delivery are named `<probe>/delivery`. The SLOs `lossless` and `rpo` judge what the topic has after the recovery; `duplicates`, `ordered` and `latency` judge what arrived.",
   notes: [
     "Without `readFrom`, a duplicate means that the event is in the log twice. With `readFrom`, events go through your consumers, so an event that they duplicate or lose counts too.",
-    "Nothing is sent twice. An unacknowledged event may or may not have been stored, so it never counts as missing or lost.",
+    "The probe never retries a publish, so it causes no duplicates itself. An unacknowledged event may or may not have been stored, so it never counts as missing or lost.",
     "With Kafka, it publishes with `acks=all` to every partition, and reads committed events only. It needs `Write` on `topic`, and `Read` on the topic that it reads.",
     "After the recovery it reads everything again. An acknowledged event counts as lost if it is missing although later events are there. An event that never came through your consumers only counts as lost if a later event with the same key came through. If a partition can't be read, or retention or compaction has removed events, the SLOs `lossless` and `rpo` can't be met.",
     "The order of two events is checked only if the second was published after the first was acknowledged.",

@@ -18,7 +18,8 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
     "If a member accepts connections but hangs or rejects writes, its clients don't move to another. The probe counts that as an outage once it has lasted for `timeout`. A member that the drill hit is exempt until it has served a write again.",
-    "With `hedge` or `readBack`, a member that hangs or rejects writes is no outage, and the verdict lists it as not tested. The same goes for a member that a fault may have hit. Observers always fail over to another member, so with `observers` the verdict lists every member as not tested.",
+    "With `hedge`, `readBack` or `observers`, writes always move on to another member, so a member that hangs or rejects writes causes no outage. The verdict lists such a member as not tested. With `observers`, it lists every member.",
+    "If firedrill can't tell whether a fault hit a hanging member, it counts no outage, and lists the member as not tested.",
   ],
   example: { every: "20ms" },
   schema: z.strictObject({
@@ -31,7 +32,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
     hedge: duration
       .optional()
       .describe(
-        "With `via: any`: how long to wait for a member before also trying the next. By default, all are tried as soon as an answer takes longer than usual",
+        "With `via: any`: how long to wait for a member before also trying the next. By default, a write that takes longer than usual is sent to all members. Once a member has hung for `timeout`, its share of the writes goes only to that member, so that the outage shows",
       ),
     observers: observersSchema,
     readBack: recordedWrites.schema

@@ -18,7 +18,7 @@ const badForMs = 1_000;
 export default defineProbe({
   summary: "checks that no container is restarted",
   description:
-    "It watches each pod that exists at the start. A pod counts as bad from a restart until a second later. If the kubelet stops a container because of its liveness probe, the pod counts as bad from that moment.",
+    "It watches each pod that exists at the start. Each restart makes its pod count as bad for one second. If the kubelet stops a container because of its liveness probe, the pod counts as bad from that moment.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({}),
   traits: { wording: { failed: "containers were restarting", still: "containers were still restarting" } },

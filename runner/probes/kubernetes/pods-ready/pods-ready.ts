@@ -47,7 +47,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     atLeast: atLeastSchema
       .optional()
       .describe(
-        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their Deployments, StatefulSets and DaemonSets. If someone else scales a workload, that is neither an outage nor a recovery. In a drill with a `command` fault, scaling does count, as the command may have caused it. For other workloads, or with `node`, `zone` or `notZone`, it defaults to as many as were ready at the start",
+        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their Deployments, StatefulSets and DaemonSets. For other workloads, or with `node`, `zone` or `notZone`, it defaults to as many as were ready at the start. Scaling from outside the drill, as by an autoscaler, doesn't cause an outage, and doesn't end one. While a `command` fault is in force, firedrill attributes any scaling to that fault",
       ),
   }),
   traits: { wording: { failed: "pods were not ready", still: "pods were still not ready" }, recoverySteps: ["ready"] },

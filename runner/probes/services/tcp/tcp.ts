@@ -30,7 +30,9 @@ export default defineProbe({
           error: "a drill can't read secrets; use a command probe or a plugin to log in",
         })
         .optional()
-        .describe("Text to send once connected. With `send`, the guard treats the drill like one that injects faults"),
+        .describe(
+          "Text to send once connected. With `send`, the environment's rules on protection, approvals and hours apply even to a drill without faults",
+        ),
       expect: z.string().min(1).optional().describe("Text that the first 64 KiB of the reply must contain"),
     })
     .refine(({ send, expect }) => expect || !send, {
