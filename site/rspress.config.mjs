@@ -1,5 +1,6 @@
 // `npm run site` writes the pages and the sidebar, and then builds the site with this configuration.
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 
 export default {
   title: "firedrill",
@@ -9,8 +10,10 @@ export default {
   base: process.env.SITE_BASE || "/",
   // A link to a page or a heading that doesn't exist fails the build.
   markdown: { link: { checkDeadLinks: true, checkAnchors: true }, shiki: { fallbackLanguage: "text" } },
-  search: { codeBlocks: false },
+  search: { searchHooks: join(import.meta.dirname, "search-hooks.mjs") },
   llms: false,
+  // Links end in .html, so that any static host can serve the site.
+  route: { cleanUrls: false },
   themeConfig: {
     nav: [
       { text: "Tutorial", link: "/start/tutorial" },

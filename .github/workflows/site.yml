@@ -22,6 +22,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, package-manager-cache: false }
+      - run: npm ci --ignore-scripts
       - run: npm run site
         env:
           # With a domain of your own, set the repository's variable SITE_BASE to /.

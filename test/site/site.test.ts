@@ -91,7 +91,7 @@ describe("the manual's site", function () {
         await results.first().waitFor();
         const links = await Promise.all((await results.all()).map((link) => link.getAttribute("href")));
         const found = [...new Set(links.map((link) => link!.slice(base.length).replace(/\.html.*|#.*/, "")))];
-        assert.ok(found.slice(0, 5).includes(topic), `“${words}” finds ${found.join(", ")}`);
+        assert.ok(found.slice(0, 3).includes(topic), `“${words}” finds ${found.join(", ")}`);
       }
       await page.close();
     });
