@@ -142,6 +142,7 @@ export class EtcdHistory {
     this.compareFrom.push(this.compareKey.length);
     this.rowFrom.push(this.rowKey.length);
     const texts = this.keys.texts;
+    // JavaScript sorts by UTF-16 code units and etcd by bytes, so the orders can differ for characters above U+FFFF.
     const sorted = texts.map((_, index) => index).sort((a, b) => (texts[a]! < texts[b]! ? -1 : 1));
     const rank = new Int32Array(texts.length);
     for (const [place, index] of sorted.entries()) rank[index] = place;

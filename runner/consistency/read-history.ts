@@ -21,7 +21,7 @@ const linesBetweenLooks = 4096;
 class OutOfBudget extends Error {}
 
 /**
- * Reads a history, line by line.
+ * Reads a history, line by line, into memory. A file that has lost its last lines can't be told from a complete one.
  *
  * @param format `auto` detects it from the first meaningful line
  * @throws ExpectedError with file and line if a line doesn't fit the format

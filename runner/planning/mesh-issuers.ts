@@ -24,6 +24,7 @@ const issuerStartsMs = 60_000;
 /**
  * Gives a tolerance to the faults that take away all ready pods of a mesh's certificate issuer, alone or together, and
  * a warning if the certificates' lifetime can't be read. Kills have no duration, and are left alone.
+ * Renewals are assumed to have worked so far. A drill that doesn't use the Kubernetes API gets no such check.
  */
 export async function withIssuerTolerances(
   planned: readonly PlannedFault[],

@@ -147,6 +147,8 @@ export class JepsenReader {
       return;
     }
     if (this.#asked.get(process) !== f) throw new BadRecord(`process ${process} has an answer without a matching call`);
+    // An `:ok :read nil` means that the register was empty, and a `:fail :cas` without an error means that the
+    // comparison failed. Knossos interprets both differently, so its result may differ.
     if (type === ":ok")
       this.#pairing.ended(process, "ok", f === "read" ? answerOf(value, this.#pairing.keyOf(process)) : null);
     else if (type === ":info") this.#pairing.ended(process, "lost", null);

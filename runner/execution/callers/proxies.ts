@@ -43,6 +43,7 @@ interface Followed {
   missed?: unknown;
 }
 
+/** Further pods are not read. The calls that a pod makes between its last reading and its end are missed too. */
 const maxProxies = 100;
 const maxAtOnce = 8;
 const minPauseMs = 2_000;

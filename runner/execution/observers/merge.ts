@@ -26,7 +26,8 @@ const flushEveryMs = 1_000;
 
 /**
  * Brings what observers hand over into the journal and into the run's live state. Latencies would be most of a large
- * fleet's journal, so those of one window are added up, and recorded with the first observer's.
+ * fleet's journal, so those of one window are added up, and recorded with the first observer's. Each observer
+ * still has one record per window, so with hundreds of observers a longer `every`, such as 10 s, saves memory.
  */
 export function merging(journal: Pick<Journal, "append" | "runTime">, clock: Clock): Merging {
   const originMs = clock.now() - journal.runTime(clock.now());

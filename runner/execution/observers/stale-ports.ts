@@ -1,7 +1,7 @@
 /**
  * Keeps a run off the source ports whose connections an earlier run left unanswered. The node's connection tracking
  * still ties each of them to the pod that the Service chose then. If that pod is gone, a new connection from the port
- * times out, and would count against the wrong fault.
+ * times out, and would count against the wrong fault. `conntrack -L -p tcp --state SYN_SENT` lists them on the node.
  */
 import { subscribe } from "node:diagnostics_channel";
 import { existsSync, readFileSync } from "node:fs";

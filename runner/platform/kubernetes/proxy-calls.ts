@@ -1,4 +1,7 @@
-/** What a proxy's counters say about the calls of its pod, as the application saw them. */
+/**
+ * What a proxy's counters say about the calls of its pod, as the application saw them. Calls to a pod's own address
+ * are missed. So are, in Linkerd, the requests that a caller abandons under a ServiceProfile.
+ */
 import { callFailures, type Labels } from "../../core/index.ts";
 import { seriesIn, type Series } from "./proxy-metrics.ts";
 

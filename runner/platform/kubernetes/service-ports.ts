@@ -32,6 +32,7 @@ export interface Greeting {
 const greetings: readonly (Greeting & { readonly names: RegExp; readonly port: number })[] = [
   // Unlike PING, it gets the same reply with and without a password.
   { server: "Redis", names: /\b(redis|valkey)\b/, port: 6379, send: "QUIT\r\n", expect: "+OK" },
+  // The server speaks first, so Linkerd needs the port in `config.linkerd.io/opaque-ports`.
   { server: "NATS", names: /\bnats\b/, port: 4222, expect: "INFO " },
 ];
 

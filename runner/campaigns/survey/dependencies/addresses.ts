@@ -10,7 +10,7 @@ export interface Address {
 const secretWord = String.raw`(?:password|passwd|passphrase|pass|pwd|secret|token|credentials?|(?:api|access|secret|private|account|[_.-])key)`;
 const secretKey = new RegExp(`${secretWord}$|passw(or)?d(?!.*(url|uri|host|addr))`, "i");
 const hostKey = /(host(name)?|addr(ess(es)?)?|server|endpoint|broker|upstream|backend|service|data source|ur[il])s?$/i;
-/** Addresses that the application doesn't call. */
+/** Addresses that the application doesn't call. This also skips a real dependency in `SCHEMA_REGISTRY_URL`. */
 const inboundKey = /listen|bind|advertise|no_?proxy|allowed|cors|xmlns|schema/i;
 
 /** In one pass, so that a password inside a URL stays with its URL, and a URL inside a password with its password. */

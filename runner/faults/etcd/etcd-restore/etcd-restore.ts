@@ -35,7 +35,8 @@ type Context = Pick<ChoreUndoContext, "world" | "run" | "fault">;
 
 /**
  * Ids and revisions can't prove a restore: ids may stay the same, and the revision may be bumped. So one key is written
- * before the snapshot, which has to survive, and one after it, which must not.
+ * before the snapshot, which has to survive, and one after it, which must not. A restore that also replays
+ * the changes since the snapshot therefore can't pass.
  */
 export default defineFault({
   name: "etcd-restore",

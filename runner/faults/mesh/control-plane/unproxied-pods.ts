@@ -59,6 +59,8 @@ export async function findUnproxied(
     const hasEnded = deletionTimestamp !== undefined || isTerminalPhase(pod.status?.phase);
     if (podMeshOf(pod) || isOwnPod({ labels })) return undefined;
     const home = namespaces.get(namespace);
+    // A workload that is meant to have no proxy must opt out in its pod template. Opting out only in the namespace
+    // can go unnoticed.
     return webhooks.some((one) => webhookSelects(one, labels, home?.labels)) &&
       expectsSidecar(kind, pod, home?.annotations)
       ? { namespace, name, uid, createdMs: Date.parse(String(creationTimestamp)), hasEnded }

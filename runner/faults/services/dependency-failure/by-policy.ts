@@ -1,6 +1,7 @@
 /**
  * The way of `dependency-failure` that needs no privileges: a NetworkPolicy. The API accepts one whether or not anything
  * enforces it, and many plugins leave open connections alone, so both are checked from inside each pod.
+ * The plugin has to support `endPort`. A policy has no timer, so after a crash the watchdog or `recover` deletes it.
  */
 import { isIP } from "node:net";
 import { z } from "zod";

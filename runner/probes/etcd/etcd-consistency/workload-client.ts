@@ -117,7 +117,10 @@ function answerTo({ member, store, request, timeoutMs }: AskInput) {
   }
 }
 
-/** Errors that etcd returns before proposing a request, or after finding that it can't be applied. */
+/**
+ * Errors that etcd returns before proposing a request, or after finding that it can't be applied. One exception is
+ * ignored: etcd may still apply the write that crosses its quota.
+ */
 const certainlyNot =
   /too many requests|request is too large|requested lease not found|lease already exists|required revision|database space exceeded|permission denied|user name is empty|invalid auth token|not capable/;
 
