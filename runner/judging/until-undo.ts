@@ -32,7 +32,12 @@ interface FailureAtUndo {
 /** A shorter failure just before the undo is a hiccup, unless the fault was hardly longer. */
 const minFailureMs = 1_000;
 
-/** The faults at whose undo a probe was still failing. */
+/**
+ * The faults at whose undo a probe was still failing.
+ *
+ * Only firedrill's own undo is recognised. A service that recovers because AWS FIS ended its action counts as having
+ * recovered by itself.
+ */
 export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAtUndo[] {
   const { stableFor } = history.started.scenario.recovery;
   return history.faults.flatMap((fault) => {
