@@ -84,6 +84,7 @@ async function forecastOfChange(paths: readonly string[], options: ForecastOptio
     throw new ExpectedError(
       "--change needs the platform that it changes: give --env, --kubeconfig, or --from with a snapshot that firedrill forecast --save wrote",
     );
+  // `--env-from` only applies to an environment file. With `--from` alone, the accepted risks come from the checkout.
   const acceptances = await readAccepted(accepted, platform?.file ?? env ?? from);
   const snapshot = await see(options, platform);
   const overlay = await withApiServer(given.manifests.length > 0 ? platform : undefined, (server) =>

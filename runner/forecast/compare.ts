@@ -20,7 +20,10 @@ export interface Comparison {
   readonly goneRisks: readonly Risk[];
 }
 
-/** Compares two forecasts. What only one of them knows is not a difference. */
+/**
+ * Compares two forecasts. What only one of them knows is not a difference. A risk that has only become more severe is
+ * not a difference either.
+ */
 export function compareForecasts(before: Forecast, after: Forecast): Comparison {
   const was = new Map(before.services.map((service) => [service.id, service]));
   const [worse, better]: [Difference[], Difference[]] = [[], []];

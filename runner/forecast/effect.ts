@@ -142,7 +142,7 @@ const doubtAfterReturn: Readonly<Partial<Record<Service["kind"], string>>> = {
 /** With default settings, a node counts as lost 40 s after its last heartbeat, or 50 s in newer versions. */
 const noticedAfterMs = 45_000;
 
-/** What could keep a pod off a node that has room for it. */
+/** What could keep a pod off a node that has room for it. The pod's host ports are assumed to be free there. */
 function doubtAbout(pod: SeenPod, snapshot: Snapshot): string | undefined {
   const unclear = snapshot.needs[pod.needs]!.unclear;
   if (unclear !== undefined) return `its ${unclear} may keep it off the remaining nodes`;

@@ -1,4 +1,7 @@
-/** What lives in a zone of AWS besides the inventory's machines. Everything in a VPC has a network interface. */
+/**
+ * What lives in a zone of AWS besides the inventory's machines. Everything in a VPC has a network interface. A resource
+ * without one, such as an S3 directory bucket, is missed.
+ */
 import { withDeadline, type Clock, type Inventory, type ManagedResource, type ManagedService } from "../core/index.ts";
 import {
   includingManaged,

@@ -77,6 +77,7 @@ export function demandsOf(
   const ofProbes = Object.entries(probes).flatMap(([name, spec]) => {
     const traffic = kinds.probes[spec.kind]?.traffic?.(spec, observersOf(name, plan).length);
     if (!traffic) return [];
+    // The limits are checked as if a surge's peak lasted for the whole run.
     const factor = peakFactor(name, plan.faults?.map(({ surge }) => surge) ?? []);
     if (factor === 1) return { who: `probe ${name}`, ...traffic };
     return { ...traffic, who: `probe ${name} at its peak`, perSecond: rounded(factor * traffic.perSecond, 6) };

@@ -29,7 +29,10 @@ interface Input {
   note(fact: RunNote): void;
 }
 
-/** What EC2 machines serve: their target groups, and the ECS services that have tasks on them. */
+/**
+ * What EC2 machines serve: their target groups, and the ECS services that have tasks on them. Classic Load Balancers
+ * are ignored. So are health checks on a separate NodePort, because their result depends on where pods run.
+ */
 export class MachineServices {
   readonly #input: Input;
   #before: Inventory | undefined;

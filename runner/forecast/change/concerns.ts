@@ -144,6 +144,7 @@ function mayReach(touched: Touched, { faults, probes }: Targets, roles: Roles): 
     );
   }
   if (touched.type === "machines" && rolesOf(touched, roles).length === 0) return true;
+  // Any machine may be a Kubernetes node, except that those with the role `etcd` are assumed not to be.
   const mayBeNodes = touched.type === "machines" && rolesOf(touched, roles).some((role) => role !== "etcd");
   return faults.some(isAnywhere) || (mayBeNodes && all.some(({ namespace }) => namespace !== undefined));
 }

@@ -95,6 +95,7 @@ export function changeExitCode(
   failOn: Parameters<typeof exitCodeOf>[1],
 ): ExitCode {
   if (failOn === undefined) return exitCodes.held;
+  // With `--fail-on down`, a `worse` finding only fails the check if its severity is high, as for destroyed data.
   const forbidden = worse.filter(({ severity }) => failOn !== "down" || severity === "high");
   if ([...forbidden, ...during].some(({ open }) => open)) return exitCodes.broken;
   const whole = failOn === "worse" ? exitCodes.held : exitCodeOf(after, failOn);

@@ -57,6 +57,7 @@ export function configurationOf(
         name,
         configuration,
         failurePolicy: failurePolicy === "Ignore" ? "Ignore" : "Fail",
+        // A webhook that is called by a URL has no Service, and is assumed to stay up.
         ...(service && { service: `${service.namespace}/${service.name}` }),
         ...(matchConditions.length > 0 && { conditional: true }),
         ...(authority && { authority }),

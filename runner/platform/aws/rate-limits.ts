@@ -1,4 +1,4 @@
-/** How fast firedrill may call each service. docs/reference/aws.md lists the same limits. */
+/** How fast firedrill may call each service. */
 import { isLook, type AwsService } from "./api.ts";
 
 /** A token bucket. Actions with the same `bucket` share it. */

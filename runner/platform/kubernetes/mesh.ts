@@ -142,7 +142,10 @@ export function withMarks(own: Partial<PodMarks>, { labels, annotations }: PodMa
   return { labels: { ...own.labels, ...labels }, annotations: { ...own.annotations, ...annotations } };
 }
 
-/** Keeps a pod out of every mesh, whatever its namespace says. */
+/**
+ * Keeps a pod out of every mesh, whatever its namespace says. With `failurePolicy: Fail`, an injector that is down
+ * still blocks the pod, unless Linkerd's webhook excludes the pod's namespace.
+ */
 export const meshOptOut: PodMarks = {
   labels: { "sidecar.istio.io/inject": "false", "istio.io/dataplane-mode": "none" },
   annotations: { "linkerd.io/inject": "disabled" },

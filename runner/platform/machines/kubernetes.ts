@@ -164,6 +164,7 @@ function podOn(name: string, node: string, image: string, owner: WayOwner | unde
       name,
       ...withMarks({ labels: wayLabels, annotations }, meshOptOut),
     },
+    // The pod names no service account, so its pull secrets come from the namespace's `default` one.
     spec: {
       // Bypasses the scheduler, which skips nodes that are cordoned or under pressure.
       nodeName: node,

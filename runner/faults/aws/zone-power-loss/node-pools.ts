@@ -1,6 +1,9 @@
 // Keeps Karpenter's node pools out of a zone, by adding two entries to each. Neither is part of the hash by which
 // Karpenter finds outdated nodes, so nodes in other zones don't drift. Those in the zone do, as they no longer meet the
 // requirements: the budget keeps Karpenter from acting on that. See https://karpenter.sh/docs/concepts/disruption/.
+//
+// Once the zone's last Node object is deleted, Kubernetes may place pods elsewhere that must be spread over all zones.
+// In a real outage the dead nodes may stay registered and those pods stay pending, so a drill can be gentler.
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { quoted } from "../../../../scenarios/shell.ts";

@@ -58,6 +58,7 @@ export function place(update: Update, scheduler: Scheduler, draft: Draft, notes:
     workload: next,
     makePod,
     rolls,
+    // A node autoscaler is assumed to work, and to add a node for the rollout's extra pod.
     surgeGetsNode: !needsRoom && scalesNodes(before) && next.spec.rules.every(isMetByNewNode),
     staysPut: spreadsMore ? "no" : moves || !mayStay(update, old, scheduler, before) ? "if-allowed" : "always",
   };

@@ -1,4 +1,7 @@
-/** The label selectors for objects other than pods, as far as the manifests and the snapshot show them. */
+/**
+ * The label selectors for objects other than pods, as far as the manifests and the snapshot show them. The selectors of
+ * Gateways and custom resources outside the manifests are not seen.
+ */
 import { apiGroupOf } from "../../../kubernetes-model/index.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import { isRecord } from "./parse.ts";

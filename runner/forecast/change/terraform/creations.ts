@@ -62,6 +62,7 @@ export function onlyNotifies(step: Step): boolean {
 function isNewName({ resource: { after }, references }: Step): boolean {
   const name = textOf(after.name);
   if (name === "" || !names("A AAAA CNAME TXT").includes(textOf(after.type))) return false;
+  // Only the records in this plan are known, so hiding a wildcard that is managed elsewhere goes unnoticed.
   const exists = (one: string): boolean =>
     references
       .named("aws_route53_record", one)

@@ -199,6 +199,8 @@ export const launchTemplate: Handler = {
     if (resource.action === "create") return;
     const id = step.old("id");
     draft.keepsInstanceType.set(id, !step.changes("instance_type"));
+    // The users of a launch configuration, or of a template that is named under `override`, are not known. Destroying
+    // one of those is therefore not noticed.
     if (draft.templateUsers.has(id)) checkProfile(step);
     const isDestroyed = resource.action !== "update";
     for (const { name } of draft.templateUsers.get(id) ?? []) {

@@ -1,6 +1,7 @@
 /**
  * Finds out which resource an id that is unknown until apply will belong to. A plan lists what each expression refers
- * to, but neither the expression nor any locals, so only plain cases are resolved.
+ * to, but neither the expression nor any locals, so only plain cases are resolved. A list is assumed to hold every
+ * resource that it names, even if `slice` drops some. A list from a local, a condition or a splat stays unknown.
  */
 import { indexBy } from "../finding.ts";
 import { at, fieldsOf, listOf, textOf, textsOf, type Fields, type Resource } from "./plan.ts";

@@ -26,6 +26,7 @@ export function settle(draft: Draft): Snapshot {
     groups: [...draft.groups.values()],
     nodes: [...draft.nodes.values()],
     pods,
+    // A member whose machine is replaced is assumed to rejoin.
     // etcd goes on counting a member whose machine is gone.
     ...(before.etcd && {
       etcd: {

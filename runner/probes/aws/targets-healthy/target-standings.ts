@@ -26,7 +26,8 @@ export function targetKey(
 
 /**
  * The standing of load balancer targets. A load balancer reports a target as healthy until several checks have failed,
- * so a target that a fault has hit is down until it answers or there is a report from after the fault.
+ * so a target that a fault has hit is down until it answers or there is a report from after the fault. A Fargate
+ * task is not known to be cut off, so it counts until its health checks fail.
  */
 export class TargetStandings {
   readonly #context: Context;

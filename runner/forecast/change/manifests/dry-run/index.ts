@@ -1,4 +1,9 @@
-/** Asks the API server whether it would refuse the objects that a change creates or updates. Nothing is stored. */
+/**
+ * Asks the API server whether it would refuse the objects that a change creates or updates. Nothing is stored.
+ *
+ * Each object is sent alone, so two may still exceed a quota together. Deletions are not sent, and conflicts between
+ * field managers are not found. Policies may also treat firedrill's credentials differently from the deployment's.
+ */
 import { forEachConcurrently } from "../../../../core/index.ts";
 import { objectAddress } from "../../../../kubernetes-model/index.ts";
 import { KubernetesFailure, type KubernetesConnection } from "../../../../platform/index.ts";
