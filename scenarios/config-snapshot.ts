@@ -13,6 +13,9 @@ export function pathInSnapshot(folder: string, original: string): string {
 /**
  * The configuration of a run or campaign: its environment file, drills and scripts, as they were when it first read
  * them. It is saved to a folder for the processes that it launches, and for whoever has to undo its faults.
+ *
+ * It can't have a file whose name a script computes. It also can't protect a running shell script that is overwritten
+ * in place, because the shell may continue with the new text.
  */
 export class ConfigSnapshot {
   /** The folder that it was loaded from, if any. */

@@ -37,6 +37,7 @@ import { requireSigners } from "./verify.ts";
 
 /**
  * Writes a folder that an auditor can read and check without firedrill.
+ * A drill that the guard refused before it started is not in it, because such a drill leaves no record.
  *
  * @returns 0 whatever the verdicts; 1, as `verify` does, if a record was changed; 4 if one can't be read
  * @throws StoreUnavailable, and writes nothing then

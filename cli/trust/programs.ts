@@ -29,6 +29,8 @@ export interface Program {
 
 /**
  * Leaves out what the user's own kubeconfig and ssh configuration name: `kubectl` and `ssh` run that every day.
+ * An agreement doesn't cover the server that gets the token of a kubeconfig's login plugin, or the content of a script
+ * that an ssh configuration names.
  *
  * @throws ExpectedError for a script that can't be hashed: an agreement would cover any content
  */

@@ -209,6 +209,8 @@ export function hasLogin(settings: HostCredentials): boolean {
 /**
  * Whether the responses of a host have to stay out of all records. What a login can read may be anybody's data, which
  * no mask would recognise.
+ * A client certificate, `prometheus.token`, and a drill's header or field with a name such as `api_key` count as logins
+ * too. A verdict still reveals whether a private response matched the drill's `expect`.
  *
  * @param logsIn true if the request has a login that isn't the host's
  */

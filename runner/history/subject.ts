@@ -18,6 +18,7 @@ export interface Subject {
 }
 
 export function subjectOf({ scenario, plan, responses }: JudgedRun): Subject {
+  // Secrets are masked, so drills that differ only in a header's value are compared as if they were one drill.
   // The journals of earlier versions have header values that today's don't.
   const parameters = Object.entries(maskDrillSecrets(scenario).parameters)
     .filter(([, { value, usedAt }]) => value !== "" && usedAt.some((place) => acting.has(pathKeys(place)[0]!)))

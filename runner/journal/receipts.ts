@@ -25,6 +25,9 @@ import { journalPath, linesOf, parseEntry } from "./read-journal.ts";
 /**
  * A journal's state at some time, as one token that can be stored elsewhere: `<run>.<lines>.<SHA-256 of those lines>`.
  * Appending to the journal doesn't invalidate it.
+ *
+ * Webhooks and chats get no receipt for a killed run, or for a game day's own journal. In a versioned bucket, a delete
+ * marker or a newer version can hide a receipt, because `aws s3 sync` only gets the newest version.
  */
 export interface Receipt {
   readonly run: string;
@@ -205,6 +208,8 @@ export interface JournalSignature {
 /**
  * Signs a journal with an SSH key, and returns the signature's path. `journal.57.sig` covers the first 57 lines, so
  * appending doesn't invalidate it.
+ * A recovered or resumed run is signed again, so only a receipt shows that it was cut back to its earlier signature.
+ * The record of a lost run is not signed at all, so `verify --signers` reports it as changed.
  *
  * @throws ExpectedError when it can't be signed
  */

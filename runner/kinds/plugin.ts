@@ -59,11 +59,15 @@ export interface ProbePlugin<Schema extends z.ZodObject = z.ZodObject, Connectio
   readonly schema: Schema;
   /**
    * Checks once. A timeout, or an error of the network or TLS, is a bad answer. Any other error is taken for a bug in
-   * the probe.
+   * the probe. The next check starts even if this one is still running. Blocking the event loop makes the answer
+   * unknown, and can fail the plugin after 5 s.
    */
   check(settings: z.output<Schema>, context: CheckContext<Connection>): CheckResult | Promise<CheckResult>;
 
-  /** Called when a check finds no free connection. A connection is reused for as long as its answers are good. */
+  /**
+   * Called when a check finds no free connection. A connection is reused for as long as its answers are good.
+   * Its errors count like those of `check`. To catch a client library's own errors, connect in `check` instead.
+   */
   connect?(settings: z.output<Schema>, context: ConnectContext): Connection | Promise<Connection>;
   close?(connection: Connection): unknown;
   /** The `host:port`s that it contacts, which the environment's `traffic` must then allow. */
@@ -170,7 +174,7 @@ export interface FaultTarget extends OwnTarget {
 }
 
 export interface FaultContext {
-  /** The fault's `id` in the drill. */
+  /** The fault's `id` in the drill. A step of a fault that rolls or repeats has `<id>/<target>` or `<id>/<number>`. */
   readonly fault: string;
   /** Aborts when the call has timed out. */
   readonly signal: AbortSignal;
@@ -243,14 +247,18 @@ export interface FaultPlugin<
   readonly schema: Schema;
   /** Lists all that it could hit, and changes nothing. Without it, a drill selects machines or pods. */
   targets?(settings: z.output<Schema>, context: FaultContext & Clients): Awaitable<readonly OwnTarget[]>;
-  /** What one of those is called: `container`. */
+  /** What one of those is called: `container`. Plugins with the same noun are assumed to list the same targets. */
   readonly noun?: string;
   /**
    * Reads what the others need, such as the original of what `inject` changes, and returns it as JSON. It changes
    * nothing: it is called for every plan, and again right before the injection.
    */
   prepare?(settings: z.output<Schema>, context: PrepareContext & Targeted<Together> & Clients): Awaitable<State>;
-  /** Breaks the target. If it throws, `undo` is still called. */
+  /**
+   * Breaks the target. If it throws, `undo` is still called.
+   * A program that has to outlive this call needs Node's `detached` option. A request from a killed call may take
+   * effect after the undo, so `isActive` should report a pending change as `partly`.
+   */
   inject(settings: z.output<Schema>, context: InjectContext<State> & Targeted<Together> & Clients): unknown;
   /**
    * Asks the target whether the fault is in effect, and throws if it can't tell. It has to be false before `inject`,

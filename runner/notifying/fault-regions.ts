@@ -21,7 +21,11 @@ export interface FaultRegion {
   readonly state: "in-force" | "undone" | "not-undone" | "no-undo" | "failed";
 }
 
-/** Follows a journal, and keeps a region for each fault that has touched the platform. */
+/**
+ * Follows a journal, and keeps a region for each fault that has touched the platform.
+ * The times come from the journal, so a late delivery doesn't move them. If an undo fails, the region ends with the
+ * run, or at a later undo by the watchdog or `recover`.
+ */
 export class FaultRegions {
   readonly #intents = new Map<string, EntryBodies["fault.intent"] & { readonly at: string }>();
   /** By the id of the fault or the step, in the order in which they began. */

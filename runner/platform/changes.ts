@@ -5,7 +5,12 @@ interface Act {
   readonly during: "plan" | "inject" | "undo";
 }
 
-/** One mutating API call, as the service's audit log records it. Each attempt counts as a separate call. */
+/**
+ * One mutating API call, as the service's audit log records it. Each attempt counts as a separate call.
+ *
+ * The journal has none for dry runs, the lock, the store, a sweep, the `kube-api` probe, commands or plugins. It also
+ * has none for the scripts of `reach.kubernetes`, the final deletion of its pods, or a call that a crash interrupted.
+ */
 export interface Change {
   readonly service: ChangedService;
   /** As the API names it: `TerminateInstances`; for Kubernetes the verb and the resource, `create pods/eviction`. */

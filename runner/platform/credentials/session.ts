@@ -23,7 +23,11 @@ const maxMarginMs = 1_000;
 /** Some issuers revoke a token as they issue the next, before that has reached us. */
 const changeoverMs = 500;
 
-/** One host's current grant, renewed when a third of its lifetime is over. */
+/**
+ * One host's current grant, renewed when a third of its lifetime is over.
+ * It can't be renewed while the issuer is down, so a drill that stops the issuer needs tokens that last at least twice
+ * as long as that outage.
+ */
 export class Session {
   /** Why there is no valid grant, if there is none. Undefined before the first attempt has ended. */
   failure: string | undefined;

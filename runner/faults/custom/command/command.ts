@@ -184,6 +184,7 @@ function heldBy({ command: name, targets }: State, { run, undo = run }: CommandS
 /**
  * The command, if it still undoes the fault as was recorded. A run's own snapshot is that record. Without it, as on
  * another machine or in a sweep, the command comes from a file that may have been edited since.
+ * Changes to data files, to modules in other folders, or to scripts that `sh -c` starts are not noticed then.
  */
 function commandIfUnchanged(state: State, environment: Environment): CommandSettings | undefined {
   const { command: name, targets, undo, undoDigest: digest } = state;

@@ -49,7 +49,10 @@ export async function whatChanged({ hashes }: PluginFile): Promise<string | unde
   return undefined;
 }
 
-/** Beside the copies of runs, which also removes it after a month. */
+/**
+ * Beside the copies of runs, which also removes it after a month.
+ * The copy has only code and packages, so an undo that needs a data file has to find its absolute path in the state.
+ */
 export function keptPath(name: string, { variables }: Pick<World, "variables">): string {
   const folder = copiesFolder(variables);
   if (folder !== undefined) return join(folder, `plugin-${name}`);
