@@ -3,6 +3,8 @@
 set -eu
 cd "$(dirname "$0")/.."
 
+# The README's `docker run` gives node_modules its own volume, to keep packages built for Linux out of the clone.
+# Its `mkdir` keeps Docker from creating that folder as root.
 # In a container or under sudo, root writes into somebody else's clone, and only the owner of a report may read it.
 give_new_files_to_owner() {
   # A run that needs a human (6) or was killed (137) stays root's, because `recover` only trusts its own user's records.

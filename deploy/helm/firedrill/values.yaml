@@ -27,6 +27,7 @@ scheduler:
   resources:
     requests: { cpu: 250m, memory: 256Mi }
     limits: { memory: 1Gi }
+  # The pods meet the restricted Pod Security Standard. Set a key to null to leave it to the cluster.
   podSecurityContext:
     runAsNonRoot: true
     runAsUser: 65532
@@ -48,4 +49,5 @@ persistence:
   # By default, the cluster's default class.
   storageClass: ''
   # A claim of your own, in place of the chart's.
+  # To switch from the plain manifests, delete all their objects except the namespace and the claim, and name it here.
   existingClaim: ''

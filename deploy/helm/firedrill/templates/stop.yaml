@@ -1,6 +1,8 @@
 {{- if .Values.scheduler.enabled -}}
 # Helm deletes the accounts without waiting for their pods, so neither the scheduler nor the watchdog could undo a fault
 # afterwards. This Job stops the current drill first, and the release stays installed unless everything is undone.
+# For an undo that takes more than five minutes, raise Helm's --timeout. The Job also fails if the image is wrong or the
+# environment is invalid. In those two cases, uninstall with --no-hooks.
 apiVersion: batch/v1
 kind: Job
 metadata:
