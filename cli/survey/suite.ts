@@ -40,12 +40,7 @@ export async function loadCells(
   return { plan: { ...plan, cells }, drills };
 }
 
-/**
- * Saving overwrites any edits. The suite leaves out `zone-outage`, and the weaknesses that were found without a drill.
- * A pod that outlasts its grace period fails the survey, but not a gate that runs the saved suite.
- *
- * @returns what to tell the user
- */
+/** @returns what to tell the user */
 export async function saveSuite(path: string, plan: SurveyPlan, options: CommandOptions): Promise<string> {
   if (existsSync(path) && !(await textOrEmpty(path, sizeLimitBytes)).startsWith(`# ${savedWords.writtenBy}`))
     throw new ExpectedError(`${path} exists, and no survey wrote it; remove it, or give --save another name`);

@@ -49,10 +49,6 @@ export interface Difference {
  * What got slower or faster by more than noise; gates, baselines, comparisons and trends all use this. A finding must
  * be significant by {@link rankTest}, corrected by {@link holm}, and its typical difference must exceed both the
  * tolerance and the measurement error. The more `pairs` there are, the more each has to differ.
- *
- * In 250 to 3,000 simulated gates with 10 repeats and times that vary by 10%, at least 95% noticed one time that became
- * 30% slower. That took a baseline of 10 runs for eight pairs, and of 20 runs for forty. With times that vary by 20%
- * and eight pairs, less than half did. False alarms add up across the shards of a pipeline.
  */
 export function differences(pairs: readonly Pair[]): Difference[] {
   const found = pairs.map(compare);

@@ -8,12 +8,7 @@ import type { SloFacts } from "./judged-run.ts";
 import { holderChanges, type HolderChange } from "./lanes.ts";
 import type { FaultHistory, History } from "./run-history.ts";
 
-/**
- * One for each fault that hit the holder of a role. If none did and the role moved anyway, the first stands for all.
- *
- * A move of a role between two servers on the same machine isn't seen as a failover. If the servers are pods and a
- * fault hits their whole machine, their role lookup may be skipped, unless they also have a health check.
- */
+/** One for each fault that hit the holder of a role. If none did and the role moved anyway, the first stands for all. */
 export function judgeFailovers({ rules, faults, milestones }: History): FailoverFacts[] {
   if (rules < 4) return [];
   const injected = faults.filter(({ injectedMs }) => injectedMs !== null);

@@ -32,12 +32,7 @@ interface FailureAtUndo {
 /** A shorter failure just before the undo is a hiccup, unless the fault was hardly longer. */
 const minFailureMs = 1_000;
 
-/**
- * The faults at whose undo a probe was still failing.
- *
- * Only firedrill's own undo is recognised. A service that recovers because AWS FIS ended its action counts as having
- * recovered by itself.
- */
+/** The faults at whose undo a probe was still failing. */
 export function failuresAtUndo(probe: ProbeHistory, history: History): FailureAtUndo[] {
   const { stableFor } = history.started.scenario.recovery;
   return history.faults.flatMap((fault) => {

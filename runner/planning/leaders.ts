@@ -10,9 +10,6 @@ type Context = Pick<PlanContext, "world" | "inventory" | "clock" | "signal">;
 /**
  * The plan, aimed at the leader if the selection leaves that choice, and saying who leads.
  *
- * A leader is only found through a Lease in the workload's namespace or in kube-system, and not if it runs on the
- * host's network.
- *
  * @param drawAmong plans the fault on one of these pods; undefined if it selects none of them, or may not hit them
  * @returns with `among`, the pods that it now picks from
  */

@@ -2,11 +2,7 @@ import type { Inventory, Plan } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { allMachines } from "../platform/index.ts";
 
-/**
- * One for each fault that hits the host of `lock.ssh`. It is no refusal: the undo doesn't need that lock.
- *
- * A lock in a Lease has a similar weakness: a drill that takes the API server down can't see a hold.
- */
+/** One for each fault that hits the host of `lock.ssh`. It is no refusal: the undo doesn't need that lock. */
 export function lockHostWarnings(
   { faults }: Pick<Plan, "faults">,
   { instances }: Pick<Inventory, "instances">,

@@ -13,9 +13,6 @@ const lessOr = "send less, or raise the limit";
 /**
  * Why these requests must not be sent.
  *
- * Health checks and role lookups don't count towards the limits. Only the Host header and Linkerd's routing headers are
- * checked, although a proxy may route by others.
- *
  * @param takesMs the longest the drill may take; undefined if unknown, in which case any count is too many
  */
 export function trafficRefusals(

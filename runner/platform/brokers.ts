@@ -43,11 +43,7 @@ export function runsOn({ hosts }: ClusterMember, { name, address, namespace }: P
   return isAmong(hosts, { address }) || hosts.some(isCalled);
 }
 
-/**
- * Pods in their node's network all have its address, so only their names count.
- *
- * A broker that advertises a load balancer or a NodePort can't be matched to its pod.
- */
+/** Pods in their node's network all have its address, so only their names count. */
 export function brokerPods(members: readonly ClusterMember[], cluster: Cluster | undefined): Pod[] {
   const ofNodes = new Set(cluster?.nodes.map(({ address }) => address));
   return (cluster?.pods ?? []).filter(({ name, namespace, address }) =>

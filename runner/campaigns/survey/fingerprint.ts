@@ -10,11 +10,7 @@ export interface Fingerprint {
   readonly restartedAt?: string | undefined;
 }
 
-/**
- * Undefined if a change would go unnoticed, so that no result may be reused.
- *
- * Changes to Secrets or to other services don't change the fingerprint.
- */
+/** Undefined if a change would go unnoticed, so that no result may be reused. */
 export async function fingerprintOf(
   world: World,
   service: SurveyService,

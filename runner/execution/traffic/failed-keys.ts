@@ -27,12 +27,7 @@ interface FailedKeysOptions extends KeyPolicy {
   readonly clock: Clock;
 }
 
-/**
- * Follows a bounded number of one stream's failed keys.
- *
- * Keys are not followed from observers, with `perPod` or with `via: node-local`. A write that may have been stored is
- * never repeated.
- */
+/** Follows a bounded number of one stream's failed keys. */
 export class FailedKeys {
   readonly #options: FailedKeysOptions;
   readonly #capacity: number;

@@ -12,11 +12,7 @@ import { conditionCheckKey, NoSuchStore, type SharedStore, type Store } from "..
 const conflicts = ["PreconditionFailed", "ConditionalRequestConflict", "NoSuchKey"];
 const checkBody = Buffer.from("firedrill checks with this object that the server honours If-Match and If-None-Match\n");
 
-/**
- * A store in a bucket of S3, or of a compatible server that has conditional writes.
- *
- * A test can show that a server has conditional writes, but not that they are atomic.
- */
+/** A store in a bucket of S3, or of a compatible server that has conditional writes. */
 export async function s3Store(
   {
     bucket: Bucket,

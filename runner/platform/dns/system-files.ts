@@ -55,10 +55,7 @@ export async function searchList(name: string, { LOCALDOMAIN, RES_OPTIONS = "" }
   return [...new Set(name.split(".").length > ndots ? [name, ...searched] : [...searched, name])];
 }
 
-/**
- * `system` stands for whatever only the C library can do, such as LDAP, mDNS or the split DNS of macOS. On macOS, the
- * system's DNS cache can delay a change of address.
- */
+/** `system` stands for whatever only the C library can do, such as LDAP, mDNS or the split DNS of macOS. */
 export type Source = "files" | "dns" | "system";
 
 /** Where this machine looks for a name, in order. */

@@ -190,7 +190,6 @@ export function openSessions({ connect, origin, reuse, maxBodyBytes, clock }: Se
         response.status = headers[":status"]!;
         for (const name in headers) response.head += `${name}: ${[headers[name]].flat().join(", ")}\r\n`;
         const hasBody = request.method !== "HEAD" && response.status !== 304;
-        // Without a content-length, a response that the server cuts off can pass as complete.
         if (hasBody) missingBytes = Number(headers["content-length"] ?? 0);
       })
       .on("data", (bytes: Buffer) => {

@@ -30,8 +30,6 @@ const connectWithinMs = 300;
 /**
  * The pods take turns. Each is asked at its own address for as long as it keeps connections open, and has a slow request
  * in flight all that time.
- *
- * With fewer than four requests a second for each pod, a pod may exit unnoticed between two slow requests.
  */
 export function openPerPod(options: PerPodOptions): Connections {
   /** Slow requests that have failed. Each takes the place of the next request. */

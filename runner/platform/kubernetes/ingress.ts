@@ -102,7 +102,6 @@ export async function readIngressRoutes(
 }
 
 export function routesOfIngress({ metadata: { namespace, name, annotations = {} } = {}, spec }: V1Ingress) {
-  // Only the rewrites of ingress-nginx are applied, and not those of other controllers.
   const nginx = (key: string): string | undefined => annotations[`nginx.ingress.kubernetes.io/${key}`];
   const isHttp = /^(auto_)?http$/i.test(nginx("backend-protocol") ?? "http") && nginx("ssl-passthrough") !== "true";
   const rewrite = nginx("rewrite-target");

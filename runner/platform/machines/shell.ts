@@ -8,8 +8,6 @@ const longestOutput = 1024 * 1024;
 /**
  * Starts a shell that reads a script from its input: as root if that needs no password, otherwise as the current user.
  * In single quotes it means the same to every login shell.
- *
- * Scripts need Linux and a POSIX shell, and have to work with dash, bash and BusyBox.
  */
 export const readsScript =
   'if [ "$(id -u)" != 0 ] && sudo -n /bin/sh -c : 2>/dev/null; then exec sudo -n /bin/sh -s; fi; exec /bin/sh -s';

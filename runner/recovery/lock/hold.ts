@@ -16,13 +16,7 @@ const holdSchema = oneHold.extend({ earlier: z.array(oneHold).optional() });
 /** `isInherited`: it was set under another lock than the environment has now. */
 type OneHold = Readonly<z.output<typeof oneHold> & { isInherited?: true }>;
 
-/**
- * Somebody wants no drill to run in an environment, until they release it.
- *
- * Unlike a blackout, a hold reaches CI jobs that have already read the environment file. Anybody who may take the lock
- * can release a hold, and its author's name is not verified. A hold doesn't interrupt a deployment that `firedrill
- * during` measures.
- */
+/** Somebody wants no drill to run in an environment, until they release it. */
 export type Hold = OneHold & { readonly earlier?: readonly OneHold[] | undefined };
 
 /** Reading throws an ExpectedError if it is unclear whether there is a hold. */

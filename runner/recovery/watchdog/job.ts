@@ -63,8 +63,6 @@ const silentMs = 45_000;
 /**
  * Starts the watchdog of a run as a Job, and waits until it is ready: nothing may be broken before that.
  *
- * The Job doesn't inherit HTTPS_PROXY or NO_PROXY, so its image has to set them.
- *
  * @throws ExpectedError when it does not come up
  */
 export async function startWatchdogJob(

@@ -65,15 +65,7 @@ export async function commandObjections(command: CommandSettings, given: Given, 
   ];
 }
 
-/**
- * Runs it until it exits or the run is stopped, and notes its output.
- *
- * Child processes keep running if the command succeeds. If it fails, they are killed before the undo, provided that
- * there is one. After a timeout or an interruption, they get SIGTERM, and SIGKILL three seconds later. Daemons, and
- * processes of other users, containers or machines, are left to the undo.
- *
- * @throws unless it exits with 0
- */
+/** Runs it until it exits or the run is stopped, and notes its output. @throws unless it exits with 0 */
 export async function runCommand(
   name: string,
   command: CommandSettings,

@@ -24,11 +24,6 @@ interface StoreInput extends Pick<ProbeContext, "clock" | "timeoutMs"> {
   readonly throttle: Throttle;
 }
 
-/**
- * The store believes what the API says. A record that expires after it was read back, or that is kept with a status
- * such as `failed`, counts as found. If the API pages by offset while others write, an item that moves to the next page
- * can look like a duplicate.
- */
 export class HttpStore implements WriteStore {
   readonly reads: "one" | "all";
   readonly remedy: string;

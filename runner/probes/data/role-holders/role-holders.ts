@@ -16,11 +16,7 @@ import {
 } from "../../../kinds/index.ts";
 import type { RoleAnswer } from "../../../platform/index.ts";
 
-/**
- * Each check is a request or a process for every candidate.
- *
- * Two holders that exist for less than half a second can be missed.
- */
+/** Each check is a request or a process for every candidate. */
 const minEveryMs = 100;
 /** A candidate's share of a check's timeout, which has to cover a second round. */
 const roundShare = 0.4;

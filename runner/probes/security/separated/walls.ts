@@ -45,7 +45,6 @@ async function podsOf(select: Select, { world, signal }: Looking): Promise<Pod[]
   return matchPods(cluster, select);
 }
 
-/** A new machine behind the wall is only checked if it starts listening before the run ends. */
 export async function farSide(select: WallSide, looking: Looking): Promise<Neighbour[]> {
   if (selectsPods(select)) {
     return (await podsOf(select, looking)).map(({ uid, name, address, addresses = [] }) => ({
