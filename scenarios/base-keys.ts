@@ -17,7 +17,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "How long the fault lasts before it is undone. By default, it lasts for the longest outage or alert delay that an SLO allows, up to `recovery.timeout`. If no SLO sets such a time, it is undone as soon as it has taken effect. The environment's `maxFaultMinutes` caps the default, and a longer `for` is refused. If the drill's timing makes two faults overlap and the second is injected late, the first is extended by up to a minute, so that they still overlap. A fault that keeps an Auto Scaling Group from replacing machines stays until the other faults on those machines have ended",
+      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. A fault that keeps an Auto Scaling Group from replacing machines stays until the other faults on those machines have ended",
     ),
   minDuration: positiveDuration.optional().describe("The shortest time that a fault without `for` lasts"),
   until: z
@@ -38,13 +38,13 @@ export const faultBase = z.strictObject({
     })
     .optional()
     .describe(
-      "How many times to inject the fault. With `{ for: 5m }`, it is repeated for five minutes. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. Faults that repeat take turns. If something does not recover within `recovery.timeout`, nothing more is hit",
+      "How many times to inject the fault. With `{ for: 5m }`, it is repeated for five minutes. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. If several faults repeat, they alternate, so only one is in force at a time. If something does not recover within `recovery.timeout`, nothing more is hit",
     ),
   overlaps: z
     .literal(true)
     .optional()
     .describe(
-      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. However, each `zone: any` picks its own zone. To get the same zone, give both faults one parameter, as in `zone: $zone`. Without `overlaps`, the fault skips the pods and machines that an earlier fault targets. A target that is selected by a role under `roleLookups`, such as the primary, is never skipped",
+      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. However, each `zone: any` picks its own zone. To get the same zone, define `zone` under the drill's `parameters`, and write `zone: $zone` in both faults. Without `overlaps`, the fault skips the pods and machines that an earlier fault targets. A target that is selected by a role under `roleLookups`, such as the primary, is never skipped",
     ),
   optional: z
     .boolean()
@@ -56,13 +56,13 @@ export const faultBase = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "By default, every target has to recover, unless scaling removes it during the run, or the plan says that the run won't wait for it. Set this key to `false` if the targets may stay down. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
+      "Set this key to `false` if the targets may stay down. By default, a drill only passes if its targets recover. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
     ),
   failover: z
     .enum(["required", "optional"])
     .optional()
     .describe(
-      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. The default is `required` if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. If the fault has `overlaps`, or an SLO has `outageUntilUndo: expected`, the default is `optional`. Set this key yourself for `command` and `chaos-mesh` faults",
+      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. The default is `required` if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. It is `optional` otherwise, and also if the fault has `overlaps`, or if an SLO expects no failover (`outageUntilUndo: expected`). Set this key yourself for `command` and `chaos-mesh` faults",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });

@@ -153,7 +153,9 @@ export const gamedaySchema = z
     schedule: z.array(slotSchema).min(1).optional().describe("For firedrill gameday schedule"),
     betweenKills: positiveDuration
       .optional()
-      .describe("For the schedule: the minimum time between two kills in the same group"),
+      .describe(
+        "For the schedule: how long a workload or an Auto Scaling Group is left alone after a drill has hit it",
+      ),
   })
   .refine(({ timeZone, windows, blackouts }) => timeZone !== undefined || (!windows && !blackouts), {
     path: ["timeZone"],

@@ -81,7 +81,7 @@ export const requestShape = {
         .array(status)
         .optional()
         .describe(
-          "Other statuses to accept, such as `[401, 404]`. Once any response has matched `status`, the probe knows that the service can give it, and these statuses count as bad",
+          "Other statuses to accept, such as `[401, 404]`. They are only accepted until the first response that matches `status`",
         ),
       body: z.string().min(1).optional().describe("Text that the response must contain"),
       bodyMatches: pattern.optional().describe("A regular expression that the response must match"),

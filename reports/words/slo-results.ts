@@ -93,7 +93,7 @@ function basisOf(slo: SloFacts): string {
     case "outage-before":
       return `an outage came before the measurement began, and wasn't measured (probe ${basis.stream}${because(basis.why)})`;
     case "failing-before":
-      return `it was missed, but the service was failing as badly without the fault: ${basis.failed} of ${count(basis.of, slo.counts === "requests" ? "request" : "check")} failed before it (probe ${slo.probe})`;
+      return `the limit was exceeded, but the service was failing as badly before the fault, when ${basis.failed} of ${count(basis.of, slo.counts === "requests" ? "request" : "check")} failed (probe ${slo.probe})`;
     case "login-failed":
       return `firedrill's login to ${basis.origin} failed`;
     case "unwatched":

@@ -76,7 +76,7 @@ const waysIn = z
   .boolean()
   .optional()
   .describe(
-    "With `service`: set it to `false` to check only the Service's own name. The verdict then lists other ways to reach the Service, such as its pods' names, as not tested",
+    "With `service`: by default, the probe also tries the other addresses that users may use, such as a node port or the DNS names of a StatefulSet's pods. Set this key to `false` to check only the Service's own name. The verdict then lists the other addresses as not tested",
   );
 
 /** Adds `service`, `mesh` and `waysIn` to a kind. If it has a `service` of its own, that applies whenever an address is given. */

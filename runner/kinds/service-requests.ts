@@ -68,13 +68,13 @@ export const httpService: ServiceSupport = {
       .regex(/^\/\S*$/, { error: "give a path such as /health" })
       .optional()
       .describe(
-        "With `service`: the path and query. The default is the path of the port's readiness probe, and a redirect from that path counts as good. Without a readiness probe, the default is `/` with `anyStatus`",
+        "With `service`: the path and query. The default is the path of the port's readiness probe, and a redirect from that path counts as good. Without a readiness probe, the default is `/`, and the key `anyStatus` is turned on",
       ),
     perPod: z
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. A pod that is shutting down may fail its readiness check on purpose, so any response on the readiness path is then good, even a 503. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. With this key, any response on the readiness path is good, even a 503, because a pod that is shutting down may fail that check on purpose. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
       ),
     anyStatus: z
       .boolean()
@@ -86,7 +86,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "Only opens TCP connections if firedrill can't tell that the port speaks HTTP, for example from its `appProtocol`, name or number. It also does so for an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
+        "Falls back to a plain TCP check if the port's `appProtocol`, name and number don't show that it speaks HTTP. It also falls back for an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
       ),
   },
   validate(written) {

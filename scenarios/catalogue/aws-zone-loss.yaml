@@ -1,5 +1,5 @@
 name: aws-zone-loss
-title: Cut the power to what has opted in, in one zone
+title: Lose the machines, databases and caches of one zone
 why: >-
   When a zone loses power, its machines stop, nothing can be launched there, and its databases and caches fail over. The other
   zones must keep serving and make up the capacity, and all must be well again once the power is back.

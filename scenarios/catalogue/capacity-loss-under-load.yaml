@@ -1,5 +1,5 @@
 name: capacity-loss-under-load
-title: Take replicas away from a service under load
+title: Scale a service down while it is under load
 why: >-
   When capacity is lost, its load falls on the pods that are left. Nothing replaces these replicas but the autoscaler, which has to
   notice that those pods are overloaded, and add enough of them in time.

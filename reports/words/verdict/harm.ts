@@ -73,5 +73,5 @@ export function affectedInWords({ probe, longest }: Harm, { observers }: RunFact
   const isQuiet = others.every(({ saw }) => saw.every((one) => one.probe !== probe.name || one.unknownMs === 0));
   if (seenBy.size > 0 && others.length > 0)
     return `it was seen ${isQuiet ? "only " : ""}from ${listedInProse([...seenBy].map(observerName))}`;
-  return of >= minSample ? `during it, ${fractionInWords(share)} failed` : undefined;
+  return of >= minSample ? `in that time, ${fractionInWords(share)} failed` : undefined;
 }

@@ -40,7 +40,7 @@ export default defineFault({
   name: "fis-experiment",
   summary: "starts an AWS FIS experiment from a template",
   description:
-    "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, deny capacity to groups and roles, pause or slow down volumes, cut off subnets, fail over databases and caches, and shift load balancers. Any other action is refused.",
+    "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, cause capacity errors for Auto Scaling Groups and IAM roles, pause or slow down volumes, cut off subnets, fail over databases and caches, and shift load balancers. Any other action is refused.",
   undoneBy: "stopping the experiment, and starting the instances that it leaves stopped",
   notes: [
     "FIS chooses the targets, using the template's IAM role. The guard counts every target that FIS could choose. A volume or a subnet counts together with its machines. If FIS chooses a target that the guard didn't count, firedrill stops the experiment at once.",

@@ -61,7 +61,7 @@ export default defineFault({
   responds: true,
   summary: "moves traffic, or groups' launches, away from a zone",
   description:
-    "It uses a zonal shift of the Application Recovery Controller (ARC). It goes under the drill's `respond`, as it responds to a fault. For a load balancer, it has taken effect once the DNS name no longer resolves to an address in that zone. For an Auto Scaling Group, it has taken effect once the group launches only in other zones. For an EKS cluster, the nodes in the zone have to be cordoned.",
+    "It uses a zonal shift of the Application Recovery Controller (ARC). It goes under the drill's `respond`, as it responds to a fault. For a load balancer, it has taken effect once the DNS name no longer resolves to an address in that zone. For an Auto Scaling Group, it has taken effect once the group launches only in other zones. For an EKS cluster, it has taken effect once EKS has cordoned the nodes in that zone.",
   notes: [
     "Shifting an Auto Scaling Group moves no traffic, so shift its load balancer too. Shifting an EKS cluster affects every pod in the zone, so all of those pods have to pass the environment's `deny` and `optIn.labels`.",
   ],

@@ -35,7 +35,7 @@ export default defineFault({
     "During the fault, an Auto Scaling Group can't launch in the zone if it matches the selection or has a selected machine. If Karpenter runs a selected machine, firedrill also blocks the zone in each of that cluster's node pools that it is allowed to change. Groups and pools that have other zones launch replacements there, except groups with the `balanced-only` distribution.",
   notes: [
     "The drill can't pass if a machine that matches the selection starts in the zone while the fault lasts.",
-    "With `machines: stop`, the health checks of a single-zone group are only resumed once its machines are healthy. The undo waits up to 15m for that.",
+    "With `machines: stop`, firedrill suspends the health checks of each single-zone group, so that the group keeps its stopped machines. The undo starts the machines, and gives them up to 15m to become healthy before it resumes the checks.",
   ],
   undoneBy: "starting the machines that it stopped, and allowing launches in the zone again",
   triesUndo: true,
@@ -44,7 +44,7 @@ export default defineFault({
     machines: z.enum(["terminate", "stop"]).optional().meta({
       default: "terminate",
       description:
-        "`terminate` destroys the machines. `stop` keeps their disks, and starts them again afterwards. Neither lets the OS shut down. Karpenter or an Auto Scaling Group may replace a stopped machine in another zone. Spot and instance-store machines can't be stopped, so `stop` terminates them if a group or node pool would replace them. Otherwise the drill is refused",
+        "`terminate` destroys the machines. `stop` keeps their disks, and starts them again afterwards. Neither lets the OS shut down. Karpenter or an Auto Scaling Group may replace a stopped machine in another zone. Spot and instance-store machines can't be stopped, so `stop` terminates them. The drill is refused if no group or node pool would replace such a machine",
     }),
   }),
   selects: ["role", "zone", "tags", "names", "optedIn"],

@@ -37,7 +37,7 @@ const searchAgainMs = 15_000;
 export default defineProbe<{ atLeast?: AtLeast | undefined }>({
   summary: "checks that target groups have enough healthy targets",
   description:
-    "The result is good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists the target groups. Without `select`, it watches all groups within `aws.scope.vpcs` that have a healthy target. If a blue/green release replaces one of those groups, the probe switches to the new group. It doesn't switch if a target of the old group was hit or failed a health check. A load balancer is slow to notice a failure. A target that a fault took down therefore only counts again once it has answered, or the load balancer has had time to check it.",
+    "The result is good while each selected target group of a load balancer has as many healthy targets as at the start. `names` lists the target groups. Without `select`, it watches all groups within `aws.scope.vpcs` that have a healthy target. If a blue/green release replaces one of those groups, the probe switches to the new group. It doesn't switch if a target of the old group was hit or failed a health check. A load balancer is slow to notice a failure, so the probe doesn't trust its view of a target that a fault took down. That target counts as healthy again once it passes firedrill's own health check, or once the load balancer has checked it afresh.",
   example: { select: { names: ["web"] } },
   schema: z.strictObject({
     atLeast: atLeastSchema

@@ -26,7 +26,9 @@ const schema = z.strictObject({
   once: z
     .literal("after-recovery")
     .optional()
-    .describe("Runs it only once, when the platform has recovered, within the command's own `timeout`"),
+    .describe(
+      "Runs the command only once, after the platform has recovered. It may take as long as the command's `timeout` in the environment file",
+    ),
 });
 type Settings = z.output<typeof schema>;
 

@@ -40,7 +40,7 @@ export default defineProbe<{
     stalledAfter: positiveDuration
       .optional()
       .describe(
-        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. A group that commits rarely gets more time if it is still processing events `stalledAfter` after the last fault. It may then pause for twice its longest pause in the steady state, if that is longer. The run lasts `stalledAfter` longer, so that a late stall is seen",
+        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. Once a group has shown that it still works after the last fault, it may also pause for twice as long as it ever did before the fault. The run lasts `stalledAfter` longer, so that a late stall is seen",
       ),
   }),
   needs: ["events"],

@@ -28,7 +28,7 @@ export default defineProbe<{ role: string }>({
   notes: [
     "Define the role under `roleLookups` in the environment file. It must have exactly one holder when the drill starts.",
     "Each candidate has 40% of `timeout` to answer. If it doesn't, the check is unknown, unless the candidate is new or a fault has hit it. If the drill passes, the verdict names the candidates that didn't answer.",
-    "Ask the service itself if you can: while Patroni hangs, its API is silent, but PostgreSQL may still accept writes.",
+    "Let the role's lookup in the environment file ask the database itself, and not an agent beside it. For example, PostgreSQL may still accept writes while its agent Patroni hangs.",
   ],
   example: { role: "primary" },
   schema: z.strictObject({ role: z.string().min(1).describe("Its name under `roleLookups` in the environment file") }),

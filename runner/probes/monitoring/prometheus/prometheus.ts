@@ -17,7 +17,7 @@ const schema = z
     delay: duration
       .optional()
       .describe(
-        "How long data takes to reach Prometheus; defaults to one scrape interval plus up to 10s for the scrape. For the result of a rule, it is two intervals instead of one",
+        "How long data takes to reach Prometheus; defaults to one scrape interval plus up to 10s for the scrape. For the result of a rule, the default is one scrape interval longer",
       ),
     missingSeries: missingSeriesSchema.describe(
       `${missingSeriesSchema.description}. \`ignore\` also accepts stale samples`,

@@ -29,7 +29,7 @@ export default defineProbe<Spec>({
   description:
     "It tries to connect to what must be out of reach, over IPv4 and IPv6. It tries from one of the selected machines or pods in each zone: `pick` is `one-per-zone` by default, and can otherwise only be `all`. A connection that is refused or times out is good. From a pod in a mesh, the result is unknown instead of good, because the pod's connections go through the mesh's proxy. A successful connection is a breach. The verdict then reports the breach first, and the drill can't pass.",
   notes: [
-    "Each address of a name in `hosts` is tried. The result is unknown if the name doesn't resolve. A connection that times out is also unknown if `getent` is missing or returned no address.",
+    "Each address of a name in `hosts` is tried. The result is unknown if the name doesn't resolve. firedrill resolves names with `getent` on the machine or pod that connects. Without that program, a timeout could be a DNS failure, so its result is unknown too.",
     "It tries 32 pairs of host and port at a time, for up to 3s each. The default `timeout` is thus enough for 96 pairs that don't answer. Raise it if you have more.",
   ],
   example: { select: { role: "web" }, to: { role: "vault" }, ports: [22, 5432] },

@@ -180,7 +180,7 @@ describe("failures before the fault", () => {
   it("make a missed SLO inconclusive if they were as bad", async () => {
     const { verdict } = await judged({ fails: downBefore(12_000, 7_000) });
     assert.equal(verdict.value, "inconclusive");
-    assert.match(verdictText(verdict), /failing as badly without the fault: 1\d\d of 1\d\d requests failed before it/);
+    assert.match(verdictText(verdict), /failing as badly before the fault, when 1\d\d of 1\d\d requests failed/);
   });
 
   it("keep about 2% of failures from being blamed on the fault, but not a rise to 20%", async () => {
