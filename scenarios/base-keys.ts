@@ -17,7 +17,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. A fault that keeps an Auto Scaling Group from replacing machines stays until the other faults on those machines have ended",
+      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. It also extends a fault such as `asg-suspend` until the other faults on the group's machines have ended, so that the group doesn't replace them",
     ),
   minDuration: positiveDuration.optional().describe("The shortest time that a fault without `for` lasts"),
   until: z
@@ -44,13 +44,13 @@ export const faultBase = z.strictObject({
     .literal(true)
     .optional()
     .describe(
-      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. However, each `zone: any` picks its own zone. To get the same zone, define `zone` under the drill's `parameters`, and write `zone: $zone` in both faults. Without `overlaps`, the fault skips the pods and machines that an earlier fault targets. A target that is selected by a role under `roleLookups`, such as the primary, is never skipped",
+      "Lets the fault hit the same targets as other faults of the drill. Faults that have `overlaps` and the same `select` pick the same targets. However, each `zone: any` picks its own zone. To get the same zone, define `zone` under the drill's `parameters`, and write `zone: $zone` in both faults. Without `overlaps`, the fault skips the pods and machines that an earlier fault targets. A fault that selects a database's primary doesn't need this key, and always hits the current primary",
     ),
   optional: z
     .boolean()
     .optional()
     .describe(
-      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. It also fails if a drill that simulates a zone outage would hit only databases and caches",
+      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. Planning also fails if the skipped fault was to take a zone's machines down, and only failovers of databases and caches are left",
     ),
   comesBack: z
     .boolean()
@@ -62,7 +62,7 @@ export const faultBase = z.strictObject({
     .enum(["required", "optional"])
     .optional()
     .describe(
-      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. The default is `required` if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. It is `optional` otherwise, and also if the fault has `overlaps`, or if an SLO expects no failover (`outageUntilUndo: expected`). Set this key yourself for `command` and `chaos-mesh` faults",
+      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. By default, a failover is required if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. This default doesn't apply to a fault with `overlaps`, or to a drill with `outageUntilUndo: expected`. Set this key yourself for `command` and `chaos-mesh` faults",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });

@@ -45,7 +45,7 @@ export const selectSchema = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      "The servers that could have this role under `roleLookups`, but don't at the moment of injection. For example, `notRole: primary` selects the replicas",
+      "The servers of a cluster that don't currently have this role. For example, `notRole: primary` selects the replicas",
     ),
   zone: zone
     .optional()

@@ -81,7 +81,7 @@ export const requestShape = {
         .array(status)
         .optional()
         .describe(
-          "Other statuses to accept, such as `[401, 404]`. They are only accepted until the first response that matches `status`",
+          "Statuses to accept from a service that never answers with `status`, such as `[401, 404]`. If the service does answer with `status`, these statuses count as bad from then on",
         ),
       body: z.string().min(1).optional().describe("Text that the response must contain"),
       bodyMatches: pattern.optional().describe("A regular expression that the response must match"),
@@ -105,7 +105,7 @@ export const requestShape = {
     .enum(["mixed", "keep-alive", "close"])
     .default("mixed")
     .describe(
-      "`mixed` reuses connections, but also keeps opening new ones, and drops the old ones if the new ones fail; `keep-alive` always reuses them; `close` opens a new one for each request",
+      "`keep-alive` always reuses connections, and `close` opens a new one for each request. `mixed` reuses connections, but also keeps opening new ones. If those fail, it stops using the old connections, so that they can't hide the outage",
     ),
   http2: z
     .boolean()

@@ -55,7 +55,7 @@ function passInWords({ runs }: GateOutcome, comparison: Comparison | null): stri
     runs.length === 1 ? "The only run held" : `All ${runs.length} runs held`,
     ...qualifiedRuns(verdicts),
     omissionsOf(comparison),
-    named("not all that was hit was checked", unchecked),
+    named("some things were not tested", unchecked),
   );
 }
 

@@ -74,7 +74,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. With this key, any response on the readiness path is good, even a 503, because a pod that is shutting down may fail that check on purpose. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. If the probe requests the path of the pods' readiness check, even a 503 counts as good. A pod that is shutting down may fail that check on purpose. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
       ),
     anyStatus: z
       .boolean()

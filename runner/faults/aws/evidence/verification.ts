@@ -22,7 +22,7 @@ export type EvidenceContext = CheckContext & { readonly state: { readonly eviden
 export const portSchema = portNumber
   .optional()
   .describe(
-    "A TCP port that the machines listen on. firedrill connects to it to verify that they stop answering and later recover. The key is ignored for etcd members, and for reboots that firedrill can detect by a new boot id",
+    "A TCP port that the machines listen on. firedrill connects to it to verify that they stop answering and later recover. The key is ignored if firedrill has better evidence, as it does for etcd members",
   );
 
 /** Without these, the health checks of load balancers are no evidence. */

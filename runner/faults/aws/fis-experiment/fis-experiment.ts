@@ -45,7 +45,7 @@ export default defineFault({
   notes: [
     "FIS chooses the targets, using the template's IAM role. The guard counts every target that FIS could choose. A volume or a subnet counts together with its machines. If FIS chooses a target that the guard didn't count, firedrill stops the experiment at once.",
     "A Spot interruption can't be withdrawn, and databases and caches are not failed back.",
-    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. The exception is a filter in a template that only stops and reboots instances: firedrill assumes that it matches them all.",
+    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. A template that only stops and reboots instances may have such a filter. firedrill then plans as if the filter weren't there.",
     "With the selection modes `COUNT` and `PERCENT`, FIS picks some of the matching resources at random. The guard assumes the worst pick when it checks etcd's quorum and `limits.instances`. `limits.zones`, `limits.groupPercent` and `deny` apply to all matching resources. They all have to opt in too, except IAM roles, volumes and subnets.",
   ],
   example: { template: "EXT1a2b3c4d5e6f7", for: "5m" },

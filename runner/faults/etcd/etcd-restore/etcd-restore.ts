@@ -47,7 +47,7 @@ export default defineFault({
     "Whatever any client writes between the snapshot and the restore is lost for good. The restore takes every member down, so the drill needs `quorumLoss: expected`.",
     "If the restore changes the cluster's id, the current run continues with the new id. Put that id into `etcd.clusterId` before the next run.",
   ],
-  undoneBy: "checking that etcd has all its voters again, and deleting two marker keys",
+  undoneBy: "keeping the restored data, checking that etcd has all its voters, and deleting firedrill's own keys",
   example: { snapshotAge: "5s" },
   schema,
   selects: [],

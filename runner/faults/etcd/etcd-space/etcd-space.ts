@@ -28,7 +28,7 @@ export default defineFault({
   summary: "makes etcd refuse writes, as when it is out of space",
   description:
     "It raises the `NOSPACE` alarm, as etcd does when it exceeds `--quota-backend-bytes`. The whole cluster then refuses writes and new leases; reads, deletes and compactions still work. No data is written to fill it.",
-  undoneBy: "disarming that alarm only",
+  undoneBy: "disarming the alarm that it raised",
   notes: [
     "It counts as the loss of every member, so the drill needs `quorumLoss: expected`, and `limits.etcdMembersDown` has to allow all members. It is refused if the watchdog runs as a Kubernetes Job (`watchdog.job`), because that Job can't reach etcd to undo it.",
     "The alarm is raised under an id that belongs to no member. To see whether a drill raised it, run `firedrill status --health`. `etcdctl alarm disarm` clears it by hand, along with all other alarms. If a member really runs out of space meanwhile, its alarm stays and the drill can't pass.",

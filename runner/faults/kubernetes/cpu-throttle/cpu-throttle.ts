@@ -52,7 +52,7 @@ export default defineFault({
   undoneBy: "restoring the original limit",
   triesUndo: true,
   notes: [
-    "It needs Kubernetes 1.33, and a container with a CPU limit. Undoing it by hand needs `kubectl` 1.32.",
+    "It needs Kubernetes 1.33 or newer, and a container with a CPU limit. If you undo it by hand, your `kubectl` has to support `--subresource resize`.",
     "Put load on the container. If it needs less CPU than the new limit, it isn't throttled, and the run is inconclusive. To see the throttling, firedrill needs `pods/exec` and a shell in the image. Without them, it only checks that the limit was lowered. The CFS period can't be changed, as Kubernetes sets it for a whole node.",
     "The container's CPU request is lowered too if it would exceed the new limit, or if the pod's QoS class would otherwise change. If the scheduler gives the freed CPU to other pods, the undo has to wait until the node has enough CPU again.",
   ],

@@ -28,8 +28,8 @@ const about = {
     "The dependency is a Service, a host name or an address range. It refuses connections, hangs, doesn't resolve or is slow, but only for the targets. The fault's packet rules also affect open connections. The targets can still answer their own callers.",
   undoneBy: "removing the packet rules or the NetworkPolicy",
   notes: [
-    "In pods, it needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
-    "If firedrill can't add such an ephemeral container, `mode: hang` uses a NetworkPolicy instead, which the network plugin has to enforce. The pods must not be in a mesh or under another egress policy. Their image needs a shell with `nc`, `bash` or `curl`. To block a host name, the image also needs `getent`. The run is inconclusive if a connection stays open despite the policy.",
+    "In pods, an ephemeral container adds the rules. That needs `patch` on `pods/ephemeralcontainers`, which the built-in `admin` role lacks, and a namespace that admits NET_ADMIN. Pods in their node's network are refused.",
+    "If firedrill can't add the ephemeral container, `mode: hang` uses a NetworkPolicy instead, which the network plugin has to enforce. The pods must not be in a mesh or under another egress policy. Their image needs a shell with `nc`, `bash` or `curl`. To block a host name, the image also needs `getent`. The run is inconclusive if a connection stays open despite the policy.",
     "On machines, it needs a way to run commands there (`reach` in the environment file). They must have nftables, iproute2, `bash`, `getent`, `timeout` and util-linux's `setpriv`.",
     "The run is inconclusive if no target tries to reach the dependency. In every mode but `unresolved`, it is also inconclusive if the dependency appears at a new address. The fault doesn't apply to pods that start later. So a drill that hits all pods of a workload is inconclusive if the workload has a new pod when the fault ends.",
   ],

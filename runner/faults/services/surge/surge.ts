@@ -28,7 +28,7 @@ export default defineFault({
   description:
     "Without `for`, the surge lasts until the probes are steady at the peak rate, or until `maxDuration` is over. It lasts at least as long as the outage that the drill's SLOs allow.",
   notes: [
-    "For the probe whose rate rises, the SLO `recoversWithin` limits how long the service may take to handle the higher load. The end of the surge never counts as a recovery.",
+    "For the probe whose rate rises, the SLO `recoversWithin` limits how long the service may take to handle the higher load. The service has to recover while the load is still high.",
     "The peak has to be within the environment's `traffic` limits. If less than 95% of the load was sent, the run is inconclusive.",
     "If the probe names a Service, the environment's `optIn` and `deny` apply to its pods. If it names a URL, the host only has to be in `traffic.hosts`.",
   ],

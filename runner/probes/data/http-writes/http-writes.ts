@@ -10,7 +10,7 @@ export default defineWritesProbe<Settings>({
   notes: [
     "The writes stay in the service, so use a test account.",
     "`duplicates` needs a read that shows every copy: a list, or a search by `{{uuid}}` that returns a list or a `read.count`. With any other kind of read, the drill is refused before its first fault.",
-    "With `write.id`, the response to a read by `{{id}}` must also contain the write's `{{uuid}}`, as a server may give the id of a lost write to another one.",
+    "You can also read a write back by the id that your server gave it (see `write.id`). After a failover, a server may reuse the id of a lost write. The response therefore also has to contain the write's `{{uuid}}`.",
     "The environment's `traffic.maxRate` has to allow `rate` × (`retries` + 2), because each write is sent, may be retried, and is read back once.",
   ],
   example: {

@@ -27,7 +27,7 @@ export default defineProbe<{ role: string }>({
     "Two holders at the same time are bad. To count as recovered, the role needs exactly one holder. Every machine or pod that could hold the role (a candidate) also has to answer, except those that were killed or are still under a fault. The report shows who held the role when.",
   notes: [
     "Define the role under `roleLookups` in the environment file. It must have exactly one holder when the drill starts.",
-    "Each candidate has 40% of `timeout` to answer. If it doesn't, the check is unknown, unless the candidate is new or a fault has hit it. If the drill passes, the verdict names the candidates that didn't answer.",
+    "Each candidate has 40% of `timeout` to answer. If a candidate doesn't answer, the check is unknown. The probe ignores a silent candidate that a fault has hit, or that appeared during the run. If the drill passes, the verdict names the candidates that didn't answer.",
     "Let the role's lookup in the environment file ask the database itself, and not an agent beside it. For example, PostgreSQL may still accept writes while its agent Patroni hangs.",
   ],
   example: { role: "primary" },

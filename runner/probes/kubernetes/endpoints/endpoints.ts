@@ -20,7 +20,7 @@ import { selectedPods } from "../../affected-by.ts";
 export default defineProbe<{ atLeast: number }>({
   summary: "checks that Services have enough ready addresses",
   description:
-    "Addresses of killed pods never count, nor do those that are only ready because of `publishNotReadyAddresses`. The result is bad if any ready address belongs to a pod that a fault keeps from answering, or that fails firedrill's own health checks. Without `select.names`, it needs `select.namespace` and `select.owner`, and watches the first Service of that workload. If several namespaces have a Service with a selected name when the run begins, each is judged by itself.",
+    "Addresses of killed pods never count, nor do those that are only ready because of `publishNotReadyAddresses`. The result is also bad while the Service lists a pod as ready although the pod doesn't answer, for example because a fault has frozen it. Without `select.names`, it needs `select.namespace` and `select.owner`, and watches the first Service of that workload. If several namespaces have a Service with a selected name when the run begins, each is judged by itself.",
   example: { atLeast: 2, select: { namespace: "shop", names: ["web"] } },
   schema: z.strictObject({
     atLeast: z.int().min(1).default(1).describe("How many ready addresses each Service must have"),

@@ -40,7 +40,7 @@ export default defineProbe<Spec>({
   description:
     "The result is good while the alarm is `OK`, or while the metric satisfies `is`. A metric without data is unknown.",
   notes: [
-    "`ALARM` is bad. `INSUFFICIENT_DATA` is unknown. `OK` also counts as unknown if CloudWatch evaluated only part of the data, or if one alarm of a composite has no data. For an SLO with `firesWithin`, these unknown states count as not firing, and the lag described below doesn't apply.",
+    "`ALARM` is bad. `INSUFFICIENT_DATA` is unknown. `OK` also counts as unknown if CloudWatch evaluated only part of the data, or if one alarm of a composite has no data. The SLO `firesWithin` tests how soon the alarm fires. It treats every state other than `ALARM` as not firing, and makes no allowance for CloudWatch's delay.",
     "The lag is how long an event on the platform can take to show in the result. With the defaults, it is 4m for a metric, and 6m for an alarm on three periods of 1m. The lag of a log alarm depends on how often its query runs, and on the query's time range. A composite alarm has the longest lag of its parts. For PromQL alarms, and log alarms on a cron schedule, firedrill can't work out the lag, so set `delay` to the whole lag that you expect.",
     "CloudWatch charges for reading metrics.",
   ],

@@ -58,7 +58,7 @@ const schema = z.strictObject({
   from: vantageSchema
     .default("outside")
     .describe(
-      "Where firedrill itself runs: `outside`, `{ zone: eu-west-1a }` or `{ node: worker-1 }`. `plan` and `run` warn if a fault targets a machine in that zone, or if a Kubernetes fault such as `node-loss` targets that node",
+      "Tells firedrill where you run it: in a zone (`{ zone: eu-west-1a }`), on a node (`{ node: worker-1 }`), or `outside` the platform. `plan` and `run` warn if a fault targets a machine in that zone, or if a Kubernetes fault such as `node-loss` targets that node",
     ),
 });
 type Spec = z.output<typeof schema>;
