@@ -137,28 +137,17 @@ function healthCheckText({ port, http }: HealthCheck): string {
  */
 export function vantageWarnings(
   { probes }: Pick<Scenario, "probes">,
-  { faults, zones }: Pick<Plan, "faults" | "zones">,
+  { faults }: Pick<Plan, "faults">,
 ): string[] {
   const targets = faults.flatMap((fault) => fault.targets);
   return Object.entries(probes).flatMap(([name, spec]) => {
-    const { from, via } = spec as ProbeLocation;
-    const { select } = withZones(spec, zones);
-    const zone =
-      typeof from === "object" && "zone" in from
-        ? from.zone
-        : via === "node-local" && typeof select?.zone === "string"
-          ? select.zone
-          : undefined;
-    const nodes = [
-      ...(typeof from === "object" && "node" in from ? [from.node] : []),
-      ...(via === "node-local" ? (select?.names ?? []) : []),
-    ];
-    const hit = targets.find(
-      (target) =>
-        (zone !== undefined && target.zone === zone) || nodes.includes(nodeOf(target)) || nodes.includes(target.id),
+    const { from } = spec as ProbeLocation;
+    if (typeof from !== "object") return [];
+    const hit = targets.find((target) =>
+      "zone" in from ? target.zone === from.zone : [nodeOf(target), target.id].includes(from.node),
     );
     if (!hit) return [];
-    const where = zone !== undefined && hit.zone === zone ? `in zone ${zone}` : `on node ${nodeOf(hit)}`;
+    const where = "zone" in from ? `in zone ${from.zone}` : `on node ${from.node}`;
     return [
       `probe ${name} runs ${where}, where ${hit.name} is to be hit: it will also measure what happens to itself; run it outside, or ignore this if intended`,
     ];

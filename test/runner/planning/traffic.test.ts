@@ -169,7 +169,6 @@ describe("a drill that sends requests", () => {
     const warnings = (from: string): string[] =>
       vantageWarnings(load(`{ kind: http, url: http://x/, ${from} }`), {
         faults,
-        zones: { "probe pay": "eu-west-1a" },
       });
     assert.deepEqual(warnings("from: outside"), []);
     assert.deepEqual(warnings("from: { zone: eu-west-1b }"), []);
@@ -178,8 +177,8 @@ describe("a drill that sends requests", () => {
       /^probe pay runs in zone eu-west-1a, where w-1 is to be hit/,
     );
     assert.match(warnings("from: { node: node-1 }").join(), /^probe pay runs on node node-1/);
-    assert.match(warnings("via: node-local, select: { zone: any }").join(), /^probe pay runs in zone eu-west-1a/);
-    assert.match(warnings("via: node-local, select: { names: [node-1] }").join(), /^probe pay runs on node node-1/);
+    // A probe that selects the proxy of a target is meant to measure that target.
+    assert.deepEqual(warnings("via: node-local, select: { names: [node-1] }"), []);
   });
 });
 
