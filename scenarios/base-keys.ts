@@ -17,7 +17,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. It also extends a fault such as `asg-suspend` until the other faults on the group's machines have ended, so that the group doesn't replace them",
+      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. If one fault suspends an Auto Scaling Group's replacements while another hits that group's machines, the suspension lasts until the other fault has ended",
     ),
   minDuration: positiveDuration.optional().describe("The shortest time that a fault without `for` lasts"),
   until: z
@@ -50,7 +50,7 @@ export const faultBase = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. Planning also fails if the skipped fault was to take a zone's machines down, and only failovers of databases and caches are left",
+      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. A drill that simulates the loss of a zone has to hit at least one machine or ECS task",
     ),
   comesBack: z
     .boolean()

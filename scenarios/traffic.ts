@@ -81,7 +81,7 @@ export const requestShape = {
         .array(status)
         .optional()
         .describe(
-          "Statuses to accept from a service that never answers with `status`, such as `[401, 404]`. If the service does answer with `status`, these statuses count as bad from then on",
+          "Fallback statuses, such as `[401, 404]`, for a service that may have no page at this URL. They count as good until the probe has received one response with the expected `status`",
         ),
       body: z.string().min(1).optional().describe("Text that the response must contain"),
       bodyMatches: pattern.optional().describe("A regular expression that the response must match"),

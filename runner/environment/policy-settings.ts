@@ -217,7 +217,7 @@ export const outOfReachSchema = z.strictObject({
   ports: z
     .union([port, z.array(port).min(1)], { error: "give a port such as 5432, or a list of them" })
     .describe(
-      "The ports that must not be reached. The check also passes if nothing listens on these ports, so add a probe that reaches them from an allowed place. Let the run last until any new machine has started listening",
+      "The ports that must not be reached. The check also passes if nothing listens on these ports, so add a probe that reaches them from an allowed place. If a drill replaces a machine, make `recovery.stableFor` long enough for the new one to open these ports",
     ),
 });
 

@@ -74,7 +74,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. If the probe requests the path of the pods' readiness check, even a 503 counts as good. A pod that is shutting down may fail that check on purpose. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. A pod that is shutting down may fail its readiness check on purpose, and still serve its callers. So on the readiness path, any response from any pod counts as good, even a 503. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
       ),
     anyStatus: z
       .boolean()
@@ -86,7 +86,7 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "Falls back to a plain TCP check if the port's `appProtocol`, name and number don't show that it speaks HTTP. It also falls back for an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
+        "Falls back to a plain TCP check unless the port looks like HTTP. One sign of that is enough: its `appProtocol`, its name or its number. It also falls back for an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
       ),
   },
   validate(written) {

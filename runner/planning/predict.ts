@@ -135,10 +135,7 @@ function healthCheckText({ port, http }: HealthCheck): string {
  * Probes that run on something the faults hit, and so also measure their own outage. Only a warning, since a drill may
  * intend it.
  */
-export function vantageWarnings(
-  { probes }: Pick<Scenario, "probes">,
-  { faults }: Pick<Plan, "faults">,
-): string[] {
+export function vantageWarnings({ probes }: Pick<Scenario, "probes">, { faults }: Pick<Plan, "faults">): string[] {
   const targets = faults.flatMap((fault) => fault.targets);
   return Object.entries(probes).flatMap(([name, spec]) => {
     const { from } = spec as ProbeLocation;

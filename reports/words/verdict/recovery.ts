@@ -49,7 +49,7 @@ export function recoveryField(run: RunFacts): string[] {
     keptPods(run),
   );
   return said(
-    stateOf(run, after, differences.length > 0 || hasLostData(run)),
+    stateOf(run, after, differences.length > 0 ? "what follows" : hasLostData(run) ? "the lost data" : undefined),
     undoOf(run),
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
@@ -86,7 +86,8 @@ function undoneNames(run: RunFacts): string {
   return listedInProse([...new Set(names)]);
 }
 
-function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
+/** @param exception what is not as it was before, although the probes and the targets have recovered */
+function stateOf(run: RunFacts, after: Bar | undefined, exception: string | undefined): string {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
     return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
@@ -107,13 +108,13 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
-  const everything = hasDifferences ? "everything else" : "everything";
+  const everything = exception ? `apart from ${exception}, everything` : "everything";
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
   if (!after) {
     const wasUndone = run.faults.some((fault) => wasReversed(fault, run)) && !run.measured;
     const wereBack =
-      !hasDifferences && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
+      !exception && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
     return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
   }
   const isUnchecked = run.verdict.unchecked.some(({ code }) => code === "health");

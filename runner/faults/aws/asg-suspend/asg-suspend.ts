@@ -25,7 +25,7 @@ export default defineFault({
   name: "asg-suspend",
   summary: "suspends processes of Auto Scaling Groups, such as Launch",
   notes: [
-    "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the group's machines are healthy. firedrill checks the machines that were hit, and those that are running and in service. If you suspend one of these processes, the undo's default time limit rises to 15m.",
+    "`HealthCheck`, `ReplaceUnhealthy` and `Terminate` are only resumed once the group's machines are healthy. firedrill checks the machines that are in service, and those that the drill's other faults have hit. If you suspend one of these processes, the undo's default time limit rises to 15m.",
   ],
   undoneBy: "resuming the processes that it suspended",
   triesUndo: true,

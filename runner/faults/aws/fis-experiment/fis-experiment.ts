@@ -40,12 +40,12 @@ export default defineFault({
   name: "fis-experiment",
   summary: "starts an AWS FIS experiment from a template",
   description:
-    "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, cause capacity errors for Auto Scaling Groups and IAM roles, pause or slow down volumes, cut off subnets, fail over databases and caches, and shift load balancers. Any other action is refused.",
+    "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, make launches fail with capacity errors, and pause or slow down volumes. `allow` can also permit cutting off subnets, failing over databases and caches, and shifting load balancers. Any other action is refused.",
   undoneBy: "stopping the experiment, and starting the instances that it leaves stopped",
   notes: [
     "FIS chooses the targets, using the template's IAM role. The guard counts every target that FIS could choose. A volume or a subnet counts together with its machines. If FIS chooses a target that the guard didn't count, firedrill stops the experiment at once.",
     "A Spot interruption can't be withdrawn, and databases and caches are not failed back.",
-    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. A template that only stops and reboots instances may have such a filter. firedrill then plans as if the filter weren't there.",
+    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. There is one exception. If the template only stops and reboots instances, firedrill ignores a filter that it can't evaluate, and assumes that more instances are hit.",
     "With the selection modes `COUNT` and `PERCENT`, FIS picks some of the matching resources at random. The guard assumes the worst pick when it checks etcd's quorum and `limits.instances`. `limits.zones`, `limits.groupPercent` and `deny` apply to all matching resources. They all have to opt in too, except IAM roles, volumes and subnets.",
   ],
   example: { template: "EXT1a2b3c4d5e6f7", for: "5m" },

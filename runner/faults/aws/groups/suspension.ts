@@ -80,7 +80,7 @@ export function resumeWithinMs(record?: SuspensionRecord): number {
 }
 
 export const protectionPermissions: ConditionalPermissions = {
-  neededFor: "groups with ELB health checks, while it keeps them from replacing machines",
+  neededFor: "suspending the replacement of machines in groups with ELB health checks",
   iam: ["elasticloadbalancing:DescribeTargetHealth"],
   whenPlanned: ({ undo }) => undo !== null && protectedGroups(undo as SuspensionRecord).length > 0,
 };

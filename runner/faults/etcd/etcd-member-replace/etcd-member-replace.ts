@@ -21,7 +21,7 @@ export default defineFault({
     "A replacement that is cut short is not rolled back. If a voter is then missing or unhealthy, or there is an extra member, the run says what state each member is in, and exits with 6.",
     "`select.pick` defaults to 1. A drill that selects more than one member is refused.",
   ],
-  undoneBy: "keeping the new member, and checking that etcd has all its voters again",
+  undoneBy: "checking that etcd has all its voters again (the replacement itself is permanent)",
   example: { select: { follower: true, pick: 1 } },
   schema: choreSchema,
   selects: memberSelects,

@@ -47,7 +47,8 @@ export default defineFault({
     "Whatever any client writes between the snapshot and the restore is lost for good. The restore takes every member down, so the drill needs `quorumLoss: expected`.",
     "If the restore changes the cluster's id, the current run continues with the new id. Put that id into `etcd.clusterId` before the next run.",
   ],
-  undoneBy: "keeping the restored data, checking that etcd has all its voters, and deleting firedrill's own keys",
+  undoneBy:
+    "deleting the test keys that it wrote, and checking that etcd has all its voters (the restore itself is permanent)",
   example: { snapshotAge: "5s" },
   schema,
   selects: [],

@@ -47,7 +47,7 @@ export default defineFault({
     "It works like `kubectl drain --ignore-daemonsets`, on the nodes that have a pod to evict. DaemonSet, static and finished pods stay. The drill is refused if a pod has no controller, unless `force` is set.",
     "The drain is complete once every evicted pod is gone. It fails if a disruption budget still refuses an eviction after `within`, or if a pod is still there a minute after its grace period. The drill is then broken, whatever its SLOs say.",
     "If `select.pick` is a number, firedrill prefers nodes whose pods the environment allows it to evict.",
-    "With `workloads`, the drill can't pass if a new pod of those workloads is on a drained node at the end. For example, a drill that drains all nodes of a zone also fails if a pod moves to a node that has just joined that zone.",
+    "With `workloads`, the drill can't pass if a new pod of those workloads is on a drained node at the end. If you drain a whole zone, those pods have to leave the zone, so a new node in the same zone doesn't help.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({

@@ -11,7 +11,7 @@ export default changesMachines({
   undoneBy: "detaching `strace`",
   notes: [
     "The machine needs `strace`, and nothing else may be tracing the process. Tracing slows down all of its system calls. If the process is replaced, its successor is hit as well.",
-    "Access through a memory mapping, `msync` and `io_uring` are not affected. A fault on `read` or `write` may miss files that stay open for less than a second. To prove that such a fault took effect, the drill needs a probe that notices it, such as `http`.",
+    "Access through a memory mapping, `msync` and `io_uring` are not affected. For `read` and `write`, firedrill looks for the open files once a second, so it can miss files that are only open briefly. A drill that slows these calls therefore needs a probe that notices the fault, such as `http`.",
   ],
   example: { delay: "300ms", for: "30s", select: { leader: true } },
   schema: z.strictObject({

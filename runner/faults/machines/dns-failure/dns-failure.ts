@@ -65,7 +65,7 @@ export default changesMachines({
       .enum(answerKinds)
       .optional()
       .describe(
-        "`none`, the default, makes lookups time out; `error` fails them at once with SERVFAIL; `nothing` answers that the name does not exist. Over TCP or IPv6, all three time out",
+        "How lookups fail. With `none`, the default, they get no answer and time out. With `error`, they get SERVFAIL. With `nothing`, they get NXDOMAIN, as if the name didn't exist. Over TCP or IPv6, all three time out",
       ),
     delay: positiveDuration
       .optional()

@@ -57,7 +57,7 @@ export class Draft {
       refused(path, reason) {
         this.worse("refused", path, `is refused by Kubernetes, because ${reason}`, {
           leads: "The apply fails halfway.",
-          fix: "Correct the manifest. To change an immutable field, use another name: forcing it deletes the object first.",
+          fix: "Correct the manifest. If the field is immutable, create the object under a new name, because a forced apply deletes the old object first.",
         });
       },
       disrupt: (path, description, pods, routine) =>

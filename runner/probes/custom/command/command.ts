@@ -47,7 +47,7 @@ export default defineProbe<Settings>({
   description:
     "Exit code 0 is good. A timeout is bad, and so is any other exit code except 126 and 127. The report shows the end of its output.",
   notes: [
-    "Define it under `commands` in the environment file, with `use: probe`. Without `readOnly: true`, the environment's rules on protection, approvals and hours apply even to a drill without faults.",
+    "Define it under `commands` in the environment file, with `use: probe`. If the command changes nothing, also give it `readOnly: true` there. Otherwise firedrill treats the probe like a fault, so it may need an approval, and may only run within the allowed hours.",
     "A command that can't be started, or exits with 126 or 127, is unknown.",
     "With `once`, give the probe an SLO with `always: true`. That SLO is inconclusive if the command never ran.",
   ],

@@ -35,12 +35,12 @@ export default defineProbe<{
       .min(1)
       .optional()
       .describe(
-        "Raises `atMost` to this multiple of the group's largest backlog in the steady state. Use it for Kafka consumers that commit every few seconds, whose backlog grows until each commit. This setting only applies if the backlog rises and falls in the steady state, by more than half. A backlog that only grows is never accepted as normal",
+        "Raises `atMost` to this multiple of the group's largest backlog in the steady state. Use it for Kafka consumers that commit every few seconds, whose backlog grows until each commit. This setting only applies if the backlog has dropped to less than half of its peak at some point in the steady state. A backlog that only grows is never accepted as normal",
       ),
     stalledAfter: positiveDuration
       .optional()
       .describe(
-        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. If a group is still processing events this long after the last fault, its limit rises to twice its longest pause before the fault. The run lasts `stalledAfter` longer, so that a late stall is seen",
+        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. Some healthy groups pause for longer. Once a group has kept working for this long after the last fault, firedrill therefore also accepts pauses of up to twice its longest one before the fault. The run lasts `stalledAfter` longer, so that a late stall is seen",
       ),
   }),
   needs: ["events"],

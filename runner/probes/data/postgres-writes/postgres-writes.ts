@@ -29,7 +29,7 @@ export default defineWritesProbe<Settings>({
       .min(1)
       .optional()
       .describe(
-        "Its name under `postgres` in the environment file; you can leave it out if the drill hits an RDS database that has an entry there. If the drill hits none, you can leave it out if there is only one entry",
+        "Its name under `postgres` in the environment file. The default is the entry of the RDS database that the drill hits. For a drill that hits no RDS database, the default is the file's only entry",
       ),
   }),
   needs: ["postgres"],

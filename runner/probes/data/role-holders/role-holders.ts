@@ -24,11 +24,11 @@ const roundShare = 0.4;
 export default defineProbe<{ role: string }>({
   summary: "checks that at most one machine or pod holds a role",
   description:
-    "Two holders at the same time are bad. To count as recovered, the role needs exactly one holder. Every machine or pod that could hold the role (a candidate) also has to answer, except those that were killed or are still under a fault. The report shows who held the role when.",
+    "Two holders at the same time are bad. Each check asks every machine or pod that could hold the role (a candidate) whether it does. The role has recovered once it has exactly one holder, and all working candidates answer. The report shows who held the role when.",
   notes: [
     "Define the role under `roleLookups` in the environment file. It must have exactly one holder when the drill starts.",
     "Each candidate has 40% of `timeout` to answer. If a candidate doesn't answer, the check is unknown. The probe ignores a silent candidate that a fault has hit, or that appeared during the run. If the drill passes, the verdict names the candidates that didn't answer.",
-    "Let the role's lookup in the environment file ask the database itself, and not an agent beside it. For example, PostgreSQL may still accept writes while its agent Patroni hangs.",
+    "The environment file's `roleLookups` says how the candidates are asked. For a database, ask the server itself, and not an agent beside it. For example, PostgreSQL may still accept writes while its agent Patroni hangs.",
   ],
   example: { role: "primary" },
   schema: z.strictObject({ role: z.string().min(1).describe("Its name under `roleLookups` in the environment file") }),

@@ -35,7 +35,7 @@ export default defineProbe<Spec>({
   description:
     "The result is good while every value satisfies `is`, or while the alert is not firing. By default, an otherwise good query is unknown if data is missing, partial or stale.",
   notes: [
-    "Just after a fault, Prometheus still answers from older samples, which could hide an outage. Before the run ends, it therefore waits for `delay`, plus the longest range in the query, such as `[1m]`. A range counts for at most 5m.",
+    "Just after a fault, Prometheus still answers from older samples, which could hide an outage. Before the run ends, firedrill therefore waits for `delay`, plus the longest range in the query, such as `[1m]`. A range counts for at most 5m.",
     "If the query uses recording rules or `ALERTS`, set `delay` to cover their ranges and their `for`, because firedrill doesn't read those.",
     "A pending alert is not firing, but the steady state and the recovery wait for it to clear.",
   ],
