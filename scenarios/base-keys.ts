@@ -17,7 +17,7 @@ export const faultBase = z.strictObject({
   for: positiveDuration
     .optional()
     .describe(
-      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. If one fault suspends an Auto Scaling Group's replacements while another hits that group's machines, the suspension lasts until the other fault has ended",
+      "How long the fault lasts before it is undone. Without `for`, the SLOs decide. For example, `longestOutage: 10s` keeps the fault in force for 10 seconds, so that this limit is tested. If no SLO has a time limit, the fault is undone as soon as it has taken effect. A `for` that exceeds the environment's `maxFaultMinutes` is refused. firedrill may extend a fault by up to a minute, so that it overlaps as planned with another fault that was slow to take effect. A fault that stops an Auto Scaling Group from replacing machines is not undone while another fault keeps those machines down",
     ),
   minDuration: positiveDuration.optional().describe("The shortest time that a fault without `for` lasts"),
   until: z
@@ -50,7 +50,7 @@ export const faultBase = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. A drill that simulates the loss of a zone has to hit at least one machine or ECS task",
+      "Skips the fault if its `select` matches nothing. The plan says when that happens. Planning fails if the drill is left without a fault or without an SLO. It also fails if `zone-power-loss` is skipped and only databases and caches would be hit",
     ),
   comesBack: z
     .boolean()
@@ -62,7 +62,7 @@ export const faultBase = z.strictObject({
     .enum(["required", "optional"])
     .optional()
     .describe(
-      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. By default, a failover is required if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. This default doesn't apply to a fault with `overlaps`, or to a drill with `outageUntilUndo: expected`. Set this key yourself for `command` and `chaos-mesh` faults",
+      "Whether the selected role, such as a primary, has to move to another server for the drill to pass. By default, a failover is required if the fault keeps the primary stopped, frozen or cut off from all servers that could take over. No failover is required by default if the fault has `overlaps`, or if an SLO says that the outage may last until the undo. Set this key yourself for `command` and `chaos-mesh` faults",
     ),
   select: selectSchema.optional().describe("Its targets"),
 });

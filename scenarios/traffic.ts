@@ -52,7 +52,7 @@ export const requestShape = {
     .refine((method) => method !== "CONNECT", { error: "CONNECT opens a tunnel, and has no response to check" })
     .default("GET")
     .describe(
-      "The HTTP method. With any method but GET, HEAD and OPTIONS, the environment's rules on protection, approvals and hours apply even to a drill without faults",
+      "The HTTP method. Methods other than GET, HEAD and OPTIONS can change data, so the environment's approvals and allowed hours apply to them as to a fault",
     ),
   headers: z
     .record(headerName, z.string().regex(/^[\t\u0020-\u007e]*$/, { error: "give printable ASCII" }))

@@ -58,7 +58,7 @@ export function streamInWords(stream: JudgedStream): string {
 }
 
 export const scoreLegend =
-  "score: the unused share of the tightest SLO's limit; negative if it was exceeded, down to −100%";
+  "score: how far the run stayed below its closest SLO limit; a negative score means that a limit was exceeded";
 
 /** A score as it is shown: `37%`, `−4%`, or that it is not known. */
 export function scoreText(value: number | null): string {

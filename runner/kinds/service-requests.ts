@@ -74,19 +74,19 @@ export const httpService: ServiceSupport = {
       .boolean()
       .optional()
       .describe(
-        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. A pod that is shutting down may fail its readiness check on purpose, and still serve its callers. So on the readiness path, any response from any pod counts as good, even a 503. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
+        "With `service`: keeps connections open, as a proxy's pool does. Outside a mesh, it sends requests to each pod that is ready at the start. If those requests go to the readiness path, every response counts as good, even a 503. The reason is that a pod may fail its readiness check on purpose while it shuts down. To count a 503 as bad, name the exact status, as in `expect: { status: 200 }`",
       ),
     anyStatus: z
       .boolean()
       .optional()
       .describe(
-        "With `service`: use it instead of `expect.status` if you don't know whether `path` exists. Statuses 2xx and 3xx are good. Until the first such response, 400, 401, 404, 405, 406, 415 and 422 are good too, and so is 403 outside a mesh",
+        "With `service`: use it instead of `expect.status` if you don't know whether `path` exists. Statuses 2xx and 3xx are always good. As long as the probe has seen neither, it also accepts 400, 401, 404, 405, 406, 415 and 422. Outside a mesh, it accepts 403 in the same way",
       ),
     tcpFallback: z
       .boolean()
       .optional()
       .describe(
-        "Falls back to a plain TCP check unless the port looks like HTTP. One sign of that is enough: its `appProtocol`, its name or its number. It also falls back for an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
+        "Makes a plain TCP check if the port might not speak HTTP. firedrill recognises an HTTP port by its `appProtocol`, its name or its number. It also makes a TCP check on an HTTPS port if the environment has no `traffic.ca`. It applies outside a mesh, to a probe with `service` and no `path`. It is on by default for an `optional` probe",
       ),
   },
   validate(written) {

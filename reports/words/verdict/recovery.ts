@@ -49,7 +49,7 @@ export function recoveryField(run: RunFacts): string[] {
     keptPods(run),
   );
   return said(
-    stateOf(run, after, differences.length > 0 ? "what follows" : hasLostData(run) ? "the lost data" : undefined),
+    stateOf(run, after, exceptionsOf(run, differences)),
     undoOf(run),
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
@@ -86,8 +86,13 @@ function undoneNames(run: RunFacts): string {
   return listedInProse([...new Set(names)]);
 }
 
-/** @param exception what is not as it was before, although the probes and the targets have recovered */
-function stateOf(run: RunFacts, after: Bar | undefined, exception: string | undefined): string {
+/** Says that something is not as it was before, although the probes and the targets have recovered. */
+function exceptionsOf(run: RunFacts, { length }: readonly string[]): string {
+  if (length > 0) return length === 1 ? ", with one exception" : `, with ${length} exceptions`;
+  return hasLostData(run) ? ", apart from the lost data" : "";
+}
+
+function stateOf(run: RunFacts, after: Bar | undefined, exceptions: string): string {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
     return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
@@ -108,19 +113,18 @@ function stateOf(run: RunFacts, after: Bar | undefined, exception: string | unde
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
-  const everything = exception ? `apart from ${exception}, everything` : "everything";
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
   if (!after) {
     const wasUndone = run.faults.some((fault) => wasReversed(fault, run)) && !run.measured;
     const wereBack =
-      !exception && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
+      !exceptions && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
     return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
   }
   const isUnchecked = run.verdict.unchecked.some(({ code }) => code === "health");
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
-  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${isUnchecked ? ", as far as could be checked" : ""}`;
+  return `everything had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${exceptions}${isUnchecked ? ", as far as could be checked" : ""}`;
 }
 
 /** The moment from which the times of a recovery are counted. */

@@ -108,7 +108,9 @@ function impactOn(
   if (left < needs && service.unknown === undefined) {
     const down = impact(
       "down",
-      needs === 1 ? "It is down until one is back." : `It needs ${needs}, and is down until they are back.`,
+      needs === 1
+        ? "The service is down until one is back."
+        : `The service needs ${needs} of them, and is down until they are back.`,
     );
     if (!causes.every(({ routine }) => routine)) return down;
     const routine = finding(identify("every-rollout", id), `${name} may be down, as in every rollout`, causes, {

@@ -48,7 +48,7 @@ const refusesWithinMs = 3_000;
 /** What matters is how long a new rule takes to apply everywhere. */
 export default defineFault({
   name: "edge-rule",
-  summary: "adds a firewall rule against the drill's own requests",
+  summary: "adds a firewall rule that blocks firedrill's test requests",
   description: `The rule only blocks requests that carry this run's \`${markHeader}\` header. It has taken effect once those requests are rejected at every IP address of the URL's host. To measure how long that takes, add a \`turned-away\` probe. A run is refused if \`url\` answers 403 without the rule.`,
   undoneBy: "removing the rule",
   example: {

@@ -43,9 +43,9 @@ export default defineFault({
     "The template may stop and reboot instances, and wait. With `allow`, it may also interrupt Spot Instances, make launches fail with capacity errors, and pause or slow down volumes. `allow` can also permit cutting off subnets, failing over databases and caches, and shifting load balancers. Any other action is refused.",
   undoneBy: "stopping the experiment, and starting the instances that it leaves stopped",
   notes: [
-    "FIS chooses the targets, using the template's IAM role. The guard counts every target that FIS could choose. A volume or a subnet counts together with its machines. If FIS chooses a target that the guard didn't count, firedrill stops the experiment at once.",
+    "FIS chooses the targets, using the template's IAM role. The guard counts every target that FIS could choose. If the template hits a volume or a subnet, the machines that use it count towards the limits. If FIS chooses a target that the guard didn't count, firedrill stops the experiment at once.",
     "A Spot interruption can't be withdrawn, and databases and caches are not failed back.",
-    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. There is one exception. If the template only stops and reboots instances, firedrill ignores a filter that it can't evaluate, and assumes that more instances are hit.",
+    "The drill is refused if firedrill can't evaluate a parameter or filter of the template. There is one exception. If the template only stops and reboots instances, firedrill assumes that such a filter excludes no instance.",
     "With the selection modes `COUNT` and `PERCENT`, FIS picks some of the matching resources at random. The guard assumes the worst pick when it checks etcd's quorum and `limits.instances`. `limits.zones`, `limits.groupPercent` and `deny` apply to all matching resources. They all have to opt in too, except IAM roles, volumes and subnets.",
   ],
   example: { template: "EXT1a2b3c4d5e6f7", for: "5m" },

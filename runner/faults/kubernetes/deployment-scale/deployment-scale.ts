@@ -109,7 +109,7 @@ export default defineFault({
   timeouts: { undoMs: (state) => (state?.mesh ? outageUndoMs : 60_000) },
   notes: [
     "If the workload grows after the plan is made, scaling it down could remove more replicas than the limits or an approval allow. The fault then removes only as many as were planned, and the verdict says so. With `to: 0`, it always removes all replicas.",
-    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone, but KEDA doesn't. A part of a service mesh that is scaled to 0 has to stay down until the undo, or the drill can't pass. On some clusters, such as GKE and k3s, firedrill can only recognise the autoscaler's changes if it may get and list horizontalpodautoscalers.",
+    "If a HorizontalPodAutoscaler or KEDA restores all the replicas that the fault took, that counts as recovery. A HorizontalPodAutoscaler leaves a workload with 0 replicas alone, but KEDA doesn't. If you scale a mesh's control plane to 0, it has to stay down for the whole fault, so pause any autoscaler that would restore it. On some clusters, such as GKE and k3s, firedrill can only recognise the autoscaler's changes if it may get and list horizontalpodautoscalers.",
     "With `select.mesh` and `to: 0`, the fault takes down that part of the mesh's control plane, and the undo gets 5m. The effect only shows when one of the selected pods has to be replaced, so add a `pod-kill` or a `rollout-restart` that starts `after` this fault.",
   ],
   example: { to: 1, for: "2m", select: { namespace: "shop", owner: "deployment/web" } },

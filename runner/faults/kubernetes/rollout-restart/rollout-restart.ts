@@ -35,7 +35,7 @@ export default defineFault({
   name: "rollout-restart",
   summary: "restarts the pods of workloads, as a rollout does",
   description:
-    "It works like `kubectl rollout restart`, or sets `restartAt` if `select.owner` is an Argo Rollout. Other faults do not wait for the rollout to finish, but the run has only recovered once it has finished. With `select.mesh`, other faults wait until the old pods of the control plane are gone.",
+    "It works like `kubectl rollout restart`, or sets `restartAt` if `select.owner` is an Argo Rollout. The drill's next fault can start while the rollout is still in progress. The workload only counts as recovered when the rollout has finished. With `select.mesh`, other faults wait until the old pods of the control plane are gone.",
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({}),
   selects: [...workloadSelects, "mesh"],

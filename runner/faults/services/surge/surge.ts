@@ -26,7 +26,7 @@ export default defineFault({
   name: "surge",
   summary: "raises the request rate of an http probe",
   description:
-    "Without `for`, the surge lasts until the probes are steady at the peak rate, or until `maxDuration` is over. It lasts at least as long as the outage that the drill's SLOs allow.",
+    "Without `for`, the surge lasts until the probes are steady at the peak rate, or until `maxDuration` is over. firedrill doesn't end it early before the time limits of the SLOs have passed.",
   notes: [
     "For the probe whose rate rises, the SLO `recoversWithin` limits how long the service may take to handle the higher load. The service has to recover while the load is still high.",
     "The peak has to be within the environment's `traffic` limits. If less than 95% of the load was sent, the run is inconclusive.",

@@ -40,7 +40,7 @@ export default defineProbe<{
     stalledAfter: positiveDuration
       .optional()
       .describe(
-        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. Some healthy groups pause for longer. Once a group has kept working for this long after the last fault, firedrill therefore also accepts pauses of up to twice its longest one before the fault. The run lasts `stalledAfter` longer, so that a late stall is seen",
+        "A group has stalled if events wait in a partition for this long and the group processes none of them. The default is 10s. Make it longer than the time between commits. A single waiting event is not a stall, and neither is a backlog that hasn't moved since the run began. The run lasts `stalledAfter` longer, so that a late stall is seen",
       ),
   }),
   needs: ["events"],

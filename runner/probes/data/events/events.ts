@@ -58,7 +58,7 @@ export default defineProbe<Spec>({
     "Without `readFrom`, a duplicate means that the event is in the log twice. With `readFrom`, events go through your consumers, so an event that they duplicate or lose counts too.",
     "The probe never retries a publish, so it causes no duplicates itself. An unacknowledged event may or may not have been stored, so it never counts as missing or lost.",
     "With Kafka, it publishes with `acks=all` to every partition, and reads committed events only. It needs `Write` on `topic`, and `Read` on the topic that it reads.",
-    "After the recovery it reads everything again. An acknowledged event counts as lost if it is missing although later events are there. With `readFrom`, an event is lost if it is missing although a later event with the same message key has arrived. If a partition can't be read, or retention or compaction has removed events, the SLOs `lossless` and `rpo` can't be met.",
+    "After the recovery it reads everything again. An acknowledged event counts as lost if it is missing although later events are there. With `readFrom`, an event is lost if it is missing although a later event with the same message key has arrived. If a partition can't be read, or retention or compaction has removed events, the SLOs `lossless` and `rpo` are inconclusive.",
     "The order of two events is checked only if the second was published after the first was acknowledged.",
     "`latency` is the time from publishing to delivery, `availability` covers publishing only, and `longestOutage` and `recoversWithin` cover both. A delivery outage begins when the first missing event should have arrived.",
   ],

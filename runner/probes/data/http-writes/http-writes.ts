@@ -6,7 +6,7 @@ import { HttpStore } from "./store.ts";
 export default defineWritesProbe<Settings>({
   summary: "writes over HTTP, and reads everything back",
   description:
-    "Each write has a unique id, which is looked for after the recovery. The SLOs `lossless`, `duplicates` and `rpo` judge what was found, and the others judge the writes as requests.",
+    "Each write has a unique id, which is looked for after the recovery. The SLOs `lossless`, `duplicates` and `rpo` judge what was found, and the other SLOs judge whether the writes succeeded and how long they took.",
   notes: [
     "The writes stay in the service, so use a test account.",
     "`duplicates` needs a read that shows every copy: a list, or a search by `{{uuid}}` that returns a list or a `read.count`. With any other kind of read, the drill is refused before its first fault.",

@@ -29,7 +29,7 @@ export default defineWritesProbe<Settings>({
       .min(1)
       .optional()
       .describe(
-        "Its name under `postgres` in the environment file. The default is the entry of the RDS database that the drill hits. For a drill that hits no RDS database, the default is the file's only entry",
+        "Its name under `postgres` in the environment file. You can leave it out if the drill hits an RDS database that is listed there. In other drills, you can leave it out if only one database is listed",
       ),
   }),
   needs: ["postgres"],

@@ -18,7 +18,7 @@ export default defineProbe<{ election: number }>({
   description: "The leader must be part of that majority.",
   notes: [
     "Set `election` if the drill may lose the leader: an election takes a second or two, and would break `always: true` on a healthy cluster. To measure the time without a leader, use the longest outage of `etcd-write`.",
-    "On a busy machine, a short pause can make the run inconclusive. A `timeout` of 2s avoids that, but the probe may then miss a loss of quorum that lasts less than 2s.",
+    "If firedrill or etcd runs on a busy machine, a check can time out by accident, which makes the run inconclusive. A `timeout` of 2s avoids that, but the probe may then miss a loss of quorum that lasts less than 2s.",
   ],
   example: { timeout: "2s", election: "10s" },
   schema: z.strictObject({

@@ -17,7 +17,7 @@ export default defineProbe<{ hedge?: number | undefined; via: "any" | "each"; re
   summary: "checks that a quorum of etcd acknowledges a small write",
   notes: [
     "With `via: any`, a member that is down is no outage, because clients connect to another.",
-    "If a member accepts connections but hangs or rejects writes, its clients don't move to another. The probe counts that as an outage once it has lasted for `timeout`. A member that the drill hit is exempt until it has served a write again.",
+    "If a member accepts connections but hangs or rejects writes, its clients don't move to another. The probe counts that as an outage once it has lasted for `timeout`. The member that the drill hit is expected to be down, so the probe writes through the others until that member works again.",
     "With `hedge`, `readBack` or `observers`, writes always move on to another member, so a member that hangs or rejects writes causes no outage. The verdict notes this gap under Not tested.",
     "For some faults, such as a `command`, firedrill can't tell which member was hit. A member that hangs is then listed as not tested, and causes no outage.",
   ],

@@ -18,7 +18,7 @@ const leftover = z.object({ namespace: z.string().regex(/^[\w-]+$/), key: z.stri
 export default defineProbe<TrialSettings>({
   summary: "checks that a new pod can start",
   description:
-    "Each check starts a pod, which has to become ready within the timeout. If the workload is in a mesh, the pod has to join it too. firedrill then sends the pod a request through `pods/proxy`, which the pod has to answer. firedrill skips the request if it lacks the permission `pods/proxy`, if the pod declares no TCP port, or if a network policy covers the pod. In Linkerd, that request is only sent to containers with an HTTP readiness probe.",
+    "Each check starts a pod, which has to become ready within the timeout. If the workload is in a mesh, the pod has to join it too. firedrill then sends the pod a request through `pods/proxy`, which the pod has to answer. firedrill skips the request if it lacks the permission `pods/proxy`, if the pod declares no TCP port, or if a network policy covers the pod. In Linkerd, firedrill also skips the request if the new pod has no HTTP readiness probe.",
   notes: [
     "Its pods lack the workload's labels, so they get no traffic from its Services, and its controller and budgets don't apply to them. Quotas and namespace-wide network policies still apply.",
     "With `start: copy`, the pod runs your application with its secrets: it may consume messages, win an election or migrate a database. Its persistent volumes are replaced by empty ones.",

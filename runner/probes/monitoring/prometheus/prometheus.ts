@@ -33,7 +33,7 @@ const emptyQuery = 'no data; check the names in the query, or add "or vector(0)"
 export default defineProbe<Spec>({
   summary: "watches a Prometheus alert, or compares a PromQL query",
   description:
-    "The result is good while every value satisfies `is`, or while the alert is not firing. By default, an otherwise good query is unknown if data is missing, partial or stale.",
+    "The result is good while every value satisfies `is`, or while the alert is not firing. By default, the result is unknown instead of good if some of the data is missing or stale.",
   notes: [
     "Just after a fault, Prometheus still answers from older samples, which could hide an outage. Before the run ends, firedrill therefore waits for `delay`, plus the longest range in the query, such as `[1m]`. A range counts for at most 5m.",
     "If the query uses recording rules or `ALERTS`, set `delay` to cover their ranges and their `for`, because firedrill doesn't read those.",

@@ -27,7 +27,7 @@ const podRules = [...clusterRules, inNamespaces("", ["pods"], ["list"]), inNames
 export default defineProbe<Spec>({
   summary: "checks that one part of the platform can't reach another",
   description:
-    "It tries to connect to what must be out of reach, over IPv4 and IPv6. It tries from one of the selected machines or pods in each zone: `pick` is `one-per-zone` by default, and can otherwise only be `all`. A connection that is refused or times out is good. From a pod in a mesh, the result is unknown instead of good, because the pod's connections go through the mesh's proxy. A successful connection is a breach. The verdict then reports the breach first, and the drill can't pass.",
+    "It tries to connect to what must be out of reach, over IPv4 and IPv6. By default, one selected machine or pod in each zone makes these attempts. With `pick: all`, every one of them does. A connection that is refused or times out is good. From a pod in a mesh, the result is unknown instead of good, because the pod's connections go through the mesh's proxy. A successful connection is a breach. The verdict then reports the breach first, and the drill can't pass.",
   notes: [
     "Each address of a name in `hosts` is tried. The result is unknown if the name doesn't resolve. firedrill resolves names with `getent` on the machine or pod that connects. Without that program, a timeout could be a DNS failure, so its result is unknown too.",
     "It tries 32 pairs of host and port at a time, for up to 3s each. The default `timeout` is thus enough for 96 pairs that don't answer. Raise it if you have more.",

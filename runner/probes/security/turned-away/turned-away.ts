@@ -28,7 +28,7 @@ const defaults = { everyMs: 250, timeoutMs: 5_000 };
 
 export default defineProbe<Spec>({
   summary: "checks that marked requests are refused at the edge",
-  description: `It sends requests marked with the run's \`${markHeader}\` header, and ordinary ones. The result is good while the firewall refuses all marked requests and the ordinary ones succeed. In a drill with the fault \`${ruleKind}\`, marked requests only have to be refused while its rule is in place.`,
+  description: `It sends requests marked with the run's \`${markHeader}\` header, and ordinary ones. The result is good while the firewall refuses all marked requests and the ordinary ones succeed. In a drill with the fault \`${ruleKind}\`, the probe expects marked requests to be refused from the injection until the undo.`,
   example: { url: "http://shop.example.com/", rate: "40/s" },
   schema,
   traits: {

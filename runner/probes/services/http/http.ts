@@ -51,7 +51,7 @@ const schema = z.strictObject({
     .enum(["direct", "node-local"])
     .default("direct")
     .describe(
-      "`node-local` sends the requests through the mesh proxy that runs on each selected node, such as linkerd 1.x. If a node is killed or deleted, another one takes over its requests. Observers use their own node",
+      "`node-local` sends the requests through the mesh proxy that runs on each selected node, such as linkerd 1.x. If a node is killed or deleted, another one takes over its requests. An observer uses the proxy of the node that it runs on",
     ),
   proxyPort: portNumber.default(4140).describe("The port of the proxies, with `via: node-local`"),
   observers: observersSchema,

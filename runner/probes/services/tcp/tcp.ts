@@ -31,7 +31,7 @@ export default defineProbe({
         })
         .optional()
         .describe(
-          "Text to send once connected. With `send`, the environment's rules on protection, approvals and hours apply even to a drill without faults",
+          "Text to send once connected. The text could change data, so the environment's approvals and allowed hours apply to this probe as to a fault",
         ),
       expect: z.string().min(1).optional().describe("Text that the first 64 KiB of the reply must contain"),
     })
