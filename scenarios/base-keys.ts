@@ -38,7 +38,7 @@ export const faultBase = z.strictObject({
     })
     .optional()
     .describe(
-      "How many times to inject the fault. With `{ for: 5m }`, it is repeated for five minutes. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. If several faults repeat, they alternate, so only one is in force at a time. If something does not recover within `recovery.timeout`, nothing more is hit",
+      "How many times to inject the fault. With `{ for: 5m }`, it is repeated for five minutes. Each repeat picks its targets afresh, is undone if it has an undo, and is followed by a wait for recovery. If several faults repeat, only one of them is in force at a time. Each round injects them all once, in a random order. If something does not recover within `recovery.timeout`, nothing more is hit",
     ),
   overlaps: z
     .literal(true)
@@ -56,7 +56,7 @@ export const faultBase = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Set this key to `false` if the targets may stay down. By default, a drill only passes if its targets recover. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
+      "Set this key to `false` if the targets may stay down. By default, a drill only passes if its targets recover. firedrill doesn't wait for a target that an autoscaler removes, or that nothing could replace. If the target is a node, its pods still have to recover, except those of DaemonSets and etcd",
     ),
   failover: z
     .enum(["required", "optional"])

@@ -50,8 +50,8 @@ export function recoveryField(run: RunFacts): string[] {
   );
   return said(
     stateOf(run, after, exceptionsOf(run, differences)),
-    undoOf(run),
     ...differences,
+    undoOf(run),
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
     replacedMachines(run),
@@ -88,8 +88,11 @@ function undoneNames(run: RunFacts): string {
 
 /** Says that something is not as it was before, although the probes and the targets have recovered. */
 function exceptionsOf(run: RunFacts, { length }: readonly string[]): string {
-  if (length > 0) return length === 1 ? ", with one exception" : `, with ${length} exceptions`;
-  return hasLostData(run) ? ", apart from the lost data" : "";
+  const exceptions = said(
+    hasLostData(run) && "the lost data",
+    length > 0 && (length === 1 ? "the next point" : `the next ${length} points`),
+  );
+  return exceptions.length > 0 ? `, apart from ${exceptions.join(" and ")}` : "";
 }
 
 function stateOf(run: RunFacts, after: Bar | undefined, exceptions: string): string {

@@ -55,7 +55,7 @@ export function etcdMajority({ snapshot, forecasts }: Seen): Finding[] {
           { object: "etcd", field: `healthy voters in ${zone}`, value: `${works - left} of ${works}` },
           ...silent,
         ],
-        leads: `${left} would be left, and quorum needs ${needs}: nothing can be written until the zone is back.`,
+        leads: `${left} of its members would be left, and quorum needs ${needs}: nothing can be written until the zone is back.`,
         fix: "Spread the members evenly over three zones.",
         proof,
       });

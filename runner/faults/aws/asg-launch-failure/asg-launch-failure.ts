@@ -69,7 +69,7 @@ export default defineFault({
   name: "asg-launch-failure",
   summary: "makes launches fail in Auto Scaling Groups",
   description:
-    "It gives the groups a launch template whose spot price is too low. To make launches fail in just one zone, set `select.zone`. firedrill then takes that zone away from each group that has several zones, mixed instances or a launch configuration, instead of changing its template. A group with the `balanced-only` distribution doesn't move to other zones, so all its launches are stopped.",
+    "It gives the groups a launch template whose spot price is too low. To make launches fail in just one zone, set `select.zone`. firedrill then takes that zone away from each group that has several zones, instead of changing its template. If a group in only that zone has mixed instances or a launch configuration, firedrill suspends its `Launch` process. A group with the `balanced-only` distribution doesn't move to other zones, so all its launches are stopped.",
   undoneBy: "restoring each group's original launch template, or its zones and scaling processes",
   triesUndo: true,
   example: { for: "2m", select: { role: "etcd", zone: "any" } },

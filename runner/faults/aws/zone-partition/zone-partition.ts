@@ -45,7 +45,7 @@ export default defineFault({
   triesUndo: true,
   notes: [
     "Every subnet in which a selected machine has an interface is cut off, unless `subnets` leaves it out. `otherSubnets` adds more. Other machines in those subnets are cut off too, and are called bystanders. The limits, opt-in, `deny` and the quorum check apply to them, and `limits.bystanders` has to allow their roles.",
-    "A pod can have an address in such a subnet although its node is elsewhere, as on Fargate. That pod is a bystander with the role `pods`. The plan always lists the pods that have their own network interface. To list the other pods, firedrill has to read the cluster. It does so if the drill has a Kubernetes probe or fault, or if `deny` or `optIn` has rules for pods.",
+    "A pod can have an address in such a subnet although its node is elsewhere, as on Fargate. That pod is a bystander with the role `pods`. The plan always lists the pods that have their own network interface. It lists all other pods too if the environment has `kubernetes`, and either `deny` or `optIn.labels`. Without those keys, some pods may be cut off without appearing in the plan.",
     "Everything else in the subnets, except the account's load balancers, is a bystander too, with the role `databases`, `caches`, `nat-gateways`, `aws-services`, `managed-instances` or `unknown-owners`.",
   ],
   example: { scope: "all", for: "2m", select: { role: "etcd", zone: "any" } },

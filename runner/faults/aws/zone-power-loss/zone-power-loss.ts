@@ -35,7 +35,7 @@ export default defineFault({
     "During the fault, the Auto Scaling Groups of the selected machines can't launch in the zone. Neither can other groups that match `select`. If Karpenter runs a selected machine, firedrill also blocks the zone in each of that cluster's node pools that it is allowed to change. Groups and pools launch their replacements in the remaining zones, if they have any. Groups with the `balanced-only` distribution don't.",
   notes: [
     "The drill can't pass if a machine that matches the selection starts in the zone while the fault lasts.",
-    "With `machines: stop`, firedrill suspends the health checks of each single-zone group, so that the group keeps its stopped machines. The undo starts the machines, and gives them up to 15m to become healthy before it resumes the checks.",
+    "With `machines: stop`, firedrill suspends the health checks of each single-zone group, so that the group keeps its stopped machines. The undo starts the machines, and resumes the checks once they are healthy. If they aren't healthy within 15m, the undo fails, and the checks stay suspended.",
   ],
   undoneBy: "starting the machines that it stopped, and allowing launches in the zone again",
   triesUndo: true,

@@ -32,7 +32,7 @@ export default defineFault({
   notes: [
     "It counts as the loss of every member, so the drill needs `quorumLoss: expected`, and `limits.etcdMembersDown` has to allow all members. It is refused if the watchdog runs as a Kubernetes Job (`watchdog.job`), because that Job can't reach etcd to undo it.",
     "The alarm is raised under an id that belongs to no member. To see whether a drill raised it, run `firedrill status --health`. `etcdctl alarm disarm` clears it by hand, along with all other alarms. If a member really runs out of space meanwhile, its alarm stays and the drill can't pass.",
-    "Some health checks restart an etcd that has an alarm. Don't rely on the built-in drill `etcd-out-of-space` to reveal that problem. That drill only raises the alarm for 20s by default, and it passes even if a member restarts.",
+    "Some health checks restart an etcd that has an alarm. Don't rely on the built-in drill `etcd-out-of-space` to reveal that problem. That drill only raises the alarm for 20s by default, and it can pass even if a member restarts.",
     "If authentication is enabled, etcd 3.5.30 requires its role `root` to raise or disarm alarms; 3.5.16 doesn't.",
   ],
   example: { for: "30s" },

@@ -44,10 +44,10 @@ export default defineFault({
   summary: "cordons Kubernetes nodes and evicts their pods",
   undoneBy: "uncordoning the nodes that it cordoned",
   notes: [
-    "It works like `kubectl drain --ignore-daemonsets`. firedrill only selects nodes that have a pod to evict. DaemonSet, static and finished pods stay. The drill is refused if a pod has no controller, unless `force` is set.",
+    "It works like `kubectl drain --ignore-daemonsets`. It normally skips nodes that have no pod to evict. With `workloads` and no `pick`, it cordons every matching node. DaemonSet, static and finished pods stay. The drill is refused if a pod has no controller, unless `force` is set.",
     "The drain is complete once every evicted pod is gone. It fails if a disruption budget still refuses an eviction after `within`, or if a pod is still there a minute after its grace period. The drill is then broken, whatever its SLOs say.",
     "If `select.pick` is a number, firedrill prefers nodes whose pods the environment allows it to evict.",
-    "With `workloads`, the drill can't pass if a new pod of those workloads is running on a drained node when the drain finishes. If you drain a whole zone, those pods have to leave the zone, so a new node in the same zone doesn't help.",
+    "With `workloads`, the drill can't pass if a new pod of those workloads is on a drained node when the fault is undone. If you drain a whole zone, those pods have to leave the zone, so a new node in the same zone doesn't help.",
   ],
   example: { for: "2m", select: { zone: "any", pick: 1 } },
   schema: z.strictObject({

@@ -32,7 +32,7 @@ export default defineFault({
   description:
     "The plan shows what will restart them: a systemd unit with `Restart=`, a container with a restart policy, a kubelet, or a supervisor such as runit or Patroni. If the plan finds none of these, set `restartedBy` in the drill. For etcd members, you can set `etcd.restartedBy` in the environment instead.",
   notes: [
-    "If an etcd member runs in the killed unit, or in a unit that depends on it, systemd may stop or restart that member too. The guard counts that member towards the limits and the quorum. If the unit starts etcd with `docker run`, etcd's process is outside the unit, and the guard doesn't count it.",
+    "If an etcd member runs in the killed unit, or in a unit that depends on it, systemd may stop or restart that member too. The guard counts that member towards the limits and the quorum. The guard can't see that a member in a container would stop together with the unit, as with `docker run` in `ExecStart`, so it may miss a loss of quorum.",
     "With `during`, the run is inconclusive unless firedrill sees the member die while it is doing that work. A defragmentation is repeated until the kill arrives, at most 100 times. To make a compaction last long enough, firedrill first writes and deletes up to 20,000 revisions of empty keys.",
     "A kill during a defragmentation leaves a partial copy of the database, `member/snap/db.tmp.*`. etcd 3.4 and 3.5 remove it when they start; with 3.7, delete it yourself.",
   ],

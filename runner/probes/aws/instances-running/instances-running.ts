@@ -20,7 +20,7 @@ import { needsEach, selectedInstances } from "../../affected-by.ts";
 export default defineProbe({
   summary: "checks that as many EC2 instances are up as at the start",
   description:
-    "A replacement counts if it has the same Auto Scaling Group, Karpenter node pool or name. With `zone`, it also has to be in the same zone. If someone else scales a group in, the probe accepts the smaller size. Unless you select by `zone` or `notZone`, the probe also accepts a smaller Karpenter node pool, as long as every pod has a node.",
+    "A replacement counts if it has the same Auto Scaling Group, Karpenter node pool or name. With `zone`, it also has to be in the same zone. If someone else scales a group in, the probe accepts the smaller size, except while the group's launches are failing. Unless you select by `zone` or `notZone`, the probe also accepts a smaller Karpenter node pool, as long as every pod has a node.",
   example: { select: { role: "etcd" } },
   schema: z.strictObject({}),
   traits: {

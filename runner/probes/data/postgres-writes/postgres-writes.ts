@@ -29,7 +29,7 @@ export default defineWritesProbe<Settings>({
       .min(1)
       .optional()
       .describe(
-        "Its name under `postgres` in the environment file. You can leave it out if the drill hits an RDS database that is listed there. In other drills, you can leave it out if only one database is listed",
+        "Its name under `postgres` in the environment file. You can leave it out if the drill hits an RDS database that is listed there. A drill that hits no RDS database doesn't need it either, as long as only one database is listed",
       ),
   }),
   needs: ["postgres"],

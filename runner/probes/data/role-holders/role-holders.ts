@@ -24,10 +24,10 @@ const roundShare = 0.4;
 export default defineProbe<{ role: string }>({
   summary: "checks that at most one machine or pod holds a role",
   description:
-    "Two holders at the same time are bad. Each check asks every machine or pod that could hold the role (a candidate) whether it does. The role has recovered once it has exactly one holder, and all working candidates answer. The report shows who held the role when.",
+    "Two holders at the same time are bad. Each check asks every machine or pod that could hold the role (a candidate) whether it does. The role has recovered once it has exactly one holder, and every candidate answers. Candidates that were killed, or are still under a fault, don't have to answer. The report shows who held the role when.",
   notes: [
     "Define the role under `roleLookups` in the environment file. It must have exactly one holder when the drill starts.",
-    "Each candidate has 40% of `timeout` to answer. If a candidate doesn't answer, the check is unknown. The probe ignores a silent candidate that a fault has hit, or that appeared during the run. If the drill passes, the verdict names the candidates that didn't answer.",
+    "Each candidate has 40% of `timeout` to answer. If a candidate doesn't answer, the check is unknown. The check is not unknown if a fault has hit that candidate, or if the candidate appeared during the run. If the drill passes, the verdict names the candidates that didn't answer.",
     "The environment file's `roleLookups` says how the candidates are asked. For a database, ask the server itself, and not an agent beside it. For example, PostgreSQL may still accept writes while its agent Patroni hangs.",
   ],
   example: { role: "primary" },

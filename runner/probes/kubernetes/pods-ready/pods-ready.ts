@@ -47,7 +47,7 @@ export default defineProbe<{ atLeast?: AtLeast }>({
     atLeast: atLeastSchema
       .optional()
       .describe(
-        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their Deployments, StatefulSets and DaemonSets. For other workloads, or with `node`, `zone` or `notZone`, it defaults to as many as were ready at the start. If an autoscaler changes the number of replicas, the probe expects the new number. Scaling down during an outage doesn't count as a recovery. During a `command` fault, the probe keeps expecting the old number, because the command may have done the scaling",
+        "How many pods must be ready, such as `4` or `90%`; defaults to the desired replicas of their Deployments, StatefulSets and DaemonSets. For other workloads, or with `node`, `zone` or `notZone`, it defaults to as many as were ready at the start. If an autoscaler changes the number of replicas, the probe expects the new number. Scaling down during an outage doesn't count as a recovery. In a drill that has a `command` fault, the probe always expects the original number, because the command may have done the scaling",
       ),
   }),
   traits: { wording: { failed: "pods were not ready", still: "pods were still not ready" }, recoverySteps: ["ready"] },
