@@ -99,7 +99,7 @@ describe("verdicts", () => {
     const kept = { ...entries[created]!, subject: "web-86d77fdf8f-hmppf", state: "waiting", detail } as Entry;
     const journal = entries.toSpliced(created, 0, kept).map((entry, seq) => ({ ...entry, seq }));
     assert.deepEqual(judge(journal).verdict.fields?.recovery, [
-      "everything had recovered 2.3 s after the fault, apart from the next point",
+      "everything else had recovered 2.3 s after the fault",
       "the finalizer backup still kept the deleted pod web-86d77fdf8f-hmppf",
     ]);
   });

@@ -49,9 +49,9 @@ export function recoveryField(run: RunFacts): string[] {
     keptPods(run),
   );
   return said(
-    stateOf(run, after, exceptionsOf(run, differences)),
-    ...differences,
+    stateOf(run, after, differences.length > 0 || hasLostData(run)),
     undoOf(run),
+    ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
     replacedMachines(run),
@@ -86,16 +86,7 @@ function undoneNames(run: RunFacts): string {
   return listedInProse([...new Set(names)]);
 }
 
-/** Says that something is not as it was before, although the probes and the targets have recovered. */
-function exceptionsOf(run: RunFacts, { length }: readonly string[]): string {
-  const exceptions = said(
-    hasLostData(run) && "the lost data",
-    length > 0 && (length === 1 ? "the next point" : `the next ${length} points`),
-  );
-  return exceptions.length > 0 ? `, apart from ${exceptions.join(" and ")}` : "";
-}
-
-function stateOf(run: RunFacts, after: Bar | undefined, exceptions: string): string {
+function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
     return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
@@ -116,18 +107,19 @@ function stateOf(run: RunFacts, after: Bar | undefined, exceptions: string): str
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
+  const everything = hasDifferences ? "everything else" : "everything";
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
   if (!after) {
     const wasUndone = run.faults.some((fault) => wasReversed(fault, run)) && !run.measured;
     const wereBack =
-      !exceptions && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
+      !hasDifferences && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
     return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
   }
   const isUnchecked = run.verdict.unchecked.some(({ code }) => code === "health");
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
-  return `everything had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${exceptions}${isUnchecked ? ", as far as could be checked" : ""}`;
+  return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${isUnchecked ? ", as far as could be checked" : ""}`;
 }
 
 /** The moment from which the times of a recovery are counted. */
