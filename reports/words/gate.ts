@@ -55,7 +55,7 @@ function passInWords({ runs }: GateOutcome, comparison: Comparison | null): stri
     runs.length === 1 ? "The only run held" : `All ${runs.length} runs held`,
     ...qualifiedRuns(verdicts),
     omissionsOf(comparison),
-    named("some things were not tested", unchecked),
+    unchecked.length > 0 && `something was not tested in ${listed([...new Set(unchecked)])}`,
   );
 }
 

@@ -1,5 +1,5 @@
 name: walled-machine-loss
-title: Check that a replaced machine stays isolated
+title: Replace a machine that the workers must not be able to reach
 why: >-
   Some parts of a platform must be reachable from one service only. When a machine there dies, its replacement must be behind the
   same wall from the start. That is when you find out about a security group that was changed by hand, or an extra one in a
