@@ -1,5 +1,5 @@
 name: walled-machine-loss
-title: Replace a machine that the workers must not be able to reach
+title: Kill a firewalled machine, and check the firewall of its replacement
 why: >-
   Some parts of a platform must be reachable from one service only. When a machine there dies, its replacement must be behind the
   same wall from the start. That is when you find out about a security group that was changed by hand, or an extra one in a
