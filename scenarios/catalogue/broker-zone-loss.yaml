@@ -1,5 +1,5 @@
 name: broker-zone-loss
-title: Lose the nodes of a zone that has a broker and consumers
+title: Lose a zone's nodes, including a broker and some consumers
 why: >-
   A broker's disk is tied to its zone, so the broker can't move. Until power returns, two brokers of three must be enough to
   accept and deliver events.
