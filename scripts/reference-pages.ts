@@ -46,7 +46,7 @@ async function cataloguePage(kinds: Kinds): Promise<string> {
     "# All drills",
     "`firedrill list drills postgres` searches the built-in drills for a word. Add `--tag` to filter them by a tag, or `--fits` to see which ones your platform can run. Add `--all` to include the last two groups on this page, which are written for [the lab](lab.md) and for `firedrill survey`. `firedrill explain <drill>` prints a drill's parameters, faults and SLOs, and the command that runs it.",
     'The column *needs* lists the sections that your [environment file](environments.md) must have. Some drills run on several platforms. For example, "`aws`, `etcd`; on hosts, `etcd`, `reach`" means that you need `aws` and `etcd` on AWS, but `etcd` and `reach` on plain hosts.',
-    "The column *set* lists the parameters to give with `--set`, and *lab* says whether the lab can run the drill. The tag `gray` marks a gray failure, in which the target keeps running but works badly. The *leading broker* is the leader of partition 0 in Kafka, or of the stream in NATS.",
+    "The column *set* lists the parameters to give with `--set`, and *lab* says whether the lab can run the drill. The tag `gray` marks a gray failure, in which the target keeps running but works badly.",
     ...(await Promise.all(groups)).flat(),
   ].join("\n\n")}\n`;
 }

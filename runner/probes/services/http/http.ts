@@ -46,7 +46,11 @@ const schema = z.strictObject({
     .describe(
       "The request rate, such as `50/s` or `30/m`, shared by its observers. Each observer has to send at least one request in each window, so at low rates `every` defaults to a longer time",
     ),
-  badAbove: percentage.prefault("0%").describe("The share of failed requests above which a window is bad"),
+  badAbove: percentage
+    .prefault("0%")
+    .describe(
+      "The share of failed requests above which a window is bad. To tolerate one dead address out of three, use `40%`, with a `rate` that sends at least ten requests in each window",
+    ),
   via: z
     .enum(["direct", "node-local"])
     .default("direct")
