@@ -17,7 +17,10 @@ class UsageError extends Error {
 
 /** Loads only the named command's declaration before parsing. The exit codes are in docs/reference/exit-codes.md. */
 export async function runProgram(args: readonly string[]): Promise<number> {
-  const [first, ...others] = args.filter((word) => !word.startsWith("-"));
+  const [first, ...words] = args.filter((word) => !word.startsWith("-"));
+  // `help --namespace` asks about that option.
+  const others =
+    first === "help" && words.length === 0 ? args.filter((word) => /^--(?!(?:all|help|version)$)./.test(word)) : words;
   const named = first === "help" ? others[0] : first;
   let work: Work;
   try {

@@ -19,6 +19,9 @@ export interface SearchResult extends Omit<Section, "text"> {
 /** A shorter word is the beginning of too many others. */
 const minPrefixLength = 4;
 
+/** If nothing matches, this share of a word's letters may be mistyped. */
+const maxTypoShare = 0.2;
+
 export function sectionsOf(topic: string, markdown: string): Section[] {
   const title = /^# (.+)$/m.exec(markdown)?.[1] ?? topic;
   const withoutAddresses = markdown.replaceAll(/!?\[([^\]]*)\]\([^)]*\)|<!--.*?-->|^# .+$/gm, "$1");
@@ -28,37 +31,69 @@ export function sectionsOf(topic: string, markdown: string): Section[] {
   });
 }
 
+const codeBlock = /^```.*?^```/gms;
+const tableRow = /^\| (.+?) \| (.+) \|$/gm;
+
+/** A word counts most where a table's row defines it, and least where an example merely uses it. */
+function fieldsOf({ title, heading, text }: Section) {
+  return {
+    title,
+    heading,
+    defined: [...text.matchAll(tableRow)].flatMap(([, first]) => first!.match(/`[^`]+`|^\d+$/g) ?? []).join(" "),
+    text: text.replaceAll(codeBlock, ""),
+    code: text.match(codeBlock)?.join("\n") ?? "",
+  };
+}
+
 /** Returns a function that finds the pages which fit some words best, each with its best section. */
 export function indexSections(sections: readonly Section[]): (words: string, maxResults: number) => SearchResult[] {
-  const index = new MiniSearch<Section & { id: number }>({
-    fields: ["title", "heading", "text"],
+  const index = new MiniSearch<ReturnType<typeof fieldsOf> & { id: number }>({
+    fields: ["title", "heading", "defined", "text", "code"],
     tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
     processTerm: (term) => term.toLowerCase().replace(/(?<=..[^s])s$/, ""),
     searchOptions: {
-      boost: { title: 3, heading: 3 },
+      boost: { title: 3, heading: 3, defined: 3, code: 0.3 },
       prefix: (term) => term.length >= minPrefixLength,
       // Someone who searches usually has a task, and a guide links to its reference.
       boostDocument: (id: number) => (sections[id]!.topic.startsWith("how-to/") ? 1.5 : 1),
     },
   });
-  index.addAll(sections.map((section, id) => ({ ...section, id })));
+  index.addAll(sections.map((section, id) => ({ ...fieldsOf(section), id })));
   return (words, maxResults) => {
-    const byPage = Map.groupBy(index.search(words), ({ id }) => sections[id as number]!.topic);
+    const exact = index.search(words);
+    const found = exact.length > 0 ? exact : index.search(words, { fuzzy: maxTypoShare });
+    const byPage = Map.groupBy(found, ({ id }) => sections[id as number]!.topic);
     return [...byPage.values()].slice(0, maxResults).map(([best]) => {
       const { text, ...section } = sections[best!.id as number]!;
       const opening = sections.find(({ topic }) => topic === section.topic)!;
-      return { ...section, excerpt: excerptOf(text, best!.terms) || excerptOf(opening.text, best!.terms) };
+      return {
+        ...section,
+        excerpt: excerptOf(text, best!.terms) ?? excerptOf(opening.text, best!.terms) ?? sentencesOf(text)[0] ?? "",
+      };
     });
   };
 }
 
-/** The first of the sentences that have the most terms. Code blocks and tables make no sense as excerpts. */
-function excerptOf(text: string, terms: readonly string[]): string {
-  const sentences = text
-    .replaceAll(/^```.*?^```|^\|[^\n]*/gms, "")
+/** The first of the sentences that have the most terms; undefined if no sentence has any. */
+function excerptOf(text: string, terms: readonly string[]): string | undefined {
+  const matches = (sentence: string): number => terms.filter((term) => sentence.toLowerCase().includes(term)).length;
+  return sentencesOf(text)
+    .filter((sentence) => matches(sentence) > 0)
+    .toSorted((a, b) => matches(b) - matches(a))[0];
+}
+
+/** Leaves out code. A table's row becomes its first cell and its explanation. */
+function sentencesOf(text: string): string[] {
+  return text
+    .replaceAll(codeBlock, "")
+    .replaceAll(/^\|.*\n\|[-| ]+$/gm, "")
+    .replaceAll(tableRow, (_row, first: string, others: string) => `${first}: ${longestCell(others)}`)
     .replaceAll(/^- |\*\*?(?=\w)|(?<=[\w.])\*\*?/gm, "")
     .split(/(?<=\.) (?=[A-Z`]|firedrill)|\n/)
-    .filter((sentence) => sentence.trim() !== "");
-  const matches = (sentence: string): number => terms.filter((term) => sentence.toLowerCase().includes(term)).length;
-  return sentences.toSorted((a, b) => matches(b) - matches(a))[0]?.trim() ?? "";
+    .map((sentence) => sentence.trim())
+    .filter((sentence) => sentence !== "");
+}
+
+function longestCell(cells: string): string {
+  return cells.split(" | ").toSorted((a, b) => b.length - a.length)[0]!;
 }

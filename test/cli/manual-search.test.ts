@@ -14,6 +14,22 @@ describe("the search of the manual", () => {
       assert.ok(found.slice(0, 3).includes(page), found.join(", "));
     });
 
+  it("finds the definition of a key before the examples that use it", () => {
+    const [first] = searchManual("stableFor");
+    assert.equal(first?.topic, "reference/drill-files");
+    assert.match(first.excerpt, /^`recovery.stableFor`: How long/);
+  });
+
+  it("tolerates a typo", () => {
+    assert.match(searchManual("kuberentes")[0]?.heading ?? "", /Kubernetes/);
+  });
+
+  it("searches for an option", async () => {
+    const { code, stdout } = await firedrill("help", "--lock-timeout");
+    assert.equal(code, 0);
+    assert.match(stdout, /^ {2}.*`--lock-timeout/m);
+  });
+
   it("prints a sentence of each page, and the command that shows the page", async () => {
     const { code, stdout } = await firedrill("help", "signing", "webhooks");
     assert.equal(code, 0);
