@@ -205,6 +205,10 @@ if wants release; then
   from_conda_forge 'Node 24' nodejs node 'the image' '=24'
 fi
 
+if wants site; then
+  (cd site && PATH="$PWD/../node_modules/.bin:$PATH" && attempt "installing the site's generator" npm install --no-save --ignore-scripts --no-audit --prefer-offline)
+fi
+
 if wants toxiproxy; then
   if [ -z "${FIREDRILL_TOXIPROXY:-}" ] && [ ! -e test/programs/toxiproxy/server ]; then
     if ! command -v go >/dev/null 2>&1; then

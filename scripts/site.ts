@@ -17,6 +17,4 @@ for (const [place, content] of files) {
   writeFileSync(join(pages, place), content);
 }
 
-const inSite = { cwd: site, stdio: "inherit" } as const;
-execFileSync("npm", ["install", "--no-save", "--ignore-scripts", "--no-audit", "--prefer-offline", "--silent"], inSite);
-execFileSync(process.execPath, ["node_modules/.bin/rspress", "build"], inSite);
+execFileSync(process.execPath, ["node_modules/.bin/rspress", "build"], { cwd: site, stdio: "inherit" });

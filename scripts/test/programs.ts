@@ -22,7 +22,7 @@ export const programsFor = {
   faults: [...cluster, ...hosts, "nginx", "moto"],
   ci: [...basic, "ci"],
   release: [...basic, "release"],
-  site: ["chromium"],
+  site: ["chromium", "site"],
   moto: [...basic, "aws", "moto", "opentofu"],
   toxiproxy: ["clients", "toxiproxy"],
   keda: [...kubelets, "nats"],
