@@ -1,5 +1,5 @@
 name: retry-budget
-title: Slow down a dependency of clients with a retry budget
+title: Slow down a dependency of clients that have a retry budget
 why: >-
   A retry budget keeps retries to a small share of all requests. With it, the service must recover by itself at a load at which
   retry-storm stays down.
