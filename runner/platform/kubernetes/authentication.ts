@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Cluster, User } from "@kubernetes/client-node";
-import { ExpectedError, messageOf, type Mask } from "../../core/index.ts";
+import { ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
+import { authProviderToken, type AuthProvider } from "./auth-provider.ts";
 import type { Credentials, CredentialSource } from "./credentials.ts";
 import type { CredentialPlugin } from "./plugin.ts";
 import { hideCredentials } from "./secrets.ts";
@@ -33,6 +34,7 @@ export interface Authentication {
 interface AuthenticatorOptions {
   readonly context: string;
   readonly mask: Mask;
+  readonly clock: Clock;
   readonly credentials: CredentialSource | undefined;
 }
 
@@ -45,7 +47,7 @@ interface AuthenticatorOptions {
 export async function authenticator(
   cluster: Cluster,
   login: Login,
-  { context, mask, credentials }: AuthenticatorOptions,
+  { context, mask, clock, credentials }: AuthenticatorOptions,
 ): Promise<() => Promise<Authentication>> {
   const { user, plugin, impersonation } = login;
   const hide = (secret: string | undefined, what: string): void => {
@@ -54,7 +56,7 @@ export async function authenticator(
   await hideCredentials({ ...login, proxyUrl: cluster.proxyUrl }, hide);
   const basic = user.username && Buffer.from(`${user.username}:${user.password}`).toString("base64");
   if (user.password) hide(basic, "password");
-  const provider = user.authProvider ? (await import("./library.ts")).authProviderToken(cluster, user) : undefined;
+  const provider = user.authProvider ? authProviderToken(user.authProvider as AuthProvider, clock) : undefined;
 
   const current = async (): Promise<{ token: string | undefined; tls: TlsOptions }> => {
     try {

@@ -2,10 +2,10 @@ import type { Cluster, User } from "@kubernetes/client-node";
 import { isIPv6 } from "node:net";
 import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { readWhole } from "../../../scenarios/read-file.ts";
-import { quoted } from "../../../scenarios/shell.ts";
 import { BadSetting, branchCopyAround, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
 import { inCluster, type Environment } from "../../environment/index.ts";
 import { isLoopback } from "../network.ts";
+import { expiryMs, type AuthProvider } from "./auth-provider.ts";
 import { readKubeconfig, type Entry } from "./kubeconfig.ts";
 import { endOfToken } from "../token.ts";
 import { renewed, tokenIn, type CredentialSource } from "./credentials.ts";
@@ -56,7 +56,7 @@ export async function loadKubeconfig(
       ? undefined
       : () => tokenIn(tokenFile, spareToken, clock);
   const credentials = fetch && renewed(fetch, clock);
-  const authenticate = await authenticator(cluster, login, { context, mask, credentials });
+  const authenticate = await authenticator(cluster, login, { context, mask, clock, credentials });
   return { cluster, user: login.user, transport: openTransport(cluster), authenticate, credentials };
 }
 
@@ -187,12 +187,7 @@ const plugins: Readonly<Record<string, string>> = {
 function requireToken(provider: Entry, name: string, nowMs: number): void {
   const config = provider.entry("config");
   if (config?.text("cmd-path") !== undefined) return;
-  const seconds = config?.raw("expires-on");
-  const endsMs = config?.raw("expiry")
-    ? Date.parse(String(config.raw("expiry")))
-    : seconds
-      ? Number(seconds) * 1000
-      : Infinity;
+  const endsMs = expiryMs(config?.raw("expiry"), config?.raw("expires-on"));
   if (config?.text("access-token") !== undefined && endsMs > nowMs) return;
   throw provider.wrong(
     "name",
@@ -250,9 +245,7 @@ async function loginOf(
       ...(username === undefined || token !== undefined || tokenFile !== undefined
         ? {}
         : { username, password: password ?? "" }),
-      ...(provider && !isWritten && !isOidc
-        ? { authProvider: { name: providerName, config: providerConfig(provider) } }
-        : {}),
+      ...(provider && !isWritten && !isOidc ? { authProvider: authProviderOf(provider) } : {}),
     },
     tokenFile,
     spareToken: tokenFile === undefined ? undefined : token,
@@ -261,19 +254,9 @@ async function loginOf(
   };
 }
 
-/**
- * The library hands `"<cmd-path>" <cmd-args>` to a shell in the working folder. With `--env-from` that is the pull
- * request's checkout, so the command first changes to the copy of the branch.
- */
-function providerConfig(provider: Entry): object {
-  const config: Record<string, unknown> = { ...(provider.raw("config") as object | undefined) };
-  const copy = branchCopyAround(provider.folder);
-  if (copy === undefined || !config["cmd-path"]) return config;
-  return {
-    ...config,
-    "cmd-path": "cd",
-    "cmd-args": `${quoted(copy)} || exit; "${config["cmd-path"] as string}" ${(config["cmd-args"] ?? "") as string}`,
-  };
+/** With `--env-from`, the working folder is a pull request's checkout, so the command runs in the copy of the branch. */
+function authProviderOf(provider: Entry): AuthProvider {
+  return { config: { ...(provider.raw("config") as object | undefined) }, cwd: branchCopyAround(provider.folder) };
 }
 
 function impersonationOf(entry: Entry): Readonly<Record<string, string>> {

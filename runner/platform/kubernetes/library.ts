@@ -3,7 +3,7 @@
  * only ever imported on demand, and by a run before its probes start.
  */
 import type { RequestOptions } from "node:https";
-import { Exec, KubeConfig, PortForward, type Cluster, type User } from "@kubernetes/client-node";
+import { Exec, KubeConfig, PortForward, type Cluster } from "@kubernetes/client-node";
 
 export const execClient = (cluster: Cluster, request: RequestOptions) => new Exec(configFor(cluster, request));
 export const forwardClient = (cluster: Cluster, request: RequestOptions) =>
@@ -18,15 +18,4 @@ function configFor(cluster: Cluster, request: RequestOptions): KubeConfig {
   });
   config.loadFromClusterAndUser(cluster, { name: "firedrill" });
   return config;
-}
-
-/** Returns a function that gets the token of a `gcp` or `azure` auth provider, and refreshes it once it has expired. */
-export function authProviderToken(cluster: Cluster, user: User): () => Promise<string | undefined> {
-  const config = new KubeConfig();
-  config.loadFromClusterAndUser(cluster, user);
-  return async () => {
-    const headers: Record<string, string> = {};
-    await config.applyToHTTPSOptions({ headers });
-    return headers["Authorization"]?.replace(/^Bearer /, "");
-  };
 }

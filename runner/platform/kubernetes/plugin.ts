@@ -162,7 +162,7 @@ export async function loginProgram(
   { readonly shown: readonly string[]; readonly is: unknown; readonly unhashed: readonly string[] } | undefined
 > {
   const { user } = await partsOf(kubeconfig, context);
-  // Raw, as the library takes them: it passes both to a shell.
+  // Raw, because both are passed to a shell as they are.
   const { "cmd-path": path, "cmd-args": args } = {
     ...(user?.entry("auth-provider")?.raw("config") as Record<string, unknown> | undefined),
   };

@@ -212,6 +212,18 @@ describe("a kubeconfig", () => {
     assert.deepEqual(await tokensShown(await write({ "auth-provider": { name: "gcp", config } })), ["refreshed-token"]);
   });
 
+  it("replaces a legacy provider's expired token, from where gcloud prints it", async () => {
+    const config = {
+      "access-token": "expired-token",
+      expiry: "2020-01-01T00:00:00Z",
+      "cmd-path": "echo",
+      "cmd-args": `'{ "credential": { "access_token": "new-token", "token_expiry": "2999-01-01T00:00:00Z" } }'`,
+      "token-key": "{.credential.access_token}",
+      "expiry-key": "{.credential.token_expiry}",
+    };
+    assert.deepEqual(await tokensShown(await write({ "auth-provider": { name: "gcp", config } })), ["new-token"]);
+  });
+
   it("names the replacement plugin when a legacy provider's token has expired", async () => {
     const cases: [name: string, config: object | undefined, plugin: RegExp][] = [
       ["gcp", { "access-token": "token-of-gcp", expiry: "2020-01-01T00:00:00Z" }, /gke-gcloud-auth-plugin/],
