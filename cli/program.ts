@@ -69,7 +69,7 @@ async function pageOrSearch(words: string): Promise<string> {
   const page = manualPage(words);
   if (page !== undefined) return page;
   const { searchManual, searchResultsText } = await import("./terminal/manual-search.ts");
-  const results = searchManual(words);
+  const results = searchManual(words, { toleratesTypos: nearestTopic(words) === undefined });
   if (results.length === 0) throw unknownTopic(words);
   return searchResultsText(results, process.stdout.isTTY ? process.stdout.columns : undefined);
 }
@@ -191,8 +191,12 @@ function nearestOrLonger(word: string, known: readonly string[]): string | undef
   return nearest(word, known) ?? known.find((name) => word.length > 2 && name.startsWith(word));
 }
 
+function nearestTopic(word: string): string | undefined {
+  return nearestOrLonger(word, [...commands.map(({ name }) => name), ...manualTopics()]);
+}
+
 function unknownTopic(word: string): UsageError {
-  const near = nearestOrLonger(word, [...commands.map(({ name }) => name), ...manualTopics()]);
+  const near = nearestTopic(word);
   const hint =
     near === undefined
       ? "see firedrill help --all, or firedrill help manual"

@@ -16,6 +16,11 @@ export interface SearchResult extends Omit<Section, "text"> {
   readonly excerpt: string;
 }
 
+export interface SearchOptions {
+  /** Whether to look for similar words if nothing matches. The default is true. */
+  readonly toleratesTypos?: boolean;
+}
+
 /** A shorter word is the beginning of too many others. */
 const minPrefixLength = 4;
 
@@ -46,7 +51,10 @@ function fieldsOf({ title, heading, text }: Section) {
 }
 
 /** Returns a function that finds the pages which fit some words best, each with its best section. */
-export function indexSections(sections: readonly Section[]): (words: string, maxResults: number) => SearchResult[] {
+export function indexSections(
+  sections: readonly Section[],
+  { toleratesTypos = true }: SearchOptions = {},
+): (words: string, maxResults: number) => SearchResult[] {
   const index = new MiniSearch<ReturnType<typeof fieldsOf> & { id: number }>({
     fields: ["title", "heading", "defined", "text", "code"],
     tokenize: (text) => text.split(/[^\p{L}\p{N}]+/u),
@@ -61,7 +69,7 @@ export function indexSections(sections: readonly Section[]): (words: string, max
   index.addAll(sections.map((section, id) => ({ ...fieldsOf(section), id })));
   return (words, maxResults) => {
     const exact = index.search(words);
-    const found = exact.length > 0 ? exact : index.search(words, { fuzzy: maxTypoShare });
+    const found = exact.length > 0 || !toleratesTypos ? exact : index.search(words, { fuzzy: maxTypoShare });
     const byPage = Map.groupBy(found, ({ id }) => sections[id as number]!.topic);
     return [...byPage.values()].slice(0, maxResults).map(([best]) => {
       const { text, ...section } = sections[best!.id as number]!;

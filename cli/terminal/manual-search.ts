@@ -1,7 +1,7 @@
 // Searches the installed manual, for `firedrill help <words>`.
 import { readFileSync } from "node:fs";
 import { sentenceLines } from "../../reports/terminal/columns.ts";
-import { indexSections, sectionsOf, type SearchResult, type Section } from "./manual-index.ts";
+import { indexSections, sectionsOf, type SearchOptions, type SearchResult, type Section } from "./manual-index.ts";
 import { manualPages } from "./manual.ts";
 
 const maxResults = 5;
@@ -10,8 +10,8 @@ export function manualSections(): Section[] {
   return manualPages().flatMap(({ topic, path }) => sectionsOf(topic, readFileSync(path, "utf8")));
 }
 
-export function searchManual(words: string): SearchResult[] {
-  return indexSections(manualSections())(words, maxResults);
+export function searchManual(words: string, options?: SearchOptions): SearchResult[] {
+  return indexSections(manualSections(), options)(words, maxResults);
 }
 
 /** Each result with the command that prints its page. */
