@@ -72,11 +72,10 @@ for (const [name, ...rest] of asked) {
   process.stdout.write(`\n== ${[name, ...rest].join(" ")}\n`);
   const file = scratchFile(name, "");
   const startMs = performance.now();
-  const { status } = spawnSync(
-    process.execPath,
-    ["--disable-warning=ExperimentalWarning", join(import.meta.dirname, `${name}.ts`), ...rest],
-    { stdio: "inherit", env: { ...process.env, [tableVariable]: file } },
-  );
+  const { status } = spawnSync(process.execPath, [join(import.meta.dirname, `${name}.ts`), ...rest], {
+    stdio: "inherit",
+    env: { ...process.env, [tableVariable]: file },
+  });
   process.stdout.write(`${name} took ${((performance.now() - startMs) / 1e3).toFixed(0)} s\n`);
   const own = readFigures(file);
   figures.push(...own.map((figure) => ({ ...figure, what: `${name}: ${figure.what}` })));

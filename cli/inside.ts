@@ -87,7 +87,7 @@ export function stepInside(environment: Environment, file: string): void {
   const nsenter = findProgram("nsenter");
   if (nsenter === undefined) throw new ExpectedError("nsenter is not installed; on Debian: apt-get install util-linux");
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  if (!process.execve) throw new ExpectedError(`Node ${process.version} can't enter namespaces; use 22.19 or newer`);
+  if (!process.execve) throw new ExpectedError(`Node can't enter namespaces on ${process.platform}`);
   // Inside, this user has another uid, and the folder of its locks would have another name.
   const ownPlace = ownFolder("runtime", process.env);
   const { args, variables: ofLab } = entering(enter.pid, again, { seesProcesses: false });

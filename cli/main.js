@@ -4,9 +4,8 @@
 import module from "node:module";
 
 const args = process.argv.slice(2);
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-if (major < 22 || (major === 22 && minor < 19)) {
-  const remedy = "use 22.19 or newer; in a checkout: npm run -s firedrill -- …";
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  const remedy = "use 26 or newer; in a checkout: npm run -s firedrill -- …";
   process.stderr.write(`firedrill needs a newer Node than ${process.versions.node}; ${remedy}\n`);
   process.exitCode = 2;
 } else if (["--version", "-V"].includes(args.filter((word) => word !== "--json").join(" "))) {

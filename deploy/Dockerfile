@@ -1,4 +1,4 @@
-# Pin both images to their digests: --build-arg NODE_IMAGE=docker.io/library/node:24.21.0-bookworm-slim@sha256:… --build-arg BASE_IMAGE=gcr.io/distroless/nodejs24-debian12:nonroot@sha256:…
+# Pin both images to their digests: --build-arg NODE_IMAGE=docker.io/library/node:26.15.1-trixie-slim@sha256:… --build-arg BASE_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot@sha256:…
 #
 # The image of firedrill: what npm packs, with git for `--env-from`, `--baseline main` and `--changed`, ssh-keygen for signatures, and nothing
 # more: no shell, no package manager. It runs as an ordinary user, and works on a read-only file system.
@@ -9,8 +9,8 @@
 #
 # Keep runs and a schedule's state on a volume: --out, --state. The image's contents are listed in
 # /app/dist/sbom.cdx.json.
-ARG NODE_IMAGE=docker.io/library/node:24.21.0-bookworm-slim
-ARG BASE_IMAGE=gcr.io/distroless/nodejs24-debian12:nonroot
+ARG NODE_IMAGE=docker.io/library/node:26.15.1-trixie-slim
+ARG BASE_IMAGE=gcr.io/distroless/nodejs26-debian13:nonroot
 
 FROM ${NODE_IMAGE} AS build
 # tini passes signals on and reaps: Node does neither as process 1.

@@ -16,14 +16,20 @@ const pickWords = ["all", "minority", "majority", "one-per-zone"] as const;
 type PickWord = (typeof pickWords)[number];
 export type Pick = number | `${number}%` | PickWord;
 
+const sharePattern = /^(?:100|[1-9]\d?(?:\.\d{1,3})?|0\.\d{0,2}[1-9])%$/;
+
 export const share = z
   .string()
-  // Aborts, as otherwise the error for a string that isn't a percentage would only mention the pattern.
-  .regex(/^(?:100|[1-9]\d?(?:\.\d{1,3})?|0\.\d{0,2}[1-9])%$/, { error: "give a percentage such as 50%", abort: true })
-  .meta({ id: "share", description: "A percentage, more than zero: 50%" }) as unknown as z.ZodType<
-  `${number}%`,
-  `${number}%`
->;
+  // With `regex`, a union would take every string for a percentage, and its error would not name its other forms.
+  .check(({ value, issues }) => {
+    if (!sharePattern.test(value))
+      issues.push({ code: "custom", input: value, message: "give a percentage such as 50%" });
+  })
+  .meta({
+    id: "share",
+    pattern: sharePattern.source,
+    description: "A percentage, more than zero: 50%",
+  }) as unknown as z.ZodType<`${number}%`, `${number}%`>;
 
 const pick = z.union([z.int().min(1), share, z.enum(pickWords)], {
   error: "give a number, a percentage such as 50%, or one of all, minority, majority, one-per-zone",

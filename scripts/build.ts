@@ -16,6 +16,7 @@ import { declarations } from "./build/declarations.ts";
 import { licences, packagesIn, softwareBill } from "./build/sbom.ts";
 import { bundleObserver } from "./build/observer.ts";
 import { packages } from "./build/packages.ts";
+import { reachableOutputs } from "./build/reachable.ts";
 import { writeSchemas } from "./build/schemas.ts";
 import { withoutUnusedImports } from "./build/unused-imports.ts";
 
@@ -57,7 +58,7 @@ const making = {
   outbase: root,
   format: "esm",
   platform: "node",
-  target: "node22",
+  target: "node26",
   write: false,
   logLevel: "warning",
 } satisfies BuildOptions;
@@ -74,11 +75,14 @@ const joining = {
 } satisfies BuildOptions;
 
 const all = (patterns: readonly string[]): string[] => globSync(patterns, { cwd: root });
+const entryPoints = all([...byPath, ...apart]);
 const [together, pages, observer] = await Promise.all([
-  build({ ...joining, plugins: [onlyWhatIsUsed, packages(root)], entryPoints: all([...byPath, ...apart]) }),
+  build({ ...joining, plugins: [onlyWhatIsUsed, packages(root)], entryPoints }),
   build({ ...making, entryPoints: all(forPages) }),
   bundleObserver(root),
 ]);
+
+const metafile = reachableOutputs(together.metafile, entryPoints);
 
 rmSync(dist, { recursive: true, force: true });
 const write = (place: string, text: string): void => {
@@ -87,9 +91,10 @@ const write = (place: string, text: string): void => {
 };
 for (const { path, text } of together.outputFiles) {
   const output = relative(root, path);
-  const code = withoutUnusedImports(text, output, together.metafile);
+  if (!(output in metafile.outputs)) continue;
+  const code = withoutUnusedImports(text, output, metafile);
   // Nearly every command loads these two. V8 keeps their source, at twice the size if a comment isn't ASCII.
-  const inputs = Object.keys(together.metafile.outputs[output]!.inputs);
+  const inputs = Object.keys(metafile.outputs[output]!.inputs);
   const isCompact = inputs.length > 0 && inputs.every((input) => /^node_modules\/(zod|yaml)\//.test(input));
   // Minifying drops the comments that say where the code is from.
   const banner = [...new Set(inputs.map((input) => `// ${dirname(input)}/`))].join("\n");
@@ -140,14 +145,14 @@ try {
   rmSync(types, { recursive: true });
 }
 
-const nameless = Object.values(together.metafile.outputs).find(
+const nameless = Object.values(metafile.outputs).find(
   ({ entryPoint = "", exports }) => entryPoint.startsWith("node_modules/") && exports.join() === "default",
 );
 if (nameless)
   throw new Error(
     `${nameless.entryPoint} is CommonJS, so "await import()" would get no named exports: add it where scripts/build/packages.ts does that`,
   );
-const parts = packagesIn([together.metafile, observer.metafile]);
+const parts = packagesIn([metafile, observer.metafile]);
 write("LICENSES", licences(root, parts));
 write("sbom.cdx.json", softwareBill(root, parts));
 await writeSchemas(dirname(dist));

@@ -158,6 +158,7 @@ const KEPT: { packages: RegExp; place: string; why: string }[] = [
 /** The subpaths in use that their packages publish under `exports`. Any other file may move with the next release. */
 const ENTRY_POINTS = [
   "@opentelemetry/otlp-exporter-base/node-http",
+  "@platformatic/kafka/apis",
   "@smithy/core/checksum",
   "@smithy/core/config",
   "firedrill/plugin",

@@ -56,10 +56,10 @@ if ! node_is_new_enough; then
     echo "setup: $(sed 's/; in a checkout.*//' "$log"), or install micromamba, with which this script fetches one for this checkout alone" >&2
     exit 1
   fi
-  echo 'setup: fetching Node 24 from conda-forge for this checkout' >&2
-  attempt 'fetching Node 24' micromamba create --yes --prefix node_modules/.node --override-channels --channel conda-forge nodejs=24
+  echo 'setup: fetching Node 26 from conda-forge for this checkout' >&2
+  attempt 'fetching Node 26' micromamba create --yes --prefix node_modules/.node --override-channels --channel conda-forge nodejs=26
   ln -sf ../.node/bin/node node_modules/.bin/node
-  attempt 'Node 24 of conda-forge' node_is_new_enough
+  attempt 'Node 26 of conda-forge' node_is_new_enough
 fi
 if [ "$purpose" = node ] || [ "$purpose" = dev ]; then exit 0; fi
 
@@ -202,7 +202,7 @@ if wants ci || wants release; then from_conda_forge act act act "GitHub's workfl
 if wants ci; then from_npm gitlab-ci-local 4.75.1; fi
 if wants release; then
   from_npm verdaccio 6.10.4
-  from_conda_forge 'Node 24' nodejs node 'the image' '=24'
+  from_conda_forge 'Node 26' nodejs node 'the image' '=26'
 fi
 
 if wants site; then
@@ -216,13 +216,13 @@ if wants toxiproxy; then
       exit 1
     fi
     echo 'setup: compiling Toxiproxy with Go for the tests (a minute)' >&2
-    attempt 'compiling Toxiproxy' env CGO_ENABLED=0 GOBIN="$PWD/test/programs/toxiproxy" go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.11.0
+    attempt 'compiling Toxiproxy' env CGO_ENABLED=0 GOBIN="$PWD/test/programs/toxiproxy" go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.13.0
   fi
 fi
 
 if wants newer; then sh scripts/newer-programs.sh; fi
 if wants kubernetes; then
-  PATH="$PWD/node_modules/.bin:$PATH" node --disable-warning=ExperimentalWarning scripts/kubernetes-programs.ts
+  PATH="$PWD/node_modules/.bin:$PATH" node scripts/kubernetes-programs.ts
 fi
 # An S3-compatible server whose conditional writes are atomic.
 if wants seaweedfs; then from_conda_forge SeaweedFS seaweedfs weed stores '>=4.18'; fi
@@ -258,7 +258,7 @@ fi
 
 npm_command='npm test'
 if [ "$purpose" = start ]; then npm_command='npm start'; fi
-container="mkdir -p node_modules && docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:24-bookworm"
+container="mkdir -p node_modules && docker run --rm -it --privileged -v \"\$PWD\":/firedrill -v /firedrill/node_modules -w /firedrill node:26-bookworm"
 cat >&2 <<EOF
 setup: missing:$missing. Debian, Ubuntu: sudo apt-get install -y --no-install-recommends$debian
 setup: Fedora: sudo dnf install -y$fedora. macOS: the lab needs a Linux container: $container $npm_command

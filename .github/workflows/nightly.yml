@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci
       - id: list
         run: |
@@ -39,7 +39,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm test -- unit && npm run typecheck && npm run lint
 
   linux:
@@ -81,7 +81,7 @@ jobs:
             --volume "$PWD:/checkout:ro" --volume /opt/tools:/opt/tools:ro --volume "$RUNNER_TEMP/failed:/failed" \
             --volume /var/cache --volume /tmp --workdir /firedrill \
             --env CI --env COMMAND --env FIREDRILL_LINKERD --env FIREDRILL_LINKERD_IMAGES --env FIREDRILL_TEST_FAILED=/failed \
-            node:24-bookworm sh -ec 'cp -r /checkout/. .; apt-get update -q; PATH=$PATH:/opt/tools/bin; eval "$COMMAND"'
+            node:26-bookworm sh -ec 'cp -r /checkout/. .; apt-get update -q; PATH=$PATH:/opt/tools/bin; eval "$COMMAND"'
       - if: failure() || cancelled()
         run: sudo chmod -R a+rX "$RUNNER_TEMP/failed"
       - name: Keep the journals of failed tests

@@ -1,4 +1,4 @@
-# Pin <commit> below to the commit of firedrill that you have reviewed, and the image to its digest, with FIREDRILL_IMAGE: node:24.21.0-bookworm@sha256:…
+# Pin <commit> below to the commit of firedrill that you have reviewed, and the image to its digest, with FIREDRILL_IMAGE: node:26.15.1-bookworm@sha256:…
 #
 # A GitLab template: runs a suite of drills before a change; its test report is shown in the merge request.
 #
@@ -18,7 +18,7 @@
   resource_group: firedrill
   variables:
     # It needs Node, sh and git.
-    FIREDRILL_IMAGE: docker.io/library/node:24.21.0-bookworm
+    FIREDRILL_IMAGE: docker.io/library/node:26.15.1-bookworm
     GIT_DEPTH: '0'
     FIREDRILL: firedrill
     FIREDRILL_SUITE: gate.yaml
@@ -93,7 +93,7 @@
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" && $FIREDRILL_SWEEP == "true" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   variables:
-    FIREDRILL_IMAGE: docker.io/library/node:24.21.0-bookworm
+    FIREDRILL_IMAGE: docker.io/library/node:26.15.1-bookworm
     FIREDRILL: firedrill
     FIREDRILL_ENV: environments/default.yaml
   script:

@@ -10,7 +10,7 @@ spec:
     spec:
       containers:
         - name: checkout
-          image: node:24-slim
+          image: node:26-slim
           command: [node, --eval]
           args:
             - |

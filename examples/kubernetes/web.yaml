@@ -11,7 +11,7 @@ spec:
     spec:
       containers:
         - name: web
-          image: node:24-slim
+          image: node:26-slim
           command: [node, --eval]
           args:
             - |

@@ -232,7 +232,7 @@ function startWorld(
       "unshare",
       // prettier-ignore
       ['--user', ...(hasUsers ? [] : ['--map-root-user']), '--net', '--mount', '--uts', '--ipc', '--pid', '--fork', '--kill-child', '--mount-proc', '--',
-        ...(hasUsers ? onceMapped : []), process.execPath, '--disable-warning=ExperimentalWarning', program, JSON.stringify(config)],
+        ...(hasUsers ? onceMapped : []), process.execPath, program, JSON.stringify(config)],
       {
         stdio: ["pipe", log, log],
         // A session of its own: Ctrl-C in the terminal is for the lab's creator, not for the lab.

@@ -79,7 +79,8 @@ export async function startLoadBalancer({
     drop(target);
   }
 
-  async function look(): Promise<void> {
+  /** Starts a check of each registered target, unless one is under way. */
+  function startChecks(): void {
     const registered = targets();
     for (const [address, target] of known) {
       if (registered.includes(address)) continue;
@@ -88,12 +89,13 @@ export async function startLoadBalancer({
     }
     for (const address of registered)
       if (!known.has(address)) known.set(address, { healthy: false, failures: 0, connections: new Set() });
-    await Promise.all(
-      [...known].map(
-        ([address, target]) =>
-          (target.checking ??= check(address, target).finally(() => (target.checking = undefined))),
-      ),
-    );
+    for (const [address, target] of known)
+      target.checking ??= check(address, target).finally(() => (target.checking = undefined));
+  }
+
+  async function look(): Promise<void> {
+    startChecks();
+    await Promise.all([...known.values()].flatMap(({ checking }) => checking ?? []));
   }
 
   async function forward(client: Socket): Promise<void> {
@@ -123,7 +125,7 @@ export async function startLoadBalancer({
   });
   listener.listen(port, host);
   await once(listener, "listening");
-  const checking = setInterval(() => void look(), checkEveryMs);
+  const checking = setInterval(startChecks, checkEveryMs);
   await look();
   return {
     healthy: () => [...known].flatMap(([address, target]) => (target.healthy ? [address] : [])),

@@ -46,13 +46,7 @@ export const programOf = ({ entrypoint }: Image): readonly string[] => entrypoin
 const nodeProgram = (name: string, program: string): Image => ({
   name,
   // A small heap: two dozen of these run on one computer.
-  entrypoint: [
-    ...underInit.entrypoint,
-    paths.node,
-    "--disable-warning=ExperimentalWarning",
-    "--max-semi-space-size=1",
-    labProgram(program),
-  ],
+  entrypoint: [...underInit.entrypoint, paths.node, "--max-semi-space-size=1", labProgram(program)],
   command: [],
   env: { NODE_NO_WARNINGS: "1", NODE_COMPILE_CACHE: paths.cache },
   files: underInit.files,

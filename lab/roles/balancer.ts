@@ -1,11 +1,6 @@
 import { labProgram, paths } from "../mounts.ts";
 
-const program = [
-  paths.node,
-  "--disable-warning=ExperimentalWarning",
-  "--max-semi-space-size=1",
-  labProgram("aws/load-balancing/node/main"),
-];
+const program = [paths.node, "--max-semi-space-size=1", labProgram("aws/load-balancing/node/main")];
 
 export const balancerSocket = `${paths.tools}/balancers`;
 

@@ -4,7 +4,7 @@ import { labProgram, paths } from "../mounts.ts";
 import { saysEnd, startsNow, waitsToStart } from "./service.ts";
 
 /** Small heaps: a dozen of these run on one computer. */
-const flags = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=1"];
+const flags = ["--max-semi-space-size=1"];
 
 const masterProgram = "control-plane";
 const workerProgram = "node";

@@ -50,17 +50,17 @@ export function followEtcdLies(lab: Lab): { settled(): Promise<void> } {
     if (layer) await remove(layer);
     layer = wanted !== "" && machine ? await putInFront(machine, wanted) : undefined;
   };
-  const settle = (): Promise<void> => {
+  const rearrange = (): void => {
     working = working.then(arrange).catch((error: unknown) => log(`etcd's lies: ${messageOf(error)}`));
-    return working;
   };
   const keepLooking = async (): Promise<void> => {
     for (;;) {
       await wait(lookEveryMs);
-      if (layer || lies.some((lie) => sabotage.isOn(lie))) await settle();
+      if (layer || lies.some((lie) => sabotage.isOn(lie))) rearrange();
+      await working;
     }
   };
-  sabotage.onChange(() => void settle());
+  sabotage.onChange(rearrange);
   keepLooking().catch((error: unknown) => log(`etcd's lies: ${String(error)}`));
   return { settled: () => working };
 }
@@ -74,7 +74,6 @@ async function putInFront(machine: Machine, wanted: string): Promise<Layer> {
       "--net",
       "--",
       paths.node,
-      "--disable-warning=ExperimentalWarning",
       labProgram("lies/etcd-layer-main"),
       String(layerPort),
       ...wanted.split(" "),

@@ -72,19 +72,17 @@ function partsWithin(message: string, limit: number): { text: string; commands: 
 }
 
 function inert(text: string): string {
-  return (
-    text
-      .replaceAll("&", "&amp;")
-      .replaceAll("<", "&lt;")
-      .replaceAll(">", "&gt;")
-      .replaceAll(/[\\`*_{}[\]()#!~$]/g, (character) => `\\${character}`)
-      // Last, as the # of an entity must not be escaped. In code an @ mentions nobody; an entity keeps an address from
-      // becoming a link.
-      .replaceAll("|", "&#124;")
-      .replaceAll("@", "<code>@</code>")
-      .replaceAll("://", "&#58;//")
-      .replaceAll(/(?<=www)\./gi, "&#46;")
-  );
+  return text
+    .replaceAll("&", "&amp;")
+    .replaceAll("<", "&lt;")
+    .replaceAll(">", "&gt;")
+    .replaceAll(/[\\`*_{}[\]()#!~$]/g, (character) => `\\${character}`)
+    // Last, as the # of an entity must not be escaped. In code an @ mentions nobody; an entity keeps an address from
+    // becoming a link.
+    .replaceAll("|", "&#124;")
+    .replaceAll("@", "<code>@</code>")
+    .replaceAll("://", "&#58;//")
+    .replaceAll(/(?<=www)\./gi, "&#46;");
 }
 
 /** Uses HTML, since a pipe or a backquote between backquotes would end the cell or the code. */

@@ -56,8 +56,9 @@ export async function examine(
   about: InstancesFor | Unplanned = () => [],
 ): Promise<Diagnosis> {
   const { aws, kubernetes } = world.environment;
+  const cluster = kubernetes && (await world.kubernetes());
   const parts = await Promise.all([
-    kubernetes ? examineKubernetes(rights, await world.kubernetes()) : undefined,
+    cluster ? examineKubernetes(rights, cluster) : undefined,
     aws && rights.iam.length > 0 ? examineAws(rights, world, about) : undefined,
   ]);
   const found = parts.filter((part) => part !== undefined);

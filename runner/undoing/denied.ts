@@ -68,10 +68,8 @@ export function denialOfMachine(
  */
 export async function deniedOnAws(world: World): Promise<(record: UndoRecord) => string | undefined> {
   const { environment } = world;
-  const [instances, groups] = await Promise.all([
-    (await world.ec2()).instances(),
-    (await world.autoScaling()).groups(),
-  ]);
+  const [ec2, autoScaling] = await Promise.all([world.ec2(), world.autoScaling()]);
+  const [instances, groups] = await Promise.all([ec2.instances(), autoScaling.groups()]);
   return (record) => {
     const found: string[] = [];
     eachValue(record, (value, path) => {

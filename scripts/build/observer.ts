@@ -46,6 +46,7 @@ export const bundleObserver = (root: string) =>
     entryPoints: ["runner/execution/observers/main.ts"],
     format: "cjs",
     platform: "node",
+    // Observers run on the platform's own machines and images, whose Node may be older than firedrill's.
     target: "node22",
     bundle: true,
     minify: true,

@@ -32,6 +32,13 @@ export const packages = (root: string): Plugin => ({
       resolve("@platformatic/wasm-utils/bundled", { kind, resolveDir }),
     );
 
+    // Its index also exports clients and schema registries, which we don't use. It doesn't say that they can be left out.
+    onResolve({ filter: /^\.\.?\/.+\.js$/ }, ({ path, resolveDir }) =>
+      resolveDir.includes("/node_modules/@platformatic/kafka/")
+        ? { path: join(resolveDir, path), sideEffects: false }
+        : null,
+    );
+
     // In a bundle, `await import()` of CommonJS would come without named exports.
     onResolve({ filter: /^yaml$/ }, ({ path, kind }) =>
       kind === "dynamic-import" ? { path, namespace: "named-exports" } : null,

@@ -25,14 +25,7 @@ describe("a lab with the specimen", function () {
   });
 
   const ask = async (requests: readonly Asked[]): Promise<Said[]> =>
-    JSON.parse(
-      await cluster.inside(
-        process.execPath,
-        "--disable-warning=ExperimentalWarning",
-        program,
-        JSON.stringify(requests),
-      ),
-    ) as Said[];
+    JSON.parse(await cluster.inside(process.execPath, program, JSON.stringify(requests))) as Said[];
   const throughAll = (url: string, through: readonly string[] = proxies): Promise<Said[]> =>
     ask(through.map((proxy) => ({ proxy, url })));
   const statuses = async (url: string, through?: readonly string[]): Promise<string> =>

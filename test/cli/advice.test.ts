@@ -7,7 +7,11 @@ import { sentenceLines, tableLines } from "../../reports/terminal/columns.ts";
 import { advice, advisedCommands, adviseOn, adviseWith } from "../../runner/core/advice.ts";
 import { setVariable } from "../scratch.ts";
 
-function typed(command: string, options: Parameters<typeof adviseFor>[0] & object, ...args: unknown[]): void {
+function typed(
+  command: string,
+  options: Parameters<typeof adviseFor>[0] & Record<string, unknown>,
+  ...args: unknown[]
+): void {
   adviseFor(options, declarationOf(commands.find(({ name }) => name === command)!) as AnyCommand, args);
 }
 
@@ -40,7 +44,7 @@ describe("printed advice", () => {
       ["survey", { out: "kept", resume: true }, [], " --out kept"],
       ["evidence", { out: "audit", runs: "kept", env: "staging" }, [], " --out kept"],
     ] as const) {
-      typed(command, options as object, ...args);
+      typed(command, options, ...args);
       assert.equal(advice("recover", "run-1"), `firedrill recover run-1${out}`, command);
     }
   });

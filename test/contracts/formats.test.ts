@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadFormats, plainStyle, type Format } from "../../reports/format.ts";
 import { anyRun, hostileTexts, runFullOf } from "../reports/any-run.ts";
 import { heldRun, sampleRuns } from "../reports/sample-runs.ts";
@@ -45,8 +45,8 @@ function honours(format: Format): void {
     for (const run of Object.values(sampleRuns)) assert.match(format.render(run), /[^\n]\n$/);
   });
 
-  it("copes with every run that the types allow", () => {
-    fc.assert(
+  it("copes with every run that the types allow", async () => {
+    await fc.assert(
       fc.property(anyRun, (run) => {
         const text = format.render(run, plainStyle);
         assert.match(text, /[^\n]\n$/);

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage } from "node:http";
-import { createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import { listen } from "../scratch.ts";
 
 /** A platform that refuses everything and echoes what it was sent: the worst case for a secret. */
@@ -29,7 +29,7 @@ export async function startEchoingPlatform(): Promise<EchoingPlatform> {
     response.writeHead(answer.status, { "content-type": answer.type, "x-amzn-requestid": "echo" }).end(answer.body);
   });
   const etcd = createHttp2Server();
-  etcd.on("stream", (stream, headers) => {
+  etcd.on("stream", (stream: ServerHttp2Stream, headers) => {
     const authenticates = String(headers[":path"]).endsWith("/Authenticate");
     const message = encodeURIComponent(`refused ${String(headers.authorization ?? headers.token ?? "")} ${said()}`);
     const head = { ":status": 200, "content-type": "application/grpc" };

@@ -74,7 +74,6 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
         const harness = machines.start(
           way === "local" ? "here" : "there",
           process.execPath,
-          "--disable-warning=ExperimentalWarning",
           join(import.meta.dirname, "harness-to-kill.ts"),
           way,
           String(lastsMs),

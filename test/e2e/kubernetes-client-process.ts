@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { realClock } from "../../runner/core/clock.ts";
 import { watchCluster } from "../../runner/platform/kubernetes/watches.ts";
 import { connectTo } from "./kubernetes-clients.ts";
@@ -55,5 +56,5 @@ async function howItIs(): Promise<HowItIs> {
   return { answered, watches: (await watched).doubt() === undefined, memoryBytes: process.memoryUsage().rss };
 }
 
-process.on("message", () => void howItIs().then((how) => process.send!(how)));
+process.on("message", () => void howItIs().then((how) => process.send!(how), assert.ifError));
 process.send!("watches");

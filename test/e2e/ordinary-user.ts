@@ -41,7 +41,6 @@ export function ordinaryUser(): OrdinaryUser {
     async run(...args) {
       const command = [
         join(shown.nodeHome, "bin", basename(process.execPath)),
-        "--disable-warning=ExperimentalWarning",
         join(shown.checkout, "cli/main.js"),
         ...args,
       ];

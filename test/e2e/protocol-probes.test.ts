@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttp2Server, type ServerHttp2Stream } from "node:http2";
 import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { Server, ServerCredentials, status, type handleUnaryCall } from "@grpc/grpc-js";
@@ -234,7 +234,7 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", () => {
     [{ ":status": 503 }, false],
   ] as const)
     it(`grpc ${unauthenticated ? "doubts" : "trusts"} its token after ${JSON.stringify(headers)}`, async () => {
-      const gateway = createHttp2Server().on("stream", (stream) =>
+      const gateway = createHttp2Server().on("stream", (stream: ServerHttp2Stream) =>
         stream.resume().respond(headers, { endStream: true }),
       );
       afterTest(() => gateway.close());

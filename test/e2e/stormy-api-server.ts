@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, request as httpsRequest } from "node:https";
@@ -62,7 +63,7 @@ export async function startStormyApiServer(behind: LocalApiServer): Promise<Stor
   let met = 0;
   const server = createServer(
     await behind.issue("CN=proxy", ["127.0.0.1"]),
-    (request, response) => void answer(request, response),
+    (request, response) => void answer(request, response).catch(assert.ifError),
   );
   const port = await listen(server);
   const proxy: StormyApiServer = {

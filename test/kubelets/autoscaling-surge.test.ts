@@ -101,7 +101,7 @@ describe("load on real pods with an autoscaler:", function () {
     await followPage("examples/autoscaling/README.md", {
       shell: from("laptop", "bash"),
       variables: { KUBECONFIG: await namespace.admin(), PATH: programPath },
-      replace: { "node:24-slim": images.node, shop: namespace.name },
+      replace: { "node:26-slim": images.node, shop: namespace.name },
     });
   });
 });

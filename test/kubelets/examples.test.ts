@@ -8,7 +8,7 @@ function follow(example: string, kubeconfig: string, names: Record<string, strin
   return followPage(`examples/${example}/README.md`, {
     shell: from("laptop", "bash"),
     variables: { KUBECONFIG: kubeconfig, PATH: programPath },
-    replace: { "node:24-slim": images.node, ...names },
+    replace: { "node:26-slim": images.node, ...names },
   });
 }
 

@@ -28,7 +28,7 @@ describe("aws.scope, against moto", function () {
     ] as const) {
       const found = await takeInventory(worldIn(scope), { kubernetes: false });
       const names = [...found.groups.map(({ name }) => name), ...found.instances.map(({ id }) => id)];
-      assert.deepEqual(names.sort(), expected.toSorted());
+      assert.deepEqual(names.sort(), [...expected].sort());
       assert.equal(found.volumes.length, found.instances.length);
     }
     const world = worldIn({ tags: { role: "app" } });

@@ -32,7 +32,7 @@ describe("the container image", () => {
 
   it("is built in stages, the last without compiler, shell or RUN steps", () => {
     assert.ok(stages.length >= 2);
-    assert.match(last[0]!.rest, /^gcr\.io\/distroless\/nodejs24-debian12:nonroot$/);
+    assert.match(last[0]!.rest, /^gcr\.io\/distroless\/nodejs26-debian13:nonroot$/);
     assert.deepEqual(rest("RUN"), []);
     assert.deepEqual(rest("ADD"), []);
     for (const copy of rest("COPY")) assert.match(copy, /^--from=build /);

@@ -201,7 +201,7 @@ describe("the set-up script @linux", () => {
 
   describe("where the system's Node is too old", () => {
     const fetchesNode = `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; printf '#!/bin/sh\\n' >"$2/bin/node"; chmod +x "$2/bin/node"`;
-    const tooOld = "firedrill needs a newer Node than 20.20.2; use 22.19 or newer";
+    const tooOld = "firedrill needs a newer Node than 20.20.2; use 26 or newer";
     beforeEach(() => {
       machine.hasAll(...labCommands);
       machine.has("node", `echo '${tooOld}; in a checkout: npm run -s firedrill -- …' >&2; exit 2`);
@@ -211,11 +211,11 @@ describe("the set-up script @linux", () => {
       machine.has("micromamba", fetchesNode);
       assert.deepEqual(machine.setUp(), {
         status: 0,
-        said: "setup: fetching Node 24 from conda-forge for this checkout\n",
+        said: "setup: fetching Node 26 from conda-forge for this checkout\n",
       });
       assert.match(
         machine.calls().join("\n"),
-        /^micromamba create .*--override-channels --channel conda-forge nodejs=24$/,
+        /^micromamba create .*--override-channels --channel conda-forge nodejs=26$/,
       );
       assert.ok(existsSync(join(machine.checkout, "node_modules/.bin/node")));
       assert.deepEqual(machine.setUp(), { status: 0, said: "" });
@@ -246,7 +246,7 @@ describe("the set-up script @linux", () => {
       machine.has("micromamba", 'echo "critical: no space left" >&2; exit 1');
       const { status, said } = machine.setUp();
       assert.equal(status, 1);
-      assert.match(said, /fetching Node 24 failed:\ncritical: no space left\n$/);
+      assert.match(said, /fetching Node 26 failed:\ncritical: no space left\n$/);
     });
   });
 

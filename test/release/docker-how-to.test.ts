@@ -13,7 +13,7 @@ describe("the how-to for Docker containers, under Podman", function () {
   let variables: Variables;
 
   before(() => {
-    variables = podmanWith({ node: "docker.io/library/node:24-slim" });
+    variables = podmanWith({ node: "docker.io/library/node:26-slim" });
   });
 
   const podman = (...args: string[]): string =>
@@ -30,7 +30,7 @@ describe("the how-to for Docker containers, under Podman", function () {
   });
 
   it("refuses to kill a container that has no restart policy", async () => {
-    podman("run", "--detach", "--name=idle", "node:24-slim", "sleep", "600");
+    podman("run", "--detach", "--name=idle", "node:26-slim", "sleep", "600");
     const cwd = tempFolder();
     put(cwd, "environments/default.yaml", /^name: docker\n.*?(?=^```)/ms.exec(textAt(root, page))![0]);
     const settings = ["machine=here", "container=idle", `url=http://127.0.0.1:${await freePort()}/`];

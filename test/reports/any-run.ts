@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Bar } from "../../runner/core/counts.ts";
 import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { heldRun } from "./sample-runs.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { plainStyle } from "../../reports/format.ts";
 import text from "../../reports/text.ts";
 import { tableLines, wrapped } from "../../reports/terminal/columns.ts";
@@ -24,9 +24,9 @@ describe("a table that has to fit a terminal", () => {
     );
   });
 
-  it("loses no letter, and fits the width if each column gets ten characters", () => {
+  it("loses no letter, and fits the width if each column gets ten characters", async () => {
     const cell = fc.string({ unit: fc.constantFrom("a", "b", " "), maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(cell, cell, cell), { minLength: 1, maxLength: 5 }),
         fc.integer({ min: 34, max: 120 }),

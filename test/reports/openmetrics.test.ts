@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import openmetrics from "../../reports/openmetrics.ts";
 import { anyRun, hostileTexts, runFullOf } from "./any-run.ts";
 import { abortedRun, brokenRun, heldRun, requestsRun, sampleRuns, unfinishedRun } from "./sample-runs.ts";
@@ -58,9 +58,9 @@ function valuesOf(samples: readonly Read[], name: string, wanted: Record<string,
 }
 
 describe("the OpenMetrics report", () => {
-  it("parses strictly, whatever the run", () => {
+  it("parses strictly, whatever the run", async () => {
     for (const run of Object.values(sampleRuns)) assert.ok(read(openmetrics.render(run)).length > 10);
-    fc.assert(
+    await fc.assert(
       fc.property(anyRun, (run) => void read(openmetrics.render(run))),
       { numRuns: 60 },
     );

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import json from "../../reports/json.ts";
 import { judge, savedEntries } from "../judged.ts";
 import { violations } from "../scenarios/json-schema-validator.ts";
@@ -39,8 +39,8 @@ describe("the JSON Schema of report.json", () => {
     });
   }
 
-  it("describes every report that the types allow", () => {
-    fc.assert(
+  it("describes every report that the types allow", async () => {
+    await fc.assert(
       fc.property(anyRun, (run) => assert.deepEqual(violations(strictly, JSON.parse(json.render(run))), [])),
       { numRuns: 60 },
     );

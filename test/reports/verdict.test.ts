@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
 import type { JudgedProbe } from "../../runner/judging/index.ts";
@@ -104,8 +104,8 @@ describe("verdicts", () => {
     ]);
   });
 
-  it("never round a bound the wrong way", () => {
-    fc.assert(
+  it("never round a bound the wrong way", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 80_000_000 }), (ms) => {
         assert.ok(parseDuration(roughTime(ms, "up"))! >= ms && parseDuration(roughTime(ms, "down"))! <= ms);
       }),

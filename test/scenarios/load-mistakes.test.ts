@@ -100,7 +100,7 @@ describe("a drill whose values are wrong", () => {
       change("id: extra", "repeat: { for: 5m, every: 1s }, id: extra"),
       "12:26 faults[1].repeat.every is not known here; keys: for",
     ],
-    ["has a fraction", change("pick: 1", "pick: 1.5"), `12:84 faults[1].select.pick is 1.5; ${givePick}`],
+    ["has a fraction", change("pick: 1", "pick: 1.5"), "12:84 faults[1].select.pick is 1.5; give a whole number"],
     ["picks none", change("pick: 1", "pick: 0%"), `12:84 faults[1].select.pick is "0%"; ${givePick}`],
     ["picks more than all", change("pick: 1", "pick: 101%"), `12:84 faults[1].select.pick is "101%"; ${givePick}`],
     ["picks by an unknown word", change("pick: 1", "pick: some"), `12:84 faults[1].select.pick is "some"; ${givePick}`],

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadScenario, ScenarioError } from "../../scenarios/load.ts";
 import { goodDrill, vocabulary } from "./vocabulary.ts";
 
@@ -11,7 +11,7 @@ describe("any drill", () => {
   before(() => (Error.stackTraceLimit = 10));
   after(() => (Error.stackTraceLimit = stackTraceLimit));
 
-  it("made of random bytes is refused, with a position inside the file", () => {
+  it("made of random bytes is refused, with a position inside the file", async () => {
     const bytes = fc.uint8Array({ maxLength: 300 }).map((array) => Buffer.from(array).toString("utf8"));
     const yamlish = fc.string({
       maxLength: 200,
@@ -47,7 +47,7 @@ describe("any drill", () => {
         "\u2028",
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(bytes, yamlish), (text) => {
         try {
           loadScenario(text, options);
@@ -60,8 +60,8 @@ describe("any drill", () => {
     );
   });
 
-  it("is refused or loaded with any parameters", () => {
-    fc.assert(
+  it("is refused or loaded with any parameters", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.oneof(fc.constant("zone"), fc.string()), fc.string()), (set) => {
         try {
           loadScenario(goodDrill, { ...options, set });

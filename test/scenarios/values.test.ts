@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { time } from "../../runner/core/durations.ts";
 import { durationRemedy, formatDuration, longestDurationMs, parseDuration } from "../../scenarios/duration.ts";
 import { percentage } from "../../scenarios/schema.ts";
@@ -71,8 +71,8 @@ describe("a duration", () => {
     assert.deepEqual(written, ["0s", "1ms", "250ms", "1s", "1.5s", "1m", "90s", "1h", "1d", "0.5ms"]);
   });
 
-  it("reads back as it was written, to the microsecond", () => {
-    fc.assert(
+  it("reads back as it was written, to the microsecond", async () => {
+    await fc.assert(
       fc.property(fc.nat(longestDurationMs), fc.nat(999), (wholeMs, micros) => {
         const durationMs = Math.round(wholeMs * 1_000 + micros) / 1_000;
         assert.equal(parseDuration(formatDuration(durationMs)), durationMs);

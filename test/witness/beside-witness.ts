@@ -21,13 +21,7 @@ const recentMs = 3_000;
 async function startAsking(questions: readonly Question[], lab?: string): Promise<Witness<Testimony>> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-witness-"));
   const file = join(folder, "testimony.ndjson");
-  const words = [
-    process.execPath,
-    "--disable-warning=ExperimentalWarning",
-    join(import.meta.dirname, "witness.ts"),
-    file,
-    JSON.stringify(questions),
-  ];
+  const words = [process.execPath, join(import.meta.dirname, "witness.ts"), file, JSON.stringify(questions)];
   const { program, args, env } =
     lab === undefined ? { program: words[0]!, args: words.slice(1), env: process.env } : await labExec(lab, words);
   const witness = collect(spawn(program, args, { stdio: ["ignore", "pipe", "pipe"], env }));

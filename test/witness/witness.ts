@@ -5,6 +5,7 @@
 //
 // `etcd://host:port` must take a write, `tcp://host:port` a connection, and `http://…` must answer below 400, through
 // the proxy `by` if there is one. Any of several addresses may answer. `about` is only for the reader.
+import assert from "node:assert/strict";
 import { appendFileSync, writeFileSync } from "node:fs";
 import { resolve4 } from "node:dns/promises";
 import { once } from "node:events";
@@ -112,7 +113,7 @@ setInterval(() => {
   const atMs = now();
   if (atMs - tickMs > stillMs) write({ stillFromMs: tickMs, stillToMs: atMs });
   tickMs = atMs;
-  questions.forEach((question, index) => void askOnce(question, index));
+  questions.forEach((question, index) => void askOnce(question, index).catch(assert.ifError));
 }, everyMs);
 const flush = (): void => {
   appendFileSync(file, lines);

@@ -31,10 +31,8 @@ function takesConnections(host: string, signal: AbortSignal): Promise<boolean> {
 
 /** Everything that can be reached from where drills are measured. The machines behind the wall can't. */
 export async function doorsOf(world: World): Promise<Door[]> {
-  const [{ pods }, instances] = await Promise.all([
-    (await world.kubernetes()).cluster(),
-    (await world.ec2()).instances(),
-  ]);
+  const [kubernetes, ec2] = await Promise.all([world.kubernetes(), world.ec2()]);
+  const [{ pods }, instances] = await Promise.all([kubernetes.cluster(), ec2.instances()]);
   const ofPods = pods.flatMap(({ namespace: place, workload, address, ready }): Door[] => {
     const id = `${place}/${workload}`;
     if (!ready || address === undefined || !workload?.startsWith("deployment/")) return [];

@@ -104,7 +104,7 @@ ${stringify({ permissions: { contents: "read" }, concurrency: { group: `firedril
 
 function installSteps({ source }: GithubInput): object[] {
   return [
-    { uses: actions.setupNode, with: { "node-version": "24.21.0", "package-manager-cache": false } },
+    { uses: actions.setupNode, with: { "node-version": "26.15.1", "package-manager-cache": false } },
     // Outside of the checkout, whose .npmrc could name programs.
     { run: `cd "$(mktemp -d)" && npm install --global '${source}'` },
   ];

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24.21.0, package-manager-cache: false }
+        with: { node-version: 26.15.1, package-manager-cache: false }
       - run: cd "$(mktemp -d)" && npm install --global 'git+https://<repository>#<commit>'
       - name: Plan
         working-directory: infra/staging
@@ -41,7 +41,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24.21.0, package-manager-cache: false }
+        with: { node-version: 26.15.1, package-manager-cache: false }
       - run: cd "$(mktemp -d)" && npm install --global 'git+https://<repository>#<commit>'
       - name: Plan
         working-directory: infra/staging
@@ -76,7 +76,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { fetch-depth: 0 }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24.21.0, package-manager-cache: false }
+        with: { node-version: 26.15.1, package-manager-cache: false }
       - run: cd "$(mktemp -d)" && npm install --global 'git+https://<repository>#<commit>'
       - name: Plan
         working-directory: infra/production

@@ -36,7 +36,7 @@ export function startThread(
     process.chdir(sharedMemory);
     rmSync(folder, { recursive: true });
   });
-  const end = (): void => void worker.terminate();
+  const end = (): void => void worker.terminate().catch(onError);
   return {
     ended,
     end,

@@ -326,6 +326,7 @@ function targetOf({
   DestinationPrefixListId: _list,
   Origin: _origin,
   InstanceOwnerId: _owner,
+  IgwFirewall: _firewall,
   ...target
 }: Route): string {
   const [id = ""] = [target.InstanceId, ...Object.values(target)].filter((one) => one !== undefined);

@@ -8,14 +8,12 @@ const maxLineLength = 300;
 
 /** Masks a line before shortening it: half a secret is no longer recognized. */
 export function printable(line: string, mask: (text: string) => string): string {
-  return (
-    mask(stripVTControlCharacters(line))
-      // A script that logs in by itself has a token that no mask knows.
-      .replaceAll(/(authorization["']?\s*[:=]\s*["']?(?:bearer|basic|token) +)[\w.~+/=-]+/gi, "$1***")
-      .replaceAll(/\p{Cc}+/gu, " ")
-      .slice(0, maxLineLength)
-      .trimEnd()
-  );
+  return mask(stripVTControlCharacters(line))
+    // A script that logs in by itself has a token that no mask knows.
+    .replaceAll(/(authorization["']?\s*[:=]\s*["']?(?:bearer|basic|token) +)[\w.~+/=-]+/gi, "$1***")
+    .replaceAll(/\p{Cc}+/gu, " ")
+    .slice(0, maxLineLength)
+    .trimEnd();
 }
 
 /** The end of what a program prints. Nothing is decoded until it is asked for, so a flood costs little. */

@@ -133,7 +133,10 @@ function asOne(shared: Promise<Lock | undefined>, here: Lock, input: LockInput, 
   const { store, run, clock } = input;
   return {
     ended: here.ended,
-    renew: async (signal) => void (await Promise.all([(await shared)?.renew(signal), here.renew(signal)])),
+    async renew(signal) {
+      const taken = await shared;
+      await Promise.all([taken?.renew(signal), here.renew(signal)]);
+    },
     async mayBreak(untagged) {
       await (await shared)?.mayBreak(untagged);
       await here.mayBreak(untagged);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, parseAllDocuments } from "yaml";
 import { cronFields, utcCrons } from "../../../cli/schedule/emit/cron.ts";
 import { emitKubernetes, environmentInCluster, type KubernetesInput } from "../../../cli/schedule/emit/kubernetes.ts";
@@ -377,7 +377,7 @@ describe("a schedule for GitHub", () => {
     );
   });
 
-  it("starts at every slot, for any expression and time of year", () => {
+  it("starts at every slot, for any expression and time of year", async () => {
     const minute = fc.constantFrom("0", "30", "*/20", "7,37");
     const hour = fc.constantFrom("0", "2", "23", "0-5", "*/6", "*");
     const weekday = fc.constantFrom("*", "mon", "1-5", "sun");
@@ -389,7 +389,7 @@ describe("a schedule for GitHub", () => {
       "Pacific/Auckland",
     );
     const after = fc.integer({ min: 0, max: 365 * 24 });
-    fc.assert(
+    await fc.assert(
       fc.property(minute, hour, weekday, zone, after, (minutes, hours, weekdays, timeZone, afterHours) => {
         const cron = `${minutes} ${hours} * * ${weekdays}`;
         const utc = utcCrons(cron, timeZone, fromMs).flatMap(({ crons }) => crons);

@@ -15,7 +15,12 @@ describe("a consumer that acknowledges early", () => {
     const bus = { consumer: () => ({ consume: subscribe }) } as unknown as EventBus;
     let finish: () => Promise<void>;
     consume(
-      { use: (work) => void work(bus), wrong: new Set(["acks-early"]), log: () => {}, onEnd: (one) => (finish = one) },
+      {
+        use: (work) => void work(bus).catch(assert.ifError),
+        wrong: new Set(["acks-early"]),
+        log: () => {},
+        onEnd: (one) => (finish = one),
+      },
       { topic: "t", group: "g", everyMs: 20, take: async () => void leftAfterEach.push((unprocessed -= 1)) },
     );
     await eventually("several batches", () => leftAfterEach.length > 100);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { Script } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import html from "../../../reports/html.ts";
 import {
   closeUp,
@@ -27,7 +27,7 @@ import { abortedRun, heldRun, requestsRun, sampleRuns } from "../sample-runs.ts"
 const whole = { fromMs: -5_000, toMs: 20_000 };
 
 describe("the window that the charts show", () => {
-  it("stays within the run, however it is moved and zoomed", () => {
+  it("stays within the run, however it is moved and zoomed", async () => {
     const act = fc.oneof(
       fc.record({
         factor: fc.double({ min: 0.01, max: 100, noNaN: true }),
@@ -35,7 +35,7 @@ describe("the window that the charts show", () => {
       }),
       fc.record({ followMs: fc.integer({ min: whole.fromMs, max: whole.toMs }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 20 }), (acts) => {
         let window = whole;
         for (const one of acts)
@@ -84,8 +84,8 @@ describe("an instant in the report", () => {
     assert.deepEqual(instantNames(-500, null), ["t−0.500 s", ""]);
   });
 
-  it("has a link that leads back to it", () => {
-    fc.assert(
+  it("has a link that leads back to it", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -1e7, max: 1e8 }), (atMs) =>
         assert.deepEqual(linkedTime(timeLink(atMs)), { fromMs: atMs, toMs: atMs }),
       ),
@@ -120,8 +120,8 @@ describe("what the lanes say at an instant", () => {
     );
   });
 
-  it("is ordered and refers only to existing texts, for any run", () => {
-    fc.assert(
+  it("is ordered and refers only to existing texts, for any run", async () => {
+    await fc.assert(
       fc.property(anyRun, (run) => {
         const { lanes, texts } = readingsOf(run);
         for (const { spans } of lanes) {
@@ -137,8 +137,8 @@ describe("what the lanes say at an instant", () => {
 });
 
 describe("the events of a run", () => {
-  it("are in time order, each of a known kind, for any run", () => {
-    fc.assert(
+  it("are in time order, each of a known kind, for any run", async () => {
+    await fc.assert(
       fc.property(anyRun, (run) => {
         const events = eventsOf(run);
         events.forEach(({ atMs, kind }, index) =>

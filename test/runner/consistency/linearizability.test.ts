@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Kv, Row } from "../../../runner/platform/etcd/data.ts";
 import { EtcdHistory } from "../../../runner/consistency/etcd-history.ts";
 import { judgeEtcd } from "../../../runner/consistency/etcd/linearizability.ts";
@@ -85,36 +85,36 @@ function agrees(records: readonly OperationRecord[]): void {
 }
 
 describe("etcd's linearizability, by revision", () => {
-  it("agrees with brute force on small correct histories", () => {
-    fc.assert(
+  it("agrees with brute force on small correct histories", async () => {
+    await fc.assert(
       fc.property(small, (workload) => agrees(simulate(workload))),
       { numRuns: 3_000 },
     );
   });
 
-  it("agrees with brute force on small corrupted histories", () => {
-    fc.assert(
+  it("agrees with brute force on small corrupted histories", async () => {
+    await fc.assert(
       fc.property(small, fc.nat(), (workload, seed) => agrees(garbled(simulate(workload), seed))),
       { numRuns: 7_000 },
     );
   });
 
-  it("never accuses a correct store that lost many answers to transactions on leased keys", () => {
+  it("never accuses a correct store that lost many answers to transactions on leased keys", async () => {
     const tangled = small.map((workload) => ({ ...workload, operations: 30, leases: true }));
-    fc.assert(
+    await fc.assert(
       fc.property(tangled, (workload) => assert.notEqual(verdictOn(simulate(workload), someLooks(5)), "broken")),
       { numRuns: 1_000 },
     );
   });
 
-  it("never accuses a correct store, whatever answers were lost, and nearly always decides", () => {
+  it("never accuses a correct store, whatever answers were lost, and nearly always decides", async () => {
     let unknown = 0;
     const check = (workload: Workload): void => {
       const verdict = verdictOn(simulate(workload), someLooks(20));
       if (verdict === "unknown") unknown += 1;
       else assert.equal(verdict, "held");
     };
-    fc.assert(fc.property(large, check), { numRuns: 150 });
+    await fc.assert(fc.property(large, check), { numRuns: 150 });
     assert.ok(unknown <= 15, `${unknown} of 150 unknown`);
   });
 });
@@ -186,9 +186,9 @@ function lieInARead(
 
 describe("one wrong answer in a correct history", () => {
   for (const [name, lie] of Object.entries(lies)) {
-    it(`is always found: ${name}`, () => {
+    it(`is always found: ${name}`, async () => {
       let told = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(), fc.boolean(), fc.constantFrom(6, 6, 6, 200), (seed, foreign, operations) => {
           const records = simulate({
             seed,

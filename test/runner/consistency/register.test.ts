@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { findContradiction } from "../../../runner/consistency/search/contradiction.ts";
 import type { PlainOperation, Value } from "../../../runner/consistency/search/history.ts";
 import { answersOf, findFirstWrong, judgePlain, smallest, until } from "../../../runner/consistency/search/judge.ts";
@@ -67,8 +67,8 @@ describe("the search for an order", () => {
     }
   });
 
-  it("accepts a correct history with many operations and keys", () => {
-    fc.assert(
+  it("accepts a correct history with many operations and keys", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         assert.equal(
           judgePlain(

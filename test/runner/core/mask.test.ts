@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMask, masked, whyNotMaskable } from "../../../runner/core/mask.ts";
 
 const secret = "pa<ss&wo\"rd/=+ 'ö\\42";
@@ -44,11 +44,11 @@ describe("a mask", () => {
     });
   }
 
-  it("hides any secret anywhere in any text", () => {
+  it("hides any secret anywhere in any text", async () => {
     const any = fc
       .string({ unit: "grapheme", minLength: 8, maxLength: 40 })
       .filter((text) => text.trim().length >= 8 && whyNotMaskable(text) === undefined);
-    fc.assert(
+    await fc.assert(
       fc.property(any, fc.string(), fc.string(), (value, before, after) => {
         const found = value.trim();
         for (const text of [

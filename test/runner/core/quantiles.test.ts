@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { nthSmallest, quantile, quantilesInPlace } from "../../../runner/core/index.ts";
 
 describe("a quantile of unsorted latencies", () => {
-  it("is the value that sorting would put there", () => {
+  it("is the value that sorting would put there", async () => {
     const values = fc.array(fc.oneof(fc.nat(5), fc.nat(), fc.constant(Infinity)), { maxLength: 200, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.nat(200), (all, n) => {
         assert.equal(nthSmallest(Float64Array.from(all), n), Float64Array.from(all).sort()[n]);
         const shares = [0, n / 400, 0.5, 0.99, 1];

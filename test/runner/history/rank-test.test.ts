@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { holm, leastP, rankTest } from "../../../runner/history/statistics.ts";
 
 /** The p-value by brute force. */
@@ -30,10 +30,10 @@ describe("the rank-sum test", () => {
     assert.equal(rankTest([], [1]), 1);
   });
 
-  it("matches brute force, including ties and infinite values", () => {
+  it("matches brute force, including ties and infinite values", async () => {
     const value = fc.oneof(fc.integer({ min: 0, max: 5 }), fc.constant(Infinity));
     const sample = fc.array(value, { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(sample, sample, (now, before) => {
         assert.ok(Math.abs(rankTest(now, before) - byTryingAll(now, before)) < 1e-12);
       }),
@@ -41,9 +41,9 @@ describe("the rank-sum test", () => {
     );
   });
 
-  it("depends only on the order of the values", () => {
+  it("depends only on the order of the values", async () => {
     const sample = fc.array(fc.integer({ min: 1, max: 1_000 }), { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(sample, sample, (now, before) => {
         assert.equal(rankTest(now.map(Math.log), before.map(Math.log)), rankTest(now, before));
       }),

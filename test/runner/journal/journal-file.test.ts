@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMask } from "../../../runner/core/index.ts";
 import { parseJournal, readJournal } from "../../../runner/journal/index.ts";
 import { scratchFolder } from "../scratch.ts";
@@ -64,7 +64,7 @@ describe("the journal on disk", () => {
     for (let n = 0; n < 5; n += 1) journal.append("note", { text: `note ${n} – with “quotes” and\nlines` });
     await journal.close();
     const text = await readFile(join(folder, "journal.ndjson"), "utf8");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(text.length), (length) => {
         const whole = text.slice(0, length).split("\n").length - 1;
         const entries = parseJournal(text.slice(0, length), "j");

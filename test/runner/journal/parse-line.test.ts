@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { flawOf, type Entry } from "../../../runner/journal/entries.ts";
 import { parseLine } from "../../../runner/journal/parse-line.ts";
 
@@ -16,11 +16,11 @@ describe("a journal's line of observations", () => {
   };
   const assertSame = (line: string): void => assert.deepEqual(resultOf(parseLine, line), resultOf(JSON.parse, line));
 
-  it("has exactly the numbers that JSON.parse reads", () => {
+  it("has exactly the numbers that JSON.parse reads", async () => {
     const decimal = fc
       .tuple(fc.bigInt(0n, 10n ** 18n), fc.nat(17), fc.nat(14))
       .map(([digits, length, places]) => Number(`${String(digits).slice(0, length + 1)}e-${places}`));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(decimal, fc.double()), (ms) => assertSame(lineOf([...plain, [ms, ms, "g"]]))),
       { numRuns: 2_000 },
     );

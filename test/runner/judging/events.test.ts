@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Target } from "../../../runner/core/shapes.ts";
 import type { RawObservation } from "../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../runner/judging/judged-run.ts";
@@ -237,8 +237,8 @@ describe("SLOs about events", () => {
     assert.equal(judged({ 50: { cameAfterMs: [500] } }, { blind: true }).latency.verdict, "inconclusive");
   });
 
-  it("never hold when any event was lost or duplicated", () => {
-    fc.assert(
+  it("never hold when any event was lost or duplicated", async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.nat(99), { minLength: 1 }), fc.boolean(), (which, isLost) => {
         const found = judged(Object.fromEntries(which.map((n) => [n, { cameAfterMs: isLost ? [] : [5, 50] }])));
         assert.notEqual(found[isLost ? "lossless" : "duplicates"].verdict, "held");
@@ -292,13 +292,13 @@ describe("the longest outage of events", () => {
     assert.match(measured, /^18\.3\d* s /);
   });
 
-  it("covers the time without deliveries, whatever delay is allowed", () => {
+  it("covers the time without deliveries, whatever delay is allowed", async () => {
     const times = {
       atMs: fc.integer({ min: 500, max: 5_000 }),
       forMs: fc.integer({ min: 1_000, max: 25_000 }),
       overdueMs: fc.integer({ min: 500, max: 20_000 }),
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record(times), (one) => {
         const { verdict, times: [longest] = [], measured } = judged(one);
         // The last waiting event arrives slightly after the first.

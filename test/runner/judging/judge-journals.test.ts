@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse, stringify } from "yaml";
 import { reportOf } from "../../../cli/results/judged-run.ts";
 import type { Entry } from "../../../runner/journal/entries.ts";
@@ -93,10 +93,10 @@ describe("a saved journal", () => {
     it(`is judged as before: ${name} (UPDATE_GOLDEN=1 writes it anew)`, () =>
       assertAsPinned(name, judge(entriesOf(name))));
 
-    it(`is judged the same when some of its lines stand there twice: ${name}`, () => {
+    it(`is judged the same when some of its lines stand there twice: ${name}`, async () => {
       const entries = entriesOf(name);
       const once = judge(entries);
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.integer({ min: 0, max: entries.length }),
           fc.integer({ min: 1, max: entries.length }),
@@ -113,9 +113,9 @@ describe("a saved journal", () => {
       );
     });
 
-    it(`is judged wherever it was cut, and never held then: ${name}`, () => {
+    it(`is judged wherever it was cut, and never held then: ${name}`, async () => {
       const entries = entriesOf(name);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.integer({ min: 1, max: entries.length - 1 }), (length) => {
           assert.notEqual(judge(entries.slice(0, length)).verdict.value, "held");
         }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { build } from "hdr-histogram-js";
 import { ascending, quantile } from "../../../runner/core/answer.ts";
 import { Latencies, encodeLatencies, requestsOverTime } from "../../../runner/judging/traffic/latencies.ts";
@@ -7,8 +7,8 @@ import { OpenWindow } from "../../../runner/judging/traffic/window.ts";
 import type { Outcome, RequestWindow } from "../../../runner/platform/http/request.ts";
 
 describe("latencies", () => {
-  it("come back from the journal with every quantile within its error bar", () => {
-    fc.assert(
+  it("come back from the journal with every quantile within its error bar", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.array(fc.double({ min: 0, max: 60_000, noNaN: true }), { minLength: 1, maxLength: 50 }), {
           minLength: 1,
@@ -31,10 +31,10 @@ describe("latencies", () => {
     );
   });
 
-  it("have HdrHistogram's percentiles, also after they are added up and encoded again", () => {
+  it("have HdrHistogram's percentiles, also after they are added up and encoded again", async () => {
     const microseconds = fc.array(fc.nat(60_000_000), { minLength: 1, maxLength: 200, size: "max" });
     const hundred = Array.from({ length: 100 }, (_, index) => index);
-    fc.assert(
+    await fc.assert(
       fc.property(microseconds, (all) => {
         const [expected, sum, latencies] = [build({ useWebAssembly: false }), new Latencies(), new Latencies()];
         for (const us of all) expected.recordValue(us);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ObservationColumns, type ObservationRange } from "../../../runner/judging/observations.ts";
 
 describe("a stream's observations", () => {
@@ -9,8 +9,8 @@ describe("a stream's observations", () => {
     .map(([start, end, value, why]) => ({ start, end, value, why }));
   const listed = (range: ObservationRange) => Array.from({ length: range.size }, (_, index) => range.at(index));
 
-  it("read like a sorted array, in whatever order they are added and read", () => {
-    fc.assert(
+  it("read like a sorted array, in whatever order they are added and read", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(observation)), time, time, (batches, fromMs, toMs) => {
         const columns = new ObservationColumns(1);
         for (const [index, batch] of batches.entries()) {

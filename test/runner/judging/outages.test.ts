@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Observation } from "../../../runner/judging/observations.ts";
 import { findOutages } from "../../../runner/judging/outages.ts";
 import { probeSimulated, type OutageKind, type SimulatedRun, type TrueOutage } from "../simulated-service.ts";
@@ -51,11 +51,11 @@ function find(run: SimulatedRun) {
   return findOutages(probeSimulated(run), run.everyMs);
 }
 
-const holds = (property: fc.IProperty<[SimulatedRun]>) => fc.assert(property, { numRuns: 60 });
+const holds = (property: fc.Property<[SimulatedRun]>) => fc.assert(property, { numRuns: 60 });
 
 describe("outages of a service whose true outages are known", () => {
-  it("always lie within their error bars, and none is invented", () => {
-    holds(
+  it("always lie within their error bars, and none is invented", async () => {
+    await holds(
       fc.property(runs, (run) => {
         for (const found of find(run).outages) {
           const truth = run.outages.find(({ from, to }) => from < found.end!.max && to > found.start.min);
@@ -76,8 +76,8 @@ describe("outages of a service whose true outages are known", () => {
     );
   });
 
-  it("are all found when they are longer than two intervals", () => {
-    holds(
+  it("are all found when they are longer than two intervals", async () => {
+    await holds(
       fc.property(runs, (run) => {
         const { outages, silences } = find(run);
         for (const truth of run.outages) {
@@ -96,8 +96,8 @@ describe("outages of a service whose true outages are known", () => {
     );
   });
 
-  it("are measured to within an interval and a half", () => {
-    holds(
+  it("are measured to within an interval and a half", async () => {
+    await holds(
       fc.property(runs, (run) => {
         for (const found of find({ ...run, stalledSpans: [] }).outages) {
           const truth = run.outages.find(({ from, to }) => from < found.end!.max && to > found.start.min)!;
@@ -148,8 +148,8 @@ describe("an outage seen by a client with failover, with some members cut off", 
   const findWith = (run: SimulatedRun) =>
     findOutages(probeSimulated(run), run.everyMs, { mostSilent: Math.floor((run.failover!.members - 1) / 2) }).outages;
 
-  it("begins and ends within its error bars, though checks waited for silent members around it", () => {
-    fc.assert(
+  it("begins and ends within its error bars, though checks waited for silent members around it", async () => {
+    await fc.assert(
       fc.property(clientsWithFailover, (run) => {
         const [truth] = run.outages;
         for (const found of findWith(run)) {
@@ -167,8 +167,8 @@ describe("an outage seen by a client with failover, with some members cut off", 
     );
   });
 
-  it("is found if it is longer than a round of all members, and never invented", () => {
-    fc.assert(
+  it("is found if it is longer than a round of all members, and never invented", async () => {
+    await fc.assert(
       fc.property(clientsWithFailover, (sample) => {
         const run = { ...sample, stalledSpans: [] };
         const [truth] = run.outages;

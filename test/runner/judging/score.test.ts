@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { scoreInWords } from "../../../reports/words/verdicts.ts";
 import { areaScores, scoreOf, type ScoredRun } from "../../../runner/judging/score.ts";
 import type { JudgedSlo, VerdictValue } from "../../../runner/judging/judged-run.ts";
@@ -52,7 +52,7 @@ describe("the score of a run", () => {
     assert.equal(scoreOf([slo("a", "held", 0)], "inconclusive").value, null);
   });
 
-  it("never improves with another SLO", () => {
+  it("never improves with another SLO", async () => {
     const any = fc
       .record({
         verdict: fc.constantFrom("held", "broken", "inconclusive"),
@@ -64,7 +64,7 @@ describe("the score of a run", () => {
       const { value } = scoreOf(slos, slos.every(({ verdict }) => verdict === "held") ? "held" : "broken");
       return value ?? 1e-9;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(any, { minLength: 1, maxLength: 5 }), any, (slos, more) => {
         const known = rank(slos);
         const after = rank([...slos, more]);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import html from "../../../reports/html.ts";
 import json from "../../../reports/json.ts";
 import junit from "../../../reports/junit.ts";
@@ -155,7 +155,7 @@ describe("lost and doubled writes", () => {
     assert.ok(flawOf({ ...entry, tookMs: entry.tookMs.with(3, Number.NaN) }));
   });
 
-  it("names the same writes as a naive count, and never holds unless that finds nothing amiss", () => {
+  it("names the same writes as a naive count, and never holds unless that finds nothing amiss", async () => {
     const mostly = <T>(usual: T, ...others: T[]) =>
       fc.oneof({ arbitrary: fc.constant(usual), weight: 6 }, fc.constantFrom(...others));
     const write = fc.record({
@@ -164,7 +164,7 @@ describe("lost and doubled writes", () => {
       outcome: mostly<SampleWrite["outcome"]>("acknowledged", "refused", "unanswered"),
       copies: mostly<number | null>(1, 0, 0, 2, 3, null),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(write, { selector: ({ sentMs }) => sentMs, maxLength: 25, size: "max" }), (drawn) => {
         const all = drawn
           .map((one, n) => ({ ...one, id: `w${n}`, endMs: one.sentMs + one.tookMs, attempts: 1 }))
@@ -188,8 +188,8 @@ describe("lost and doubled writes", () => {
     );
   });
 
-  it("measures the time lost with an error bar that holds the true one", () => {
-    fc.assert(
+  it("measures the time lost with an error bar that holds the true one", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: -4_000, max: 5_000 }), fc.nat(12_000), fc.nat(5), (fromMs, lengthMs, commitMs) => {
         const [slo] = judged(between(fromMs - commitMs, fromMs + lengthMs - commitMs), { slos: [{ rpo: "5s" }] }).slos;
         const { min, max } = slo!.times![0]!.length;

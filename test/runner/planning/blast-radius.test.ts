@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { largestDraw } from "../../../runner/planning/blast-radius.ts";
 import { sampleTarget } from "../sample-platform.ts";
 
@@ -21,9 +21,9 @@ describe("the worst case when another tool picks the targets", () => {
     assert.deepEqual(largestDraw({ targets }), targets);
   });
 
-  it("is a possible draw, the largest, and has the most of the first targets", () => {
+  it("is a possible draw, the largest, and has the most of the first targets", async () => {
     const draw = fc.record({ by: fc.constant("x"), of: fc.subarray(ids), most: fc.integer({ min: 0, max: 5 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(draw, { maxLength: 3 }), fc.integer({ min: 1, max: 5 }), (draws, first) => {
         const worst = largestDraw({ targets, draws }).map(({ id }) => id);
         const possible = outcomes(draws);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
 import type { Inventory, Target } from "../../../runner/core/index.ts";
 import { nodeTarget, podTarget, targetOf, workloadTarget } from "../../../runner/kinds/index.ts";
@@ -188,9 +188,9 @@ const blindnesses: Readonly<Record<string, Blindness>> = {
 };
 
 describe("the guard", () => {
-  it("never allows with less information what it would refuse with more", () => {
+  it("never allows with less information what it would refuse with more", async () => {
     const kept = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(
         questions,
         fc.subarray(Object.keys(blindnesses), { minLength: 1, maxLength: 2 }),
@@ -207,15 +207,14 @@ describe("the guard", () => {
     assert.deepEqual([...kept].sort(), Object.keys(blindnesses).sort());
   });
 
-  it("does allow some drills when everything is known, so the check above isn't vacuous", () => {
-    const through = fc
-      .sample(questions, { numRuns: 500, seed: 7 })
-      .filter((question) => refusalsFor(question).length === 0);
+  it("does allow some drills when everything is known, so the check above isn't vacuous", async () => {
+    const sample = await fc.sample(questions, { numRuns: 500, seed: 7 });
+    const through = sample.filter((question) => refusalsFor(question).length === 0);
     assert.ok(through.length > 10, `${through.length} of 500`);
   });
 
-  it("says what to do in every refusal", () => {
-    fc.assert(
+  it("says what to do in every refusal", async () => {
+    await fc.assert(
       fc.property(questions, fc.subarray(Object.keys(blindnesses), { maxLength: 5 }), (question, blind) => {
         const told = refusalsFor(blind.reduce((input, name) => blindnesses[name]!(input), question));
         for (const reason of told) assert.match(reason, /; [a-z][^;]{10,}$/);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadKinds, pickFrom, workloadTarget } from "../../../runner/kinds/index.ts";
 import { makePlan, withZones } from "../../../runner/planning/plan.ts";
 import { quorumSum } from "../../../runner/planning/quorum.ts";
@@ -188,8 +188,8 @@ describe("plan", () => {
     ["100%", 9],
   ];
   for (const [pick, expected] of picks) {
-    it(`picks ${expected} of nine for ${pick}`, () => {
-      fc.assert(
+    it(`picks ${expected} of nine for ${pick}`, async () => {
+      await fc.assert(
         fc.property(fc.nat(), (seed) => {
           const picked = pickFrom(candidates, pick, seeded(seed));
           assert.equal(new Set(picked).size, expected);

@@ -197,10 +197,8 @@ const eksCluster: Shiftable = {
     const { id, name } = targets[0]!;
     if (!(await isApplied(id, zoneId, context)))
       return [{ id, active: false, says: `AWS has not applied the shift to EKS cluster ${name}` }];
-    const [all, tainted] = await Promise.all([
-      (await world.kubernetes()).nodes({ signal }),
-      shiftedNodes(world, signal),
-    ]);
+    const kubernetes = await world.kubernetes();
+    const [all, tainted] = await Promise.all([kubernetes.nodes({ signal }), shiftedNodes(world, signal)]);
     // A cordon from before the shift shows nothing.
     const nodes = all.filter(
       (node) => node.zone === zone && (tainted.includes(node.name) || !earlier.includes(node.name)),

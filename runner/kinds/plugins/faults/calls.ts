@@ -33,7 +33,7 @@ export async function callFault(
     sent.push(reply);
     return reply;
   };
-  const tell = (service: string) => (text: unknown) => void send(service, String(text));
+  const tell = (service: string) => (text: unknown) => void sent.push(remote(service, String(text)));
   const services = {
     ...(method === "prepare" && { refuse: tell("refuse") }),
     ...(method === "undo" && { note: tell("note") }),

@@ -84,6 +84,11 @@ export class RemoteFault {
 
   /** Kills the processes of a job, with what they have started. Resolves once all that were ever killed have exited. */
   async end(job: Job): Promise<void> {
+    this.#kill(job);
+    await Promise.all(this.#ending);
+  }
+
+  #kill(job: Job): void {
     for (const [slot, started] of this.#processes[job]) {
       this.#processes[job].delete(slot);
       const ending: Promise<unknown> = Promise.allSettled([started.then((one) => one.kill())]).then(() =>
@@ -91,7 +96,6 @@ export class RemoteFault {
       );
       this.#ending.add(ending);
     }
-    await Promise.all(this.#ending);
   }
 
   /** @throws ExpectedError, which names the plugin and its function */
@@ -118,7 +122,9 @@ export class RemoteFault {
       this.#reads -= 1;
       // Unlike the clock's timers, this one keeps no program from exiting.
       const idle = (this.#idle = AbortSignal.timeout(idleMs));
-      idle.addEventListener("abort", () => void (this.#idle === idle && this.#reads === 0 && this.end("read")));
+      idle.addEventListener("abort", () => {
+        if (this.#idle === idle && this.#reads === 0) this.#kill("read");
+      });
     }
   }
 
@@ -142,7 +148,7 @@ export class RemoteFault {
     const session = await this.start(job);
     signal.throwIfAborted();
     // It may be in a loop, and must change nothing once the engine has given up on it.
-    const onAbort = (): void => void this.end(job);
+    const onAbort = (): void => this.#kill(job);
     signal.addEventListener("abort", onAbort);
     const services = {
       note: async (text: unknown) => given.note!(this.#shown(text)),

@@ -1,4 +1,4 @@
-import { metadataV12, metadataV2, metadataV7, metadataV8 } from "@platformatic/kafka";
+import { metadataV12, metadataV2, metadataV7, metadataV8 } from "@platformatic/kafka/apis";
 import type { Clock } from "../../../core/index.ts";
 import type { Address, Connections } from "./connections.ts";
 

@@ -1,4 +1,5 @@
-import { apiVersionsV1, Connection, ResponseError, type API, type ConnectionOptions } from "@platformatic/kafka";
+import { Connection, ResponseError, type API, type ConnectionOptions } from "@platformatic/kafka";
+import { apiVersionsV1 } from "@platformatic/kafka/apis";
 import { DeadlineExceeded, scheduleOnceRead, type Clock } from "../../../core/index.ts";
 
 export interface Address {

@@ -1,12 +1,5 @@
-import {
-  FetchIsolationLevels,
-  FindCoordinatorKeyTypes,
-  findCoordinatorV2,
-  listGroupsV2,
-  listOffsetsV2,
-  ListOffsetTimestamps,
-  offsetFetchV5,
-} from "@platformatic/kafka";
+import { FetchIsolationLevels, FindCoordinatorKeyTypes, ListOffsetTimestamps } from "@platformatic/kafka";
+import { findCoordinatorV2, listGroupsV2, listOffsetsV2, offsetFetchV5 } from "@platformatic/kafka/apis";
 import { ExpectedError, forEachConcurrently } from "../../../core/index.ts";
 import type { Backlog, EventLog } from "../event-log.ts";
 import type { Cluster } from "./cluster.ts";

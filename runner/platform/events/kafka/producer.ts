@@ -1,4 +1,5 @@
-import { ProduceAcks, produceV7 } from "@platformatic/kafka";
+import { ProduceAcks } from "@platformatic/kafka";
+import { produceV7 } from "@platformatic/kafka/apis";
 import { time } from "../../../core/index.ts";
 import type { OnPublished, PublishedEvent } from "../event-log.ts";
 import type { Cluster } from "./cluster.ts";

@@ -1,10 +1,5 @@
-import {
-  FetchIsolationLevels,
-  fetchV11,
-  IS_CONTROL,
-  IS_TRANSACTIONAL,
-  offsetForLeaderEpochV3,
-} from "@platformatic/kafka";
+import { FetchIsolationLevels, IS_CONTROL, IS_TRANSACTIONAL } from "@platformatic/kafka";
+import { fetchV11, offsetForLeaderEpochV3 } from "@platformatic/kafka/apis";
 import type { TopicReader } from "../event-log.ts";
 import { retryUntil } from "../retry.ts";
 import type { Cluster } from "./cluster.ts";

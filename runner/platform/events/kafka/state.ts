@@ -1,10 +1,5 @@
-import {
-  ConfigResourceTypes,
-  describeConfigsV2,
-  describeQuorumV0,
-  describeQuorumV1,
-  describeQuorumV2,
-} from "@platformatic/kafka";
+import { ConfigResourceTypes } from "@platformatic/kafka";
+import { describeConfigsV2, describeQuorumV0, describeQuorumV1, describeQuorumV2 } from "@platformatic/kafka/apis";
 import { ExpectedError, matchesPattern } from "../../../core/index.ts";
 import type { ClusterState, ControllerQuorum, KeptTopic, KeptTopics, UnknownQuorum } from "../event-log.ts";
 import { causesOf } from "../refusals.ts";

@@ -9,7 +9,7 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>
-      <version>3.5.6</version>
+      <version>4.2.0</version>
     </dependency>
   </dependencies>
 </project>

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterDrill, isGo, readName, readSaying } from "../../../../runner/campaigns/index.ts";
 import {
   drawDrills,
@@ -42,8 +42,8 @@ describe("what comes after a drill", () => {
 describe("a draw", () => {
   const draw = { pick: 2, of: { tag: "zone" } } as const;
 
-  it("picks distinct drills with the tag, the same ones for the same seed", () => {
-    fc.assert(
+  it("picks distinct drills with the tag, the same ones for the same seed", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), (seed) => {
         const drawn = drawDrills(draw, catalogue, seeded(seed));
         assert.equal(new Set(drawn).size, 2);

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { exitCodes, mostSevere } from "../../../../runner/core/errors.ts";
 import { mayBegin, roundsOf } from "../../../../runner/campaigns/gate/gate.ts";
 import { calledForBy, checkPaths, parseShard, shardOf, taggedWith } from "../../../../runner/campaigns/gate/select.ts";
 import { gateDrill } from "./sample-gate.ts";
 
 describe("the exit code of a gate", () => {
-  it("is the worst of all, as docs/reference/exit-codes.md orders them", () => {
+  it("is the worst of all, as docs/reference/exit-codes.md orders them", async () => {
     const worstFirst = [6, 130, 1, 7, 5, 4, 3, 2, 0];
     assert.deepEqual(
       [...worstFirst].sort((a, b) => a - b),
       Object.values(exitCodes).sort((a, b) => a - b),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...worstFirst), { minLength: 1 }), (codes) => {
         assert.equal(
           mostSevere(codes),
@@ -71,7 +71,7 @@ describe("the order of a gate", () => {
 });
 
 describe("sharding", () => {
-  it("puts every drill in exactly one shard, and related drills in the same one", () => {
+  it("puts every drill in exactly one shard, and related drills in the same one", async () => {
     const drills = fc
       .array(fc.record({ repeat: fc.integer({ min: 1, max: 9 }), after: fc.nat(20), tied: fc.boolean() }), {
         maxLength: 12,
@@ -81,7 +81,7 @@ describe("sharding", () => {
           gateDrill(`d${index}`, { repeat, after: tied && after < index ? [`d${after}`] : [] }),
         ),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(drills, fc.integer({ min: 1, max: 5 }), (all, of) => {
         const shards = Array.from({ length: of }, (_, index) => shardOf(all, { index: index + 1, of }));
         assert.deepEqual(

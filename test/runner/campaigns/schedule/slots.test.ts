@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { cronProblem, plainCron } from "../../../../scenarios/cron.ts";
 import { slotsAfter, type Recurring, type Slot } from "../../../../runner/campaigns/schedule/slots.ts";
 import { momentOf, wallTimeAt } from "../../../../runner/core/clock.ts";
@@ -130,7 +130,7 @@ describe("slots of a schedule", () => {
     assert.ok(new Set(delays).size > 45, "they are spread");
   });
 
-  it("come in order, each once, whatever the expression, the zone and the day", () => {
+  it("come in order, each once, whatever the expression, the zone and the day", async () => {
     const minute = fc.constantFrom("0", "30", "*/15", "7,37", "*");
     const hour = fc.constantFrom("*", "1", "2", "0-3", "*/2", "1,2,3");
     const zone = fc.constantFrom(
@@ -143,7 +143,7 @@ describe("slots of a schedule", () => {
       "UTC",
     );
     const after = fc.integer({ min: at("2026-01-01T00:00Z") / 60_000, max: at("2027-01-01T00:00Z") / 60_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(minute, hour, zone, after, (minutes, hours, timeZone, afterMinutes) => {
         const of = recurring(`${minutes} ${hours} * * *`, timeZone);
         const slots = first(6, of, new Date(afterMinutes * 60_000).toISOString());
@@ -161,7 +161,7 @@ describe("slots of a schedule", () => {
 });
 
 describe("a local time", () => {
-  it("converts back to its instant, for any minute of a year in any zone", () => {
+  it("converts back to its instant, for any minute of a year in any zone", async () => {
     const zone = fc.constantFrom(
       "Europe/London",
       "America/New_York",
@@ -169,7 +169,7 @@ describe("a local time", () => {
       "America/St_Johns",
       "Africa/Casablanca",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         zone,
         fc.integer({ min: at("2026-01-01T00:00Z") / 60_000, max: at("2027-01-01T00:00Z") / 60_000 }),

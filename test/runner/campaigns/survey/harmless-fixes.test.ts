@@ -1,6 +1,6 @@
 // Applies every fix of generated workloads as the API server would, and compares the workload before and after.
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import type { Cause } from "../../../../runner/campaigns/index.ts";
 import type { Timeline } from "../../../../runner/campaigns/survey/causes/timeline.ts";
@@ -153,9 +153,9 @@ function assertNoWeaker(before: V1Probe | undefined, after: V1Probe | undefined)
 
 describe("the fixes of generated workloads", () => {
   /** @returns the codes of the causes for which `check` returned true */
-  function forAll(check: (cause: Cause, kind: string, setup: Setup) => boolean): string[] {
+  async function forAll(check: (cause: Cause, kind: string, setup: Setup) => boolean): Promise<string[]> {
     const codes = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(cells, ({ kind, setup, causes }) => {
         for (const cause of causes) if (check(cause, kind, setup)) codes.add(cause.code);
       }),
@@ -164,8 +164,8 @@ describe("the fixes of generated workloads", () => {
     return [...codes].sort();
   }
 
-  it("never add a pod to, move, or unguard something that holds state", () => {
-    const checked = forAll((cause, kind, { on }) => {
+  it("never add a pod to, move, or unguard something that holds state", async () => {
+    const checked = await forAll((cause, kind, { on }) => {
       if (!(kind in withState) && !(kind in runOnce && on!.length === 1)) return false;
       assert.doesNotMatch(JSON.stringify(cause.fix), /replicas|scale|maxSurge|pdb\//i);
       if (kind in withState) assert.doesNotMatch(JSON.stringify(cause.fix), /topologySpread|rollout restart/);
@@ -179,8 +179,8 @@ describe("the fixes of generated workloads", () => {
       assert.match(find("evicted", { ...setup, on: ["a"] })[0]!.fix.commands.join(), /"replicas":2/, kind);
   });
 
-  it("never weaken a probe", () => {
-    const checked = forAll((cause, _kind, setup) => {
+  it("never weaken a probe", async () => {
+    const checked = await forAll((cause, _kind, setup) => {
       const before = configured(setup).template.containers[1]!;
       const changes = patchesOf(cause).flatMap(
         ({ patch }) =>
@@ -200,8 +200,8 @@ describe("the fixes of generated workloads", () => {
     ]);
   });
 
-  it("show in the manifest's lines exactly what their commands change", () => {
-    const checked = forAll((cause) => {
+  it("show in the manifest's lines exactly what their commands change", async () => {
+    const checked = await forAll((cause) => {
       const { commands, manifest = [] } = cause.fix;
       if (commands.length > 0)
         assert.deepEqual(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { arrivalsAt, startOpenLoop, type OpenLoopOptions } from "../../../../runner/execution/traffic/open-loop.ts";
 import { Latencies } from "../../../../runner/judging/traffic/latencies.ts";
 import type { Outcome, RequestWindow, Sender } from "../../../../runner/platform/http/request.ts";
@@ -281,8 +281,8 @@ describe("the arrival rate", () => {
     assert.equal(until(11_000), 600);
   });
 
-  it("never goes back in time or exceeds its rate", () => {
-    fc.assert(
+  it("never goes back in time or exceeds its rate", async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: 0.1, max: 10_000, noNaN: true }),
         fc.integer({ min: 0, max: 60_000 }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { arrivalsAt, startOpenLoop } from "../../../../runner/execution/traffic/open-loop.ts";
 import { valueOfWindow, type RequestWindow, type Sender } from "../../../../runner/platform/http/request.ts";
 import type { Outage } from "../../../../runner/judging/judged-run.ts";
@@ -95,7 +95,7 @@ describe("an outage that every request waits out", () => {
 
   it("is found once, with the truth inside its error bar", () =>
     fc.assert(
-      fc.asyncProperty(worlds, fc.integer({ min: 450, max: 1_100 }), async (world, forMs) => {
+      fc.property(worlds, fc.integer({ min: 450, max: 1_100 }), async (world, forMs) => {
         const stalls = await stallsIn({ ...world, forMs });
         assert.equal(stalls.length, 1);
         const { length, late } = stalls[0]!;
@@ -114,7 +114,7 @@ describe("an outage that every request waits out", () => {
 describe("an outage in windows of requests", () => {
   it("is found once, with the truth inside its error bars", async () => {
     await fc.assert(
-      fc.asyncProperty(worlds, async (world) => {
+      fc.property(worlds, async (world) => {
         // A request that waits less than its timeout doesn't fail.
         fc.pre(world.requests !== "wait" || world.forMs > timeoutMs + 3_000 / world.rate);
         const windows = await windowsOf(world);
@@ -142,7 +142,7 @@ describe("an outage in windows of requests", () => {
       beforeMs: fc.double({ min: -20, max: 170, noNaN: true }),
     });
     await fc.assert(
-      fc.asyncProperty(worlds, stalls, async (world, stillAgain) => {
+      fc.property(worlds, stalls, async (world, stillAgain) => {
         const endMs = world.fromMs + world.forMs;
         for (const { end } of find(await windowsOf({ ...world, stillAgain }), world.rate)) {
           assert.ok(end && end.min <= endMs && endMs <= end.max, `ended at ${endMs}: ${JSON.stringify(end)}`);

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { symlinkSync, truncateSync } from "node:fs";
 import { Readable } from "node:stream";
 import { inspect } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readChange } from "../../../../cli/platform/read-change.ts";
 import { documentsFrom, documentsIn } from "../../../../runner/forecast/change/manifests/documents.ts";
 import { readInput } from "../../../../runner/forecast/index.ts";
@@ -122,7 +122,7 @@ describe("the input of --change", () => {
   it("has the same documents wherever its chunks end", async () => {
     const piece = fc.constantFrom("-", "--", "---", "\n", "\n---", "\r", " ", "a: b", "%YAML 1.1");
     await fc.assert(
-      fc.asyncProperty(fc.array(piece, { maxLength: 40, size: "max" }), async (pieces) => {
+      fc.property(fc.array(piece, { maxLength: 40, size: "max" }), async (pieces) => {
         const found = [];
         for await (const document of documentsFrom("a", Readable.from(pieces))) found.push(document);
         const expected = [...documentsIn(pieces.join("").replaceAll(/\r(?!\n)/g, "\n"))];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { inspect } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ExpectedError } from "../../../../runner/core/index.ts";
 import { overlayPlan } from "../../../../runner/forecast/change/terraform/index.ts";
 import { handlers } from "../../../../runner/forecast/change/terraform/resources.ts";
@@ -163,10 +163,10 @@ describe("a plan's sensitive values", () => {
     });
   }
 
-  it("can't be exposed by a crash on a value of the wrong type", () => {
+  it("can't be exposed by a crash on a value of the wrong type", async () => {
     const [snapshot, all] = [platform(), entries("")];
     const sides = fc.constantFrom("before", "after", "after_unknown");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...all), sides, fc.nat(), fc.jsonValue(), (entry, side, index, value) => {
         const keys = Object.keys({ ...entry.change.before, ...entry.change.after });
         const change = { ...entry.change, [side]: { ...entry.change[side], [keys[index % keys.length]!]: value } };

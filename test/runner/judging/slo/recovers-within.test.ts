@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { RawObservation } from "../../../../runner/journal/entries.ts";
 import type { JudgedSlo } from "../../../../runner/judging/judged-run.ts";
 import { judge } from "../../../judged.ts";
@@ -338,8 +338,8 @@ describe("the error bar of a recovery", () => {
   /** The longest tolerated gap. */
   const toleratedMs = 1_000;
 
-  it("contains the last return, whatever happened in the gaps", () => {
-    fc.assert(
+  it("contains the last return, whatever happened in the gaps", async () => {
+    await fc.assert(
       fc.property(someParts, fc.boolean(), (some, isHiddenGood) => {
         const parts: Part[] = [[500, "b"], ...some];
         const [slo] = judged(parts, [{ recoversWithin: "1m" }]);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
 import type { RawObservation } from "../../../../runner/journal/entries.ts";
 import type { Stall } from "../../../../runner/judging/observations.ts";
@@ -166,9 +166,9 @@ const happenings = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-it("covers the true outages, wherever the harness stalled", () => {
+it("covers the true outages, wherever the harness stalled", async () => {
   const faultMs = 4_000;
-  fc.assert(
+  await fc.assert(
     fc.property(happenings, fc.double({ min: 0.05, max: 3, noNaN: true }), fc.nat(), (all, legMs, seed) => {
       const outages: TrueOutage[] = [];
       const stalledSpans: Stall[] = [];

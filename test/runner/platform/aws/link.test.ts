@@ -247,7 +247,7 @@ describe("the credentials of a profile", () => {
     process.env["AWS_SESSION_TOKEN"] = "token";
     assert.match(await warned({}), warning());
     process.env["AWS_CREDENTIAL_EXPIRATION"] = "soon";
-    assert.match(await warned({}), warning());
+    await assert.rejects(warned({}), /AWS_CREDENTIAL_EXPIRATION.*"soon" is not a valid date/);
     process.env["AWS_CREDENTIAL_EXPIRATION"] = inMs(2 * hourMs);
     assert.equal(await warned({}), "");
   });

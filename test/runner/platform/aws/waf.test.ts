@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { labelsOf, tagsIn } from "../../../../runner/platform/aws/waf.ts";
 import { callWaf, region, startAws } from "../../../lab/aws/aws-under-test.ts";
 import { worldAt } from "../worlds.ts";
 
 describe("the web ACL client", () => {
-  it("encodes ownership tags as labels, within AWS's limits", () => {
-    fc.assert(
+  it("encodes ownership tags as labels, within AWS's limits", async () => {
+    await fc.assert(
       fc.property(
         fc.string({ minLength: 1, maxLength: 400 }),
         fc.string({ minLength: 1, unit: "grapheme" }),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { posix } from "node:path";
 import { unescape } from "node:querystring";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { credentialsSchema } from "../../../../runner/environment/credential-settings.ts";
 import { isAllowed } from "../../../../runner/platform/index.ts";
 import { requestSchema } from "../../../../scenarios/traffic.ts";
@@ -33,9 +33,9 @@ describe("a login with allow", () => {
       assert.ok(!allows("GET /health", { [name]: "x" }), name);
   });
 
-  it("stays below its prefix for a server that decodes and normalises", () => {
+  it("stays below its prefix for a server that decodes and normalises", async () => {
     const part = fc.constantFrom("/", "a", ".", "..", "%2e", "%2F", "%25", "2e", "%5c", ";", "test");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 8 }), (parts) => {
         const path = `/test/${parts.join("")}`;
         const served = posix.normalize(unescape(unescape(path)).replaceAll("\\", "/"));

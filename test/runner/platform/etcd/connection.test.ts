@@ -133,7 +133,7 @@ describe("a request to etcd", () => {
       sessions.add(session);
       session.on("close", () => sessions.delete(session));
     });
-    server.on("stream", (stream, headers) => {
+    server.on("stream", (stream: ServerHttp2Stream, headers) => {
       asked.push({ path: String(headers[":path"]), agent: String(headers["user-agent"]) });
       stream.respond({ ":status": 200, "content-type": "application/grpc", "grpc-status": "12" }, { endStream: true });
     });

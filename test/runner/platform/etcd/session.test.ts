@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeStatus, encodePut, revisionOfPut } from "../../../../runner/platform/etcd/session.ts";
 
 describe("etcd's messages", () => {
@@ -61,8 +61,8 @@ describe("etcd's messages", () => {
     assert.equal(decodeStatus(Buffer.from("a20102" + "6162" + "a901" + "0102030405060708" + "3007", "hex")).term, 7);
   });
 
-  it("any input is either read or rejected", () => {
-    fc.assert(
+  it("any input is either read or rejected", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           return typeof decodeStatus(Buffer.from(bytes)).term === "number";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { request } from "node:http";
 import { Duplex } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { AnswerReader, NoHttp } from "../../../../runner/platform/http/answer.ts";
 
 /** An answer's status and body, or how it failed. */
@@ -158,8 +158,8 @@ function damaged(
 const isOtherwise = /HTTP\/(?!1\.[01] [1-9]|1\.?\d?$)|\r\n0+\r\n[^]*content-length/i;
 
 describe("the HTTP response parser", () => {
-  it("reads what a server has written, wherever it is cut", () => {
-    fc.assert(
+  it("reads what a server has written, wherever it is cut", async () => {
+    await fc.assert(
       fc.property(answers, cuts, ({ bytes, is }, where) => assert.equal(read(cut(bytes, where)).is, is)),
       { numRuns: 3_000 },
     );
@@ -191,7 +191,7 @@ describe("the HTTP response parser", () => {
 
   it("accepts and rejects damaged responses as Node's client does", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         answers,
         fc.array(damage, { minLength: 1, maxLength: 3 }),
         cuts,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readItems } from "../../../../runner/platform/kubernetes/items.ts";
 
 async function read(
@@ -61,16 +61,11 @@ describe("the items of a list", () => {
       after: fc.jsonValue(),
     });
     await fc.assert(
-      fc.asyncProperty(
-        list,
-        fc.array(fc.nat(), { maxLength: 20 }),
-        fc.constantFrom(0, 2),
-        async (whole, cuts, indent) => {
-          const text = JSON.stringify(whole, null, indent);
-          const parsed = JSON.parse(text) as { items: unknown[] };
-          assert.deepEqual(await read(text, cuts), { items: parsed.items, rest: { ...parsed, items: [] } });
-        },
-      ),
+      fc.property(list, fc.array(fc.nat(), { maxLength: 20 }), fc.constantFrom(0, 2), async (whole, cuts, indent) => {
+        const text = JSON.stringify(whole, null, indent);
+        const parsed = JSON.parse(text) as { items: unknown[] };
+        assert.deepEqual(await read(text, cuts), { items: parsed.items, rest: { ...parsed, items: [] } });
+      }),
       { numRuns: 500 },
     );
   });
@@ -116,16 +111,12 @@ describe("the items of a list", () => {
             )
           : value;
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.dictionary(name, tree)),
-        fc.array(fc.nat(), { maxLength: 20 }),
-        async (items, cuts) => {
-          const seen = await read(JSON.stringify({ items }), cuts, ["a"]);
-          // A field whose name was split is still read.
-          assert.deepEqual(seen.items.map(without), items.map(without));
-          if (cuts.length === 0) assert.deepEqual(seen.items, items.map(without));
-        },
-      ),
+      fc.property(fc.array(fc.dictionary(name, tree)), fc.array(fc.nat(), { maxLength: 20 }), async (items, cuts) => {
+        const seen = await read(JSON.stringify({ items }), cuts, ["a"]);
+        // A field whose name was split is still read.
+        assert.deepEqual(seen.items.map(without), items.map(without));
+        if (cuts.length === 0) assert.deepEqual(seen.items, items.map(without));
+      }),
       { numRuns: 500 },
     );
   });

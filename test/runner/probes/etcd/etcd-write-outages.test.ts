@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ascending, quantile, seeded } from "../../../../runner/core/index.ts";
 import { startStream } from "../../../../runner/execution/ask-repeatedly.ts";
 import { letterOf } from "../../../../runner/journal/entries.ts";
@@ -99,7 +99,7 @@ async function watch({ etcd, everyMs, hedge, stall, seed }: Life): Promise<Outag
 describe("an etcd outage, from the write probe to the judge", () => {
   it("is always within its interval, whichever members are down and however the harness stalls", async () => {
     await fc.assert(
-      fc.asyncProperty(lives, async (life) => {
+      fc.property(lives, async (life) => {
         const { fromMs, toMs } = life.etcd.outage!;
         const { outages, silences } = await watch(life);
         const found = outages.filter(({ start, end }) => start.min < toMs && end!.max > fromMs);

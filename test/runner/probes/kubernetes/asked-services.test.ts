@@ -23,7 +23,7 @@ import { walks, type Step } from "../aws/sample-fleet.ts";
 import type { Target } from "../../../../runner/core/shapes.ts";
 
 const select = { namespace: "shop" };
-const ofPods: Readonly<Record<string, [probe: Probe<never>, spec: Record<string, unknown>]>> = {
+const ofPods: Readonly<Record<string, [probe: Probe<object>, spec: Record<string, unknown>]>> = {
   "pods-ready": [podsReady, { select: { ...select, labels: { app: "web" } } }],
   "workload-available": [workloadAvailable, { select: { ...select, owner: "deployment/web" } }],
   endpoints: [endpoints, { select: { ...select, names: ["web"] }, atLeast: 3 }],

@@ -25,7 +25,7 @@ const meshes: Readonly<Record<string, Shape>> = {
 };
 
 const web = { select: { namespace: "shop", owner: "deployment/web" } };
-const probes: Readonly<Record<string, [probe: Probe<never>, spec: Record<string, unknown>]>> = {
+const probes: Readonly<Record<string, [probe: Probe<object>, spec: Record<string, unknown>]>> = {
   "pods-ready": [podsReady, web],
   "workload-available": [workloadAvailable, web],
   endpoints: [endpoints, { select: { namespace: "shop", names: ["web"] } }],

@@ -13,7 +13,7 @@ import { openOnCluster } from "./sample-cluster.ts";
 const web = { namespace: "shop", labels: { app: "web" } };
 
 describe("a probe that watches Kubernetes", () => {
-  const probes: Record<string, [probe: Probe<never>, spec: Parameters<typeof openOnCluster>[1]]> = {
+  const probes: Record<string, [probe: Probe<object>, spec: Parameters<typeof openOnCluster>[1]]> = {
     "pods-ready": [podsReady, { select: web }],
     "pods-gone": [podsGone, { select: web }],
     "workload-available": [workloadAvailable, { select: { owner: "deployment/web" } }],

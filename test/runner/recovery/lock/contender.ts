@@ -1,5 +1,6 @@
 // A process that uses an environment's lock when its parent says so, and answers how that went. Its argument is the
 // checkout whose code it runs.
+import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import type { Lock, LockStore } from "../../../../runner/recovery/index.ts";
 
@@ -71,4 +72,4 @@ process.on("message", (order: Order) => {
     (error: Error) => process.send!(error.name === "Refused" ? "refused" : error.message),
   );
 });
-process.on("disconnect", () => void close().then(() => process.exit()));
+process.on("disconnect", () => void close().then(() => process.exit(), assert.ifError));
