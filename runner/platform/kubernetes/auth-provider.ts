@@ -1,7 +1,6 @@
 // The `gcp` and `azure` auth providers of old kubeconfigs. Neither kubectl nor the client library supports them any more.
 import { exec } from "node:child_process";
-import { promisify } from "node:util";
-import { ExpectedError, type Clock } from "../../core/index.ts";
+import { ExpectedError, maskForProgram, type Clock } from "../../core/index.ts";
 
 export interface AuthProvider {
   /** The provider's settings, as the kubeconfig has them. */
@@ -11,7 +10,7 @@ export interface AuthProvider {
 }
 
 const commandTimeoutMs = 5 * 60_000;
-/** For a token whose command doesn't say when it expires. */
+/** For a token whose command gives no readable expiry. */
 const assumedLifetimeMs = 60_000;
 
 /** When the token in these settings expires. `gcp` writes a date, and `azure` the seconds since 1970. */
@@ -27,20 +26,34 @@ export function authProviderToken({ config, cwd }: AuthProvider, clock: Clock): 
   let renewing: Promise<void> | undefined;
 
   async function renew(): Promise<void> {
-    const { "cmd-path": path, "cmd-args": args = "", ...keys } = config as Record<string, string | undefined>;
+    const { "cmd-path": path, "cmd-args": args, ...keys } = config as Record<string, string | undefined>;
     if (!path) throw new ExpectedError("its token has expired");
-    const { stdout } = await promisify(exec)(`"${path}" ${args}`, { cwd, timeout: commandTimeoutMs });
-    const answer: unknown = JSON.parse(stdout);
+    const answer: unknown = JSON.parse(await outputOf(path, args ?? "", cwd));
     token = valueAt(answer, keys["token-key"] ?? "{.access_token}");
-    const expiry = valueAt(answer, keys["expiry-key"] ?? "{.token_expiry}");
-    expiresMs = expiry ? expiryMs(expiry) : clock.wall() + assumedLifetimeMs;
+    const statedMs = expiryMs(valueAt(answer, keys["expiry-key"] ?? "{.token_expiry}"));
+    expiresMs = Number.isFinite(statedMs) ? statedMs : clock.wall() + assumedLifetimeMs;
   }
 
   return async () => {
-    if (!token || expiresMs <= clock.wall()) await (renewing ??= renew().finally(() => (renewing = undefined)));
+    // An expiry that can't be read is NaN, and counts as past.
+    const isValid = token && expiresMs > clock.wall();
+    if (!isValid) await (renewing ??= renew().finally(() => (renewing = undefined)));
     if (typeof token !== "string") throw new ExpectedError("its command's answer has no token at token-key");
     return token;
   };
+}
+
+/** Node's own error is not passed on, because it quotes the arguments, which may hold a secret. */
+function outputOf(path: string, args: string, cwd: string | undefined): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const child = exec(`"${path}" ${args}`, { cwd, timeout: commandTimeoutMs }, (error, stdout, stderr) => {
+    if (!error) return resolve(stdout);
+    const said = maskForProgram([args], {}).text(stderr).trim();
+    reject(new ExpectedError(said || `${path} ended with ${error.signal ?? `exit code ${error.code}`}`));
+  });
+  // A command that asks a question gets no answer, instead of waiting for one.
+  child.stdin?.end();
+  return promise;
 }
 
 /** @param path such as `{.credential.access_token}` */

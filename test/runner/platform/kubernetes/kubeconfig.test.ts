@@ -224,6 +224,36 @@ describe("a kubeconfig", () => {
     assert.deepEqual(await tokensShown(await write({ "auth-provider": { name: "gcp", config } })), ["new-token"]);
   });
 
+  describe("with a legacy provider's command", () => {
+    const withScript = async (script: string, config: object): Promise<string> => {
+      const path = await file("token.sh", `#!/bin/sh\n${script}\n`);
+      await chmod(path, 0o755);
+      return write({ "auth-provider": { name: "gcp", config: { "cmd-path": path, ...config } } });
+    };
+    const countsArguments = `echo '{ "access_token": "token-of-'$#'-arguments" }'`;
+
+    it("gives it no input to wait for, and no argument for an empty cmd-args", async () => {
+      const kubeconfig = await withScript(`cat\n${countsArguments}`, { "cmd-args": null });
+      assert.deepEqual(await tokensShown(kubeconfig), ["token-of-0-arguments"]);
+    });
+
+    it("renews a token whose expiry can't be read", async () => {
+      const kubeconfig = await withScript(countsArguments, { "access-token": "old-token", expiry: "soon" });
+      assert.deepEqual(await tokensShown(kubeconfig), ["token-of-0-arguments"]);
+    });
+
+    it("keeps a secret argument out of the error when it fails", async () => {
+      const kubeconfig = await withScript('echo "no login with $1" >&2; exit 1', {
+        "cmd-args": "--password=not-a-password",
+      });
+      await assert.rejects(tokensShown(kubeconfig), ({ message }: Error) => {
+        assert.match(message, /gave no credentials: no login with --password=/);
+        assert.doesNotMatch(message, /not-a-password/);
+        return true;
+      });
+    });
+  });
+
   it("names the replacement plugin when a legacy provider's token has expired", async () => {
     const cases: [name: string, config: object | undefined, plugin: RegExp][] = [
       ["gcp", { "access-token": "token-of-gcp", expiry: "2020-01-01T00:00:00Z" }, /gke-gcloud-auth-plugin/],
