@@ -29,7 +29,8 @@ describe("the NATS client, on real servers", () => {
   const configured = (text: string): string[] => ["--jetstream", "--config", put(tempFolder(), "nats.conf", text)];
 
   it("counts the events that a stream in memory loses after they were delivered", async () => {
-    const nats = await start(1);
+    // A run looks up the names of the servers, and this name needs no DNS.
+    const nats = await start(1, ["--jetstream", "--name", "localhost"]);
     await nats.add({ storage: StorageType.Memory });
     await Promise.all(Array.from({ length: 500 }, () => nats.manager.jetstream().publish(topic, "old")));
     const [folder, runs] = [tempFolder(), new RunsFolder(tempFolder())];
@@ -169,7 +170,11 @@ describe("the NATS client, on real servers", () => {
     assert.match(await publish(log, topic, "one"), /^refused: .*Permissions Violation for Publish to "drills.events"/);
     await assert.rejects(follow(log, topic), /permissions deny publish on \$JS.API.CONSUMER.CREATE/);
     await assert.rejects(log.backlog(topic, "ledger"), /permissions deny publish on \$JS.API.CONSUMER.INFO/);
-    assert.partialDeepStrictEqual(await log.quorum(), { isPermanent: true });
+  });
+
+  it("takes a lone server for its own leader, and says that a cluster's leader needs the system account", async () => {
+    assert.partialDeepStrictEqual(await (await (await start(1)).connect()).quorum(), { leader: "n0" });
+    assert.partialDeepStrictEqual(await (await (await start(3)).connect()).quorum(), { isPermanent: true });
   });
 
   it("refuses a certificate for another name, and a server without TLS", async () => {
@@ -177,9 +182,10 @@ describe("the NATS client, on real servers", () => {
     const { cert, key } = await authority.issue("CN=nats", ["localhost"]);
     const ca = put(folder, "ca.pem", authority.ca);
     const flags = ["--tls", "--tlscert", put(folder, "cert.pem", cert), "--tlskey", put(folder, "key.pem", key)];
-    const nats = await start(1, flags, { tls: { caFile: ca } });
+    const asLocalhost = { caFile: ca, servername: "localhost" };
+    const nats = await start(1, flags, { tls: asLocalhost });
+    // A certificate for localhost is good for 127.0.0.1, but for no other address.
     await nats.connect({ tls: { ca } });
-    // The library takes every IP address for localhost.
     const port = Number(nats.servers[0]!.split(":")[1]);
     const relay = createServer((client) => pipeline(client, createConnection(port, "127.0.0.1"), client, () => {}));
     afterTest(() => relay.close());

@@ -142,8 +142,8 @@ async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<N
 }
 
 /**
- * How a server's certificate is checked. The library checks the server's name, and uses "localhost" for a server given
- * by IP address; its certificate must then be valid for one of the addresses in the environment file.
+ * How a server's certificate is checked. A server that is dialled by IP address may also show a certificate for another
+ * of the addresses in the environment file, or for "localhost" if a loopback address is among them.
  */
 function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, "checkServerIdentity"> {
   const addresses = servers
@@ -153,8 +153,8 @@ function knownBy(servers: readonly string[]): Pick<TlsConnectionOptions, "checkS
   if (addresses.includes("127.0.0.1") || addresses.includes("::1")) addresses.push("localhost");
   return {
     checkServerIdentity(host, certificate) {
-      if (host !== "localhost") return checkServerIdentity(host, certificate);
-      const answers = addresses.map((address) => checkServerIdentity(address, certificate));
+      if (isIP(host) === 0 && host !== "localhost") return checkServerIdentity(host, certificate);
+      const answers = [host, ...addresses].map((address) => checkServerIdentity(address, certificate));
       return answers.includes(undefined) ? undefined : answers[0];
     },
   };
