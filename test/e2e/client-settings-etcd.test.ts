@@ -53,6 +53,18 @@ for (const { name, program, etcdctl } of someEtcds)
       assert.deepEqual(await Promise.all(counts), [2, 4, 1, 1]);
     });
 
+    it("a call that etcd cancels at its deadline counts as unanswered, not as a lost connection", async () => {
+      const { etcd, url } = await start(2);
+      const { member, store } = await connect(url);
+      await store.get("k", {}, patientMs);
+      await etcd.pause(1);
+      // Either side may notice the deadline first, so it takes many calls to see both orders.
+      for (let round = 0; round < 20; round += 1) {
+        const calls = Array.from({ length: 30 }).flatMap(() => [store.get("k", {}, 100), member.put("k", "1", 100)]);
+        await Promise.all(calls.map((call) => assert.rejects(call, /no answer|timed out|leader|deadline/)));
+      }
+    });
+
     // protobuf leaves out a field or an enum's name that it doesn't know.
     it("revisions, leases and every comparison of a transaction reach the server", async () => {
       const { store } = await connect((await start(1)).url);

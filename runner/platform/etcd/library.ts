@@ -16,6 +16,7 @@ import {
   type IWatchRequest,
   type IWatchResponse,
 } from "etcd3";
+import { messageOf } from "../../core/index.ts";
 import { nameOf, portOf } from "../network.ts";
 import { EtcdFailure, failureOf } from "./failure.ts";
 import type { GrpcSessionInput, TlsFiles } from "./session.ts";
@@ -159,13 +160,15 @@ export function libraryAt(input: Omit<GrpcSessionInput, "port">): Library {
   };
   return {
     async call(timeoutMs, extra, work) {
-      let result: Awaited<ReturnType<typeof work>> | Failed;
+      const deadline = clock.wall() + timeoutMs;
       try {
-        result = await work((made ??= make()), { deadline: clock.wall() + timeoutMs, ...extra });
+        return taken(await work((made ??= make()), { deadline, ...extra }));
       } catch (error) {
-        throw failureOf(error);
+        const failure = failureOf(error);
+        // etcd cancels a call at its deadline, and that can arrive before our own timer fires.
+        const isTimedOut = clock.wall() >= deadline && /CANCELLED/.test(messageOf(failure.cause));
+        throw isTimedOut ? new EtcdFailure("silent", "no answer", { cause: failure.cause }) : failure;
       }
-      return taken(result);
     },
     close() {
       isClosed = true;

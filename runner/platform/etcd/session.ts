@@ -88,7 +88,13 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
         "grpc-timeout": `${Math.max(1, Math.ceil(timeoutMs))}m`,
       };
       const stream = session.request(token === undefined ? headers : { ...headers, token });
-      const takeBack = clock.schedule(clock.now() + timeoutMs, () => {
+      const deadlineMs = clock.now() + timeoutMs;
+      // etcd cancels a call at its deadline, and that can arrive before our own timer fires.
+      const timedOut = (): EtcdFailure | undefined =>
+        stream.rstCode === constants.NGHTTP2_CANCEL && clock.now() >= deadlineMs
+          ? new EtcdFailure("silent", "no answer")
+          : undefined;
+      const takeBack = clock.schedule(deadlineMs, () => {
         reject(new EtcdFailure("silent", "no answer"));
         stream.close(constants.NGHTTP2_CANCEL);
       });
@@ -100,7 +106,7 @@ export function openGrpcSession({ endpoint, address, port, tls, clock, userAgent
         // Creating an error that nobody gets would take a tenth of the call's CPU time.
         if (isFinished) return;
         takeBack();
-        reject(broken ?? new EtcdFailure("lost", "connection lost"));
+        reject(broken ?? timedOut() ?? new EtcdFailure("lost", "connection lost"));
       };
       const finish = (fields: IncomingHttpHeaders): void => {
         takeBack();
