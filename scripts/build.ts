@@ -37,7 +37,11 @@ const byPath = [
   "lab/specimen/{linkerd,services}/main.ts",
 ];
 /** As entry points they get chunks of their own, which keeps zod out of `firedrill check`. */
-const apart = ["runner/core/{remedy,scaling,services,shapes,surge,traits}.ts", "runner/consistency/facts.ts"];
+const apart = [
+  "runner/core/{failover,fault-timing,remedy,scaling,services,shapes,surge,traits}.ts",
+  "runner/consistency/facts.ts",
+  "scenarios/duration.ts",
+];
 /** The report page embeds their functions as Node has them in memory. */
 const forPages = ["reports/page/browser/*.ts", "reports/words/lengths.ts", "runner/core/durations.ts"];
 /** Schemas are built at load time: without this, everything that imports core's index would pull in zod. */
