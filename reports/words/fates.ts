@@ -32,9 +32,11 @@ export function whyTimeLost(
 type OfEvents = "no-events" | "event" | "arrived" | "still-due" | "no-pairs" | "reading-cut";
 type OfWrites = "write" | "not-read-back" | "copies-unseen" | "no-writes-at-fault";
 
+/** @param origin what times are counted from, such as `the fault` */
 export function fatesBasis(
   basis: Extract<SloFacts["basis"], { code: OfEvents | OfWrites }>,
   { form, noun, probe }: SloFacts,
+  origin: string,
 ): string {
   const one = noun ?? "event";
   switch (basis.code) {
@@ -53,7 +55,7 @@ export function fatesBasis(
           ? "arrived after a later one with the same key"
           : "was acknowledged and never arrived, though later ones did";
       return clauses(
-        `event ${n}, sent ${offset(sentMs)} the fault, ${fate}`,
+        `event ${n}, sent ${offset(sentMs)} ${origin}, ${fate}`,
         hit && `${listedInProse(hit.targets)} ${was(hit.targets.length)} hit ${offset(hit.atMs - sentMs)} it was sent`,
       );
     }
@@ -68,12 +70,12 @@ export function fatesBasis(
     case "reading-cut":
       return "reading was cut short";
     case "write":
-      return `${one} ${basis.id}, sent ${offset(basis.sentMs)} the fault, was acknowledged and is gone, though later ones are there`;
+      return `${one} ${basis.id}, sent ${offset(basis.sentMs)} ${origin}, was acknowledged and is gone, though later ones are there`;
     case "not-read-back":
       return `${basis.unread > 0 ? `${countOf(basis.unread, one)} ${was(basis.unread)} not read back` : "the read-back is incomplete"}${because(basis.why)}`;
     case "copies-unseen":
       return `probe ${probe} can't tell one copy from two`;
     case "no-writes-at-fault":
-      return `no ${one} was acknowledged ${basis.side === "before" ? "just before" : "after"} the fault`;
+      return `no ${one} was acknowledged ${basis.side === "before" ? "just before" : "after"} ${origin}`;
   }
 }

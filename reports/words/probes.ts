@@ -36,9 +36,8 @@ export function watchedBy(
   // A probe's own words may not tell an event that is late from one that was never accepted.
   if (probe?.publishes) return { ...words, failed: "events failed or were held up", label, probe };
   if (!probe || total(probe, "bad") > 0) return { ...words, label, probe };
-  return words.stalled === undefined
-    ? { ...words, failed: "checks stalled", label: `probe ${name}`, probe }
-    : { ...words, failed: words.stalled, label, probe };
+  const late = { ...words, failed: words.stalled ?? "checks stalled", still: "answers were still late", probe };
+  return { ...late, label: words.stalled === undefined ? `probe ${name}` : label };
 }
 
 export function latencyOf(percentile: string): string {

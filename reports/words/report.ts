@@ -23,7 +23,7 @@ export function inWords(facts: RunFacts): JudgedRun {
     kinds,
     ...figures
   } = facts;
-  const worded = slos.map(sloInWords);
+  const worded = slos.map((slo) => sloInWords(slo, facts));
   const key = worded.find(({ name }) => name === verdict.keySlo);
   return {
     schemaVersion,

@@ -106,10 +106,12 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
   return { ...obstacle, did };
 }
 
-/** Where the time went: `metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
+/** Such as `time for each step: metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
 export function scalingLines({ scaling = [] }: Pick<RunFacts, "scaling">): string[] {
   return scaling.flatMap((one) => {
-    const line = one.stages.map(({ stage, tookMs }) => `${stage} ${roughTime(tookMs)}`).join(" · ");
-    return line === "" ? [] : `${scaling.length > 1 ? `${nameOf(one)}: ` : ""}${line}`;
+    const { stages, rounds = 1 } = one;
+    const times = stages.map(({ stage, tookMs }) => `${stage} ${roughTime(tookMs)}`).join(" · ");
+    const title = `time for each step${scaling.length > 1 ? ` of ${nameOf(one)}` : ""}`;
+    return times === "" ? [] : `${title}${rounds > 1 ? `, added up over ${rounds} rounds of scaling` : ""}: ${times}`;
   });
 }

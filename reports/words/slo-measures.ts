@@ -73,7 +73,7 @@ const measureWords: { readonly [Code in Measure["code"]]: MeasureWords<MeasureOf
           ? failedRequests(measure)
           : `${measure.of - measure.failed} of ${count(measure.of, "answer")} good${andUnknown(measure)}`;
       return slo.verdict === "inconclusive"
-        ? `too close to call: ${counted}, against ${percent(limitOf(slo))}`
+        ? `too close to call: ${counted} (${percent(limitOf(slo))} must succeed)`
         : counted;
     },
     margin: ({ share }, slo) =>
@@ -133,8 +133,8 @@ const measureWords: { readonly [Code in Measure["code"]]: MeasureWords<MeasureOf
     reason(measure, slo) {
       const { length, limitMs } = againstLimit(slo)!;
       return slo.verdict === "inconclusive"
-        ? `too close to call: ${measure.worst} ${measuredTime(length)} against ${time(limitMs)}, ${latenciesOf(measure)}`
-        : `${measure.worst} ${latenciesOf(measure)}`;
+        ? `too close to call: ${latencyOf(measure.worst)} was ${measuredTime(length)} (limit ${time(limitMs)}) in ${latenciesOf(measure)}`
+        : `${measure.worst} of ${latenciesOf(measure)}`;
     },
     clause: ({ worst }, { length, part, limit }) => `${latencyOf(worst)} was ${length}${part}${limit()}`,
   },
@@ -192,9 +192,8 @@ export function wrongAnswer({ form }: SloFacts): string {
 
 function latenciesOf(measure: MeasureOf<"latency">): string {
   const { counts, of, unknown } = measure;
-  if (counts === "events")
-    return `of ${count(of, "event")}${unknown > 0 ? `, ${unknown} of which did not arrive` : ""}`;
-  return `of ${count(of, counts === "requests" ? "successful request" : "good answer")}${andUnknown(measure)}`;
+  if (counts === "events") return `${count(of, "event")}${unknown > 0 ? `, ${unknown} of which did not arrive` : ""}`;
+  return `${count(of, counts === "requests" ? "successful request" : "good answer")}${andUnknown(measure)}`;
 }
 
 function failedRequests(counted: { readonly failed: number; readonly of: number; readonly unknown: number }): string {
@@ -202,7 +201,7 @@ function failedRequests(counted: { readonly failed: number; readonly of: number;
 }
 
 function andUnknown({ unknown }: { readonly unknown: number }): string {
-  return unknown > 0 ? `, ${unknown} unknown` : "";
+  return unknown > 0 ? `, and ${unknown} had no result` : "";
 }
 
 const noneBad = "no bad answer was seen";

@@ -1,34 +1,38 @@
 // Why an SLO has its verdict.
 import { count, listed, measuredTime } from "../../runner/core/counts.ts";
 import { roughTime, time } from "../../runner/core/durations.ts";
-import type { Gap, SloFacts } from "../../runner/judging/index.ts";
+import type { Gap, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { againstLimit, limitOf } from "../data/slos.ts";
 import { fatesBasis } from "./fates.ts";
+import { faultName } from "./faults.ts";
 import { basisInWords, violationInWords } from "./findings.ts";
 import { amongInWords } from "./observers.ts";
+import { watchedBy } from "./probes.ts";
 import { aside, because, clauses, was } from "./sentences.ts";
 import { countOutages, measuredOf, tooClose, wordsFor, wrongAnswer } from "./slo-measures.ts";
+import { originOf } from "./times.ts";
 
-export function whyOf(slo: SloFacts): string {
+export function whyOf(slo: SloFacts, run: RunFacts): string {
   const { lag, probe, verdict, basis } = slo;
-  if (!lag || verdict !== "inconclusive" || ["unwatched", "undone-early"].includes(basis.code)) return withDetails(slo);
+  if (!lag || verdict !== "inconclusive" || ["unwatched", "undone-early"].includes(basis.code))
+    return withDetails(slo, run);
   const lags = `probe ${probe} lags by up to ${time(lag.delayMs)}`;
   if (lag.doubt === "ended-too-soon") return `the run ended too soon to tell: ${lags}`;
   return lag.doubt
-    ? `${withDetails({ ...slo, verdict: "broken" })}, but that may be about another part of the run: ${lags}`
-    : clauses(withDetails(slo), lags);
+    ? `${withDetails({ ...slo, verdict: "broken" }, run)}, but that may be about another part of the run: ${lags}`
+    : clauses(withDetails(slo, run), lags);
 }
 
-function withDetails(slo: SloFacts): string {
+function withDetails(slo: SloFacts, run: RunFacts): string {
   const { worstOf, relapse, basis } = slo;
   if (["unwatched", "undone-early", "until-undo", "slower-target", "no-leader", "login-failed"].includes(basis.code))
-    return basisOf(slo);
+    return basisOf(slo, run);
   const worst =
     worstOf &&
     `the worst of ${worstOf.faults} was ${worstOf.fault}${worstOf.took ? `, when it hit ${listed(worstOf.took)}` : ""}: `;
   return clauses(
     amongInWords(slo),
-    `${worst ?? ""}${basisOf(slo)}`,
+    `${worst ?? ""}${basisOf(slo, run)}`,
     relapse && `it was good from ${time(relapse.fromMs)} to ${time(relapse.toMs)}, but that didn't last`,
   );
 }
@@ -78,8 +82,9 @@ export function adviceFor(slo: SloFacts): string | undefined {
   }
 }
 
-function basisOf(slo: SloFacts): string {
+function basisOf(slo: SloFacts, run: RunFacts): string {
   const { basis, verdict, measure, form } = slo;
+  const origin = originOf(run);
   const whose = "stream" in basis && basis.stream !== undefined ? `probe ${basis.stream}: ` : "";
   switch (basis.code) {
     case "measured":
@@ -93,7 +98,7 @@ function basisOf(slo: SloFacts): string {
     case "outage-before":
       return `an outage came before the measurement began, and wasn't measured (probe ${basis.stream}${because(basis.why)})`;
     case "failing-before":
-      return `the limit was exceeded, but the service was failing as badly before the fault, when ${basis.failed} of ${count(basis.of, slo.counts === "requests" ? "request" : "check")} failed (probe ${slo.probe})`;
+      return `the limit was exceeded, but the service was failing as badly before ${origin}, when ${basis.failed} of ${count(basis.of, slo.counts === "requests" ? "request" : "check")} failed (probe ${slo.probe})`;
     case "login-failed":
       return `firedrill's login to ${basis.origin} failed`;
     case "unwatched":
@@ -101,7 +106,7 @@ function basisOf(slo: SloFacts): string {
     case "undone-early":
       return "not tested in full: the drill was cut short";
     case "until-undo":
-      return `${slo.untilUndo?.isPartial ? "some checks kept failing" : "the outage lasted"} until firedrill undid ${slo.untilUndo ? `fault “${slo.untilUndo.fault}”` : "the fault"}, so no failover was seen`;
+      return `no failover was seen: ${stillFailingAtUndo(slo, run)}`;
     case "not-exercised":
       return notExercised[slo.exercise?.value ?? "unknown"] ?? "it is unknown whether the requests used the dependency";
     case "no-data":
@@ -132,7 +137,7 @@ function basisOf(slo: SloFacts): string {
         basis.unknown > 0 && `${count(basis.unknown, "more attempt")} had no result${because(basis.why)}`,
       );
     case "wall-untested":
-      return `${slo.probe} couldn't be tested ${basis.atEnd ? "at the end" : "after the fault"}${because(basis.why)}`;
+      return `${slo.probe} couldn't be tested ${basis.atEnd ? "at the end" : `after ${origin}`}${because(basis.why)}`;
     case "longest-outage": {
       const { length } = againstLimit(slo)!;
       const noun = basis.possible ? "certain outage" : "outage";
@@ -168,7 +173,7 @@ function basisOf(slo: SloFacts): string {
       );
     }
     case "fired":
-      return verdict === "inconclusive" ? tooClose(slo) : `quiet at the fault, then “${basis.why}”`;
+      return verdict === "inconclusive" ? tooClose(slo) : `quiet before ${origin}, then “${basis.why}”`;
     case "not-fired":
       return clauses(
         verdict === "broken" ? "the alert did not fire in time" : "the run ended before the alert was due",
@@ -177,8 +182,8 @@ function basisOf(slo: SloFacts): string {
       );
     case "alert-before":
       return basis.isCertain
-        ? `the alert was already active before the fault, so it proves nothing${because(basis.why)}`
-        : "the alert was firing at the first answer after the fault, and may have begun before it";
+        ? `the alert was already active before ${origin}, so it proves nothing${because(basis.why)}`
+        : `the alert was firing at the first answer after ${origin}, and may have begun before that`;
     case "alert-unknown":
       return `the alert may have fired unseen, as there was ${gapInWords(basis.gap)}${aside(basis.why)}`;
     case "slower-target":
@@ -204,8 +209,15 @@ function basisOf(slo: SloFacts): string {
     case "unchecked":
       return `the ${basis.check} check couldn't decide: ${basisInWords(basis.found)}`;
     default:
-      return fatesBasis(basis, slo);
+      return fatesBasis(basis, slo, origin);
   }
+}
+
+/** Only that moment was measured: the failures may have gone on well after it. */
+export function stillFailingAtUndo({ probe, untilUndo }: SloFacts, run: RunFacts): string {
+  const fault = run.faults.find(({ id }) => id === untilUndo?.fault);
+  const end = fault?.surge ? "the surge ended" : `firedrill undid ${fault ? faultName(fault, run) : "the fault"}`;
+  return `${watchedBy(probe, run).still} when ${end}`;
 }
 
 function gapInWords({ stream, fromMs, toMs, isLate, stalledMs, why }: Gap, starting = ""): string {

@@ -1,6 +1,6 @@
 import { count, percent } from "../../runner/core/counts.ts";
 import { time } from "../../runner/core/durations.ts";
-import type { JudgedSlo, SloFacts } from "../../runner/judging/index.ts";
+import type { JudgedSlo, RunFacts, SloFacts } from "../../runner/judging/index.ts";
 import { causeInWords } from "./causes.ts";
 import { expectationText, surpriseOf } from "./expectations.ts";
 import { plural, stored } from "./nouns.ts";
@@ -10,14 +10,14 @@ import { measuredOf, wordsFor } from "./slo-measures.ts";
 import { adviceFor, whyOf } from "./slo-results.ts";
 import { againstLimit } from "../data/slos.ts";
 
-export function sloInWords(slo: SloFacts): JudgedSlo {
+export function sloInWords(slo: SloFacts, run: RunFacts): JudgedSlo {
   const { causedBy, expectation, unexpected } = slo;
   return {
     ...slo,
     objective: objectiveOf(slo, slo.basis.code === "ran-once" || slo.basis.code === "not-run"),
     measured: measuredOf(slo),
     margin: marginOf(slo),
-    reason: clauses(whyOf(slo), adviceFor(slo)),
+    reason: clauses(whyOf(slo, run), adviceFor(slo)),
     ...(causedBy && { cause: causeInWords(causedBy) }),
     ...(expectation && { expected: expectationText(expectation) }),
     ...(expectation && unexpected && { surprise: surpriseOf(slo, measuredOf(slo), expectation, unexpected) }),

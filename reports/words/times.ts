@@ -39,6 +39,12 @@ export function utcOf(iso: string | null): string {
   return `${new Date(timeMs).toISOString().replace("T", " ").replace("Z", "")} UTC`;
 }
 
+/** What "before" and "after" refer to in a verdict. A run that only measures has no fault. */
+export function originOf({ measured }: Pick<JudgedRun, "measured">): string {
+  if (!measured) return "the fault";
+  return measured.of === "command" ? "the command began" : "the measurement began";
+}
+
 /** What `t` counts from, as a phrase. */
 export function zeroOf(run: JudgedRun): string {
   if (run.run.firstFaultAt === null) return `the start of the run, ${utcOf(run.run.startedAt)}`;

@@ -95,8 +95,9 @@ function judgeOne(all: readonly Change[], fault: FaultHistory, history: History)
     [{ step: "fault", at: begun, source: "journal" }, ...steps.map(({ stage: _, ...step }) => step)],
     end && since(begun, end),
   );
+  const rounds = steps.filter(({ stage, at }) => stage === "autoscaler decided" && at).length;
   return {
-    facts: { ...facts, stages: stagesOf(steps, recovery) },
+    facts: { ...facts, stages: stagesOf(steps, recovery), rounds },
     recovery: { ...recovery, until: load ? "load-carried" : "scaled" },
   };
 }

@@ -84,7 +84,7 @@ describe("traffic-surge on real kubelets", function () {
     assert.match(verdictText(report.verdict), /Recovery: the autoscaler scaled checkout from 1 to [34] pods/);
     assert.match(
       verdictText(report.verdict),
-      /time for each step: metric rose .* · autoscaler decided .* · pod ready /,
+      /time for each step.*: metric rose .* · autoscaler decided .* · pod ready /,
     );
     assertSteps(report, witness, rise);
   });
@@ -105,7 +105,7 @@ describe("traffic-surge on real kubelets", function () {
     );
     assert.match(
       verdictText(report.verdict),
-      /time for each step: metric rose .* · autoscaler decided .* · waiting for a node .* · pod ready /,
+      /time for each step.*: metric rose .* · autoscaler decided .* · waiting for a node .* · pod ready /,
     );
     assert.equal(report.scaling![0]!.stoppedBy, undefined);
     assertSteps(report, witness, rise);

@@ -3,6 +3,7 @@ import html from "../../reports/html.ts";
 import markdown from "../../reports/markdown.ts";
 import text from "../../reports/text.ts";
 import { upgrade } from "../runner/upgrade-run.ts";
+import { verdictText } from "../verdict-text.ts";
 
 describe("the report of a measured command", () => {
   const run = upgrade(1_200, { exitCode: 3 });
@@ -18,6 +19,12 @@ describe("the report of a measured command", () => {
       markdown.render(run),
       /## Outages\n\n.*\n.*\n\| t\+2\.\d+ s \| <code>writes<\/code> \| 1\.\d+ s.*<code>replacing peer-1<\/code> \|/,
     );
+  });
+
+  it("counts the verdict's times from the command, as there is no fault", () => {
+    const told = verdictText(upgrade(40_000).verdict);
+    assert.match(told, /^Recovery: everything had recovered 43 s after the command began$/m);
+    assert.doesNotMatch(told, /the fault/);
   });
 
   it("shows the command and its output on the timeline, and mentions no fault", () => {

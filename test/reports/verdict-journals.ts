@@ -45,6 +45,16 @@ function endedFor(journal: JournalBuilder, outcome: Outcome, because: Ending): E
 
 const refused = { stream: "writes", kind: "etcd-write", value: "bad", why: "connection refused" } as const;
 
+function noBaselineWhileStalled(writes: readonly RawObservation[], troubles: (typeof refused)[]): Entry[] {
+  return endedFor(new JournalBuilder().observe("writes", writes), "no-baseline", {
+    code: "no-baseline",
+    forMs: 5_000,
+    withinMs: 60_000,
+    troubles,
+    stalled: { forMs: 40_000, ofMs: 60_000 },
+  });
+}
+
 function podKilled(): Entry[] {
   const probes = {
     served: { kind: "http", every: "20ms", timeout: "1s" },
@@ -176,6 +186,8 @@ export const verdictJournals = {
       troubles: [refused],
     },
   ),
+  "inconclusive: no steady baseline on a busy machine": noBaselineWhileStalled(answers(-5_000, 0), []),
+  "inconclusive: failing probes on a busy machine": noBaselineWhileStalled(answers(-5_000, 0, "b"), [refused]),
   "inconclusive: undone by somebody else": ended(undone(cutOff()), "not-undone", "fault zone: AWS did not answer"),
   aborted: endedFor(memberLost(downFor(7_300)), "aborted", {
     code: "stop-condition",

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
+import { briefLines, fieldsOf } from "../../reports/words/verdict/fields.ts";
 import type { JudgedProbe } from "../../runner/judging/index.ts";
 import type { Entry } from "../../runner/journal/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
@@ -41,6 +42,20 @@ describe("verdicts", () => {
     assert.equal(summary, "Not every etcd member had rejoined 3 min after the fault (limit 2 min).");
     assert.match(fields!.recovery![0]!, /^not recovered when the run ended: /);
     assert.match(fields!.cause!.join(), /no replacement .*peer-4, peer-7, peer-8 and peer-9/);
+  });
+
+  it("blame firedrill's own machine for a missing baseline only if no check failed", () => {
+    const summaryOf = (name: keyof typeof verdictJournals): string => judge(verdictJournals[name]).verdict.summary;
+    assert.match(summaryOf("inconclusive: no steady baseline on a busy machine"), /own machine was too busy/);
+    assert.match(summaryOf("inconclusive: failing probes on a busy machine"), /probes were not passing/);
+  });
+
+  it("keep the beginning and the end of a line that is too long to show", () => {
+    const line = `fault “broker” was injected at 10:21:39 UTC; its command was “ssh ${"-o Option=yes ".repeat(40)}stop kafka”`;
+    const shown = (maxLines?: number): string => fieldsOf({ fault: [line] }, maxLines)[0]!.items[0]!.text;
+    assert.match(shown(briefLines), /^fault “broker” was injected at 10:21:39 UTC.* … .*stop kafka”$/);
+    assert.equal(shown(briefLines).length, 300);
+    assert.equal(shown(), line);
   });
 
   it("name the slowest request if users would notice it, although none failed", () => {

@@ -16,7 +16,7 @@ describe("the catalogue in simulated time", () => {
         const { verdict, slos } = await judged(catalogue.get(name)!, { cluster: its });
         assert.equal(verdict.value, "held", verdictText(verdict));
         assert.ok(slos.every((slo) => slo.verdict === "held"));
-        if (name === "linkerd-frozen") assert.match(verdictText(verdict), /lasted until firedrill undid/);
+        if (name === "linkerd-frozen") assert.match(verdictText(verdict), /still failing when firedrill undid/);
       });
     }
     for (const one of sabotaged(of)) {

@@ -47,7 +47,7 @@ describe("a fault without for", () => {
 
   it("ends at its maximum, however much the SLO allows", async () => {
     const run = await ran(scale, served, { errorBudget: { slo: "99%", window: "30d", spend: "50%" } });
-    assert.match(verdictText(run.verdict), /^Inconclusive: .* until firedrill undid/);
+    assert.match(verdictText(run.verdict), /^Inconclusive: .* when firedrill undid/);
     assert.equal(Math.round(run.faults[0]!.lastedMs! / 1_000), 120);
   });
 
@@ -68,7 +68,7 @@ describe("a fault that is shorter than an SLO's limit", () => {
   it("gets a warning, and is inconclusive if nothing takes over", async () => {
     const run = await ran({ ...scale, for: "10s" }, served, { longestOutage: "1m" });
     assert.match(warningsOf(run), /fault f will be undone after 10s, within the 1m that SLO "it works" allows/);
-    assert.match(run.verdict.headline, /^Inconclusive: .* until firedrill undid/);
+    assert.match(run.verdict.headline, /^Inconclusive: .* when firedrill undid/);
   });
 
   it("is held, without a warning, by a probe that needs the very targets", async () => {

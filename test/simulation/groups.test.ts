@@ -112,7 +112,7 @@ describe("a group in three zones that loses one", () => {
     const group = { isBalancedOnly: true } as const;
     assert.equal(summaryOf(await ran({ group })), "broken 2/2/2 0/2/2 2/2/2 balanced");
     const brief = await ran({ group }, { faults: [{ ...powerLoss[0]!, for: "20s" }] });
-    assert.match(verdictText(brief.verdict), /^Inconclusive: .* until firedrill undid/);
+    assert.match(verdictText(brief.verdict), /^Inconclusive: .* when firedrill undid/);
   });
 
   it("isn't held if warm instances enter service in the lost zone", async () => {

@@ -68,7 +68,7 @@ describe("the verdict of a run that ended early", () => {
 
   it("has no duration if it was killed, and doesn't claim to know whether the fault is in force", async () => {
     const { fields } = await ran([powerOff], { accidents: [{ what: "killed", withItsMachine: false, atMs: 15_000 }] });
-    assert.match(fields.fault![0]!, / at [\d:]+ UTC; no undo was confirmed$/);
+    assert.match(fields.fault![0]!, / at [\d:]+ UTC; no undo was confirmed;/);
     assert.deepEqual(fields.recovery, ["not confirmed: the fault may still be in force"]);
   });
 });
@@ -90,7 +90,7 @@ describe("the verdict of a run with a slow injection", () => {
   it("gives bounds for when the fault began and how long it lasted", async () => {
     const platform = { ...quickPlatform, cluster: quickCluster, lateEffects: { injectionsMs: [20_000] } };
     const { fields } = await ran([powerOff], { platform });
-    assert.match(fields.fault![0]!, /for at least 45 s, starting between [\d:]+ and [\d:]+ UTC$/);
+    assert.match(fields.fault![0]!, /for at least 45 s, starting between [\d:]+ and [\d:]+ UTC;/);
   });
 });
 
@@ -144,7 +144,7 @@ describe("the comparison of a verdict with the simulation's truth", () => {
       "failed requests": () => "500 of 600 requests failed",
       recovered: () => "everything had recovered 20 ms after the fault",
       "not recovered": () => "not recovered when the run ended: requests were still failing",
-      "until the undo": () => "the outage lasted until firedrill undid the fault",
+      "until the undo": () => "requests were still failing when firedrill undid the fault",
       failover: () => "worker-2 became the primary after 50 s",
       "no failover": () => "nobody else was seen to take over from worker-1 as the primary",
       timeouts: () => "500 requests timed out",

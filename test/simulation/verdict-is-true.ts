@@ -28,7 +28,7 @@ export const claims: Record<string, readonly [field: keyof VerdictFields, says: 
   ],
   recovered: ["recovery", pattern("^everything (else )?had recovered (<time>) after"), hadRecovered],
   "not recovered": ["recovery", /^not recovered/, hadNotRecovered],
-  "until the undo": ["recovery", /lasted until firedrill undid/, lastedUntilUndo],
+  "until the undo": ["recovery", / when firedrill undid/, lastedUntilUndo],
   failover: [
     "recovery",
     pattern("^(\\S+) became the primary after (at most |at least )?(?:about )?(<time>)(?: to (<time>))?"),

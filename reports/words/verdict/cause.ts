@@ -13,6 +13,7 @@ import { divergenceLines } from "../findings.ts";
 import { counterexamplesOf } from "../../data/counterexamples.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
+import { originOf } from "../times.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";
 import type { Result } from "./result.ts";
 
@@ -89,11 +90,11 @@ function watchViolations({ consistency = [] }: RunFacts): Maybe {
 }
 
 /** Nobody should look for the cause of such a violation in the fault. */
-function violationBeforeFault({ consistency = [] }: RunFacts): Maybe {
-  const [ms] = consistency.flatMap(({ findings }) =>
+function violationBeforeFault(run: RunFacts): Maybe {
+  const [ms] = (run.consistency ?? []).flatMap(({ findings }) =>
     findings.flatMap((one) => one.counterexample?.beforeFaultMs ?? []),
   );
-  return ms !== undefined && `etcd was already inconsistent ${roughTime(ms)} before the fault`;
+  return ms !== undefined && `etcd was already inconsistent ${roughTime(ms)} before ${originOf(run)}`;
 }
 
 /** A failed undo says how to do it by hand. */

@@ -6,6 +6,7 @@ import { countOf, stored } from "../nouns.ts";
 import { traitsOf } from "../../data/probes.ts";
 import { said, was } from "../sentences.ts";
 import { partOf } from "../slos.ts";
+import { originOf } from "../times.ts";
 import { harmOf } from "./harm.ts";
 
 interface DataClause {
@@ -37,7 +38,7 @@ export function dataOf(run: RunFacts): DataClause[] {
     if (verdict === "broken" || noun || (measure.code !== "lost" && measure.code !== "time-lost")) return [];
     if (verdict === "inconclusive" && (measure.events > 0 || !endedTooSoon(slo))) return [];
     // The line about failed events only counts those since the fault.
-    const baseline = harmOf(slo.probe, run).probe.publishes ? ", including those from before the fault" : "";
+    const baseline = harmOf(slo.probe, run).probe.publishes ? `, including those from before ${originOf(run)}` : "";
     return `${measure.events || "none"} of ${count(measure.of, "acknowledged event")} ${verdict === "held" ? `${was(measure.events || 1)} lost` : notYetLost}${partOf(slo)}${baseline}`;
   });
   return [
@@ -47,14 +48,15 @@ export function dataOf(run: RunFacts): DataClause[] {
 }
 
 /** Harm is always stated. That there was none is only certain if every write was read back from a platform at rest. */
-function writesOf(writes: WriteFacts, { writes: all = [], slos, verdict }: RunFacts): DataClause[] {
+function writesOf(writes: WriteFacts, run: RunFacts): DataClause[] {
+  const { writes: all = [], slos, verdict } = run;
   const { probe, noun, acknowledged, readBack, lost, missing, duplicated, refusedButFound: refused } = writes;
   const whose = all.length > 1 ? `probe ${probe}: ` : "";
   const isComplete = readBack === "complete" && missing.count === 0;
   const ofAll = countOf(acknowledged, `acknowledged ${noun}`);
   const harm = said(
     lost.count > 0 &&
-      `${isComplete ? "" : "at least "}${lost.count} of ${ofAll} ${was(lost.count)} lost${whenSent(writes)}`,
+      `${isComplete ? "" : "at least "}${lost.count} of ${ofAll} ${was(lost.count)} lost${whenSent(writes, originOf(run))}`,
     duplicated.count > 0 && `${countOf(duplicated.count, noun)} ${was(duplicated.count)} ${stored(noun)} twice`,
     refused.count > 0 && `${countOf(refused.count, `refused ${noun}`)} ${was(refused.count)} ${stored(noun)} anyway`,
   );
@@ -75,12 +77,12 @@ function writesOf(writes: WriteFacts, { writes: all = [], slos, verdict }: RunFa
   ];
 }
 
-function whenSent({ stretches, lost }: WriteFacts): string {
+function whenSent({ stretches, lost }: WriteFacts, origin: string): string {
   const [first, last] = [stretches[0], stretches.at(-1)];
   if (!first?.fault || !last) return "";
   const [fromMs, toMs] = [first.fromMs - first.fault.at.min, last.toMs - first.fault.at.min];
   const side = (ms: number): string => (ms < 0 ? "before" : "after");
   const [from, to] = [fromMs, toMs].map((ms) => roughTime(Math.abs(ms)));
-  if (lost.count === 1) return `; it was sent ${from} ${side(fromMs)} the fault`;
-  return `; they were sent between ${from}${side(fromMs) === side(toMs) ? "" : " before"} and ${to} ${side(toMs)} the fault`;
+  if (lost.count === 1) return `; it was sent ${from} ${side(fromMs)} ${origin}`;
+  return `; they were sent between ${from}${side(fromMs) === side(toMs) ? "" : " before"} and ${to} ${side(toMs)} ${origin}`;
 }

@@ -8,6 +8,7 @@ import { actsOf } from "../../data/faults.ts";
 import { byRepeatedFault } from "../../data/repeats.ts";
 import { qualificationInWords } from "../looks.ts";
 import type { Maybe } from "../sentences.ts";
+import { originOf } from "../times.ts";
 import { isSeenDown } from "./recovery.ts";
 
 interface Said {
@@ -102,7 +103,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
     // The field Recovery says what is missing.
     case "left-missing":
       return {
-        says: `${isSeenDown(run) ? "not everything had recovered" : "the recovery was still not confirmed"} ${roughTime(doubt.afterMs, "down")} after the ${run.measured ? "start" : "fault"}`,
+        says: `${isSeenDown(run) ? "not everything had recovered" : "the recovery was still not confirmed"} ${roughTime(doubt.afterMs, "down")} after ${originOf(run)}`,
         why:
           doubt.unsteady &&
           !isSeenDown(run) &&

@@ -1,7 +1,7 @@
 // The field Fault: what was done to which targets, when, and for how long.
 import { parseRef } from "../../../runner/core/workload-ref.ts";
 import { idInDrill, isRepeat } from "../../../runner/core/fault-step.ts";
-import { count, listedInProse, truncated } from "../../../runner/core/counts.ts";
+import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
@@ -27,7 +27,11 @@ export function faultField(run: RunFacts): string[] {
     const done = steps.filter(({ injectedMs }) => injectedMs !== null);
     const failed = steps.find(({ injectedMs }) => injectedMs === null);
     const inWords = isRepeat(steps[0]!, run.scenario) ? repeatsOf : deedOf;
-    return said(done.length > 0 && prefix + inWords(id, done, run), failed && prefix + attemptOf(failed, run));
+    // A command can be of any length, so it comes after what was measured.
+    const command = plannedAct(steps[0]!, run)?.runs;
+    return said(done.length > 0 && inWords(id, done, run), failed && attemptOf(failed, run)).map((deed) =>
+      clauses(prefix + deed, command !== undefined && `its command was “${command}”`),
+    );
   });
 }
 
@@ -54,30 +58,20 @@ function startOf(
     : `between ${timeOf(run, min)} and ${timeOf(run, max)} UTC`;
 }
 
-const maxCommandLength = 80;
-
-/** A long command often begins with how it reaches a machine, and ends with what it does there. */
-function shortCommand(command: string): string {
-  if (command.length <= maxCommandLength) return command;
-  return `${truncated(command, maxCommandLength / 4)}${command.slice((-3 * maxCommandLength) / 4)}`;
-}
-
 function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts["measured"]>, run: RunFacts): string[] {
   const lasted = `${toMs === null ? "" : `for ${roughTime(toMs - fromMs)} `}from ${timeOf(run, fromMs)} UTC`;
   const ended =
     exitCode === undefined ? "" : exitCode === 0 ? ", and succeeded" : `, and failed with exit code ${exitCode}`;
   const removed = run.faults.flatMap(({ targets }) => targets.map(calledOf));
   return said(
-    `none was injected; ${of === "command" ? `your command “${shortCommand(says)}” ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
+    `none was injected; ${of === "command" ? `your command “${says}” ran ${lasted}${ended}` : `the platform was watched ${lasted}`}`,
     removed.length > 0 && `${listedInProse(removed)} ${was(removed.length)} removed meanwhile`,
   );
 }
 
-/** `fault “zone” (zone-partition)`, or with the command that it runs. */
+/** `fault “zone” (zone-partition)`. The kind is left out if the line quotes a command. */
 function genericName(id: string, fault: FaultFacts, run: RunFacts): string {
-  const runs = plannedAct(fault, run)?.runs;
-  const what = runs === undefined ? fault.kind : `the command “${shortCommand(runs)}”`;
-  return `${"to" in fault ? "step" : "fault"} “${id}” (${what})`;
+  return `${"to" in fault ? "step" : "fault"} “${id}”${plannedAct(fault, run)?.runs === undefined ? aside(fault.kind) : ""}`;
 }
 
 function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string {

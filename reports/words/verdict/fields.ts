@@ -1,5 +1,4 @@
 // The fixed fields of a verdict, as every format shows them.
-import { truncated } from "../../../runner/core/counts.ts";
 import { commandLines, messageParts, type MessagePart } from "../../../runner/core/command-lines.ts";
 import type { VerdictFields } from "../../../runner/judging/index.ts";
 
@@ -36,10 +35,16 @@ export function fieldsOf(fields: VerdictFields | undefined, maxLines = Infinity)
     if (key === "next") return { label, items: lines.flatMap(messageParts) };
     const shown = lines.filter((line, index) => index < maxLines || lines.length === maxLines + 1 || hasCommand(line));
     const more = shown.length < lines.length ? [`and ${lines.length - shown.length} more in the report`] : [];
-    const maxLength = maxLines === Infinity ? Infinity : briefLength;
     const items = [...shown, ...more].flatMap(messageParts);
-    return { label, items: items.map(({ text, commands }) => ({ text: truncated(text, maxLength), commands })) };
+    return { label, items: maxLines === Infinity ? items : items.map(shortened) };
   });
+}
+
+/** The middle is left out, because a long command or error usually ends with what matters most. */
+function shortened({ text, commands }: MessagePart): MessagePart {
+  const all = Array.from(text);
+  if (all.length > briefLength) all.splice(briefLength / 2, all.length - briefLength + 3, " … ");
+  return { text: all.join(""), commands };
 }
 
 /** A verdict as one message, where lines can't be laid out: `The run failed. Cause: the disk is full.` */

@@ -10,7 +10,7 @@ import { subjectOf } from "../probes.ts";
 import { total, traitsOf } from "../../data/probes.ts";
 import { aside, clauses, said, was } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
-import { lengthInWords } from "../times.ts";
+import { lengthInWords, originOf } from "../times.ts";
 import { dataOf } from "./data.ts";
 import {
   affectedInWords,
@@ -44,7 +44,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
       : run.run.outcome === null && "what users saw is only known up to the moment when the run stopped",
     ...losses.map(({ text }) => text),
     ...harms.map((harm) => troubleOf(harm, run)),
-    ...harms.map(failedPublishes),
+    ...harms.map((harm) => failedPublishes(harm, run)),
     ...splitRoles(run),
     ...(haveCallersFailed(run) ? callers : []),
     ...unharmed(harms, run),
@@ -72,12 +72,12 @@ export function userImpact(run: RunFacts): string | undefined {
     const consistent = run.slos.find(({ measure }) => measure.code === "operations");
     if (consistent && worst?.fine === undefined) return sloClause(consistent, run);
     if (!worst) return undefined;
-    const since = worst.probe.streams.some(({ badBefore }) => badBefore) ? " after the fault" : "";
+    const since = worst.probe.streams.some(({ badBefore }) => badBefore) ? ` after ${originOf(run)}` : "";
     return `${fineOf(worst, run)}${since}${aside(failedLoad(run) && worst.label)}`;
   }
   const { longest, isScattered, probe, label } = worst;
   const [closest] = run.slos
-    .filter((slo) => slo.probe === probe.name && slo.form !== "latency" && slo.noun === undefined)
+    .filter((slo) => slo.probe === probe.name && slo.form !== "latency" && !slo.noun && !("events" in slo.measure))
     .toSorted((a, b) => (b.used ?? 0) - (a.used ?? 0));
   const allowed = closest
     ? `, which the SLO allows (${label && `${label}: `}${closest.measure.code === "budget" ? `error budget ${time(closest.measure.allowedMs)}` : objectiveOf(closest, false)})`
@@ -160,10 +160,11 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
   });
 }
 
-function failedPublishes(harm: Harm): string | undefined {
+function failedPublishes(harm: Harm, run: RunFacts): string | undefined {
   const { publishes } = harm.probe;
   return (
-    publishes && labelled(harm, `${publishes.failed} of ${publishes.sent} events since the fault were not acknowledged`)
+    publishes &&
+    labelled(harm, `${publishes.failed} of ${publishes.sent} events since ${originOf(run)} were not acknowledged`)
   );
 }
 
@@ -202,10 +203,10 @@ function splitRoles({ roles = [] }: RunFacts): string[] {
 }
 
 /** The sentence of a run that real callers decided. */
-export function callerInWords({ service, finding, verdict }: CallerFacts): string {
+export function callerInWords({ service, finding, verdict }: CallerFacts, run: RunFacts): string {
   const calls = `real calls to Service ${service}`;
   if (finding?.code === "still-failing") return `${calls} were still failing when the run ended`;
-  if (finding?.code === "failing-before") return `${calls} were already failing before the fault`;
+  if (finding?.code === "failing-before") return `${calls} were already failing before ${originOf(run)}`;
   const rule =
     finding?.code === "over-limit"
       ? `more often than the SLO “${finding.slo}” allows`
@@ -266,5 +267,5 @@ function failingBefore(run: RunFacts): string | undefined {
   const [worst] = usersOf(run).toSorted((a, b) => before(b) - before(a));
   if (!worst || before(worst) === 0) return undefined;
   const what = count(before(worst), worst.probe.streams.some(({ requests }) => requests) ? "request" : "check");
-  return labelled(worst, `${what} had already failed before the ${run.measured ? "command" : "fault"}`);
+  return labelled(worst, `${what} had already failed before ${originOf(run)}`);
 }

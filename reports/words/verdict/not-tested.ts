@@ -1,6 +1,6 @@
 // The field Not tested: what the verdict says nothing about, and why.
 import { idInDrill } from "../../../runner/core/fault-step.ts";
-import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
+import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts, Unchecked } from "../../../runner/judging/index.ts";
 import { uncheckedCallers } from "../callers.ts";
@@ -140,7 +140,7 @@ const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | 
   targets: (names) => `the targets of ${names}, beyond what AWS reports`,
   role: (names) => `whether a database on ${names}, if there is one, is now a second primary`,
   service: (names) => `${names}, beyond what AWS reports`,
-  command: (names) => `what command ${names} hit`,
+  command: (names) => `which targets the command ${names} hit`,
   leader: (names) => `whether ${names} needs a leader`,
   replicas: (names) => `whether the replicas of ${names} are in sync`,
   controllers: (names) => `whether ${names} rejoined the controllers' quorum`,
@@ -163,9 +163,9 @@ export function uncheckedInWords({ verdict, run, callers }: RunFacts): string[] 
     if (code === "ways") return untestedWaysInWords(one);
     if (code === "slos") {
       const quoted = names.map((name) => `“${name}”`);
-      return `${listed(quoted, 3)}, as no fault hit what ${names.length > 1 ? "these SLOs watch" : "this SLO watches"}`;
+      return `${listedInProse(quoted)}, as no fault hit what ${names.length > 1 ? "these SLOs watch" : "this SLO watches"}`;
     }
-    const subject = subjects[code](listed(names, 3));
+    const subject = subjects[code](listedInProse(names));
     if (code === "reach") return `${subject} at all, as they did not notice the fault`;
     if (code === "leader") return `${subject} (${one.why ?? `grant ${one.right!}`})`;
     return `${subject} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;

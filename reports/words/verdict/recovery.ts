@@ -2,7 +2,6 @@
 import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import { entryOf, isRepeat, parseFaultId } from "../../../runner/core/fault-step.ts";
-import { measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
 import type { Bar } from "../../../runner/core/index.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
@@ -17,7 +16,8 @@ import { traitsOf, watchedProbes } from "../../data/probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
 import { scalingInWords, scalingLines } from "../scaling.ts";
 import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
-import { lengthInWords } from "../times.ts";
+import { stillFailingAtUndo } from "../slo-results.ts";
+import { lengthInWords, originOf } from "../times.ts";
 import { slowSpells } from "../../data/slowdowns.ts";
 import {
   recoveredAfter,
@@ -57,10 +57,10 @@ export function recoveryField(run: RunFacts): string[] {
     replacedMachines(run),
     slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
-    ...scalingLines(run).map((line) => `time for each step: ${line}`),
+    ...scalingLines(run),
     // A chore says what it changed, such as the id of a restored cluster.
     ...withKeyRepeats(run).faults.flatMap(({ tookMs, effect }) => (tookMs === undefined ? [] : (effect?.partly ?? []))),
-    untilUndo(run),
+    failingAtUndo(run),
     ...newSizes(run),
   );
 }
@@ -125,7 +125,7 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
 /** The moment from which the times of a recovery are counted. */
 function countedFrom(run: RunFacts): string {
   const [first, ...later] = run.faults;
-  if (run.measured || !first) return "the start";
+  if (run.measured || !first) return originOf(run);
   if (later.length > 0) return "the first fault";
   return wasReversed(first, run) ? `the ${first.surge ? "surge" : "fault"} began` : "the fault";
 }
@@ -284,19 +284,13 @@ function slowestStep({ faults, waterfall }: RunFacts): Maybe {
   );
 }
 
-function untilUndo(run: RunFacts): Maybe {
-  const { untilUndo: undo, probe = "" } =
-    run.slos.find(
-      (slo) => slo.untilUndo && slo.basis.code !== "until-undo" && !traitsOf(slo.probe, run).isSecurityCheck,
-    ) ?? {};
-  const fault = undo && run.faults.find(({ id }) => id === undo.fault);
-  if (!fault || !(fault.surge || wasReversed(fault, run))) return undefined;
-  const end = fault.surge ? "the surge ended" : `firedrill undid ${faultName(fault, run)}`;
-  // A missing pod or machine is no outage for users.
-  const traits = traitsOf(probe, run);
-  return traits.wording && !measuresRequests(traits)
-    ? `${watchedBy(probe, run).failed}, which lasted until ${end}`
-    : `the ${undo.isPartial ? "failures" : "outage"} lasted until ${end}`;
+/** Nothing took over while the fault was in force. If that decided the run, the sentence says so. */
+function failingAtUndo(run: RunFacts): Maybe {
+  const slo = run.slos.find(
+    ({ untilUndo, basis, probe }) => untilUndo && basis.code !== "until-undo" && !traitsOf(probe, run).isSecurityCheck,
+  );
+  const fault = run.faults.find(({ id }) => id === slo?.untilUndo?.fault);
+  return fault && (fault.surge || wasReversed(fault, run)) && stillFailingAtUndo(slo!, run);
 }
 
 /** Groups that are whole at another size. */

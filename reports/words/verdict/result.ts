@@ -53,7 +53,7 @@ export function resultOf(run: RunFacts): Result {
       return { says: all[0]!.says, why: all.flatMap(({ why }) => why), next: all.flatMap(({ next }) => next), doubts };
     }
     case "callers":
-      return { says: callerInWords(run.callers!.calls[0]!) };
+      return { says: callerInWords(run.callers!.calls[0]!, run) };
     case "no-proxy":
       return { says: "pods started without their mesh proxy" };
     case "not-drained":
@@ -92,7 +92,9 @@ const investigate = "find out why the stop condition was met, before you run the
 function noBaseline(what: string, run: RunFacts): Result {
   const { ending, outcomeReason } = run.run;
   const why = [ending ? partsOfEnding(ending).details : outcomeReason];
-  if (ending?.code === "no-baseline" && ending.stalled)
+  // A stall makes checks end without a result, so it does not explain those that failed.
+  const isStalled = ending?.code === "no-baseline" && ending.stalled;
+  if (isStalled && run.probes.every(({ streams }) => streams.every(({ bad }) => bad === 0)))
     return {
       says: `${what}, because firedrill's own machine was too busy`,
       why,
@@ -106,16 +108,14 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
   if (slo.verdict === "broken") {
     // The report has the whole counterexample.
     const hasExample = ["counterexample", "event", "not-fired"].includes(slo.basis.code) && !slo.causedBy;
-    return { says: sloClause(slo, run), why: [hasExample && truncated(whyOf(slo), maxExampleLength)], slo };
+    return { says: sloClause(slo, run), why: [hasExample && truncated(whyOf(slo, run), maxExampleLength)], slo };
   }
   const says =
-    slo.basis.code === "until-undo"
-      ? `no failover was seen: the ${slo.untilUndo?.isPartial ? "failures" : "outage"} lasted until firedrill undid the fault`
-      : `the run could not show whether the SLO “${slo.name}” held`;
+    slo.basis.code === "until-undo" ? whyOf(slo, run) : `the run could not show whether the SLO “${slo.name}” held`;
   const measured = slo.measure.code === "no-recovery" && measuredOf(slo);
   return {
     says,
-    why: slo.basis.code === "until-undo" ? [] : [measured, whyOf(slo)],
+    why: slo.basis.code === "until-undo" ? [] : [measured, whyOf(slo, run)],
     next: [adviceFor(slo) ?? runAgain],
     slo,
   };

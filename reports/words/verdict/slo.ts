@@ -6,7 +6,7 @@ import { watchedBy } from "../probes.ts";
 import { aside } from "../sentences.ts";
 import { wordsFor } from "../slo-measures.ts";
 import { partOf } from "../slos.ts";
-import { lengthInWords } from "../times.ts";
+import { lengthInWords, originOf } from "../times.ts";
 import { harmOf, whoFailed } from "./harm.ts";
 
 /** Such as `a third of the requests failed for 21 s (limit 10 s)`. */
@@ -19,7 +19,7 @@ export function sloClause(slo: SloFacts, run: RunFacts): string {
     : "";
   const limit = (text = timed && `limit ${time(timed.limitMs)}`): string =>
     aside([label, text].filter(Boolean).join(", "));
-  const since = run.measured ? "the start" : slo.slo.from === undefined ? "the fault" : `fault “${slo.slo.from}”`;
+  const since = run.measured || slo.slo.from === undefined ? originOf(run) : `fault “${slo.slo.from}”`;
 
   if (basis.code === "no-leader") return `the workload ${basis.workload} had no leader for ${length}${limit()}`;
   if (basis.code === "slower-target") return `the target ${basis.target} took ${length} to recover${limit()}`;

@@ -35,6 +35,7 @@ export const scalingSchema = scaledSchema.extend({
     .describe("What somebody other than the autoscaler raised during the fault"),
   scaledBack: bar.optional().describe("When it was back at its size from before, with no pod still terminating"),
   stages: list(z.object({ stage: text, tookMs: number })).describe("Its steps in `waterfall`, summed over all rounds"),
+  rounds: number.optional().describe("How many rounds of scaling `stages` covers"),
   readings: list(scalingReadingSchema.extend({ atMs: instant })).describe("Its state at each change"),
 });
 export type ScalingFacts = z.output<typeof scalingSchema>;

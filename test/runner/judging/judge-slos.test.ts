@@ -38,7 +38,7 @@ describe("an SLO on availability", () => {
     says(judged({ availability: "99%" }, rows), {
       verdict: "inconclusive",
       measured: "between 95% and 100%",
-      reason: "too close to call: 950 of 950 answers good, 50 unknown, against 99%; probe more often",
+      reason: "too close to call: 950 of 950 answers good, and 50 had no result (99% must succeed); probe more often",
     });
     says(judged({ availability: "90%" }, rows), { verdict: "held" });
   });

@@ -53,7 +53,7 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
       assert.equal(value, "inconclusive");
       assert.match(
         verdictText(told),
-        /outage lasted until firedrill undid the fault.*longer “for”.*outageUntilUndo: expected/s,
+        /still failing when firedrill undid the fault.*longer “for”.*outageUntilUndo: expected/s,
       );
     });
 
@@ -71,18 +71,27 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
       verdictOn(minute, untilUndo, { limits: { quorumLoss: "expected" } }),
     ]) {
       assert.equal(value, "held", verdictText(told));
-      assert.match(verdictText(told), /^Recovery: the outage lasted until firedrill undid the fault$/m);
+      assert.match(verdictText(told), /^Recovery: .* still failing when firedrill undid the fault$/m);
     }
   });
 
   it("counts in a step of the rolling fault that the SLO is measured from", () => {
     const { value, ...told } = verdictOn({ recoversWithin: "1m", from: "cut" }, untilUndo, { rules: 5, id: "cut/m1" });
     assert.equal(value, "inconclusive");
-    assert.match(verdictText(told), /outage lasted until firedrill undid/);
+    assert.match(verdictText(told), /still failing when firedrill undid/);
   });
 
   it("is broken if it was over the limit", () => {
-    assert.match(verdictText(verdictOn({ longestOutage: "5s" }, untilUndo)), /^Broken.*lasted until firedrill undid/s);
+    assert.match(
+      verdictText(verdictOn({ longestOutage: "5s" }, untilUndo)),
+      /^Broken.*still failing when firedrill undid/s,
+    );
+  });
+
+  it("is not said to have ended with the undo, which it may have outlasted", () => {
+    const told = verdictText(verdictOn({ longestOutage: "5s" }, timeline(-2_000, "g", 0, "b", 13_000, "g", 20_000)));
+    assert.match(told, /the outage lasted 13 s$.*still failing when firedrill undid the fault$/ms);
+    assert.doesNotMatch(told, /until/);
   });
 
   it("counts when requests wait it out and none fails", () => {
@@ -92,12 +101,12 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
       "g",
     ]);
     for (const slo of [minute, { always: true }])
-      assert.match(verdictText(verdictOn(slo, waited)), /^Inconclusive.*undid/s);
+      assert.match(verdictText(verdictOn(slo, waited)), /^Inconclusive.*answers were still late when firedrill undid/s);
   });
 
   it("counts when only some checks fail, unless the SLO allows that for good", () => {
     for (const slo of [{ recoversWithin: "1m" }, { errorBudget }, { availability: "80%" }])
-      assert.match(verdictText(verdictOn(slo, everyThird)), /^Inconclusive.*the failures lasted until/);
+      assert.match(verdictText(verdictOn(slo, everyThird)), /^Inconclusive.*still failing when firedrill undid/);
     for (const slo of [minute, { availability: "60%" }]) assert.equal(verdictOn(slo, everyThird).value, "held");
   });
 

@@ -157,7 +157,7 @@ describe("a health check of the environment", () => {
       assert.match(format.render(run), /the health of db-1 .{1,2}add healthChecks/);
     assert.equal(
       (await drill({}, [script])).notChecked,
-      "Not tested: what command switch hit (add hits to the command).",
+      "Not tested: which targets the command switch hit (add hits to the command).",
     );
   });
 });
