@@ -34,6 +34,7 @@ describe("verdicts", () => {
         "Fault: pod web-86d77fdf8f-hmppf (1 of 6) was killed at 10:21:39 UTC",
         "Impact: no request failed (750 succeeded)",
         "Recovery: everything had recovered 2.3 s after the fault",
+        "Recovery: 1 new pod replaced web-86d77fdf8f-hmppf",
       ]);
   });
 
@@ -48,6 +49,11 @@ describe("verdicts", () => {
     const summaryOf = (name: keyof typeof verdictJournals): string => judge(verdictJournals[name]).verdict.summary;
     assert.match(summaryOf("inconclusive: no steady baseline on a busy machine"), /own machine was too busy/);
     assert.match(summaryOf("inconclusive: failing probes on a busy machine"), /probes were not passing/);
+  });
+
+  it("count the failures that prevented a baseline", () => {
+    const { fields } = judge(verdictJournals["inconclusive: no steady baseline"]).verdict;
+    assert.deepEqual(fields!.impact, ["250 of 250 etcd writes failed beforehand"]);
   });
 
   it("keep the beginning and the end of a line that is too long to show", () => {
@@ -98,6 +104,7 @@ describe("verdicts", () => {
     );
     assert.deepEqual(judge(seenLate).verdict.fields?.recovery, [
       "everything had recovered at most 4.3 s after the fault",
+      "1 new pod replaced web-86d77fdf8f-hmppf",
     ]);
   });
 
@@ -114,8 +121,9 @@ describe("verdicts", () => {
     const kept = { ...entries[created]!, subject: "web-86d77fdf8f-hmppf", state: "waiting", detail } as Entry;
     const journal = entries.toSpliced(created, 0, kept).map((entry, seq) => ({ ...entry, seq }));
     assert.deepEqual(judge(journal).verdict.fields?.recovery, [
-      "everything else had recovered 2.3 s after the fault",
+      "apart from what follows, everything else had recovered 2.3 s after the fault",
       "the finalizer backup still kept the deleted pod web-86d77fdf8f-hmppf",
+      "1 new pod replaced web-86d77fdf8f-hmppf",
     ]);
   });
 

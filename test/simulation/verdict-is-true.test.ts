@@ -81,8 +81,30 @@ describe("the verdict of a power loss that was undone", () => {
     );
 
   it("says that new machines replaced the lost ones only if they did", async () => {
-    assert.match(await recoveryWith([]), /^3 new machines replaced peer-\d, peer-\d, peer-\d$/m);
+    assert.match(await recoveryWith([]), /^3 new machines replaced peer-\d, peer-\d and peer-\d$/m);
     assert.doesNotMatch(await recoveryWith(["no-replacement"]), /new machines? replaced/);
+  });
+});
+
+describe("the verdict of a fault on processes", () => {
+  const follower = { select: { names: ["peer-1"] } };
+
+  it("says that the pauses were short and repeated", async () => {
+    const { verdict } = (await ran([{ id: "gc", kind: "process-pause", for: "6s", ...follower }])).run;
+    assert.doesNotMatch(verdict.fields!.fault![0]!, /every/);
+    const stutter = { id: "gc", kind: "process-pause", for: "6s", pause: "400ms", every: "1s", ...follower };
+    assert.match((await ran([stutter])).fields.fault![0]!, /was paused \(for 400ms every 1s\) for/);
+  });
+
+  it("names the program if there are too many to list", async () => {
+    const select = { names: ["peer-1", "peer-2", "peer-3", "peer-4"] };
+    const { fields } = await ran([{ id: "hang", kind: "process-pause", for: "5s", select }]);
+    assert.match(fields.fault![0]!, /^4 processes \(etcd on peer-1 and 3 more\) were paused/);
+  });
+
+  it("says that a killed one was restarted", async () => {
+    const { fields } = await ran([{ id: "crash", kind: "process-kill", ...follower }]);
+    assert.ok(fields.recovery!.includes("etcd on peer-1 was restarted"), fields.recovery!.join("\n"));
   });
 });
 

@@ -26,7 +26,11 @@ export const claims: Record<string, readonly [field: keyof VerdictFields, says: 
     /^(?:(\d+) of (\d+) requests|no request) failed(?: \((\d+) succeeded)?/,
     failedThatOften,
   ],
-  recovered: ["recovery", pattern("^everything (else )?had recovered (<time>) after"), hadRecovered],
+  recovered: [
+    "recovery",
+    pattern("^(?:apart from .*, )?everything (else )?had recovered (<time>) after"),
+    hadRecovered,
+  ],
   "not recovered": ["recovery", /^not recovered/, hadNotRecovered],
   "until the undo": ["recovery", / when firedrill undid/, lastedUntilUndo],
   failover: [

@@ -1,7 +1,7 @@
 // The field Fault: what was done to which targets, when, and for how long.
 import { parseRef } from "../../../runner/core/workload-ref.ts";
 import { idInDrill, isRepeat } from "../../../runner/core/fault-step.ts";
-import { count, listedInProse } from "../../../runner/core/counts.ts";
+import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
@@ -147,7 +147,7 @@ function repeatedOn(targets: readonly Target[], fault: FaultFacts, run: RunFacts
   const noun = targets.every(({ etcdMember }) => etcdMember !== undefined) ? nouns.member : nounOf(targets);
   const hit = [...new Set(targets.map(({ name }) => name))];
   // The name of a process includes its machine, which is too long for a list.
-  if (hit.length <= maxNames && first.kind !== "process")
+  if (hit.length <= (first.kind === "process" ? 1 : maxNames))
     return `${hit.length === 1 ? noun : plural(noun)} ${listedInProse(hit)}`;
   const candidates = plannedAct(fault, run)?.repeat?.candidates ?? [];
   const all = new Set(candidates.flatMap(({ kind, name }) => (kind === first.kind ? name : [])));
@@ -259,10 +259,12 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const zone = (n > 2 || (n > 1 && first.kind !== "pod")) && shared((target) => target.zone);
   const role = shared(({ holds }) => holds) ?? (n === 1 && wasLeader(first, fault, run) ? "leader" : undefined);
   const container = shared((target) => target.container);
+  // A number of processes doesn't say which program they are.
+  const example = aside(first.kind === "process" ? listed(names, 1) : "");
   const who =
     names.length === n && n <= maxNames
       ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${zone ? ` in ${zone}` : ""}${aside(role ? `the ${role}` : share)}`
-      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}`;
+      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}${example}`;
   return container === undefined ? { who, isOne: n === 1 } : { who: `container ${container} in ${who}`, isOne: true };
 }
 

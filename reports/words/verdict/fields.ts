@@ -34,7 +34,7 @@ export function fieldsOf(fields: VerdictFields | undefined, maxLines = Infinity)
     if (lines.length === 0) return [];
     if (key === "next") return { label, items: lines.flatMap(messageParts) };
     const shown = lines.filter((line, index) => index < maxLines || lines.length === maxLines + 1 || hasCommand(line));
-    const more = shown.length < lines.length ? [`and ${lines.length - shown.length} more in the report`] : [];
+    const more = shown.length < lines.length ? [`and ${lines.length - shown.length} more lines in the report`] : [];
     const items = [...shown, ...more].flatMap(messageParts);
     return { label, items: maxLines === Infinity ? items : items.map(shortened) };
   });

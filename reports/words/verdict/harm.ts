@@ -28,7 +28,8 @@ export function harmOf(name: string, run: RunFacts, part?: { fromMs: number; toM
 /** `requests failed`, or `a third of the requests failed` if its longest outage was partial. */
 export function whoFailed({ failed, subject, longest }: Harm): string {
   const partial = longest?.partial;
-  if (!partial || partial.totalMs !== undefined || subject === "single") return failed;
+  if (!partial || partial.totalMs !== undefined) return failed;
+  if (subject === "single") return `${failed} on and off`;
   return `${partial.of < minSample ? "some" : `${fractionInWords(partial.share)} of the`} ${failed}`;
 }
 
@@ -42,7 +43,7 @@ export function failuresInWords({ probe, failed, subject, bad }: Harm): string {
 export function harmInWords(harm: Harm): string {
   const { failed, subject, bad, outages, longest, isScattered } = harm;
   if (!longest || (isScattered && longest.length.min === 0)) return failuresInWords(harm);
-  const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and the run did not see that end"}`;
+  const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and its end was not seen"}`;
   if (bad === 0 || subject !== "checks")
     return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}${bad === 0 && longest.end ? "; answers were late, but none failed" : ""}`;
   const which = outages > 1 ? `the longest of ${outages} outages` : isScattered ? "the longest outage" : "the outage";
@@ -58,9 +59,9 @@ export function slownessInWords({ probe, bad, longest }: Harm): string | undefin
 }
 
 /** Who had the longest outage, if others were served meanwhile. */
-export function affectedInWords({ probe, longest }: Harm, { observers }: RunFacts): string | undefined {
+export function affectedInWords({ probe, longest, subject }: Harm, { observers }: RunFacts): string | undefined {
   const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
-  if (totalMs !== undefined) return `nobody was served for at least ${roughTime(totalMs)} of that time`;
+  if (totalMs !== undefined) return `nobody was served for about ${roughTime(totalMs)} of that time`;
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
   // Others may have been affected for a part of that time.
   if (clients) return `that outage mainly affected ${listedInProse(clients)}`;
@@ -73,5 +74,7 @@ export function affectedInWords({ probe, longest }: Harm, { observers }: RunFact
   const isQuiet = others.every(({ saw }) => saw.every((one) => one.probe !== probe.name || one.unknownMs === 0));
   if (seenBy.size > 0 && others.length > 0)
     return `it was seen ${isQuiet ? "only " : ""}from ${listedInProse([...seenBy].map(observerName))}`;
-  return of >= minSample ? `in that time, ${fractionInWords(share)} failed` : undefined;
+  return of >= minSample
+    ? `in that time, ${fractionInWords(share)}${subject === "checks" ? "" : " of the checks"} failed`
+    : undefined;
 }

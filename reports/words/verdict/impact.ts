@@ -31,8 +31,9 @@ import { sloClause } from "./slo.ts";
  * @param decisive the SLO that the sentence is about
  */
 export function impactField(run: RunFacts, decisive: SloFacts | undefined): string[] {
-  if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !decisive) return [];
   const harms = usersOf(run);
+  if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !decisive)
+    return harms.flatMap((harm) => (harm.bad > 0 ? labelled(harm, `${failuresInWords(harm)} beforehand`) : []));
   const { bad: losses = [], good: kept = [] } = Object.groupBy(dataOf(run), ({ isHarm }) => (isHarm ? "bad" : "good"));
   const others = run.slos.filter((slo) => slo !== decisive && isWorthALine(slo, harms, decisive));
   const slosThat = (verdict: SloFacts["verdict"]): string[] =>
@@ -95,7 +96,7 @@ export function userImpact(run: RunFacts): string | undefined {
 }
 
 /** The probes that ask a service as its users do, the worst first. */
-function usersOf(run: RunFacts): Harm[] {
+export function usersOf(run: RunFacts): Harm[] {
   const all = run.probes
     .filter(({ name, expectsAlert }) => {
       const traits = traitsOf(name, run);
@@ -249,7 +250,7 @@ function callersOf({ callers }: RunFacts): string[] {
 function blockedInWords(slo: SloFacts, run: RunFacts): string | undefined {
   if (slo.verdict !== "held") return undefined;
   if (slo.measure.code === "attempts")
-    return `all ${count(slo.measure.of, "attempt")} to reach ${slo.measure.wall} were blocked, as intended`;
+    return `the security check passed: none of ${count(slo.measure.of, "forbidden connection")} to ${slo.measure.wall} got through`;
   if (slo.form !== "never") return undefined;
   return `probe ${slo.probe}: ${harmOf(slo.probe, run).failed}${partOf(slo)}, as intended`;
 }

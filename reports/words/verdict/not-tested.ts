@@ -15,6 +15,7 @@ import { scalingInWords } from "../scaling.ts";
 import { aside, said, type Maybe } from "../sentences.ts";
 import { sparedByZone } from "../spared.ts";
 import { longestEarlyOutage } from "../../data/outages.ts";
+import { slowSpells } from "../../data/slowdowns.ts";
 import { distinctDoubts, doubtInWords } from "./doubts.ts";
 import { harmOf } from "./harm.ts";
 import type { Result } from "./result.ts";
@@ -125,13 +126,13 @@ function blindSpots(run: RunFacts): Maybe[] {
     return [
       `outages of up to ${roughTime(Math.max(...gaps.map(({ ms }) => ms)), "up")} as seen from ${listedInProse([...new Set(gaps.map(({ name }) => observerName(name)))])}, whose data has gaps`,
     ];
-  return run.slos.map(
-    ({ verdict, measure, probe }) =>
-      verdict === "held" &&
-      measure.code === "outage" &&
-      measure.length.max > 1.1 * (harmOf(probe, run).longest?.length.max ?? 0) &&
-      `outages of up to ${roughTime(measure.length.max, "up")}, which probe ${probe} could have missed`,
-  );
+  const [longest] = run.slos
+    .flatMap(({ verdict, measure, probe }) =>
+      verdict === "held" && measure.code === "outage" ? { probe, ms: measure.length.max } : [],
+    )
+    .filter(({ probe, ms }) => ms > 1.1 * (harmOf(probe, run).longest?.length.max ?? 0))
+    .toSorted((a, b) => b.ms - a.ms);
+  return [longest && `outages of up to ${roughTime(longest.ms, "up")}, which probe ${longest.probe} could have missed`];
 }
 
 const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | "slos">, (names: string) => string>> = {
@@ -155,11 +156,12 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
 };
 
 /** What was hit and nothing asked. Empty if the run never got as far as a recovery. */
-export function uncheckedInWords({ verdict, run, callers }: RunFacts): string[] {
+export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): string[] {
   if (verdict.unchecked.length === 0 || run.outcome !== "finished") return [];
   const each = verdict.unchecked.flatMap((one) => {
     const { code, names, key } = one;
-    if (code === "callers") return [];
+    // Answers that got slower show that a probe did notice the fault.
+    if (code === "callers" || (code === "reach" && probes.some((probe) => slowSpells(probe).length > 0))) return [];
     if (code === "ways") return untestedWaysInWords(one);
     if (code === "slos") {
       const quoted = names.map((name) => `“${name}”`);

@@ -1,5 +1,5 @@
 // The field Recovery: whether it is over, and how the platform got there.
-import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
+import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import { entryOf, isRepeat, parseFaultId } from "../../../runner/core/fault-step.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
@@ -15,9 +15,10 @@ import { watchedBy } from "../probes.ts";
 import { traitsOf, watchedProbes } from "../../data/probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
 import { scalingInWords, scalingLines } from "../scaling.ts";
-import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
+import { aside, calledOf, clauses, said, was, type Maybe } from "../sentences.ts";
 import { stillFailingAtUndo } from "../slo-results.ts";
 import { lengthInWords, originOf } from "../times.ts";
+import { usersOf } from "./impact.ts";
 import { slowSpells } from "../../data/slowdowns.ts";
 import {
   recoveredAfter,
@@ -49,12 +50,13 @@ export function recoveryField(run: RunFacts): string[] {
     keptPods(run),
   );
   return said(
-    stateOf(run, after, differences.length > 0 || hasLostData(run)),
+    stateOf(run, after, differences.length > 0),
     undoOf(run),
+    commandsWithoutUndo(run),
     ...differences,
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
-    replacedMachines(run),
+    ...successors(run),
     slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
     ...scalingLines(run),
@@ -68,15 +70,30 @@ export function recoveryField(run: RunFacts): string[] {
 /** Whether the faults are gone, where neither their durations nor the first line shows it. */
 function undoOf(run: RunFacts): Maybe {
   const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
-  if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified that";
+  if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified the undo";
   if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
   const isDown = isSeenDown(run);
   if (reversed.length > 0)
     return (
+      !run.slos.some(({ causedBy }) => causedBy?.code === "still-cut-off") &&
       (isDown || reversed.some(({ tookMs }) => tookMs !== undefined)) &&
-      `firedrill had undone ${undoneNames(run)}, and verified that`
+      `firedrill had undone ${undoneNames(run)}, and verified the undo`
     );
-  return isDown && run.faults.some((fault) => plannedAct(fault, run)?.maySurvive) && "the fault has no undo";
+  const hasNoUndo = run.faults.some((fault) => plannedAct(fault, run)?.maySurvive);
+  return isDown && hasNoUndo && !commandsWithoutUndo(run) && "the fault has no undo";
+}
+
+/** The probes may pass although such a command has changed the platform for good. */
+function commandsWithoutUndo(run: RunFacts): Maybe {
+  const commands = withKeyRepeats(run).faults.filter((fault) => {
+    const planned = plannedAct(fault, run);
+    return planned?.runs !== undefined && planned.maySurvive && fault.injectedMs !== null;
+  });
+  const names = [...new Set(commands.map((fault) => faultName(fault, run)))];
+  return (
+    names.length > 0 &&
+    `${listedInProse(names)} ${names.length === 1 ? "has" : "have"} no undo, so firedrill restored nothing there`
+  );
 }
 
 function undoneNames(run: RunFacts): string {
@@ -98,7 +115,7 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
       : `not confirmed: ${cleaner} left no fault in force, but nobody watched the recovery`;
   const missing = missingAtEnd(run);
   if (missing.length > 0 && endedWithUndo(run) && !isSeenDown(run))
-    return `not confirmed: firedrill undid ${undoneNames(run)}, but the run ended before it could see a recovery`;
+    return `not confirmed: firedrill undid ${undoneNames(run)}${wereUsersServed(run) ? " and users were being served" : ""}, but the run ended before it could see a full recovery`;
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
     return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
@@ -107,19 +124,32 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
-  const everything = hasDifferences ? "everything else" : "everything";
+  const exception = hasDifferences ? "what follows" : hasLostData(run) && "the lost data";
+  const everything = exception ? `apart from ${exception}, everything else` : "everything";
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
   if (!after) {
     const wasUndone = run.faults.some((fault) => wasReversed(fault, run)) && !run.measured;
     const wereBack =
-      !hasDifferences && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
+      !exception && !run.measured && run.targets.length > 0 && run.targets.every(({ state }) => state === "back");
     return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
   }
   const isUnchecked = run.verdict.unchecked.some(({ code }) => code === "health");
   // A target is often only checked once the probes are steady, long after it recovered.
   const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
   return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${isUnchecked ? ", as far as could be checked" : ""}`;
+}
+
+/** Whether the last answers of all probes that stand in for users were good. */
+function wereUsersServed(run: RunFacts): boolean {
+  const streams = usersOf(run).flatMap(({ probe }) => probe.streams);
+  return (
+    streams.length > 0 &&
+    streams.every(
+      ({ segments, outages }) =>
+        segments.findLast(({ value }) => value !== "unknown")?.value === "good" && outages.every(({ end }) => end),
+    )
+  );
 }
 
 /** The moment from which the times of a recovery are counted. */
@@ -262,13 +292,21 @@ function takeovers(facts: RunFacts): Maybe[] {
   ];
 }
 
-/** A fault that was undone sounds as if its machines had come back. */
-function replacedMachines(run: RunFacts): Maybe {
-  const undone = new Set(run.faults.flatMap((fault) => (wasReversed(fault, run) ? fault.id : [])));
-  const names = run.waterfall.flatMap(({ fault, target, steps }) =>
-    undone.has(fault) && steps.some(({ step, at }) => step === "new instance running" && at !== null) ? target : [],
-  );
-  return names.length > 0 && `${count(names.length, "new machine")} replaced ${listed([...new Set(names)], 3)}`;
+/** What took the place of the targets that were lost. Without this, it sounds as if they had come back. */
+function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
+  const replaced = (noun: string, step: string): Maybe => {
+    const all = waterfall.filter(({ steps, whole }) => whole && steps.some((one) => one.step === step && one.at));
+    const names = [...new Set(all.map(({ target }) => target))];
+    return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${listedInProse(names)}`;
+  };
+  const killed = new Set(faults.flatMap(({ id, undone, open }) => (undone === null && !open ? id : [])));
+  const back = targets.filter(({ kind, state, fault }) => kind === "process" && state === "back" && killed.has(fault));
+  const restarted = [...new Set(back.map(({ name }) => name))];
+  return [
+    replaced("machine", "new instance running"),
+    replaced("pod", "replacement created"),
+    restarted.length > 0 && `${listedInProse(restarted)} ${was(restarted.length)} restarted`,
+  ];
 }
 
 /** The time since the first fault says little about a fault that hit one target after the other. */
@@ -290,7 +328,7 @@ function failingAtUndo(run: RunFacts): Maybe {
     ({ untilUndo, basis, probe }) => untilUndo && basis.code !== "until-undo" && !traitsOf(probe, run).isSecurityCheck,
   );
   const fault = run.faults.find(({ id }) => id === slo?.untilUndo?.fault);
-  return fault && (fault.surge || wasReversed(fault, run)) && stillFailingAtUndo(slo!, run);
+  return fault && (fault.surge || wasReversed(fault, run)) && `earlier, ${stillFailingAtUndo(slo!, run)}`;
 }
 
 /** Groups that are whole at another size. */

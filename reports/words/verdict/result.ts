@@ -7,7 +7,7 @@ import { cleanedUpBy } from "../../data/faults.ts";
 import { qualificationInWords } from "../looks.ts";
 import { wordingOf } from "../probes.ts";
 import { probeOfStream } from "../../data/probes.ts";
-import { because, interruption, type Maybe } from "../sentences.ts";
+import { interruption, type Maybe } from "../sentences.ts";
 import { measuredOf } from "../slo-measures.ts";
 import { adviceFor, whyOf } from "../slo-results.ts";
 import { clock } from "../times.ts";
@@ -100,7 +100,9 @@ function noBaseline(what: string, run: RunFacts): Result {
       why,
       next: [`${runAgain} on a machine that is less busy`],
     };
-  const next = routeAdvice(run) ?? [`${runAgain} once its probes pass`];
+  const next = routeAdvice(run) ?? [
+    `check that the service is healthy and that the probes ask the right address, and then ${runAgain}`,
+  ];
   return { says: `${what}, because the probes were not passing beforehand`, why, next };
 }
 
@@ -140,7 +142,9 @@ function endedEarly({ run }: RunFacts): Result {
         return { says: "the run was aborted by a stop condition", why: [gist], next: [investigate] };
       return {
         says: `the run was aborted, because ${wordingOf(ending.trouble).failed}${ending.badForMs > 1 ? ` for ${roughTime(ending.badForMs)}` : ""}`,
-        why: [`this met a stop condition on probe ${ending.trouble.stream}${because(ending.trouble.why)}`],
+        why: [
+          `the drill has a stop condition on probe ${ending.trouble.stream}${ending.trouble.why ? `, which reported “${ending.trouble.why}”` : ""}`,
+        ],
         next: [investigate],
       };
     default:

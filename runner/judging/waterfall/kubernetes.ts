@@ -125,11 +125,11 @@ function replacementsOf(
     );
     return killed.map((target) => {
       const begun = hitBar(fault, target);
-      return {
-        key: lossKey(target, begun),
-        atMs: begun.min,
-        fits: (one: Milestone) => fits(one, target, nodes, lostByNode),
-      };
+      const fitting = created.filter((one) => one.seen >= begun.min && fits(one, target, nodes, lostByNode));
+      // A DaemonSet's pod that was never scheduled may be for any node, so one that was is the better match.
+      const placed = isDaemon(target) ? fitting.filter(({ detail }) => nodes.has(detail?.["uid"])) : [];
+      const best = new Set(placed.length > 0 ? placed : fitting);
+      return { key: lossKey(target, begun), atMs: begun.min, fits: (one: Milestone) => best.has(one) };
     });
   });
   return inTurn(lost, created, ({ detail }) => String(detail?.["uid"]));
@@ -148,8 +148,7 @@ function fits(
   )
     return false;
   const node = nodes.get(detail?.["uid"]);
-  if (isDaemon(target))
-    return node !== undefined && (node === target.node || node === lost.get(target.node ?? "")?.heir);
+  if (isDaemon(target)) return node === undefined || node === target.node || node === lost.get(target.node ?? "")?.heir;
   return !hasKind(target.workload, "statefulset") || subject === target.name;
 }
 

@@ -80,14 +80,17 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
     ...(details && { details }),
   };
   inMemory.set(before, { settings, saved: new Map() });
+  const described = planned.says ?? (await kind.describe?.(settings, { ...context, targets: all, states }));
+  const values = valuesOf(work);
   return {
     ...(injectMs !== undefined && { waitsMs: injectMs }),
     ...(effectMs !== undefined && { effectWithinMs: effectMs }),
     ...(unobservable !== undefined && { unobservable }),
+    // Without words of its own, only its settings say how strong a fault was.
+    ...(described === undefined && values !== "" && { how: values }),
     ...planned,
     targets: hasUndo && !kind.isSelfVerifying ? targets.map((target) => ({ ...target, survives: true })) : targets,
-    says:
-      planned.says ?? (await kind.describe?.(settings, { ...context, targets: all, states })) ?? describe(kind, work),
+    says: described ?? describe(kind, work),
     undo,
     objections,
     before,
@@ -117,8 +120,14 @@ async function objectionsIfActive(
   return (await Promise.all(objections)).flat();
 }
 
-function describe({ name, undo, undoneBy }: Fault, { settings, steps }: Work): string {
-  const values = Object.entries(settings).map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
+function valuesOf({ settings }: Work): string {
+  return Object.entries(settings)
+    .map(([key, value]) => `${key}: ${JSON.stringify(value)}`)
+    .join(", ");
+}
+
+function describe({ name, undo, undoneBy }: Fault, work: Work): string {
+  const values = valuesOf(work);
   const undone = undo ? `undone by ${undoneBy}` : "not undone";
-  return `inject ${name}${on(steps.flatMap(({ targets }) => targets))}${values.length > 0 ? ` with ${values.join(", ")}` : ""} (${undone})`;
+  return `inject ${name}${on(work.steps.flatMap(({ targets }) => targets))}${values && ` with ${values}`} (${undone})`;
 }

@@ -156,7 +156,7 @@ describe("a run that a stop condition aborted", () => {
     assert.equal(verdict.exitCode, 5);
     assert.match(
       verdictText(verdict),
-      /lasted at least 20 s, and the run did not see that end.*not recovered when the run ended: requests were still failing/s,
+      /lasted at least 20 s, and its end was not seen.*not recovered when the run ended: requests were still failing/s,
     );
   });
 

@@ -51,7 +51,7 @@ describe("the walls of an environment", () => {
     const { verdict, wall, mostLooks, scenario } = await drillBeside(() => ({ value: "good" }));
     assert.equal(verdict.value, "held");
     assert.match(wall.measured, /^\d+ attempts, none got through$/);
-    assert.match(verdictText(verdict), /all \d+ attempts to reach vault were blocked, as intended/);
+    assert.match(verdictText(verdict), /security check passed: none of \d+ forbidden connections to vault got through/);
     assert.equal(mostLooks, 1);
     assert.deepEqual(Object.keys(scenario.probes), ["p"], "the drill is as it was");
   });

@@ -105,6 +105,11 @@ describe("the report of a surge", () => {
     assert.match(verdictText(run.verdict), /^Held.*had recovered 51 s after.*from 2 to 6 pods, and back$/ms);
   });
 
+  it("says how far the autoscaler went on after the surge", () => {
+    const run = surge(40, { 10: high, 15: { desired: 3 }, 20: { ready: 3 }, 125: { desired: 4 }, 128: { ready: 4 } });
+    assert.match(verdictText(run.verdict), /from 2 to 3 pods, and later to 4$/m);
+  });
+
   it("has no step for a metric that only the decision shows, as with KEDA", () => {
     assert.deepEqual(scalingLines(surge(40, { 30: { ...high, desired: 4 }, 40: { ready: 4 } })), [
       "time for each step: autoscaler decided 30 s · pod ready 10 s",

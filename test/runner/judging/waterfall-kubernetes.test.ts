@@ -231,6 +231,15 @@ describe("the waterfall of a pod", () => {
     assert.equal(replacement(second!), "db-0");
   });
 
+  it("takes a DaemonSet's pod that was never scheduled for the replacement, unless another one is on the node", () => {
+    const daemon = { workload: "daemonset/agent" };
+    const pending = comesUp("agent-8", 30, 300, daemon).slice(0, 1);
+    const kill = killed(pod("agent-1", { ...daemon, node: "node-1" }));
+    assert.equal(replacement(recoveries(pending, kill)[0]!), "agent-8");
+    const placed = comesUp("agent-9", 40, 300, { ...daemon, node: "node-1" });
+    assert.equal(replacement(recoveries([...pending, ...placed], kill)[0]!), "agent-9");
+  });
+
   it("expects nothing for a pod without a controller", () => {
     const { workload: _none, ...alone } = pod("alone");
     const [found] = recoveries(goes("alone", 100), killed(alone));

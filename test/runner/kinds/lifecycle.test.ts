@@ -69,6 +69,7 @@ describe("a fault that is written with the public defineFault", () => {
   it("has its states journalled before anything is injected, and is undone from them", async () => {
     const { one, plan, now, journal, undo } = await setUp();
     assert.equal(plan.says, "inject dial on peer-1, peer-2, peer-3 with to: 0 (undone by its plugin)");
+    assert.equal(plan.how, "to: 0");
     assert.match((await undo()).said, /^nothing to undo/);
     await one.inject(plan);
     assert.deepEqual(

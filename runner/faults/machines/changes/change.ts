@@ -77,7 +77,7 @@ interface MachineFault<Schema extends z.ZodObject = z.ZodObject, Settings = Valu
   /** The plan's sentence: `pause etcd on peer-3 (SIGSTOP, …)`. */
   readonly describe: (settings: Settings, names: string) => string;
   /** See {@link FaultPlan.how}. */
-  readonly how?: (settings: Settings) => string;
+  readonly how?: (settings: Settings) => string | undefined;
   /** Objections that don't come from checking a machine. */
   readonly objections?: (settings: Settings, places: readonly Looked[]) => readonly string[];
   /** Whether its targets stop answering entirely. */
@@ -186,13 +186,14 @@ export function changesMachines<Schema extends z.ZodObject, Settings extends Val
       // The guard only knows this machine by its addresses.
       const itself = kind.sparesZone || only ? [] : places.filter((one) => one.isOwnMachine && !one.process);
       const isSilenced = silences?.(settings) ?? false;
+      const strength = how?.(settings);
       const bystanders = isSilenced ? podsOnNodes(targets, context.inventory) : [];
       context.plan({
         ...(bystanders.length > 0 && { bystanders }),
         ...(places.some(({ process }) => process) && { ports: portsByTarget(places) }),
         targets: isSilenced ? targets.map((target) => ({ ...target, silenced: true })) : targets,
         says: describe(settings, placeNames(chosen)),
-        ...(how && { how: how(settings) }),
+        ...(strength !== undefined && { how: strength }),
         objections: [
           ...refusalsOf(places),
           ...itself.map(

@@ -75,7 +75,7 @@ export default defineFault({
     const memberOf = (id: string) => targets.find((target) => target.id === id)?.etcdMember;
     context.plan({
       targets: targets.map((target) => ({ ...target, silenced: true })),
-      says: `kill ${placeNames(chosen)}${work ? ` during ${work.name} that firedrill starts` : ""} (SIGKILL, not undone: ${restarters.join(", ") || "nothing"} restarts ${targets.length === 1 ? "it" : "them"})`,
+      says: `kill ${placeNames(chosen)}${work ? ` during ${work.name} that firedrill starts` : ""} (SIGKILL, not undone: ${restarters.length > 0 ? `${restarters.join(", ")} restarts` : "nothing was found that restarts"} ${targets.length === 1 ? "it" : "them"})`,
       ports: portsByTarget(places),
       objections: [...refusalsOf(places), ...(work ? objectionsTo(work, targets, context.world.environment) : [])],
       ...(work && { moment: { key: "during", says: `during ${work.name}` }, waitsMs: preparesWithinMs }),

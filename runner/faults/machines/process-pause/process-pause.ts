@@ -6,6 +6,12 @@ import { findsProcesses, processLibrary } from "../selection/processes.ts";
 
 const seconds = (ms: number): string => String(ms / 1000);
 
+/** Undefined for one pause that lasts for the whole fault. */
+function rhythmOf({ pause, every }: { readonly pause?: number; readonly every?: number }): string | undefined {
+  if (pause === undefined || every === undefined) return undefined;
+  return `for ${formatDuration(pause)} every ${formatDuration(every)}`;
+}
+
 export default changesMachines({
   name: "process-pause",
   summary: "pauses processes on machines, once or repeatedly",
@@ -65,8 +71,9 @@ else echo 'idle the stopped processes were killed'; fi`,
     };
   },
 
-  describe: ({ pause, every }, names) =>
-    `pause ${names}${pause === undefined || every === undefined ? "" : ` for ${formatDuration(pause)} every ${formatDuration(every)}`} (SIGSTOP; undone by SIGCONT, which the machine does itself if necessary)`,
+  how: rhythmOf,
+  describe: (settings, names) =>
+    `${["pause", names, rhythmOf(settings) ?? []].flat().join(" ")} (SIGSTOP; undone by SIGCONT, which the machine does itself if necessary)`,
 
   objections: ({ pause, every }) =>
     (pause === undefined) === (every === undefined) && (pause ?? 0) <= (every ?? 0)

@@ -46,7 +46,7 @@ export default defineProbe({
   caveat: ({ tls, expect }) =>
     tls || expect
       ? undefined
-      : "only connects, which also works while the server is frozen; add expect to hear from it",
+      : "only connects, which also works while the server is frozen; add “expect” to check that it answers",
 
   async check({ address, tls, send, expect }, { signal, lookup, credentials }) {
     const options = { ...splitHostPort(address), lookup, signal };
