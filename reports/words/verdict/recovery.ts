@@ -51,9 +51,9 @@ export function recoveryField(run: RunFacts): string[] {
   );
   return said(
     stateOf(run, after, differences.length > 0),
-    undoOf(run),
-    commandsWithoutUndo(run),
     ...differences,
+    undoOf(run),
+    withoutUndo(run),
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
     ...successors(run),
@@ -72,25 +72,22 @@ function undoOf(run: RunFacts): Maybe {
   const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
   if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified the undo";
   if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
-  const isDown = isSeenDown(run);
-  if (reversed.length > 0)
-    return (
-      !run.slos.some(({ causedBy }) => causedBy?.code === "still-cut-off") &&
-      (isDown || reversed.some(({ tookMs }) => tookMs !== undefined)) &&
-      `firedrill had undone ${undoneNames(run)}, and verified the undo`
-    );
-  const hasNoUndo = run.faults.some((fault) => plannedAct(fault, run)?.maySurvive);
-  return isDown && hasNoUndo && !commandsWithoutUndo(run) && "the fault has no undo";
+  return (
+    reversed.some(({ tookMs }) => tookMs !== undefined || isSeenDown(run)) &&
+    !run.slos.some(({ causedBy }) => causedBy?.code === "still-cut-off") &&
+    `firedrill had undone ${undoneNames(run)}, and verified the undo`
+  );
 }
 
-/** The probes may pass although such a command has changed the platform for good. */
-function commandsWithoutUndo(run: RunFacts): Maybe {
-  const commands = withKeyRepeats(run).faults.filter((fault) => {
-    const planned = plannedAct(fault, run);
-    return planned?.runs !== undefined && planned.maySurvive && fault.injectedMs !== null;
+/** That matters if something is still down. A command may also have made a change that no probe sees. */
+function withoutUndo(run: RunFacts): Maybe {
+  const lasting = withKeyRepeats(run).faults.filter((fault) => {
+    const { maySurvive, runs } = plannedAct(fault, run) ?? {};
+    return maySurvive && fault.injectedMs !== null && (runs !== undefined || isSeenDown(run));
   });
-  const names = [...new Set(commands.map((fault) => faultName(fault, run)))];
+  const names = lasting.map((fault) => faultName(fault, run));
   return (
+    !run.measured &&
     names.length > 0 &&
     `${listedInProse(names)} ${names.length === 1 ? "has" : "have"} no undo, so firedrill restored nothing there`
   );
