@@ -48,7 +48,7 @@ export function hasLostData({ writes = [], slos }: RunFacts): boolean {
 }
 
 /** A probe needs about this long to show that an undo has worked. */
-export const settlesMs = 2_000;
+const settlesMs = 2_000;
 
 /** An interrupted run does not wait after its undo, so its probes' last answers may be from before it. */
 export function endedWithUndo(run: RunFacts): boolean {

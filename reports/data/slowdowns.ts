@@ -48,12 +48,21 @@ const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
 export function slowSpells({ streams }: JudgedProbe) {
   return streams.flatMap(({ latency }) => {
     const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
-    const slow = slices.filter(
-      ({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= noticeable.byMs,
-    );
-    const forMs = slow.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-    if (forMs < noticeable.forMs) return [];
-    return { usualMs, forMs, peakMs: Math.max(...slow.map(({ p50 }) => p50)), endMs: slow.at(-1)!.toMs };
+    const slowerBy = (ms: number): Slowdown[] =>
+      slices.filter(({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= ms);
+    const lengthOf = (some: readonly Slowdown[]): number => some.reduce((sum, one) => sum + one.toMs - one.fromMs, 0);
+    if (lengthOf(slowerBy(noticeable.byMs)) < noticeable.forMs) return [];
+    // A slowdown that hovers around the threshold is counted in full.
+    const slow = slowerBy(noticeable.byMs / 2);
+    const last = slow.at(-1)!;
+    return {
+      usualMs,
+      forMs: lengthOf(slow),
+      peakMs: Math.max(...slow.map(({ p50 }) => p50)),
+      /** A slow median shows that answers were slow until at least the middle of its slice. */
+      end: { min: (last.fromMs + last.toMs) / 2, max: last.toMs },
+      hasEnded: last !== slices.at(-1),
+    };
   });
 }
 

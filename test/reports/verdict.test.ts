@@ -51,6 +51,25 @@ describe("verdicts", () => {
     assert.match(summaryOf("inconclusive: failing probes on a busy machine"), /probes were not passing/);
   });
 
+  describe("about slow answers", () => {
+    const slow = (fromMs: number, toMs: number, latencyMs: number) =>
+      answers(fromMs, toMs, "g", { everyMs: 200, latencyMs });
+    const toldOf = (...afterFault: ReturnType<typeof answers>[]): string => {
+      const journal = new JournalBuilder()
+        .fault(0, "zone", [instance(3)])
+        .observe("writes", [answers(-5_000, 0), ...afterFault].flat());
+      return verdictText(judge(journal.end(1_000, 10_000).entries).verdict);
+    };
+
+    it("count the whole of a slowdown that is close to the threshold", () => {
+      assert.match(toldOf(slow(0, 3_000, 130), slow(3_000, 7_000, 90), answers(7_000, 10_000)), /slow for about 7 s/);
+    });
+
+    it("don't give an end to one that went on", () => {
+      assert.match(toldOf(slow(0, 10_000, 150)), /slow for at least 10 s.*still slow when the run ended/s);
+    });
+  });
+
   it("count the failures that prevented a baseline", () => {
     const { fields } = judge(verdictJournals["inconclusive: no steady baseline"]).verdict;
     assert.deepEqual(fields!.impact, ["250 of 250 etcd writes failed beforehand"]);

@@ -13,7 +13,7 @@ describe("the built-in node-drain", () => {
     assert.ok(slos.every((slo) => slo.verdict === "held"));
     assert.match(
       verdictText(verdict),
-      /^Broken: Node node-\d could not be drained\..*\nCause: the eviction of pod web-\S+ in shop was refused/s,
+      /^Broken: Node node-\d could not be drained\..*was attempted on node .*, but did not finish\n.*\nCause: the eviction of pod web-\S+ in shop was refused/s,
     );
   });
 

@@ -18,7 +18,7 @@ const notYetLost = "had been lost when the run ended";
 
 /** Everything was read back, but the platform could still have lost something later. */
 function endedTooSoon({ basis }: SloFacts): boolean {
-  return basis.code === "not-at-rest" || basis.code === "unwatched";
+  return ["not-at-rest", "unwatched", "undone-early"].includes(basis.code);
 }
 
 export function dataOf(run: RunFacts): DataClause[] {

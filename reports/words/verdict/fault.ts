@@ -92,6 +92,7 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const isUnseen = steps.some(({ effect }) => effect?.value === "not-seen");
   if (isUnseen && run.run.outcome !== null)
     return `${attempt(who)}, but ${run.run.outcome === "interrupted" ? "the run was interrupted before it could see an effect" : "its effect was not seen"}`;
+  if (run.verdict.basis.code === "not-drained" && first.spared.length > 0) return `${attempt(who)}, but did not finish`;
   if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};

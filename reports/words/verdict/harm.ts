@@ -55,7 +55,7 @@ export function slownessInWords({ probe, bad, longest }: Harm): string | undefin
   const [worst] = slowSpells(probe).toSorted((a, b) => b.peakMs - a.peakMs);
   // One slow answer is also measured as a stall of its own length.
   if (!worst || bad > 0 || (longest && longest.lengthMs > 2 * worst.peakMs)) return undefined;
-  return `answers were slow for about ${roughTime(worst.forMs)}, but none failed: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
+  return `answers were slow for ${worst.hasEnded ? "about" : "at least"} ${roughTime(worst.forMs)}, but none failed: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
 }
 
 /** Who had the longest outage, if others were served meanwhile. */
@@ -75,6 +75,6 @@ export function affectedInWords({ probe, longest, subject }: Harm, { observers }
   if (seenBy.size > 0 && others.length > 0)
     return `it was seen ${isQuiet ? "only " : ""}from ${listedInProse([...seenBy].map(observerName))}`;
   return of >= minSample
-    ? `in that time, ${fractionInWords(share)}${subject === "checks" ? "" : " of the checks"} failed`
+    ? `in that time, ${fractionInWords(share)}${subject === "single" ? " of the checks" : ""} failed`
     : undefined;
 }

@@ -20,14 +20,7 @@ import { stillFailingAtUndo } from "../slo-results.ts";
 import { lengthInWords, originOf } from "../times.ts";
 import { usersOf } from "./impact.ts";
 import { slowSpells } from "../../data/slowdowns.ts";
-import {
-  recoveredAfter,
-  unconfirmed,
-  divergedMembers,
-  hasLostData,
-  settlesMs,
-  endedWithUndo,
-} from "../../data/recovery.ts";
+import { recoveredAfter, unconfirmed, divergedMembers, hasLostData, endedWithUndo } from "../../data/recovery.ts";
 
 const maxMissing = 2;
 
@@ -43,6 +36,7 @@ export function recoveryField(run: RunFacts): string[] {
   const after = recoveredAfter(run);
   const differences = said(
     differentData(run),
+    ...failedChecks(run),
     ...notRestored(run),
     slowAfterwards(run, after),
     ...goneForGood(run),
@@ -110,14 +104,13 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
     return cleaner === undefined
       ? "unknown, as the run has not ended"
       : `not confirmed: ${cleaner} left no fault in force, but nobody watched the recovery`;
-  const missing = missingAtEnd(run);
+  const [missing, unseen] = [missingAtEnd(run), unconfirmed(run)];
   if (missing.length > 0 && endedWithUndo(run) && !isSeenDown(run))
-    return `not confirmed: firedrill undid ${undoneNames(run)}${wereUsersServed(run) ? " and users were being served" : ""}, but the run ended before it could see a full recovery`;
+    return `not confirmed: firedrill undid ${undoneNames(run)}${wereUsersServed(run) ? " and users were being served" : ""}, but the run ended before it could see ${unseen.length > 0 ? `${listedInProse(unseen)} recover` : "a full recovery"}`;
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
     return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
   }
-  const unseen = unconfirmed(run);
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
@@ -226,11 +219,19 @@ function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
 
 /** Slow answers are no outage, but users notice them, so it is not over while they go on. */
 function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
-  const endMs = Math.max(0, ...watchedProbes(run).flatMap((probe) => slowSpells(probe).map((spell) => spell.endMs)));
-  if (run.run.outcome !== "finished" || endMs <= (recovered?.max ?? 0) + settlesMs) return undefined;
-  return run.run.endMs - endMs < settlesMs
-    ? "answers were still slow when the run ended"
-    : `answers were as fast as before ${roughTime(endMs, "up")} after ${countedFrom(run)}`;
+  const spells = watchedProbes(run).flatMap(slowSpells);
+  const [last] = spells.toSorted((a, b) => b.end.max - a.end.max);
+  if (!last || run.run.outcome !== "finished" || last.end.min <= (recovered?.max ?? 0)) return undefined;
+  return last.hasEnded
+    ? `answers were as fast as before ${roughTime(last.end.max, "up")} after ${countedFrom(run)}`
+    : "answers were still slow when the run ended";
+}
+
+/** Such a check is how a drill asks whether the data is intact. */
+function failedChecks({ slos }: RunFacts): Maybe[] {
+  return slos.map(
+    ({ measure, probe }) => measure.code === "check" && !measure.passed && `probe ${probe} failed its check`,
+  );
 }
 
 /** Such a member answers like any other, and etcd does not repair it. */
@@ -297,8 +298,11 @@ function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
     return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${listedInProse(names)}`;
   };
   const killed = new Set(faults.flatMap(({ id, undone, open }) => (undone === null && !open ? id : [])));
-  const back = targets.filter(({ kind, state, fault }) => kind === "process" && state === "back" && killed.has(fault));
-  const restarted = [...new Set(back.map(({ name }) => name))];
+  const processes = targets.filter(({ kind, fault }) => kind === "process" && killed.has(fault));
+  // A process that was killed several times has to have come back each time.
+  const restarted = [...Map.groupBy(processes, ({ name }) => name)].flatMap(([name, kills]) =>
+    kills.every(({ state }) => state === "back") ? name : [],
+  );
   return [
     replaced("machine", "new instance running"),
     replaced("pod", "replacement created"),
