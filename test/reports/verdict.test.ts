@@ -4,6 +4,7 @@ import * as fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
 import { briefLines, fieldsOf } from "../../reports/words/verdict/fields.ts";
+import { recoveryField } from "../../reports/words/verdict/recovery.ts";
 import type { JudgedProbe } from "../../runner/judging/index.ts";
 import type { Entry } from "../../runner/journal/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
@@ -49,6 +50,26 @@ describe("verdicts", () => {
     const summaryOf = (name: keyof typeof verdictJournals): string => judge(verdictJournals[name]).verdict.summary;
     assert.match(summaryOf("inconclusive: no steady baseline on a busy machine"), /own machine was too busy/);
     assert.match(summaryOf("inconclusive: failing probes on a busy machine"), /probes were not passing/);
+  });
+
+  describe("about a recovery that is not complete", () => {
+    const facts = factsOf(verdictJournals["held: nobody noticed"]);
+
+    it("make an exception of a check that failed", () => {
+      const smoke = { ...facts.slos[0]!, probe: "smoke", measure: { code: "check", passed: false } } as const;
+      assert.deepEqual(recoveryField({ ...facts, slos: [...facts.slos, smoke] }).slice(0, 2), [
+        "apart from what follows, everything else had recovered 2.3 s after the fault",
+        "probe smoke failed its check",
+      ]);
+    });
+
+    it("only call a process restarted if it came back after every kill", () => {
+      const back = { ...facts.targets[0]!, kind: "process", name: "api on m1", state: "back" } as const;
+      const linesWith = (last: "back" | "not-proven"): string =>
+        recoveryField({ ...facts, targets: [back, { ...back, state: last }] }).join("\n");
+      assert.match(linesWith("back"), /^api on m1 was restarted$/m);
+      assert.doesNotMatch(linesWith("not-proven"), /restarted/);
+    });
   });
 
   describe("about slow answers", () => {
