@@ -108,11 +108,12 @@ export function stepsOf(markdown: string, onlyWithOutput = false): Step[] {
 
 const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
 
-/** Figures, their units and error bars, and spacing may differ, and `…` stands for anything. */
+/** Figures and shares, their units and error bars, and spacing may differ, and `…` stands for anything. */
 export function isShown(shown: string, output: string): boolean {
   const plain = (text: string): string =>
     text
       .replaceAll(/\d+(?:[.,]\d+)*(?: (?:µs|ms|s|min)\b)?/g, "#")
+      .replaceAll(/(?<=[Aa]bout )(?:#%|three quarters|two thirds|half|a (?:third|quarter|fifth|tenth))/g, "#")
       .replaceAll(/(?:about |at least |at most |none longer than )?#(?: ± #| to #| \(# to #\))?/g, "#")
       // On a busy machine, an answer may be late.
       .replaceAll(/Requests stalled for #, within the limit of #\./g, "No request failed.")

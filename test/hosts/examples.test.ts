@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { followPage } from "../e2e/follow-page.ts";
+import { pagesOnRigs } from "../e2e/reference-examples.ts";
 import { addresses, startDatabase, startHosts, startRedis, type Hosts } from "./platform/index.ts";
 import { postgresPassword } from "./platform/layout.ts";
 
-function follow(example: string, hosts: Hosts): Promise<string> {
-  return followPage(`examples/${example}/README.md`, {
+function follow(page: string, hosts: Hosts): Promise<string> {
+  return followPage(page, {
+    onlyWithOutput: page.startsWith("docs/"),
     shell: [join(hosts.folder, "on"), "laptop", "bash"],
     // In place of ~/.ssh/config, which ssh doesn't look for in $HOME.
     programs: { ssh: `/usr/bin/ssh -F '${hosts.sshConfig}'`, python3: "/usr/bin/python3" },
@@ -25,17 +27,21 @@ describe("the examples on hosts", function () {
   this.timeout("15m");
 
   it("the systemd service is back in time once it restarts sooner", async () => {
-    await follow("systemd", await startHosts());
+    await follow("examples/systemd/README.md", await startHosts());
   });
 
   it("Redis loses payments until the API waits for a replica", async () => {
-    await follow("redis", await startRedis());
+    await follow("examples/redis/README.md", await startRedis());
   });
 
   it("the database loses rows until its replication is synchronous", async () => {
     // Debian 12 has Patroni 3.0.2, whose `etcd3` the page warns of.
     const bank = await startDatabase("asynchronous", "etcd");
-    await follow("database", bank);
+    await follow("examples/database/README.md", bank);
     assert.deepEqual(await bank.psql("select tablename from pg_tables where schemaname = 'public'"), ["payments"]);
+  });
+
+  it("the reference's failover loses no row", async () => {
+    await follow(pagesOnRigs.database, await startDatabase("synchronous", "etcd"));
   });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { followPage } from "../e2e/follow-page.ts";
+import { pagesOnRigs } from "../e2e/reference-examples.ts";
 import { textAt } from "../scratch.ts";
 import { addresses, caFile, newUser, password, runWitnessed, secureBrokers, useKafka } from "./platform/index.ts";
 
@@ -13,14 +14,17 @@ describe("a new user of Kafka", () => {
   const userWith = (login: object, KAFKA_PASSWORD = password) =>
     newUser(kafka, { events: { kafka: login, topics } }, { KAFKA_USERNAME: "drills", KAFKA_PASSWORD });
 
-  it("gets from init to two held drills, as in the example", async () => {
-    await followPage("examples/kafka/README.md", {
-      shell: [join(kafka.folder, "on"), "laptop", "bash"],
-      programs: { ssh: `/usr/bin/ssh -F '${kafka.sshConfig}'` },
-      replace: { "kafka-1.example.com": addresses.m1 },
+  for (const page of ["examples/kafka/README.md", pagesOnRigs.kafka]) {
+    it(`gets from init to a drill that holds, as in ${page}`, async () => {
+      await followPage(page, {
+        onlyWithOutput: page.startsWith("docs/"),
+        shell: [join(kafka.folder, "on"), "laptop", "bash"],
+        programs: { ssh: `/usr/bin/ssh -F '${kafka.sshConfig}'` },
+        replace: { "kafka-1.example.com": addresses.m1 },
+      });
+      assert.deepEqual(await kafka.unsettled(), []);
     });
-    assert.deepEqual(await kafka.unsettled(), []);
-  });
+  }
 
   it("is told by doctor and init of a wrong password or certificate", async () => {
     const login = await kafka.createLogin("drills", "--operation Describe --topic drills.events");

@@ -290,7 +290,7 @@ describe("the documents", () => {
       mask: createMask(),
     });
     assert.deepEqual(notify?.slack["game-days"]?.on, ["abort", "verdict", "broken"]);
-    const [code] = blocks("docs/reference/notifications.md", "js");
+    const [code] = blocks("docs/reference/notifications.md", "js")[0]!.split(/^createServer/m);
     const { isFromFiredrill } = (await import(
       `data:text/javascript,${encodeURIComponent(`${code}export { isFromFiredrill };`)}`
     )) as {

@@ -3,8 +3,9 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { referencePages } from "../../scripts/reference-pages.ts";
-import { isShown } from "../e2e/follow-page.ts";
+import { isShown, stepsOf } from "../e2e/follow-page.ts";
 import { expectAnswer } from "../e2e/in-process.ts";
+import { explainingPages } from "../e2e/reference-examples.ts";
 import { root, textAt } from "../scratch.ts";
 
 const textOf = (pattern: string): string =>
@@ -16,6 +17,15 @@ describe("the manual", () => {
   it("has a current reference of every fault and probe", async () => {
     for (const [path, text] of Object.entries(await referencePages()))
       assert.ok(textAt(root, path) === text, `${path} is out of date: npm run reference`);
+  });
+
+  it("shows a command and its output on every page of the reference", () => {
+    const hasExample = (page: string): boolean => stepsOf(textAt(root, page)).some(({ shown }) => shown !== undefined);
+    assert.ok(explainingPages.length > 30);
+    assert.deepEqual(
+      explainingPages.filter((page) => !hasExample(page)),
+      [],
+    );
   });
 
   it("quotes only messages that firedrill has, on the page for refused and inconclusive runs", () => {
