@@ -46,7 +46,7 @@ export async function runExamples(page: string): Promise<void> {
     variables: {
       GRAFANA_TOKEN: grafanaToken,
       // A test can't download the lab's Kubernetes, so it has to find the programs that were fetched before.
-      ...(startsLab(page) && { XDG_CACHE_HOME: dirname(ownFolder("cache", process.env)) }),
+      ...(startsLab(page) && { XDG_CACHE_HOME: dirname(ownFolder("cache", process.env)!) }),
     },
     ...(needsShop && { before: shopIsRunning(shop, reviews) }),
   });
