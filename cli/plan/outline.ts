@@ -31,11 +31,13 @@ export function expectationLines(expects: readonly Expectation[]): string[] {
   );
 }
 
-export function undoLines(scenario: Scenario, { faults }: Plan): string[] {
-  const byEnd = Map.groupBy(faults, (fault) => {
-    if (isKill(fault)) return "none; the platform has to recover by itself";
-    const spec = scenario.faults.find(({ id }) => id === fault.id);
+export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan): string[] {
+  const byEnd = Map.groupBy([...faults, ...responses], (fault) => {
+    const isResponse = responses.includes(fault);
+    if (isKill(fault)) return isResponse ? "none" : "none; the platform has to recover by itself";
+    const spec = [...scenario.faults, ...(scenario.respond ?? [])].find(({ id }) => id === fault.id);
     if (spec?.for !== undefined) return `${fault.repeat ? "each repeat " : ""}after ${time(spec.for)}`;
+    if (isResponse) return "once the faults are undone";
     if (!fault.hold) return "when the last fault ends";
     const { minMs, maxMs } = fault.hold;
     if (minMs === 0) return `once every probe is good, or after ${time(maxMs)} at the latest`;

@@ -6,10 +6,12 @@ import { reachOf } from "../../reports/words/verdicts.ts";
 import {
   asRefusals,
   exitCodes,
+  faultTraits,
   randomSeed,
   listed,
   realClock,
   refusalText,
+  type Plan,
   type PlannedFault,
 } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
@@ -329,7 +331,7 @@ export function planText(
       "blast radius": [[reachOf(radius), ...zonesInWords(plan), ...etcdDown].join(" · ")],
       "not hit": sparedByZone(plan, 12),
       "left out": (plan.skipped ?? []).map(({ id, why }) => `fault ${id}: ${why}`),
-      quorum: quorum && etcdDown.length > 0 ? [`${quorum.holds ? "kept" : "LOST"}: ${describeSum(quorum)}`] : [],
+      quorum: quorum && etcdDown.length > 0 ? [quorumLine(quorum, plan)] : [],
       SLOs: sloLines(resolved),
       failover: failoverLines(failovers),
       undo: undoLines(resolved, plan),
@@ -356,6 +358,12 @@ export function planText(
     ...facts({ guard: refusals.length === 0 ? ["allows it, and will check again before each fault"] : [] }),
   ];
   return `${visibleLines(lines.join("\n"))}\n`;
+}
+
+function quorumLine(quorum: NonNullable<Plan["quorum"]>, { faults }: Plan): string {
+  if (faults.every(({ kind }) => faultTraits(kind, {}).raisesAlarm))
+    return "kept, but no member will take writes, so the guard counts them all as down";
+  return `${quorum.holds ? "kept" : "LOST"}: ${describeSum(quorum)}`;
 }
 
 function factLines(what: string, says: string, columns: number | undefined): string[] {

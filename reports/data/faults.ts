@@ -1,6 +1,6 @@
 import { idInDrill, type FaultRef } from "../../runner/core/fault-step.ts";
 import type { FaultFacts, JudgedFault, JudgedRun, RunFacts } from "../../runner/judging/index.ts";
-import type { Target } from "../../runner/core/index.ts";
+import type { Bar, Target } from "../../runner/core/index.ts";
 
 /** The faults and the responses. */
 export function actsOf({ faults, responses }: RunFacts): FaultFacts[] {
@@ -21,6 +21,16 @@ export function wasReversed(fault: FaultFacts, run: RunFacts): boolean {
   const planned = plannedAct(fault, run);
   return fault.undone !== null && !planned?.maySurvive && !planned?.undoOnlyCleansUp;
 }
+
+/** The latest fault that had begun by then; undefined if that may be either of two. */
+export function lastFaultBefore({ min, max }: Bar, { faults }: RunFacts): FaultFacts | undefined {
+  const begun = faults.filter(({ injectedMs, intentMs }) => injectedMs !== null && intentMs <= max);
+  const [last, previous] = begun.toSorted((a, b) => b.intentMs - a.intentMs);
+  // A request that a fault makes fail may have been sent just before it.
+  return previous && last!.intentMs - previous.intentMs < Math.max(simultaneousMs, max - min) ? undefined : last;
+}
+
+const simultaneousMs = 500;
 
 /** The command that completed the record of a run that died, if any. */
 export function cleanedUpBy({ notes }: RunFacts): string | undefined {

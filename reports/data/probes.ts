@@ -14,6 +14,12 @@ export function probeOfStream(stream: string, { probes }: RunFacts): JudgedProbe
   return probes.find(({ streams }) => streams.some(({ name }) => name === stream));
 }
 
+/** The path that a probe requested, without its query, which may hold a secret. */
+export function pathOf(spec: RunFacts["scenario"]["probes"][string] | undefined): string | undefined {
+  const url = spec?.["url"];
+  return typeof url === "string" && /^https?:/.test(url) ? URL.parse(url)?.pathname : undefined;
+}
+
 /** Since the first fault. */
 export function total({ streams }: JudgedProbe, of: "good" | "bad"): number {
   return streams.reduce((sum, stream) => sum + stream[of] - (stream[`${of}Before`] ?? 0), 0);

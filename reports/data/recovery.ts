@@ -40,6 +40,11 @@ export function divergedMembers({ slos }: RunFacts): string[] {
   return [...new Set(divergences.flatMap(({ members }) => members))];
 }
 
+/** The etcd member that was seen to answer with outdated data. */
+export function staleMember({ slos }: RunFacts): string | undefined {
+  return slos.flatMap(({ causedBy }) => (causedBy?.code === "wrong-member" ? causedBy.member : []))[0];
+}
+
 export function hasLostData({ writes = [], slos }: RunFacts): boolean {
   return (
     writes.some(({ lost }) => lost.count > 0) ||

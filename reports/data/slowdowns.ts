@@ -1,4 +1,5 @@
 // How much slower a probe was answered than before the first fault.
+import { sum } from "../../runner/core/counts.ts";
 import type { LatencySlice, JudgedProbe } from "../../runner/judging/index.ts";
 
 /** The judge's shortest slice, used as the length of an isolated one. */
@@ -50,7 +51,7 @@ export function slowSpells({ streams }: JudgedProbe) {
     const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
     const slowerBy = (ms: number): Slowdown[] =>
       slices.filter(({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= ms);
-    const lengthOf = (some: readonly Slowdown[]): number => some.reduce((sum, one) => sum + one.toMs - one.fromMs, 0);
+    const lengthOf = (some: readonly Slowdown[]): number => sum(some.map(({ fromMs, toMs }) => toMs - fromMs));
     if (lengthOf(slowerBy(noticeable.byMs)) < noticeable.forMs) return [];
     // A slowdown that hovers around the threshold is counted in full.
     const slow = slowerBy(noticeable.byMs / 2);

@@ -97,14 +97,12 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
     return untested(`${name} needed no more than its ${size(before)}${metric}`);
   if (outcome === "minimum-restored") return untested(`the autoscaler only restored its minimum of ${size(peakReady)}`);
   if (outcome === "no-reaction") return { ...obstacle, did: `the autoscaler left ${name} at ${size(before)}${metric}` };
-  // An autoscaler may go on adding replicas after the fault has ended.
-  const mostReady = Math.max(...scaling.readings.map(({ ready }) => ready));
-  const later = mostReady > peakReady ? `, and later to ${mostReady}` : "";
+  const end = scaling.scaledBack ? ", and back" : `; it had ${scaling.readings.at(-1)!.ready} when the run ended`;
   const did =
     peakDesired > peakReady
       ? `the autoscaler asked for ${size(peakDesired)} of ${name}, but only ${peakReady} became ready`
       : peakReady > before
-        ? `the autoscaler scaled ${name} from ${before} to ${size(peakReady)}${later}${scaling.scaledBack ? ", and back" : ""}`
+        ? `the autoscaler scaled ${name} from ${before} to ${size(peakReady)}${end}`
         : `the autoscaler left ${name} at ${size(peakReady)}`;
   return { ...obstacle, did };
 }

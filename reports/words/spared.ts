@@ -8,13 +8,13 @@ function wholeZones({ spared = [] }: Pick<Plan, "spared">): string[] {
   return spared.filter(isWhole).map(({ zone }) => zone);
 }
 
-/** `whole zones lost: eu-west-1a` and `zones hit: eu-west-1b`, as far as there are any. */
+/** The zones that lose everything, and those that lose all machines of the kind that is hit. */
 export function zonesInWords(plan: Pick<Plan, "spared" | "blastRadius">): string[] {
   const whole = wholeZones(plan);
   const others = plan.blastRadius.zonesLost.filter((zone) => !whole.includes(zone));
   return [
     ...(whole.length > 0 ? [`whole zones lost: ${listed(whole)}`] : []),
-    ...(others.length > 0 ? [`zones hit: ${listed(others)}`] : []),
+    ...(others.length > 0 ? [`zones with no such machine left: ${listed(others)}`] : []),
   ];
 }
 

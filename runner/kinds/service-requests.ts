@@ -217,7 +217,7 @@ function defaultRequest(spec: ProbeSpec, origin: string, service: FoundService) 
   return {
     spec: { ...spec, url, headers, expect: anyStatusOf(service) },
     asks: `GET ${url} (${why}, so even a 404 is good)`,
-    onlyAsks: `${readiness?.path ?? "/"} (where even a 404 is good)`,
+    onlyAsks: readiness?.path ?? "/",
   };
 }
 

@@ -296,7 +296,9 @@ export async function recover(input: RecoverInput): Promise<string[]> {
       Number(fault.isCutShort);
     for (const fault of open.toReversed().sort((a, b) => turnOf(a) - turnOf(b))) {
       const undone = await undo("fault", fault, fault.isCutShort ? beganMs : undefined);
-      journal.append("fault.undone", { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });
+      // A failure may end with a command to paste, which nothing must follow.
+      const said = undone.verified ? `${undone.said} (by ${by})` : `${by} reports: ${undone.said}`;
+      journal.append("fault.undone", { fault: fault.id, ...undone, said });
       await journal.commit();
       const of = responds(fault) ? "response" : "fault";
       onUndone({ of, ...fault }, undone);

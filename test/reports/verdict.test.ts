@@ -4,6 +4,7 @@ import * as fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
 import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
 import { briefLines, fieldsOf } from "../../reports/words/verdict/fields.ts";
+import { impactField } from "../../reports/words/verdict/impact.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
 import type { JudgedProbe } from "../../runner/judging/index.ts";
 import type { Entry } from "../../runner/journal/index.ts";
@@ -63,6 +64,26 @@ describe("verdicts", () => {
       ]);
     });
 
+    it("don't claim that a member has stopped giving stale answers", () => {
+      const causedBy = { code: "wrong-member", member: "peer-5", answer: "get k" } as const;
+      assert.deepEqual(recoveryField({ ...facts, slos: [{ ...facts.slos[0]!, causedBy }] }).slice(0, 2), [
+        "apart from what follows, everything else had recovered 2.3 s after the fault",
+        "nothing shows that member peer-5 has stopped giving stale answers",
+      ]);
+    });
+
+    it("say who has a role that nobody took over, if that is known, even of an aborted run", () => {
+      const linesWith = (holders: string[]): string =>
+        recoveryField({
+          ...facts,
+          run: { ...facts.run, outcome: "aborted" },
+          failovers: [{ fault: facts.faults[0]!.id, role: "primary", from: "m3", to: null, at: null }],
+          roles: [{ role: "primary", segments: [{ fromMs: 0, toMs: 9_000, holders, silent: [] }] }],
+        }).join("\n");
+      assert.match(linesWith(["m3"]), /from m3 as the primary; it had that role when the run ended$/m);
+      assert.doesNotMatch(linesWith([]), /primary/);
+    });
+
     it("only call a process restarted if it came back after every kill", () => {
       const back = { ...facts.targets[0]!, kind: "process", name: "api on m1", state: "back" } as const;
       const linesWith = (last: "back" | "not-proven"): string =>
@@ -86,9 +107,35 @@ describe("verdicts", () => {
       assert.match(toldOf(slow(0, 3_000, 130), slow(3_000, 7_000, 90), answers(7_000, 10_000)), /slow for about 7 s/);
     });
 
+    it("mention a slowdown that outlasted an outage", () => {
+      const told = toldOf(answers(0, 1_000, "b"), slow(1_000, 6_000, 150), answers(6_000, 10_000));
+      assert.match(told, /writes failed; the outage lasted .*; other answers were slow for about 5 s/);
+    });
+
     it("don't give an end to one that went on", () => {
       assert.match(toldOf(slow(0, 10_000, 150)), /slow for at least 10 s.*still slow when the run ended/s);
     });
+  });
+
+  it("name the path that requests went to, but not its query", () => {
+    const facts = factsOf(verdictJournals["held: nobody noticed"]);
+    const probes = { ...facts.scenario.probes, served: { kind: "http", url: "http://shop/healthz?token=abc" } };
+    assert.deepEqual(impactField({ ...facts, scenario: { ...facts.scenario, probes } }, undefined), [
+      "no request failed (750 to /healthz succeeded)",
+    ]);
+  });
+
+  it("say which of several faults came last before an outage, unless they came together", () => {
+    const impactWith = (secondMs: number): string => {
+      const journal = new JournalBuilder()
+        .fault(0, "first", [instance(1)])
+        .fault(secondMs, "second", [instance(2)])
+        .observe("writes", [answers(-5_000, 4_000), answers(4_000, 6_000, "b"), answers(6_000, 10_000)].flat());
+      return judge(journal.end(5_000, 10_000).entries).verdict.fields!.impact!.join("\n");
+    };
+    assert.match(impactWith(3_900), /it began after fault 2 of 2 \(“second”\)/);
+    assert.match(impactWith(4_900), /it began after fault 1 of 2 \(“first”\)/);
+    assert.doesNotMatch(impactWith(100), /it began/);
   });
 
   it("count the failures that prevented a baseline", () => {

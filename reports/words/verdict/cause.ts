@@ -12,7 +12,7 @@ import { probeOfStream } from "../../data/probes.ts";
 import { divergenceLines } from "../findings.ts";
 import { counterexamplesOf } from "../../data/counterexamples.ts";
 import { scalingInWords } from "../scaling.ts";
-import { said, type Maybe } from "../sentences.ts";
+import { clauses, said, type Maybe } from "../sentences.ts";
 import { originOf } from "../times.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";
 import type { Result } from "./result.ts";
@@ -33,10 +33,15 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
       : (causedBy ?? []),
   );
   const failing = value === "broken" && cause?.code !== "etcd-alarm" ? slos.filter(isAboutFailures) : [];
+  const { ending } = run.run;
+  const stoppedBy = ending?.code === "stop-condition" && probeOfStream(ending.trouble.stream, run);
   const [error] = said(
+    stoppedBy && commonErrorInWords(run, stoppedBy.name),
     ...failing.map(({ probe }) => commonErrorInWords(run, probe)),
     // The field Recovery has the reasons of probes that were still failing.
-    ...(cause || run.verdict.breach || missingAtEnd(run).length > 0 ? [] : failing.map(reportedState)),
+    ...(cause || run.verdict.breach || missingAtEnd(run).length > 0
+      ? []
+      : failing.map((slo) => reportedState(slo, run))),
   );
   return said(
     ...failedUndos(run),
@@ -58,8 +63,13 @@ function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {
 }
 
 /** A probe of a state has no errors to count, but it says what was wrong, such as why a pod did not start. */
-function reportedState({ probe, basis }: SloFacts): Maybe {
-  return "why" in basis && basis.why && `probe ${probe} reported “${basis.why}”`;
+function reportedState({ probe, basis }: SloFacts, { outputs = [] }: RunFacts): Maybe {
+  const printed = outputs.findLast((one) => one.probe === probe && one.value === "bad")?.output.at(-1);
+  return (
+    "why" in basis &&
+    basis.why &&
+    clauses(`probe ${probe} reported “${basis.why}”`, printed && `its command printed “${printed}”`)
+  );
 }
 
 /** Such as why a response did not help. A run that died or was interrupted had no time to see an effect. */

@@ -50,12 +50,15 @@ export function harmInWords(harm: Harm): string {
   return `${failuresInWords(harm)}; ${which} lasted ${length}`;
 }
 
-/** Undefined unless answers were noticeably slower than before the fault, and nothing worse happened. */
+/** Undefined unless answers were noticeably slower than before the fault, and an outage does not account for it. */
 export function slownessInWords({ probe, bad, longest }: Harm): string | undefined {
   const [worst] = slowSpells(probe).toSorted((a, b) => b.peakMs - a.peakMs);
-  // One slow answer is also measured as a stall of its own length.
-  if (!worst || bad > 0 || (longest && longest.lengthMs > 2 * worst.peakMs)) return undefined;
-  return `answers were slow for ${worst.hasEnded ? "about" : "at least"} ${roughTime(worst.forMs)}, but none failed: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
+  if (!worst) return undefined;
+  // One slow answer is also measured as a stall of its own length, and answers are often slow around an outage.
+  const outageMs = longest?.lengthMs ?? 0;
+  if (bad === 0 ? outageMs > 2 * worst.peakMs : worst.forMs < 1.5 * outageMs) return undefined;
+  const lasted = `for ${worst.hasEnded ? "about" : "at least"} ${roughTime(worst.forMs)}`;
+  return `${bad > 0 ? `other answers were slow ${lasted}` : `answers were slow ${lasted}, but none failed`}: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
 }
 
 /** Who had the longest outage, if others were served meanwhile. */

@@ -1,14 +1,16 @@
 // The field Impact: what the platform's users saw, and what became of their data.
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime, time } from "../../../runner/core/durations.ts";
+import { idInDrill } from "../../../runner/core/fault-step.ts";
 import { faultTraits, measuresRequests } from "../../../runner/core/recorded-traits.ts";
 import type { CallerFacts, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
+import { lastFaultBefore } from "../../data/faults.ts";
 import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
 import { subjectOf } from "../probes.ts";
-import { total, traitsOf } from "../../data/probes.ts";
-import { aside, clauses, said, was } from "../sentences.ts";
+import { pathOf, total, traitsOf } from "../../data/probes.ts";
+import { aside, clauses, said, was, type Maybe } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
 import { lengthInWords, originOf } from "../times.ts";
 import { dataOf } from "./data.ts";
@@ -43,6 +45,10 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     harms.length + callers.length === 0
       ? "what users saw is unknown, as no requests were measured"
       : run.run.outcome === null && "what users saw is only known up to the moment when the run stopped",
+    harms.length > 0 &&
+      callers.length === 0 &&
+      harms.every(({ probe }) => traitsOf(probe.name, run).layer === "api-server") &&
+      "no requests to your services were measured, only those to the Kubernetes API",
     ...losses.map(({ text }) => text),
     ...harms.map((harm) => troubleOf(harm, run)),
     ...harms.map((harm) => failedPublishes(harm, run)),
@@ -129,8 +135,18 @@ function fineOf({ fine, probe }: Harm, { consistency = [] }: RunFacts): string {
 }
 
 function troubleOf(harm: Harm, run: RunFacts): string | undefined {
-  const text = slownessInWords(harm) ?? (isHarmed(harm) && clauses(harmInWords(harm), affectedInWords(harm, run)));
+  const slowness = slownessInWords(harm);
+  const isOnlySlow = slowness !== undefined && harm.bad === 0;
+  const failures = isHarmed(harm) && !isOnlySlow && [harmInWords(harm), affectedInWords(harm, run), onsetOf(harm, run)];
+  const text = clauses(...(failures || []), slowness);
   return text ? labelled(harm, text) : undefined;
+}
+
+/** Which of several faults came last before the longest outage. */
+function onsetOf({ longest }: Harm, run: RunFacts): Maybe {
+  const ids = [...new Set(run.faults.map(idInDrill))];
+  const fault = longest && ids.length > 1 && lastFaultBefore(longest.start, run);
+  return fault && `it began after fault ${ids.indexOf(idInDrill(fault)) + 1} of ${ids.length} (“${idInDrill(fault)}”)`;
 }
 
 /** One line for all probes with the same words. It names them only if other probes saw failures. */
@@ -157,8 +173,14 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
       return `${whose}${fine} as far as is known: ${count(sent, "check")} succeeded, but ${unknown} gave no result`;
     const slowestMs = Math.max(...same.map(({ probe }) => slowestRequestMs(probe)));
     const slowest = slowestMs > 0 ? `, but the slowest took ${roughTime(slowestMs)}` : "";
-    return `${whose}${fine}${isCounted ? ` (${sent} succeeded)` : ""}${slowest}`;
+    return `${whose}${fine}${isCounted ? ` (${sent}${pathsOf(same, run)} succeeded)` : ""}${slowest}`;
   });
+}
+
+/** That no request failed says little if they only went to a path such as `/healthz`. */
+function pathsOf(harms: readonly Harm[], { scenario }: RunFacts): string {
+  const paths = new Set(harms.map(({ probe }) => pathOf(scenario.probes[probe.name]) ?? "/"));
+  return paths.size === 1 && paths.has("/") ? "" : ` to ${listedInProse([...paths])}`;
 }
 
 function failedPublishes(harm: Harm, run: RunFacts): string | undefined {

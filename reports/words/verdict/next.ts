@@ -6,7 +6,7 @@ import { actsOf, cleanedUpBy } from "../../data/faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
 import { isSeenDown, missingAtEnd } from "./recovery.ts";
-import { divergedMembers, unconfirmed } from "../../data/recovery.ts";
+import { divergedMembers, staleMember, unconfirmed } from "../../data/recovery.ts";
 import type { Result } from "./result.ts";
 
 export function nextField(run: RunFacts, { next = [] }: Result): string[] {
@@ -20,6 +20,7 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
   return said(
     value !== "held" && run.run.firstFaultAt !== null && whatToCheck(run),
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
+    staleMember(run) && `stop sending clients to member ${staleMember(run)!} until you know why it was stale`,
     ...next,
     qualifications.some(({ code }) => code === "command-failed") && "find out why your command failed",
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).next),

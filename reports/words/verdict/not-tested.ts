@@ -23,9 +23,10 @@ import type { Result } from "./result.ts";
 /** What weakens a pass most comes first. */
 export function notTestedField(run: RunFacts, result: Result): string[] {
   const { qualifications = [], doubts } = run.verdict;
-  // The fields Recovery and Fault state these two.
+  // The other fields state these.
+  const stated = ["left-missing", "no-effect", ...(run.verdict.basis.code === "not-drained" ? ["untried"] : [])];
   const otherDoubts = distinctDoubts(doubts, run).filter(
-    (one) => one.code !== "left-missing" && one.code !== "no-effect" && !result.doubts?.includes(one),
+    (one) => !stated.includes(one.code) && !result.doubts?.includes(one),
   );
   if (run.run.firstFaultAt === null && run.verdict.value !== "held")
     return otherDoubts.map((one) => doubtInWords(one, run).says);

@@ -20,7 +20,14 @@ import { stillFailingAtUndo } from "../slo-results.ts";
 import { lengthInWords, originOf } from "../times.ts";
 import { usersOf } from "./impact.ts";
 import { slowSpells } from "../../data/slowdowns.ts";
-import { recoveredAfter, unconfirmed, divergedMembers, hasLostData, endedWithUndo } from "../../data/recovery.ts";
+import {
+  recoveredAfter,
+  unconfirmed,
+  divergedMembers,
+  staleMember,
+  hasLostData,
+  endedWithUndo,
+} from "../../data/recovery.ts";
 
 const maxMissing = 2;
 
@@ -36,6 +43,7 @@ export function recoveryField(run: RunFacts): string[] {
   const after = recoveredAfter(run);
   const differences = said(
     differentData(run),
+    staleMember(run) && `nothing shows that member ${staleMember(run)!} has stopped giving stale answers`,
     ...failedChecks(run),
     ...notRestored(run),
     slowAfterwards(run, after),
@@ -66,8 +74,9 @@ function undoOf(run: RunFacts): Maybe {
   const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
   if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified the undo";
   if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
+  const hasResponded = run.responses?.given.some((response) => !response.open && wasReversed(response, run));
   return (
-    reversed.some(({ tookMs }) => tookMs !== undefined || isSeenDown(run)) &&
+    (hasResponded || reversed.some(({ tookMs }) => tookMs !== undefined) || (reversed.length > 0 && isSeenDown(run))) &&
     !run.slos.some(({ causedBy }) => causedBy?.code === "still-cut-off") &&
     `firedrill had undone ${undoneNames(run)}, and verified the undo`
   );
@@ -75,9 +84,10 @@ function undoOf(run: RunFacts): Maybe {
 
 /** That matters if something is still down. A command may also have made a change that no probe sees. */
 function withoutUndo(run: RunFacts): Maybe {
+  const isDown = isSeenDown(run);
   const lasting = withKeyRepeats(run).faults.filter((fault) => {
     const { maySurvive, runs } = plannedAct(fault, run) ?? {};
-    return maySurvive && fault.injectedMs !== null && (runs !== undefined || isSeenDown(run));
+    return maySurvive && fault.injectedMs !== null && (runs !== undefined || isDown);
   });
   const names = lasting.map((fault) => faultName(fault, run));
   return (
@@ -266,13 +276,17 @@ function goneForGood({ targets, faults, measured }: RunFacts): string[] {
 
 /** Where each role and each Lease went. The slowest takeover stands for those of a fault's repeats. */
 function takeovers(facts: RunFacts): Maybe[] {
-  const { failovers = [], elections = [], faults, run } = facts;
+  const { failovers = [], elections = [], roles = [], faults, run } = facts;
   const takeoverMs = ({ fault, at }: (typeof failovers)[number]): number =>
     (at?.max ?? Infinity) - (faults.find(({ id }) => id === fault)?.intentMs ?? 0);
   return [
     ...slowestOfRepeats(failovers, facts, takeoverMs).map(({ fault, role, from, to, at, last }) => {
-      if (to === null || !at)
-        return run.outcome === "finished" && `nobody else was seen to take over from ${from} as the ${role}`;
+      if (to === null || !at) {
+        const holders = roles.find((one) => one.role === role)?.segments.at(-1)?.holders ?? [];
+        const hasKept = run.outcome !== null && holders.join() === from;
+        const nobody = `nobody else was seen to take over from ${from} as the ${role}`;
+        return hasKept ? `${nobody}; it had that role when the run ended` : run.outcome === "finished" && nobody;
+      }
       const { began, intentMs = 0 } = faults.find(({ id }) => id === fault) ?? {};
       const startMs = Math.max(0, began?.min ?? intentMs);
       const after = lengthInWords({ min: Math.max(0, at.min - (began?.max ?? startMs)), max: at.max - startMs });
@@ -329,7 +343,10 @@ function failingAtUndo(run: RunFacts): Maybe {
     ({ untilUndo, basis, probe }) => untilUndo && basis.code !== "until-undo" && !traitsOf(probe, run).isSecurityCheck,
   );
   const fault = run.faults.find(({ id }) => id === slo?.untilUndo?.fault);
-  return fault && (fault.surge || wasReversed(fault, run)) && `earlier, ${stillFailingAtUndo(slo!, run)}`;
+  if (!fault?.undone || !(fault.surge || wasReversed(fault, run))) return undefined;
+  // If another fault began meanwhile, that may be the one that the probe was failing under.
+  const isOverlapped = run.faults.some(({ intentMs }) => intentMs > fault.intentMs && intentMs < fault.undone!.atMs);
+  return !isOverlapped && `earlier, ${stillFailingAtUndo(slo!, run)}`;
 }
 
 /** Groups that are whole at another size. */

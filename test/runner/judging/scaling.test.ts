@@ -107,7 +107,7 @@ describe("the report of a surge", () => {
 
   it("says how far the autoscaler went on after the surge", () => {
     const run = surge(40, { 10: high, 15: { desired: 3 }, 20: { ready: 3 }, 125: { desired: 4 }, 128: { ready: 4 } });
-    assert.match(verdictText(run.verdict), /from 2 to 3 pods, and later to 4$/m);
+    assert.match(verdictText(run.verdict), /from 2 to 3 pods; it had 4 when the run ended$/m);
   });
 
   it("has no step for a metric that only the decision shows, as with KEDA", () => {
@@ -121,7 +121,7 @@ describe("the report of a surge", () => {
     const run = surge(120, { 10: high, 20: { desired: 8 }, 30: { ready: 8, obstacles }, 130: { obstacles: [] } });
     assert.match(
       verdictText(run.verdict),
-      /^Broken: The service still could not carry .* from 2 to 8 pods\n.*Cause: the new pods stay idle/s,
+      /^Broken: The service still could not carry .* from 2 to 8 pods; it had 8 when the run ended\n.*Cause: the new pods stay idle/s,
     );
     assert.equal(run.waterfall[0]!.whole, null);
   });
@@ -144,7 +144,10 @@ describe("the report of a surge", () => {
   it("only blames a metric that can't be read if the others led to no scaling", () => {
     const unread = { obstacles: [{ code: "unread-metric", detail: "queue" }] } as const;
     const scaled = surge(30, { 1: unread, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
-    assert.match(verdictText(scaled), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/ms);
+    assert.match(
+      verdictText(scaled),
+      /^Held.*the autoscaler scaled checkout from 2 to 4 pods; it had 4 when the run ended$/ms,
+    );
     assert.match(
       verdictText(surge(150, { 1: unread }).verdict),
       /left checkout at 2 pods\nCause: .* can't read all its metrics \(queue\)/,
@@ -182,7 +185,10 @@ describe("the report of a surge", () => {
     ];
     for (const changes of runs) {
       const told = surge(30, { ...changes, 22: { desired: 4 }, 30: { ready: 4 } }).verdict;
-      assert.match(verdictText(told), /^Held.*the autoscaler scaled checkout from 2 to 4 pods$/ms);
+      assert.match(
+        verdictText(told),
+        /^Held.*the autoscaler scaled checkout from 2 to 4 pods; it had 4 when the run ended$/ms,
+      );
     }
   });
 

@@ -81,7 +81,7 @@ export class MemberWatch {
     if (lasting[0])
       this.#listUntested(
         member,
-        `it took no writes for a time, which is no outage, as fault ${lasting[0].fault} may have hit it`,
+        `it took no writes for a time, which may be an expected effect of fault ${lasting[0].fault}`,
       );
     return lasting.length === 0;
   }

@@ -114,7 +114,7 @@ describe("etcd-write, while one member takes no writes", () => {
 
   for (const [why, circumstances] of [
     [
-      "it took no writes for a time, which is no outage, as fault f may have hit it",
+      "it took no writes for a time, which may be an expected effect of fault f",
       { absence: { ...undone, isUnsure: true } },
     ],
     ["it took no writes, which is no outage with hedge", { settings: { hedge: 200 } }],
