@@ -54,6 +54,8 @@ const longestBurstMs = 5;
 /** How long it counts as behind after it had to drop a request. */
 const behindForMs = 500;
 const lateDeadlineMs = 5;
+/** Rounding must not move a request on a window's edge into the previous window, and leave its own without data. */
+const roundingMs = 1e-6;
 /** The time it takes to read answers that arrived before a request was sent. */
 const readMs = 1;
 
@@ -150,11 +152,11 @@ export function startOpenLoop(options: OpenLoopOptions): RunningStream {
    * covers a window whose only request was replaced, which would otherwise look like missing data.
    */
   function windowAt(dueMs: number, fromMs: number): OpenWindow {
-    if (dueMs < current.toMs) return current;
+    if (dueMs + roundingMs < current.toMs) return current;
     // Once a Set is in V8's old generation, each table that it outgrows stays there and keeps its requests alive. At
     // high rates, that takes a full collection twice a second.
     inFlight = new Set(inFlight);
-    const index = Math.floor((dueMs - startAtMs) / windowMs);
+    const index = Math.floor((dueMs + roundingMs - startAtMs) / windowMs);
     const beginsMs = Math.min(fromMs, startAtMs + index * windowMs, replacedMs < Infinity ? current.toMs : Infinity);
     current = new OpenWindow(beginsMs, startAtMs + (index + 1) * windowMs);
     open.add(current);

@@ -59,6 +59,16 @@ describe("an open loop of requests", () => {
     );
   });
 
+  it("gives each window its request, although that is due exactly on the window's edge", async () => {
+    for (const startAtMs of [79.801, 0.1, 33.333, 12.345_678]) {
+      const { windows } = await ran(() => ["ok", 2], forMs(10_000), { arrivals: arrivalsAt(10), startAtMs });
+      assert.deepEqual(
+        windows.map(({ toMs }) => Math.round(toMs - startAtMs)),
+        Array.from({ length: 100 }, (_, n) => (n + 1) * 100),
+      );
+    }
+  });
+
   it("batches only requests that are due within a millisecond of each other", async () => {
     const latenessMs: number[] = [];
     const { service, windows } = await ran(() => ["ok", 3], forMs(1_000), {
