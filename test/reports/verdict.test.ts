@@ -6,6 +6,7 @@ import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
 import { briefLines, fieldsOf } from "../../reports/words/verdict/fields.ts";
 import { impactField } from "../../reports/words/verdict/impact.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
+import { resultOf } from "../../reports/words/verdict/result.ts";
 import type { JudgedProbe } from "../../runner/judging/index.ts";
 import type { Entry } from "../../runner/journal/index.ts";
 import { roughTime } from "../../runner/core/durations.ts";
@@ -136,6 +137,24 @@ describe("verdicts", () => {
     assert.match(impactWith(3_900), /it began after fault 2 of 2 \(“second”\)/);
     assert.match(impactWith(4_900), /it began after fault 1 of 2 \(“first”\)/);
     assert.doesNotMatch(impactWith(100), /it began/);
+  });
+
+  it("name a response that failed, and say what to do about it", () => {
+    const facts = factsOf(verdictJournals["held: nobody noticed"]);
+    const ending = { code: "response-failed", response: "runbook", why: "exit code 1" } as const;
+    const { says, why, next } = resultOf({
+      ...facts,
+      run: { ...facts.run, outcome: "failed", ending },
+      verdict: { ...facts.verdict, basis: { code: "ended-early" } },
+    });
+    assert.deepEqual(
+      [says, why, next],
+      [
+        "the run was stopped, because response “runbook” failed",
+        ["exit code 1"],
+        ["repair the response, and run the drill again"],
+      ],
+    );
   });
 
   it("count the failures that prevented a baseline", () => {

@@ -124,8 +124,11 @@ function baselineErrors(run: RunFacts): string[] {
     return [];
   return notes
     .flatMap(({ fact }) => (fact.code === "request-error" && fact.of === "probe" ? fact : []))
-    .filter(({ name, kind }) =>
-      ending.troubles.some((one) => probeOfStream(one.stream, run)?.name === name && one.failureKind === kind),
+    .filter(
+      ({ name, kind }) =>
+        // Probes that fail on and off may all be good at the moment when the run gives up.
+        ending.troubles.length === 0 ||
+        ending.troubles.some((one) => probeOfStream(one.stream, run)?.name === name && one.failureKind === kind),
     )
     .slice(0, 2)
     .map(({ name, error }) => `probe ${name}: ${error}`);

@@ -22,7 +22,8 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
     staleMember(run) && `stop sending clients to member ${staleMember(run)!} until you know why it was stale`,
     ...next,
-    qualifications.some(({ code }) => code === "command-failed") && "find out why your command failed",
+    qualifications.some(({ code }) => code === "command-failed") &&
+      "find out why your command failed, and whether it left its work unfinished",
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).next),
     ...remedies.map(
       ({ change, command }) =>

@@ -85,7 +85,7 @@ function undoOf(run: RunFacts): Maybe {
 /** That matters if something is still down. A command may also have made a change that no probe sees. */
 function withoutUndo(run: RunFacts): Maybe {
   const isDown = isSeenDown(run);
-  const lasting = withKeyRepeats(run).faults.filter((fault) => {
+  const lasting = actsOf(withKeyRepeats(run)).filter((fault) => {
     const { maySurvive, runs } = plannedAct(fault, run) ?? {};
     return maySurvive && fault.injectedMs !== null && (runs !== undefined || isDown);
   });

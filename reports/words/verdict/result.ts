@@ -5,9 +5,9 @@ import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts
 import { partsOfEnding, reasonOfEnd } from "../endings.ts";
 import { cleanedUpBy } from "../../data/faults.ts";
 import { qualificationInWords } from "../looks.ts";
-import { wordingOf } from "../probes.ts";
+import { watchedBy, wordingOf } from "../probes.ts";
 import { probeOfStream } from "../../data/probes.ts";
-import { interruption, type Maybe } from "../sentences.ts";
+import { aside, interruption, type Maybe } from "../sentences.ts";
 import { measuredOf } from "../slo-measures.ts";
 import { adviceFor, whyOf } from "../slo-results.ts";
 import { clock } from "../times.ts";
@@ -123,9 +123,15 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
   };
 }
 
-function endedEarly({ run }: RunFacts): Result {
-  const { ending, outcome, interruptedBy } = run;
-  const { gist } = ending ? partsOfEnding(ending) : { gist: run.outcomeReason };
+/** Names the probe of a stream, if its kind alone does not identify it. */
+function labelOf(stream: string, run: RunFacts): Maybe {
+  const probe = probeOfStream(stream, run);
+  return probe && watchedBy(probe.name, run).label;
+}
+
+function endedEarly(run: RunFacts): Result {
+  const { ending, outcome, interruptedBy, outcomeReason } = run.run;
+  const { gist } = ending ? partsOfEnding(ending) : { gist: outcomeReason };
   if (outcome === "interrupted")
     return { says: `the run was ${interruption(interruptedBy, gist)}`, next: [`${runAgain} for a full result`] };
   switch (ending?.code) {
@@ -134,14 +140,24 @@ function endedEarly({ run }: RunFacts): Result {
     case "no-single-holder":
       return { says: "the run was stopped by a safety check", why: [gist] };
     case "not-injected":
-      return { says: `the run was stopped, because fault “${ending.fault}” could not be injected`, why: [ending.why] };
+      return {
+        says: `the run was stopped, because fault “${ending.fault}” could not be injected`,
+        why: [ending.why],
+        next: [`correct that, and ${runAgain}`],
+      };
+    case "response-failed":
+      return {
+        says: `the run was stopped, because response “${ending.response}” failed`,
+        why: [ending.why],
+        next: [`repair the response, and ${runAgain}`],
+      };
     case "halted":
       return { says: `the run was stopped early: ${gist}` };
     case "stop-condition":
       if (ending.trouble.value !== "bad" || ending.trouble.isAlert || ending.trouble.inProgress)
         return { says: "the run was aborted by a stop condition", why: [gist], next: [investigate] };
       return {
-        says: `the run was aborted, because ${wordingOf(ending.trouble).failed}${ending.badForMs > 1 ? ` for ${roughTime(ending.badForMs)}` : ""}`,
+        says: `the run was aborted, because ${wordingOf(ending.trouble).failed}${ending.badForMs > 1 ? ` for ${roughTime(ending.badForMs)}` : ""}${aside(labelOf(ending.trouble.stream, run))}`,
         why: [
           `the drill has a stop condition on probe ${ending.trouble.stream}${ending.trouble.why ? `, which reported “${ending.trouble.why}”` : ""}`,
         ],
