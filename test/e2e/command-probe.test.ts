@@ -128,7 +128,7 @@ describe("commands as probes and responses", function () {
     await run(exitCodes.aborted, { faults: fault("down", "10m"), respond: respond("outdated") });
     assert.match(
       verdictText(runs.report().verdict),
-      /Cause: response runbook failed: outdated exited with code 1: no such host/,
+      /response “runbook” failed[^]*Cause: outdated exited with code 1: no such host/,
     );
     assert.equal(has("down"), false);
   });

@@ -145,7 +145,7 @@ describe("verdicts", () => {
     const { says, why, next } = resultOf({
       ...facts,
       run: { ...facts.run, outcome: "failed", ending },
-      verdict: { ...facts.verdict, basis: { code: "ended-early" } },
+      verdict: { ...facts.verdict, basis: { code: "ended-early", wasUndone: true, notBack: [] } },
     });
     assert.deepEqual(
       [says, why, next],

@@ -124,7 +124,7 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
 }
 
 /** Names the probe of a stream, if its kind alone does not identify it. */
-function labelOf(stream: string, run: RunFacts): Maybe {
+function labelOf(stream: string, run: RunFacts): string | undefined {
   const probe = probeOfStream(stream, run);
   return probe && watchedBy(probe.name, run).label;
 }
