@@ -157,7 +157,8 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
     ? `${approval.lacks.join("; ")}. You may be one of the two; each types`
     : "a second person has to approve it";
   const approvalLine = approval.by === undefined ? `${needed}: ${approval.command}` : `approved by ${approval.by}`;
-  const next = `plan           to run exactly this plan, add --plan ${hash}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
+  const consent = environment.protected && allowProtected ? ` --allow-protected ${environment.name}` : "";
+  const next = `plan           to run exactly this plan, add --plan ${hash}${consent}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
   process.stdout.write(
     options.json
       ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)

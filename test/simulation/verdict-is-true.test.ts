@@ -99,7 +99,7 @@ describe("the verdict of a fault on processes", () => {
   it("names the program if there are too many to list", async () => {
     const select = { names: ["peer-1", "peer-2", "peer-3", "peer-4"] };
     const { fields } = await ran([{ id: "hang", kind: "process-pause", for: "5s", select }]);
-    assert.match(fields.fault![0]!, /^4 processes \(etcd on peer-1 and 3 more\) were paused/);
+    assert.match(fields.fault![0]!, /^4 processes \(etcd on peer-1 and 3 more; 4 of 9 etcd members\) were paused/);
   });
 
   it("says that a killed one was restarted", async () => {

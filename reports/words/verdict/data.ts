@@ -33,6 +33,8 @@ export function dataOf(run: RunFacts): DataClause[] {
             run.slos.some((slo) => slo.form === "consistent" && slo.probe === probe) &&
             findings.some(({ check, verdict }) => check === "durability" && verdict === "held"),
         );
+  const isDurableSoFar =
+    ledgers.length > 0 && ledgers.every((slo) => endedTooSoon(slo) && harmOf(slo.probe, run).bad === 0 && !partOf(slo));
   const events = run.slos.flatMap((slo) => {
     const { verdict, measure, noun } = slo;
     if (verdict === "broken" || noun || (measure.code !== "lost" && measure.code !== "time-lost")) return [];
@@ -43,7 +45,12 @@ export function dataOf(run: RunFacts): DataClause[] {
   });
   return [
     ...(run.writes ?? []).flatMap((writes) => writesOf(writes, run)),
-    ...said(...events, isDurable && "no acknowledged etcd write was lost").map((text) => ({ text, isHarm: false })),
+    ...said(
+      ...events,
+      isDurable
+        ? "no acknowledged etcd write was lost"
+        : isDurableSoFar && "no acknowledged etcd write was seen to be lost before the run ended",
+    ).map((text) => ({ text, isHarm: false })),
   ];
 }
 

@@ -8,7 +8,7 @@ import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
 import { cleanedUpBy, plannedAct, wasReversed, mayHaveEnded, wasLeader } from "../../data/faults.ts";
 import { countOf, plural } from "../nouns.ts";
-import { aside, calledOf, clauses, said, was } from "../sentences.ts";
+import { aside, calledOf, clauses, firstLabel, said, was, type Maybe } from "../sentences.ts";
 import { clock } from "../times.ts";
 
 export const notBegun = {
@@ -191,9 +191,10 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
   if (lastedMs === undefined || lastedMs < undoneMs / 2)
     return `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
   // It was also in force for an unknown part of its injection and of its undo.
-  const isExact = undoneMs - lastedMs <= Math.max(exactWithinMs, lastedMs / 10);
+  const toleranceMs = Math.max(500, Math.min(exactWithinMs, lastedMs / 5));
+  const isExact = undoneMs - lastedMs <= Math.max(toleranceMs, lastedMs / 10);
   const shortestMs = Math.min(...steps.map((step) => step.lastedMs ?? lastedMs));
-  if (isRepeat(steps[0]!, run.scenario) && lastedMs - shortestMs > exactWithinMs)
+  if (isRepeat(steps[0]!, run.scenario) && lastedMs - shortestMs > toleranceMs)
     return `for between ${roughTime(shortestMs, "down")} and ${roughTime(undoneMs, "up")}, starting ${at}`;
   return `${each}for ${isExact ? "" : "at least "}${roughTime(lastedMs)}, starting ${at}`;
 }
@@ -258,14 +259,27 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const ref = first.kind === "pod" && shared((target) => target.workload);
   const workload = ref && parseRef(ref).name;
   const zone = (n > 2 || (n > 1 && first.kind !== "pod")) && shared((target) => target.zone);
-  const role = shared(({ holds }) => holds) ?? (n === 1 && wasLeader(first, fault, run) ? "leader" : undefined);
+  const hasLeader = targets.some((target) => wasLeader(target, fault, run));
+  const role = shared(({ holds }) => holds) ?? (n === 1 && hasLeader ? "leader" : undefined);
+  // A DaemonSet's pod serves its node, which is what users of that node lose.
+  const node = n === 1 && ref && ref.startsWith("daemonset/") && first.node && ` on node ${firstLabel(first.node)}`;
   const container = shared((target) => target.container);
   // A number of processes doesn't say which program they are.
-  const example = aside(first.kind === "process" ? listed(names, 1) : "");
+  const example = first.kind === "process" && listed(names, 1);
+  const members = new Set(targets.map(({ etcdMember }) => etcdMember));
+  const voters = first.kind === "process" && n > 1 && !members.has(undefined) && run.plan?.quorum?.voters;
+  const notes = (...more: Maybe[]): string =>
+    aside(
+      clauses(
+        ...more,
+        voters ? `${members.size} of ${voters} etcd members` : "",
+        n > 1 && hasLeader && "including the leader",
+      ),
+    );
   const who =
     names.length === n && n <= maxNames
-      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${zone ? ` in ${zone}` : ""}${aside(role ? `the ${role}` : share)}`
-      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}${example}`;
+      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${node || ""}${zone ? ` in ${zone}` : ""}${notes(role ? `the ${role}` : share)}`
+      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}${notes(example)}`;
   return container === undefined ? { who, isOne: n === 1 } : { who: `container ${container} in ${who}`, isOne: true };
 }
 

@@ -46,7 +46,13 @@ export function harmInWords(harm: Harm): string {
   const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and its end was not seen"}`;
   if (bad === 0 || subject !== "checks")
     return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}${bad === 0 && longest.end ? "; answers were late, but none failed" : ""}`;
-  const which = outages > 1 ? `the longest of ${outages} outages` : isScattered ? "the longest outage" : "the outage";
+  // Late answers make an outage too, so there may be more outages than failures.
+  const isCounted = outages > 1 && outages <= bad;
+  const which = isCounted
+    ? `the longest of ${outages} outages`
+    : isScattered || outages > 1
+      ? "the longest outage"
+      : "the outage";
   return `${failuresInWords(harm)}; ${which} lasted ${length}`;
 }
 

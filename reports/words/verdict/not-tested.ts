@@ -42,6 +42,7 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).notTested),
     ...rolesNotTested(run),
     ...writesNotTested(run),
+    onlyReads(run) && "writes, as the probes only sent GET requests",
     ...faultsNotTested(run),
     ...uncheckedInWords(run),
     ...(run.plan && run.verdict.value !== "inconclusive" ? sparedByZone(run.plan, 2) : []).map(
@@ -55,9 +56,20 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
   );
 }
 
-function cutShort({ run: { undoneEarly }, faults, plan, scenario }: RunFacts): Maybe[] {
+function cutShort({ run: { undoneEarly, outcome }, faults, plan, scenario }: RunFacts): Maybe[] {
+  const unfinished = (outcome === "finished" ? [] : (plan?.faults ?? [])).map(({ id, targets, rolling }) => {
+    const done = faults.filter((fault) => idInDrill(fault) === id).length;
+    const left = targets.length - done;
+    return (
+      rolling &&
+      done > 0 &&
+      left > 0 &&
+      `the last ${left} of the ${targets.length} targets that fault “${id}” was to hit one at a time`
+    );
+  });
   const skipped = (plan?.faults ?? []).filter(({ id }) => !faults.some((fault) => idInDrill(fault) === id));
   return [
+    ...unfinished,
     undoneEarly &&
       `the rest of the drill, which was ended after ${roughTime(undoneEarly.atMs)} because it was already broken${scenario.undoEarly ? "; add --no-undo-early to run all of it" : ""}`,
     skipped.length > 0 &&
@@ -101,6 +113,23 @@ function writesNotTested({ writes = [] }: RunFacts): Maybe[] {
     );
   });
 }
+
+/** A database often goes on answering reads while it can't take writes. */
+function onlyReads({ scenario, targets, verdict }: RunFacts): boolean {
+  const hasHitDatabase = targets.some(
+    ({ kind, before }) =>
+      kind === "database" ||
+      before.some(
+        (one) => one.code === "role" || ("ports" in one && one.ports?.some((port) => databasePorts.has(port))),
+      ),
+  );
+  const isRead = (probe: RunFacts["scenario"]["probes"][string]): boolean =>
+    probe.kind === "http" && probe["method"] === "GET";
+  return verdict.value === "held" && hasHitDatabase && Object.values(scenario.probes).every(isRead);
+}
+
+/** Of PostgreSQL, MySQL and MariaDB, Redis, and MongoDB. */
+const databasePorts = new Set([5432, 3306, 6379, 27_017]);
 
 /** Targets that were spared, and effects that could not be seen or were partial. */
 function faultsNotTested(run: RunFacts): Maybe[] {

@@ -38,7 +38,7 @@ export function recoveryField(run: RunFacts): string[] {
   if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open))
     return said(
       run.faults.some((fault) => fault.error !== null && wasReversed(fault, run)) &&
-        "firedrill undid whatever the failed injection had changed",
+        `firedrill undid whatever the failed injection had changed${wereUsersServed(run) ? ", and users were being served when the run ended" : ""}`,
     );
   const after = recoveredAfter(run);
   const differences = said(
@@ -59,7 +59,8 @@ export function recoveryField(run: RunFacts): string[] {
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
     ...takeovers(run),
     ...successors(run),
-    slowestStep(run),
+    newLeader(run),
+    missingAtEnd(run).length === 0 && slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
     ...scalingLines(run),
     // A chore says what it changed, such as the id of a restored cluster.
@@ -124,7 +125,12 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
-  const exception = hasDifferences ? "what follows" : hasLostData(run) && "the lost data";
+  const hasDuplicates = run.writes?.some(({ duplicated }) => duplicated.count > 0);
+  const exception = hasDifferences
+    ? "what follows"
+    : hasLostData(run)
+      ? "the lost data"
+      : hasDuplicates && "the duplicates";
   const everything = exception ? `apart from ${exception}, everything else` : "everything";
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
@@ -304,12 +310,19 @@ function takeovers(facts: RunFacts): Maybe[] {
   ];
 }
 
+function newLeader({ leader: terms }: RunFacts): Maybe {
+  const before = terms.findLast(({ leader, fromMs }) => leader !== null && fromMs <= 0)?.leader;
+  const after = terms.at(-1)?.leader;
+  return before && after && after !== before && `${after} took over from ${before} as the leader of etcd`;
+}
+
 /** What took the place of the targets that were lost. Without this, it sounds as if they had come back. */
 function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
   const replaced = (noun: string, step: string): Maybe => {
     const all = waterfall.filter(({ steps, whole }) => whole && steps.some((one) => one.step === step && one.at));
     const names = [...new Set(all.map(({ target }) => target))];
-    return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${listedInProse(names)}`;
+    const whom = names.length < all.length && noun === "machine" ? "the lost ones" : listedInProse(names);
+    return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${whom}`;
   };
   const killed = new Set(faults.flatMap(({ id, undone, open }) => (undone === null && !open ? id : [])));
   const processes = targets.filter(({ kind, fault }) => kind === "process" && killed.has(fault));
@@ -356,7 +369,7 @@ function newSizes({ targets }: RunFacts): string[] {
     .map(({ name, from, to, byDemand }) =>
       byDemand
         ? `pool ${name} now has ${count(to, "machine")} instead of ${from}, and every pod has a node`
-        : `the size of ${name} was lowered from ${from} to ${to} meanwhile`,
+        : `the size of ${name} was lowered from ${from} to ${to} meanwhile, though not by the drill`,
     );
 }
 

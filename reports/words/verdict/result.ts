@@ -1,8 +1,9 @@
 // What decided a verdict: the sentence that it begins with.
-import { count, truncated } from "../../../runner/core/counts.ts";
+import { count, percent, truncated } from "../../../runner/core/counts.ts";
 import { roughTime, time } from "../../../runner/core/durations.ts";
 import type { Doubt, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { partsOfEnding, reasonOfEnd } from "../endings.ts";
+import { limitOf } from "../../data/slos.ts";
 import { cleanedUpBy } from "../../data/faults.ts";
 import { qualificationInWords } from "../looks.ts";
 import { watchedBy, wordingOf } from "../probes.ts";
@@ -115,9 +116,14 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
   const says =
     slo.basis.code === "until-undo" ? whyOf(slo, run) : `the run could not show whether the SLO “${slo.name}” held`;
   const measured = slo.measure.code === "no-recovery" && measuredOf(slo);
+  // The counts behind a share leave out the edges of the SLO's window, so they differ from those in the field Impact.
+  const why =
+    slo.measure.code === "share" && slo.basis.code === "measured" && !slo.basis.stalledMs
+      ? `too close to call: the share that succeeded was ${measuredOf(slo)}, and ${percent(limitOf(slo))} is required`
+      : whyOf(slo, run);
   return {
     says,
-    why: slo.basis.code === "until-undo" ? [] : [measured, whyOf(slo, run)],
+    why: slo.basis.code === "until-undo" ? [] : [measured, why],
     next: [adviceFor(slo) ?? runAgain],
     slo,
   };

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { faultField } from "../../reports/words/verdict/fault.ts";
+import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
+import { recoveryField } from "../../reports/words/verdict/recovery.ts";
+import type { RunFacts } from "../../runner/judging/index.ts";
+import { judge } from "../../runner/judging/judge.ts";
+import { verdictJournals } from "./verdict-journals.ts";
+
+describe("the fields of a verdict", () => {
+  const facts = judge(verdictJournals["held: nobody noticed"]);
+  const fault = facts.faults[0]!;
+  const pod = fault.targets[0]!;
+  const notTested = (run: RunFacts): string => notTestedField(run, { says: "" }).join("\n");
+
+  it("name the node of a DaemonSet's pod", () => {
+    const targets = [{ ...pod, name: "mesh-1", workload: "daemonset/mesh", node: "node-2.internal" }];
+    assert.match(faultField({ ...facts, faults: [{ ...fault, targets }] })[0]!, /^pod mesh-1 on node node-2 /);
+  });
+
+  it("give a short fault's length as a bound if its injection and undo were slow", () => {
+    const lengthWith = (undoneMs: number): string => {
+      const undone = { atMs: undoneMs, verified: true, said: "" };
+      return faultField({ ...facts, faults: [{ ...fault, began: { min: 0, max: 50 }, lastedMs: 3_000, undone }] })[0]!;
+    };
+    assert.match(lengthWith(3_100), / for 3 s, /);
+    assert.match(lengthWith(3_800), / for at least 3 s, /);
+  });
+
+  it("say that etcd has another leader only if it has", () => {
+    const linesWith = (last: string): string =>
+      recoveryField({
+        ...facts,
+        leader: [
+          { leader: "peer-1", term: 2, fromMs: -5_000, toMs: 100 },
+          { leader: last, term: 3, fromMs: 900, toMs: 9_000 },
+        ],
+      }).join("\n");
+    assert.match(linesWith("peer-5"), /^peer-5 took over from peer-1 as the leader of etcd$/m);
+    assert.doesNotMatch(linesWith("peer-1"), /leader/);
+  });
+
+  it("count the targets that an interrupted rolling fault never reached", () => {
+    const planned = { id: fault.id, kind: fault.kind, rolling: true, targets: [pod, pod, pod] };
+    const plan = { faults: [planned], blastRadius: { zonesLost: [] } } as unknown as RunFacts["plan"];
+    assert.match(
+      notTested({ ...facts, plan, run: { ...facts.run, outcome: "interrupted" } }),
+      /last 2 of the 3 targets/,
+    );
+    assert.doesNotMatch(notTested({ ...facts, plan }), /targets/);
+  });
+
+  it("say that a database was only read from", () => {
+    const withRequests = (method: string): RunFacts => ({
+      ...facts,
+      targets: [{ ...facts.targets[0]!, kind: "process", before: [{ code: "fault-check", ports: [3306] }] }],
+      scenario: { ...facts.scenario, probes: { served: { kind: "http", method } } },
+    });
+    assert.match(notTested(withRequests("GET")), /^writes, as the probes only sent GET requests$/m);
+    assert.doesNotMatch(notTested(withRequests("POST")), /writes/);
+  });
+});
