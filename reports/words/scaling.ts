@@ -97,10 +97,11 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
     return untested(`${name} needed no more than its ${size(before)}${metric}`);
   if (outcome === "minimum-restored") return untested(`the autoscaler only restored its minimum of ${size(peakReady)}`);
   if (outcome === "no-reaction") return { ...obstacle, did: `the autoscaler left ${name} at ${size(before)}${metric}` };
-  const end = scaling.scaledBack ? ", and back" : `; it had ${scaling.readings.at(-1)!.ready} when the run ended`;
+  const { ready } = scaling.readings.at(-1)!;
+  const end = scaling.scaledBack ? ", and back" : `; it had ${ready} when the run ended`;
   const did =
     peakDesired > peakReady
-      ? `the autoscaler asked for ${size(peakDesired)} of ${name}, but only ${peakReady} became ready`
+      ? `the autoscaler asked for ${size(peakDesired)} of ${name}, but only ${peakReady} became ready${ready > peakReady ? ` in time${end}` : ""}`
       : peakReady > before
         ? `the autoscaler scaled ${name} from ${before} to ${size(peakReady)}${end}`
         : `the autoscaler left ${name} at ${size(peakReady)}`;

@@ -3,18 +3,18 @@ import type { Plan, SparedInZone } from "../../runner/core/index.ts";
 
 const isWhole = ({ resources, unknown }: SparedInZone): boolean => resources.length + unknown.length === 0;
 
-/** The zones in which everything is known to be hit. No other may be called lost. */
+/** The zones in which everything is known to be hit. */
 function wholeZones({ spared = [] }: Pick<Plan, "spared">): string[] {
   return spared.filter(isWhole).map(({ zone }) => zone);
 }
 
-/** The zones that lose everything, and those that lose all machines of the kind that is hit. */
+/** The zones in which everything is hit, and those in which all machines of the targeted kind are. */
 export function zonesInWords(plan: Pick<Plan, "spared" | "blastRadius">): string[] {
   const whole = wholeZones(plan);
   const others = plan.blastRadius.zonesLost.filter((zone) => !whole.includes(zone));
   return [
-    ...(whole.length > 0 ? [`whole zones lost: ${listed(whole)}`] : []),
-    ...(others.length > 0 ? [`zones with no such machine left: ${listed(others)}`] : []),
+    ...(whole.length > 0 ? [`whole zones hit: ${listed(whole)}`] : []),
+    ...(others.length > 0 ? [`zones in which all such machines are hit: ${listed(others)}`] : []),
   ];
 }
 

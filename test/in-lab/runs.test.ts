@@ -14,7 +14,7 @@ describe("runs in the lab", () => {
   it("a plan shows targets, blast radius and the quorum sum, and the same targets for the same seed", async () => {
     const args = ["plan", "etcd-zone-plus-one", "--lab", lab, "--set", "zone=eu-west-1b", "--seed", "1"];
     const { stdout } = await expectExit(0, ...args);
-    assert.match(stdout, /whole zones lost: eu-west-1b/, "this lab has only etcd's machines");
+    assert.match(stdout, /whole zones hit: eu-west-1b/, "this lab has only etcd's machines");
     assert.match(stdout, /kept: 5 of 9 voters would be left, and quorum needs 5/);
     const { plan } = JSON.parse((await expectExit(0, ...args, "--json")).stdout) as {
       plan: { faults: { targets: { id: string }[] }[] };

@@ -54,7 +54,7 @@ describe("aws-zone-loss against moto", () => {
     const user = moto.newUser();
     const { stdout } = await user.expectExit(0, "plan", ...drill);
     assert.match(stdout, spared);
-    assert.doesNotMatch(stdout, /whole zones lost|left over|create-tags/);
+    assert.doesNotMatch(stdout, /whole zones hit|left over|create-tags/);
     const forecast = await user.start("forecast", "--env", "env.yaml").ended;
     assert.match(forecast.stdout, /database legacy goes down if eu-west-1a is lost/);
     assert.doesNotMatch(forecast.stdout, /database orders|risk was found/);

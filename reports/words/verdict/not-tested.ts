@@ -198,7 +198,7 @@ export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): s
       return `${listedInProse(quoted)}, as no fault hit what ${names.length > 1 ? "these SLOs watch" : "this SLO watches"}`;
     }
     const subject = subjects[code](listedInProse(names));
-    if (code === "reach") return `${subject} at all, as they did not notice the fault`;
+    if (code === "reach") return `${subject} at all, as none of their checks failed`;
     if (code === "leader") return `${subject} (${one.why ?? `grant ${one.right!}`})`;
     return `${subject} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
   });

@@ -115,7 +115,9 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
   }
   const says =
     slo.basis.code === "until-undo" ? whyOf(slo, run) : `the run could not show whether the SLO “${slo.name}” held`;
-  const measured = slo.measure.code === "no-recovery" && measuredOf(slo);
+  // A probe that was good at the end, but not for long enough, may well have recovered.
+  const isUnsteady = slo.basis.code === "not-recovered" && !slo.basis.last;
+  const measured = slo.measure.code === "no-recovery" && !isUnsteady && measuredOf(slo);
   // The counts behind a share leave out the edges of the SLO's window, so they differ from those in the field Impact.
   const why =
     slo.measure.code === "share" && slo.basis.code === "measured" && !slo.basis.stalledMs
