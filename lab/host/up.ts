@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { json } from "node:stream/consumers";
 import { setTimeout as wait } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { walledCidr } from "../names.ts";
 import { sweepCgroups } from "../cgroups.ts";
 import { ignoreCodes, LabError } from "../errors.ts";
 import type { Timing } from "../hypervisor.ts";
@@ -360,9 +361,11 @@ function prepareSsh(folder: string): string | null {
   for (const key of ["host", "user"])
     execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", join(own, key)]);
   writeFileSync(join(own, "known_hosts"), `* ${readFileSync(join(own, "host.pub"), "utf8")}`);
+  // The vault drops these packets, so every run would wait for a timeout there.
+  const vault = `Host ${walledCidr.replace("0.0/16", "*")}\n  ProxyCommand sh -c 'echo "this is expected, as the vault of the lab lets nobody log in" >&2'\n`;
   writeFileSync(
     join(folder, sshConfigFile),
-    `Host *\n  User root\n  IdentityFile ${join(own, "user")}\n  IdentitiesOnly yes\n  UserKnownHostsFile ${join(own, "known_hosts")}\n  GlobalKnownHostsFile none\n  StrictHostKeyChecking yes\n`,
+    `${vault}Host *\n  User root\n  IdentityFile ${join(own, "user")}\n  IdentitiesOnly yes\n  UserKnownHostsFile ${join(own, "known_hosts")}\n  GlobalKnownHostsFile none\n  StrictHostKeyChecking yes\n`,
     { mode: 0o600 },
   );
   return server;

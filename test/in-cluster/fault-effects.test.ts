@@ -27,7 +27,7 @@ describe("the effects of faults on the lab's bank:", () => {
   const probe = { kind: "pods-ready", select: accounts };
 
   async function expectEffect(fault: object, effect: Effect & { response?: object }): Promise<void> {
-    // None of these faults logs in. With ssh, each run would first wait for the vault, which lets nobody in.
+    // None of these faults logs in, and with ssh each run would first search every machine.
     const lab = parse(textAt(await labEnvironmentFile(cluster.lab))) as object;
     const env = put(cluster.runs.drills(), "env.yaml", stringify({ ...lab, reach: undefined, walls: undefined }));
     const start = (file: string) => startFiredrill(["run", file, "--env", env, "--out", cluster.runs.path, "--yes"]);
