@@ -34,7 +34,7 @@ const oneStep = (description: string, files: string[], jobs = 1): ShardTests => 
 const unit = restOf(
   "**",
   testFiles(
-    "{simulation,e2e,in-lab,in-cluster,alone,kubelets,kubeadm,cnpg,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,release,site,toxiproxy}/*",
+    "{simulation,e2e,how-to,in-lab,in-cluster,alone,kubelets,kubeadm,cnpg,moto,hosts,kafka,karpenter,cluster-autoscaler,keda,ci,release,site,toxiproxy}/*",
   ),
 );
 
@@ -251,6 +251,7 @@ export const shards: Readonly<Record<string, Shard>> = {
         ],
       ],
     },
+    "how-tos": oneStep("the commands of the how-to guides, in labs and beside small servers", restOf("how-to")),
     "e2e-clients": oneStep("each client's consistency, retries, timeouts and TLS, against real servers", clients, 2),
     "e2e-tables": oneStep(
       "every row of long tables, such as each release of etcd",
