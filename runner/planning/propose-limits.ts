@@ -14,11 +14,12 @@ import {
 import type { Environment } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Identity, World } from "../platform/index.ts";
-import { affectedBy, type AffectedResource } from "./affected-resources.ts";
+import { affectedBy } from "./affected-resources.ts";
 import { refusalsFor } from "./guard.ts";
 import { missingBounds } from "./limits.ts";
 import { makePlan } from "./plan.ts";
 import { withZoneNames } from "./zone-names.ts";
+import { hasTags } from "./target-policy.ts";
 
 /**
  * How many times the targets of a drill are drawn: another draw may hit a larger node, or a zone with more machines.
@@ -194,20 +195,22 @@ function proposeOptIn({ environment, inventory, drawn }: BoundsInput, stillRuns:
   const alike = [...inventory.instances, ...inventory.groups].filter((one) =>
     one.roles.some((role) => roles.has(role)),
   );
-  const isOfAws = ({ kind }: AffectedResource): boolean => kind === "instance" || kind === "group";
-  const onAws = hit.filter(isOfAws);
-  const inCluster = hit.filter((thing) => !isOfAws(thing));
+  const tagged = hit.filter(hasTags);
+  const inCluster = hit.filter((thing) => !hasTags(thing));
   // A tag that the targets merely share would opt in every other database that has it.
   const tags = hitsManaged
     ? managedOptIn(environment)
-    : inCommon([...onAws.map(({ marks }) => marks), ...alike.map((one) => one.tags)], Object.values(environment.roles));
+    : inCommon(
+        [...tagged.map(({ marks }) => marks), ...alike.map((one) => one.tags)],
+        Object.values(environment.roles),
+      );
   const labels =
     [
       inCommon(inCluster.map(({ marks }) => marks)),
       inCommon(inCluster.map(({ namespaceLabels }) => namespaceLabels)),
     ].find((marks) => Object.keys(marks).length > 0) ?? {};
 
-  const optIn: OptIn = { ...((onAws.length > 0 || hitsManaged) && { tags }), ...(inCluster.length > 0 && { labels }) };
+  const optIn: OptIn = { ...((tagged.length > 0 || hitsManaged) && { tags }), ...(inCluster.length > 0 && { labels }) };
   // An empty opt-in is not valid.
   if (Object.keys(optIn).length === 0)
     return `# these drills hit nothing that can be opted in: for others, add this to what they may hit\n${stringify({ optIn: { [environment.kubernetes ? "labels" : "tags"]: toBeGiven } })}`;

@@ -221,7 +221,7 @@ function unknown(what: string, asksFor: string): string {
 }
 
 /** Everything else has labels. */
-function hasTags({ kind }: Pick<AffectedResource, "kind">): boolean {
+export function hasTags({ kind }: Pick<AffectedResource, "kind">): boolean {
   return [
     "instance",
     "process",

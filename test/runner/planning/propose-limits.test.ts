@@ -57,6 +57,12 @@ describe("the limits proposed for an environment without any", () => {
     );
   });
 
+  it("opt in a process by its machine's tags, and not by Kubernetes labels", async () => {
+    const machine = machinesOf(inventory, 1)[0]!;
+    const process = { ...machine, kind: "process", id: `${machine.id}/:2379`, machine: machine.id } as const;
+    assert.deepEqual((await withProposal(bounds([planOf(faultOn([process]))]))).optIn, { tags: { role: "*.etcd3" } });
+  });
+
   it("ask for a new tag if the machines have nothing in common", async () => {
     const bare = samplePlatform({ instance: (n) => ({ tags: { Name: `peer-${n}` } }) });
     const proposal = bounds([killing(bare, 1)], { environment: sampleEnvironment({ roles: {} }), on: bare });
