@@ -9,7 +9,7 @@ import { eventually } from "../eventually.ts";
 import { afterTest, put, root, tempFolder, textAt } from "../scratch.ts";
 import { main } from "./firedrill.ts";
 
-interface Reader {
+export interface Reader {
   /** Texts to replace in the page and in the examples' files, such as addresses. */
   readonly replace?: Readonly<Record<string, string | number>>;
   readonly variables?: NodeJS.ProcessEnv;
