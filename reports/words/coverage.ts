@@ -65,7 +65,7 @@ export function coverageTally({ services }: Coverage): [label: string, cells: nu
 export function coverageHeadline(coverage: Coverage): string {
   const parts = coverageTally(coverage).flatMap(([label, cells]) => (cells > 0 ? `${cells} ${label}` : []));
   if (parts.length === 0) return "No service or run was found.";
-  return `${count(coverage.services.length, "service")}, from ${count(coverage.runs, "run")}: ${parts.join("; ")}.`;
+  return `${count(coverage.services.length, "service")}, from ${count(coverage.runs, "run")}. Cells: ${parts.join("; ")}.`;
 }
 
 /** Explains the marks that occur. */

@@ -55,7 +55,7 @@ function passInWords({ runs }: GateOutcome, comparison: Comparison | null): stri
     runs.length === 1 ? "The only run held" : `All ${runs.length} runs held`,
     ...qualifiedRuns(verdicts),
     omissionsOf(comparison),
-    unchecked.length > 0 && `something was not tested in ${listed([...new Set(unchecked)])}`,
+    unchecked.length > 0 && `see “Not tested” in the report of ${listed([...new Set(unchecked)])}`,
   );
 }
 

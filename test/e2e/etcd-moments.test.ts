@@ -99,7 +99,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
     assert.match(refusal, /set etcd\.allowCompaction: true/);
     const env = "environments/compacting.yaml";
     const output = await expect(1, "run", "etcd-robustness", "--env", env, "--set", "duration=30s", "--yes");
-    assert.match(output, /Cause:? watches .*announced progress too early/);
+    assert.match(output, /Cause:? etcd's watches had .*premature progress notifications/);
     assert.deepEqual(
       new Set(report().faults.map(({ id }) => idInDrill(parseFaultId(id)))),
       new Set(["crash", "defrag", "compaction", "behind"]),

@@ -86,17 +86,17 @@ function missingEffects(run: RunFacts): Maybe[] {
 
 /** The other violations of a watch follow from members that differ. */
 const watchErrors: Readonly<Record<string, string>> = {
-  "watch-skipped": "skipped events",
-  "watch-order": "repeated events",
-  "watch-early": "reported events from before their start",
-  "watch-progress": "announced progress too early",
+  "watch-skipped": "missing events",
+  "watch-order": "duplicate events",
+  "watch-early": "events from before the requested revision",
+  "watch-progress": "premature progress notifications",
 };
 
 /** The sentence only names the first violation. The report has a counterexample for each of these. */
 function watchViolations({ consistency = [] }: RunFacts): Maybe {
   const found = consistency.flatMap(({ findings }) => findings).flatMap(counterexamplesOf);
   const errors = new Set(found.flatMap(({ violation }) => watchErrors[violation.code] ?? []));
-  return found.length > 1 && errors.size > 0 && `watches ${listedInProse([...errors])}`;
+  return found.length > 1 && errors.size > 0 && `etcd's watches had ${listedInProse([...errors])}`;
 }
 
 /** Nobody should look for the cause of such a violation in the fault. */

@@ -359,7 +359,7 @@ function failingAtUndo(run: RunFacts): Maybe {
   if (!fault?.undone || !(fault.surge || wasReversed(fault, run))) return undefined;
   // If another fault began meanwhile, that may be the one that the probe was failing under.
   const isOverlapped = run.faults.some(({ intentMs }) => intentMs > fault.intentMs && intentMs < fault.undone!.atMs);
-  return !isOverlapped && `earlier, ${stillFailingAtUndo(slo!, run)}`;
+  return !isOverlapped && `${stillFailingAtUndo(slo!, run)}, and the outage only ended after that`;
 }
 
 /** Groups that are whole at another size. */
