@@ -14,13 +14,17 @@ describe("a new user of Kafka", () => {
   const userWith = (login: object, KAFKA_PASSWORD = password) =>
     newUser(kafka, { events: { kafka: login, topics } }, { KAFKA_USERNAME: "drills", KAFKA_PASSWORD });
 
-  for (const page of ["examples/kafka/README.md", pagesOnRigs.kafka]) {
+  for (const page of ["examples/kafka/README.md", pagesOnRigs.kafka, "docs/how-to/events.md"]) {
     it(`gets from init to a drill that holds, as in ${page}`, async () => {
       await followPage(page, {
-        onlyWithOutput: page.startsWith("docs/"),
+        onlyWithOutput: page === pagesOnRigs.kafka,
         shell: [join(kafka.folder, "on"), "laptop", "bash"],
         programs: { ssh: `/usr/bin/ssh -F '${kafka.sshConfig}'` },
-        replace: { "kafka-1.example.com": addresses.m1 },
+        replace: {
+          "kafka-1.example.com": addresses.m1,
+          "drills@": "root@",
+          "run broker-kill\n": "run broker-kill --yes\n",
+        },
       });
       assert.deepEqual(await kafka.unsettled(), []);
     });
