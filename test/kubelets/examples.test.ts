@@ -1,5 +1,6 @@
 import { followPage } from "../e2e/follow-page.ts";
 import { pagesOnRigs } from "../e2e/reference-examples.ts";
+import { confirmed, withoutBlocks } from "../how-to/adapt.ts";
 import { createNamespace, images, useCluster } from "./cluster/index.ts";
 import { clusterAdmin, programPath } from "./cluster/layout.ts";
 import { from } from "./cluster/processes.ts";
@@ -7,7 +8,7 @@ import { installMesh } from "./mesh/index.ts";
 
 function follow(page: string, kubeconfig: string, names: Record<string, string>): Promise<string> {
   return followPage(page, {
-    onlyWithOutput: page.startsWith("docs/"),
+    onlyWithOutput: page === pagesOnRigs.cluster,
     shell: from("laptop", "bash"),
     variables: { KUBECONFIG: kubeconfig, PATH: programPath },
     replace: { "node:26-slim": images.node, ...names },
@@ -35,6 +36,20 @@ describe("the examples on Kubernetes", function () {
     await follow("examples/mesh/README.md", clusterAdmin, {
       shop: shop.name,
       "namespace linkerd": `namespace ${controlPlane.name}`,
+    });
+  });
+
+  it("the how-to's workload keeps serving while one of its proxies is killed", async () => {
+    const shop = await createNamespace("standin");
+    await installMesh("linkerd", { namespaces: [shop.name] });
+    await shop.deploy("checkout");
+    await follow("docs/how-to/meshes.md", clusterAdmin, {
+      shop: shop.name,
+      ...confirmed("run mesh-proxy-kill"),
+      // mesh-drills.test.ts runs that drill, which takes minutes.
+      ...withoutBlocks("kubectl label namespace linkerd"),
+      // This cluster has no linkerd 1.x.
+      ...withoutBlocks("firedrill init --namespace linkerd", "firedrill plan linkerd-kill", "page="),
     });
   });
 });

@@ -3,6 +3,7 @@ import { globSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { referencePages } from "../../scripts/reference-pages.ts";
+import { testFiles } from "../../scripts/test/shards.ts";
 import { isShown, stepsOf } from "../e2e/follow-page.ts";
 import { expectAnswer } from "../e2e/in-process.ts";
 import { explainingPages } from "../e2e/reference-examples.ts";
@@ -26,6 +27,20 @@ describe("the manual", () => {
       explainingPages.filter((page) => !hasExample(page)),
       [],
     );
+  });
+
+  it("has a test that types the commands of each how-to", () => {
+    const followers = testFiles("**/*")
+      .map((file) => textAt(root, file))
+      .filter((text) => /^import \{ followPage\b/m.test(text));
+    const notFollowed = globSync("docs/how-to/*.md", { cwd: root })
+      .filter((page) => /^```sh$/m.test(textAt(root, page)))
+      .filter((page) => !followers.some((text) => text.includes(`"${page}"`)));
+    assert.deepEqual(notFollowed.sort(), [
+      "docs/how-to/dependencies.md", // not yet: test/kubelets/survey-dependencies.test.ts runs similar commands
+      "docs/how-to/etcd.md", // test/e2e/etcd-how-to.test.ts types its commands on a terminal, to answer the prompt
+      "docs/how-to/helm.md", // not yet: test/kubelets/helm.test.ts runs similar commands
+    ]);
   });
 
   it("quotes only messages that firedrill has, on the page for refused and inconclusive runs", () => {
