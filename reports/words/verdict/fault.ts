@@ -262,7 +262,8 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const hasLeader = targets.some((target) => wasLeader(target, fault, run));
   const role = shared(({ holds }) => holds) ?? (n === 1 && hasLeader ? "leader" : undefined);
   // A DaemonSet's pod serves its node, which is what users of that node lose.
-  const node = n === 1 && ref && ref.startsWith("daemonset/") && first.node && ` on node ${firstLabel(first.node)}`;
+  const node =
+    n === 1 && ref && parseRef(ref).kind === "daemonset" && first.node && ` on node ${firstLabel(first.node)}`;
   const container = shared((target) => target.container);
   // A number of processes doesn't say which program they are.
   const example = first.kind === "process" && listed(names, 1);

@@ -123,9 +123,8 @@ function onlyReads({ scenario, targets, verdict }: RunFacts): boolean {
         (one) => one.code === "role" || ("ports" in one && one.ports?.some((port) => databasePorts.has(port))),
       ),
   );
-  const isRead = (probe: RunFacts["scenario"]["probes"][string]): boolean =>
-    probe.kind === "http" && probe["method"] === "GET";
-  return verdict.value === "held" && hasHitDatabase && Object.values(scenario.probes).every(isRead);
+  const hasOnlyReads = Object.values(scenario.probes).every((probe) => probe["method"] === "GET");
+  return verdict.value === "held" && hasHitDatabase && hasOnlyReads;
 }
 
 /** Of PostgreSQL, MySQL and MariaDB, Redis, and MongoDB. */

@@ -71,7 +71,10 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
       verdictOn(minute, untilUndo, { limits: { quorumLoss: "expected" } }),
     ]) {
       assert.equal(value, "held", verdictText(told));
-      assert.match(verdictText(told), /^Recovery: .* still failing when firedrill undid the fault$/m);
+      assert.match(
+        verdictText(told),
+        /^Recovery: .* still failing when firedrill undid the fault, and the outage only ended after that$/m,
+      );
     }
   });
 
@@ -90,7 +93,10 @@ describe("an outage that lasts until firedrill undoes the fault", () => {
 
   it("is not said to have ended with the undo, which it may have outlasted", () => {
     const told = verdictText(verdictOn({ longestOutage: "5s" }, timeline(-2_000, "g", 0, "b", 13_000, "g", 20_000)));
-    assert.match(told, /the outage lasted 13 s$.*still failing when firedrill undid the fault$/ms);
+    assert.match(
+      told,
+      /the outage lasted 13 s$.*still failing when firedrill undid the fault, and the outage only ended after that$/ms,
+    );
     assert.doesNotMatch(told, /until/);
   });
 
