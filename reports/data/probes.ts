@@ -17,7 +17,9 @@ export function probeOfStream(stream: string, { probes }: RunFacts): JudgedProbe
 /** The path that a probe requested, without its query, which may hold a secret. */
 export function pathOf(spec: RunFacts["scenario"]["probes"][string] | undefined): string | undefined {
   const url = spec?.["url"];
-  return typeof url === "string" && /^https?:/.test(url) ? URL.parse(url)?.pathname : undefined;
+  if (typeof url !== "string" || !/^https?:/.test(url)) return undefined;
+  // The parser escapes the braces of a placeholder such as `{{uuid}}`.
+  return URL.parse(url)?.pathname.replaceAll("%7B", "{").replaceAll("%7D", "}");
 }
 
 /** Since the first fault. */

@@ -120,9 +120,9 @@ describe("verdicts", () => {
 
   it("name the path that requests went to, but not its query", () => {
     const facts = factsOf(verdictJournals["held: nobody noticed"]);
-    const probes = { ...facts.scenario.probes, served: { kind: "http", url: "http://shop/healthz?token=abc" } };
+    const probes = { ...facts.scenario.probes, served: { kind: "http", url: "http://shop/orders/{{n}}?token=abc" } };
     assert.deepEqual(impactField({ ...facts, scenario: { ...facts.scenario, probes } }, undefined), [
-      "no request failed (750 to /healthz succeeded)",
+      "no request failed (750 to /orders/{{n}} succeeded)",
     ]);
   });
 

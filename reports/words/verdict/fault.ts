@@ -1,5 +1,5 @@
 // The field Fault: what was done to which targets, when, and for how long.
-import { parseRef } from "../../../runner/core/workload-ref.ts";
+import { hasKind, parseRef } from "../../../runner/core/workload-ref.ts";
 import { idInDrill, isRepeat } from "../../../runner/core/fault-step.ts";
 import { count, listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
@@ -262,8 +262,7 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const hasLeader = targets.some((target) => wasLeader(target, fault, run));
   const role = shared(({ holds }) => holds) ?? (n === 1 && hasLeader ? "leader" : undefined);
   // A DaemonSet's pod serves its node, which is what users of that node lose.
-  const node =
-    n === 1 && ref && parseRef(ref).kind === "daemonset" && first.node && ` on node ${firstLabel(first.node)}`;
+  const node = n === 1 && hasKind(first.workload, "daemonset") && first.node && ` on node ${firstLabel(first.node)}`;
   const container = shared((target) => target.container);
   // A number of processes doesn't say which program they are.
   const example = first.kind === "process" && listed(names, 1);
