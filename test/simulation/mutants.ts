@@ -34,7 +34,7 @@ export const mutants: readonly Mutant[] = [
     name: "a recovery does not write down what it has undone",
     seed: 68,
     file: "runner/recovery/recover.ts",
-    code: '      journal.append("fault.undone", { fault: fault.id, ...undone, said: `${undone.said} (by ${by})` });',
+    code: '      journal.append("fault.undone", { fault: fault.id, ...undone, said });',
     instead: "",
   },
   {

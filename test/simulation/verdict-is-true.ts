@@ -100,7 +100,8 @@ const firstHitMs = (lived: Lived): number => Math.min(...damagesOf(lived).map(({
 
 /** The names of the simulated machines, nodes and pods end in a number. */
 function namesIn(line: string): string[] {
-  const plain = line.replaceAll(/“.*?”|\(.*?\)|eu-west-\w+/g, "");
+  // A zone, or the node that a pod runs on, only says where a target is.
+  const plain = line.replaceAll(/“.*?”|\(.*?\)|eu-west-\w+|(?<=pod \S+) on node \S+/g, "");
   return [...plain.matchAll(/\b[a-z][\w-]*-\w*\d\b|(?<=workload )[^\s,]+/g)].map(([name]) => name);
 }
 
