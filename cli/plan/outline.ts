@@ -4,7 +4,7 @@ import { objectiveOf } from "../../reports/words/slos.ts";
 import { isKill, listed, roughTime, time, type Expectation, type Plan } from "../../runner/core/index.ts";
 import { longestDrillMs, shortestDrillMs, withLag, type Prepared } from "../../runner/planning/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
-import { uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
+import { actsOf, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
 import { formOf } from "../../scenarios/slo-forms.ts";
 
 export function sloLines({ slos, probes }: Scenario): string[] {
@@ -35,7 +35,7 @@ export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan):
   const byEnd = Map.groupBy([...faults, ...responses], (fault) => {
     const isResponse = responses.includes(fault);
     if (isKill(fault)) return isResponse ? "none" : "none; the platform has to recover by itself";
-    const spec = [...scenario.faults, ...(scenario.respond ?? [])].find(({ id }) => id === fault.id);
+    const spec = actsOf(scenario).find(({ id }) => id === fault.id);
     if (spec?.for !== undefined) return `${fault.repeat ? "each repeat " : ""}after ${time(spec.for)}`;
     if (isResponse) return "once the faults are undone";
     if (!fault.hold) return "when the last fault ends";

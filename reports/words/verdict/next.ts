@@ -17,10 +17,11 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
   if (actsOf(run).some(({ open, undone }) => open && undone))
     return [`find out why the undo failed, and then repeat it with:${recover}`];
   if (basis.code === "not-undone" || actsOf(run).some(({ open }) => open)) return [`undo it now with:${recover}`];
+  const stale = staleMember(run);
   return said(
     value !== "held" && run.run.firstFaultAt !== null && whatToCheck(run),
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
-    staleMember(run) && `stop sending clients to member ${staleMember(run)!} until you know why it was stale`,
+    stale && `stop sending clients to member ${stale} until you know why it was stale`,
     ...next,
     qualifications.some(({ code }) => code === "command-failed") &&
       "find out why your command failed, and whether it left its work unfinished",

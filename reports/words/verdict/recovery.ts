@@ -41,9 +41,10 @@ export function recoveryField(run: RunFacts): string[] {
         `firedrill undid whatever the failed injection had changed${wereUsersServed(run) ? ", and users were being served when the run ended" : ""}`,
     );
   const after = recoveredAfter(run);
+  const stale = staleMember(run);
   const differences = said(
     differentData(run),
-    staleMember(run) && `nothing shows that member ${staleMember(run)!} has stopped giving stale answers`,
+    stale && `nothing shows that member ${stale} has stopped giving stale answers`,
     ...failedChecks(run),
     ...notRestored(run),
     slowAfterwards(run, after),
