@@ -40,7 +40,13 @@ async function startDrill(grafanaUrl: string, duration: string) {
     recovery: { timeout: "1m", stableFor: "1s" },
   };
   const files = [put(home, "flag.yaml", stringify(drill)), "--env", put(home, "env.yaml", stringify(environment))];
-  const env = { PATH: process.env["PATH"], HOME: home, XDG_RUNTIME_DIR: home, GRAFANA_TOKEN: grafanaToken };
+  const env = {
+    PATH: process.env["PATH"],
+    HOME: home,
+    TMPDIR: home,
+    XDG_RUNTIME_DIR: home,
+    GRAFANA_TOKEN: grafanaToken,
+  };
   const running = startFiredrill(["run", ...files, "--yes"], { cwd: home, env });
   afterTest(() => running.child.kill("SIGKILL"));
   const read = (name: string) => textAt(home, globSync(`runs/2*/${name}`, { cwd: home })[0]!);
