@@ -27,7 +27,7 @@ import { readGameday } from "../../scenarios/gameday.ts";
 import { campaignHost, onePlatform } from "../campaign/host.ts";
 import { findVariant } from "../drills/drill.ts";
 import type { OptionsOf } from "../options.ts";
-import { planText } from "../plan/plan.ts";
+import { planText } from "../plan/plan-text.ts";
 import { chooseEnvironment } from "../platform/environment-file.ts";
 import { platformWords, shellWords } from "../terminal/arguments.ts";
 import { mask, terminalColumns, warn } from "../terminal/output.ts";

@@ -67,7 +67,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
         needsConfirming(environment, options) &&
         !onlyLooks(scenario, changesByProbes(prepared.scenario, kinds, environment))
       ) {
-        const { planText } = await import("../plan/plan.ts");
+        const { planText } = await import("../plan/plan-text.ts");
         const { confirmBreaking } = await import("../terminal/confirm.ts");
         await confirmBreaking(
           environment,

@@ -166,13 +166,13 @@ export function shortestDrillMs(drill: Drill, planned: readonly PlannedFault[] =
   const lastsMs = (spec: FaultSpec): number =>
     spec.for ?? planned.find(({ id }) => id === spec.id)?.hold?.minMs ?? spec.minDuration ?? 0;
   const endMs = (spec: FaultSpec): number =>
-    plannedStartMs(spec, faults) + (typeof spec.repeat === "object" ? spec.repeat.for : lastsMs(spec));
+    plannedStartMs(spec, actsOf(drill)) + (typeof spec.repeat === "object" ? spec.repeat.for : lastsMs(spec));
   const turnsMs = faults.map((spec) =>
     typeof spec.repeat === "number" ? spec.repeat * (lastsMs(spec) + recovery.stableFor) : 0,
   );
   // The recovery from the last repeat is the drill's own.
   const repeatsMs = turnsMs.reduce((sumMs, ms) => sumMs + ms, -recovery.stableFor);
-  return baseline.for + Math.max(observe, repeatsMs, ...faults.map(endMs)) + recovery.stableFor;
+  return baseline.for + Math.max(observe, repeatsMs, ...actsOf(drill).map(endMs)) + recovery.stableFor;
 }
 
 /** When a fault is due, counted from the end of the baseline, if injecting takes no time. */

@@ -5,7 +5,7 @@ import { baselineText } from "../../cli/gate/baseline.ts";
 import { reportOf } from "../../cli/results/judged-run.ts";
 import { labStatusText } from "../../cli/lab/lab.ts";
 import { statusText } from "../../cli/status/status.ts";
-import { planText } from "../../cli/plan/plan.ts";
+import { planText } from "../../cli/plan/plan-text.ts";
 import { listText } from "../../cli/reference/list.ts";
 import { plainStyle } from "../../reports/format.ts";
 import { forecastText } from "../../reports/forecast/text.ts";

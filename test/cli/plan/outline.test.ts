@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { chooseDrill } from "../../../cli/drills/drill.ts";
 import { prepareForLab } from "../../../cli/plan/described-lab.ts";
-import { planText } from "../../../cli/plan/plan.ts";
+import { planText } from "../../../cli/plan/plan-text.ts";
+import type { PlannedFault } from "../../../runner/core/index.ts";
 import { loadKinds } from "../../../runner/kinds/index.ts";
+import { shortestDrillMs } from "../../../runner/planning/index.ts";
+import { untriedOf } from "../../../runner/planning/untried.ts";
 
 async function printed(drill: string): Promise<string> {
   const kinds = await loadKinds();
@@ -22,6 +25,28 @@ describe("a printed plan", () => {
 
   it("says that a kill has no undo", async () => {
     assert.match(await printed("etcd-zone-plus-one"), /^undo +zone, extra: none; the platform has to recover/m);
+  });
+
+  it("says that a rolling fault waits for each recovery", async () => {
+    assert.match(
+      await printed("etcd-rolling-replacement"),
+      /^ +before each target, firedrill waits until the platform/m,
+    );
+    assert.doesNotMatch(await printed("etcd-member-loss"), /before each target/);
+  });
+
+  it("counts a late response towards the duration, and doesn't speak of an undo that it lacks", async () => {
+    const kinds = await loadKinds();
+    const { scenario } = await chooseDrill("etcd-member-loss", kinds, {});
+    const { plan } = (await prepareForLab(scenario, kinds, 1)).prepared;
+    const [kill] = plan.faults;
+    const respond = [{ id: "promote", kind: "command", after: kill!.id, at: 20_000 }];
+    assert.equal(shortestDrillMs({ ...scenario, respond }) - shortestDrillMs(scenario), 20_000);
+    const undoable = { ...kill!, id: "promote", kind: "command", undo: {} };
+    const untriedWith = (response: PlannedFault): string =>
+      untriedOf({ ...plan, responses: [response] }, kinds, { says: [], deniedBy: [] }).join();
+    assert.match(untriedWith(undoable), /the undo of promote/);
+    assert.equal(untriedWith({ ...undoable, maySurvive: true }), "");
   });
 
   it("doesn't mention etcd's quorum if no member is down", async () => {

@@ -5,7 +5,7 @@ import { DryRunIgnored } from "../../../runner/platform/aws/api.ts";
 import { ec2Behind } from "../platform/aws/ec2-behind.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { simulatedClock } from "../simulated-clock.ts";
-import { planText } from "../../../cli/plan/plan.ts";
+import { planText } from "../../../cli/plan/plan-text.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { awsWorld, bareWorld, drillOf, kinds, plainFaults, plainProbes, prepared, stopWith } from "./prepared.ts";
 
