@@ -94,8 +94,9 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   kill: ["crash", "delete", "lose", "loss"],
   off: ["partition"],
   slow: ["latency"],
+  surge: ["spike", "peak"],
   zone: ["az", "azs", "availability"],
-  autoscaling: ["autoscale", "autoscaler", "autoscalers", "scaling", "horizontal"],
+  autoscaling: ["autoscale", "autoscaler", "autoscalers", "scale", "scaling", "horizontal"],
 };
 
 /** These fit every drill, although few have them in their title. */
@@ -104,6 +105,7 @@ const wordsForAnyDrill = ["outage", "outages", "failure", "failures", "test", "d
 const wordsOf = (text: string): string[] =>
   text
     .toLowerCase()
+    .replaceAll(/\b(scale|scaling)[ -](?:out|up)\b/g, "$1")
     .replaceAll(/['’]s\b/g, "")
     .split(/[^\p{L}\d]+/u)
     .filter((word) => !["", "a", "an", "the", "of", "in", "under"].includes(word));

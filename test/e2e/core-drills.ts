@@ -11,6 +11,15 @@ export const coreDrills = [
   {
     drill: "traffic-surge",
     probe: "requests",
-    words: ["autoscaling", "autoscaler", "HPA", "horizontal pod autoscaler", "load", "autoscaling under load"],
+    words: [
+      "autoscaling",
+      "autoscaler",
+      "HPA",
+      "horizontal pod autoscaler",
+      "load",
+      "autoscaling under load",
+      "scale out",
+      "traffic spike",
+    ],
   },
 ] as const;
