@@ -1,6 +1,6 @@
 import { idInDrill, type FaultRef } from "../../runner/core/fault-step.ts";
 import type { FaultFacts, JudgedFault, JudgedRun, RunFacts } from "../../runner/judging/index.ts";
-import type { Bar, Target } from "../../runner/core/index.ts";
+import type { Bar } from "../../runner/core/index.ts";
 
 /** The faults and the responses. */
 export function actsOf({ faults, responses }: RunFacts): FaultFacts[] {
@@ -47,18 +47,14 @@ export function mayHaveEnded({ id, targets, undone, injectedMs, lastedMs = 0 }: 
   );
 }
 
-/** Whether an etcd member, or the holder of a Lease, was the leader when the fault hit it. */
-export function wasLeader({ name }: Target, fault: FaultFacts, run: RunFacts): boolean {
-  const { id, intentMs } = fault;
-  const { waterfall, elections = [] } = run;
-  return (
-    // The selection is made again right before the injection.
-    run.scenario.faults.some((spec) => spec.id === idInDrill(fault) && spec.select?.leader === true) ||
-    run.leader.some(({ leader, fromMs, toMs }) => leader === name && fromMs <= intentMs && intentMs <= toMs) ||
-    elections.some(({ fault, from }) => fault === id && from === name) ||
-    waterfall.some(
-      ({ fault, target, steps }) =>
-        fault === id && target === name && steps.some(({ remark }) => remark?.code === "was-leader"),
-    )
-  );
+/** Whether targets stayed unreachable after the undo. */
+export function isStillCutOff({ slos }: RunFacts): boolean {
+  return slos.some(({ causedBy }) => causedBy?.code === "still-cut-off");
+}
+
+/** The name that the environment has for the command line of a fault or response; undefined if it runs none. */
+export function commandName(fault: FaultRef, run: RunFacts): string | undefined {
+  const { faults, respond = [] } = run.scenario;
+  const name = [...faults, ...respond].find(({ id }) => id === idInDrill(fault))?.["run"];
+  return plannedAct(fault, run)?.runs !== undefined && typeof name === "string" ? name : undefined;
 }

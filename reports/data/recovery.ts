@@ -1,22 +1,38 @@
 // What a run saw of the recovery, taken together over its targets, probes and faults.
 import type { Bar } from "../../runner/core/index.ts";
-import type { RunFacts } from "../../runner/judging/index.ts";
+import type { JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
 import { wasReversed } from "./faults.ts";
 import { watchedProbes } from "./probes.ts";
 
+const exactly = (ms: number): Bar => ({ min: ms, max: ms });
+
+function endsOfFailures({ streams }: JudgedProbe): Bar[] {
+  return streams.flatMap(({ outages, segments }) => [
+    ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end : [])),
+    ...segments.flatMap(({ value, toMs }) => (value === "bad" ? exactly(toMs) : [])),
+  ]);
+}
+
+/** For how long these probes had passed again by their last answers; undefined if one still failed, or none ever had. */
+export function passedAgainForMs(probes: readonly JudgedProbe[]): number | undefined {
+  const untilMs = probes
+    .flatMap(({ streams }) => streams)
+    .map(({ segments, outages }) => {
+      const last = segments.findLast(({ value }) => value !== "unknown");
+      return last?.value === "good" && outages.every(({ end }) => end) ? last.toMs : -Infinity;
+    });
+  const sinceMs = Math.max(0, ...probes.flatMap(endsOfFailures).map(({ max }) => max));
+  const forMs = Math.min(...untilMs) - sinceMs;
+  return sinceMs > 0 && forMs > 0 ? forMs : undefined;
+}
+
 /** When the last target, probe and fault were back to normal; undefined if nothing was seen to go down. */
 export function recoveredAfter(run: RunFacts): Bar | undefined {
-  const exactly = (ms: number): Bar => ({ min: ms, max: ms });
   const isInDoubt = (id: string): boolean =>
     run.verdict.doubts.some((one) => (one.code === "no-effect" || one.code === "unnoticed") && one.fault === id);
   const ends = [
     ...run.targets.flatMap(({ fault, down, back }) => (back && (down || !isInDoubt(fault)) ? back : [])),
-    ...watchedProbes(run)
-      .flatMap(({ streams }) => streams)
-      .flatMap(({ outages, segments }) => [
-        ...outages.flatMap(({ end, length, late }) => (end && (!late || length.min > 0) ? end : [])),
-        ...segments.flatMap(({ value, toMs }) => (value === "bad" ? exactly(toMs) : [])),
-      ]),
+    ...watchedProbes(run).flatMap(endsOfFailures),
     ...(run.failovers ?? []).flatMap(({ at }) => at ?? []),
   ].filter(({ max }) => max > 0 && max < Infinity);
   if (ends.length === 0) return undefined;

@@ -68,7 +68,7 @@ export function slowSpells({ streams }: JudgedProbe) {
 }
 
 /** Users notice a single request that takes this long. */
-const slowRequestMs = 1_000;
+const slowRequestMs = 500;
 
 /** The slowest request since the first fault, which a median hides; zero unless it was noticeably slower than before. */
 export function slowestRequestMs({ streams }: JudgedProbe): number {
@@ -76,4 +76,9 @@ export function slowestRequestMs({ streams }: JudgedProbe): number {
   const slowest = (isAfter: boolean): number =>
     slices.reduce((most, { atMs, max }) => (atMs > 0 === isAfter ? Math.max(most, max) : most), 0);
   return slowest(true) >= Math.max(slowRequestMs, noticeable.factor * slowest(false)) ? slowest(true) : 0;
+}
+
+/** Whether answers got noticeably slower after the fault, be it most of them or a single one. */
+export function wasSlowed(probe: JudgedProbe): boolean {
+  return slowSpells(probe).length > 0 || slowestRequestMs(probe) > 0;
 }

@@ -22,6 +22,9 @@ export function subjectOf({ failed }: ProbeWording): Subject {
   return failed.endsWith("s failed") ? "checks" : "things";
 }
 
+/** Such a wording doesn't say what the probe checks, so only its name does. */
+export const isVague = ({ failed }: ProbeWording): boolean => failed === defaultWording.failed;
+
 /** Adds a label if the kind alone doesn't identify the probe. A probe without a bad answer is never said to have failed. */
 export function watchedBy(
   name: string,
@@ -32,7 +35,7 @@ export function watchedBy(
   const { wording: known, countsRequests } = traitsOf(name, run);
   const isAlone = probes.every((one) => one === probe || one.kind !== probe?.kind) && !(countsRequests && loads);
   const words = known ?? defaultWording;
-  const label = known && isAlone ? "" : `probe ${name}`;
+  const label = isAlone && !isVague(words) ? "" : `probe ${name}`;
   // A probe's own words may not tell an event that is late from one that was never accepted.
   if (probe?.publishes) return { ...words, failed: "events failed or were held up", label, probe };
   if (!probe || total(probe, "bad") > 0) return { ...words, label, probe };

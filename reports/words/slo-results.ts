@@ -56,6 +56,8 @@ export function adviceFor(slo: SloFacts): string | undefined {
   switch (basis.code) {
     case "until-undo":
       return "give the fault a longer “for”, or add “outageUntilUndo: expected” to the SLO if no failover is expected";
+    case "not-recovered":
+      return basis.untilSurgeEnd ? "make the surge last longer with “for”" : undefined;
     case "silent-agent":
       return `let roleLookups.${basis.role} ask the server itself`;
     case "not-read-back":

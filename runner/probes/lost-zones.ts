@@ -18,8 +18,12 @@ export function withSpared({ good, unknown, spared = 0 }: Count): Count {
  * @param all how many there should be, if `wanted` is only a threshold
  */
 export function shortfallOf(count: Count, wanted: number, what: string, all = wanted): string {
-  const { good } = withSpared(count);
-  return countText(good, wanted, good === 0 && count.spared ? `${what} outside the lost zone` : what, all);
+  return countText(withSpared(count).good, wanted, whereServing(count, what), all);
+}
+
+/** Adds `outside the lost zone` to `what`, if all that is left is in that zone. */
+export function whereServing({ good, spared }: Count, what: string): string {
+  return good === 0 && spared ? `${what} outside the lost zone` : what;
 }
 
 /** @param what `tasks` */

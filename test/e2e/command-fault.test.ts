@@ -80,7 +80,10 @@ recovery: { timeout: 1m, stableFor: 1s }
   it("holds once the command took effect and was undone, and reports its output", async () => {
     expectEnded(0, ["run"], await start("down").ended);
     const { faults, notes, verdict } = runs.report();
-    assert.match(verdict.fields!.fault![0]!, /^fault “away” was injected for .*; its command was “down\.sh 0”$/);
+    assert.match(
+      verdict.fields!.fault![0]!,
+      /^fault “away” \(\S+\) was injected for .*; its command was “down\.sh 0”$/,
+    );
     assert.equal(faults[0]!.effect!.says, "test -e down says yes");
     assert.match(faults[0]!.undone!.said, /^ran rm -f down$/);
     assert.ok(notes.some(({ text }) => text === "down: the service is down"));

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { faultField } from "../../reports/words/verdict/fault.ts";
+import { impactField, userImpact } from "../../reports/words/verdict/impact.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
+import commandProbe from "../../runner/probes/custom/command/command.ts";
 import type { RunFacts } from "../../runner/judging/index.ts";
 import { judge } from "../../runner/judging/judge.ts";
 import { verdictJournals } from "./verdict-journals.ts";
@@ -57,5 +59,43 @@ describe("the fields of a verdict", () => {
     });
     assert.match(notTested(withRequests("GET")), /^writes, as the probes only sent GET requests$/m);
     assert.doesNotMatch(notTested(withRequests("POST")), /writes/);
+  });
+
+  it("say whether a target had a role, although it was selected by its name", () => {
+    const lineWith = (holder: string): string =>
+      faultField({
+        ...facts,
+        targets: [{ ...facts.targets[0]!, id: pod.id, before: [{ code: "role", name: "primary" }] }],
+        roles: [{ role: "primary", segments: [{ fromMs: -1_000, toMs: 9_000, holders: [holder], silent: [] }] }],
+        failovers: holder === pod.name ? [{ fault: fault.id, role: "primary", from: holder, to: null, at: null }] : [],
+      })[0]!;
+    assert.match(lineWith(pod.name), /\(the primary\) was/);
+    assert.match(lineWith("another"), /not the primary\) was/);
+  });
+
+  it("name a command as the environment does", () => {
+    const plan = { faults: [{ id: fault.id, runs: "cap.sh on" }] } as unknown as RunFacts["plan"];
+    const scenario = { ...facts.scenario, faults: [{ id: fault.id, kind: "command", run: "cap-connections" }] };
+    const [line] = faultField({ ...facts, plan, scenario, faults: [{ ...fault, kind: "command" }] });
+    assert.match(line!, /^fault “.*” \(cap-connections\) was injected .*; its command was “cap\.sh on”$/);
+  });
+
+  it("name a probe that runs a command, and count its checks", () => {
+    const [probe] = facts.probes;
+    const run = {
+      ...facts,
+      probes: [{ ...probe!, kind: "command" }],
+      kinds: { probes: { command: commandProbe.traits! }, faults: {} },
+    };
+    assert.equal(userImpact(run), `no check failed (probe ${probe!.name})`);
+    assert.match(impactField(run, undefined)[0]!, /^probe \S+: no check failed \(\d+ succeeded\)$/);
+  });
+
+  it("say that users were served again, but only if they were and something else had not recovered", () => {
+    const servedIn = (name: keyof typeof verdictJournals): string | undefined =>
+      recoveryField(judge(verdictJournals[name])).find((line) => line.startsWith("users"));
+    assert.match(servedIn("aborted") ?? "", /^users were served again for the last [\d.]+ s/);
+    assert.equal(servedIn("interrupted while a probe is failing"), undefined);
+    assert.equal(servedIn("held: nobody noticed"), undefined);
   });
 });

@@ -178,7 +178,7 @@ describe("verdicts", () => {
       ];
       return slowestRequestMs({ streams: [{ requests: {}, latency }] } as unknown as JudgedProbe);
     };
-    assert.deepEqual([slowestOf(50, 2_000), slowestOf(50, 900), slowestOf(1_500, 2_000)], [2_000, 0, 0]);
+    assert.deepEqual([slowestOf(50, 700), slowestOf(50, 400), slowestOf(1_500, 2_000)], [700, 0, 0]);
   });
 
   it("say that a failed injection was undone", () => {

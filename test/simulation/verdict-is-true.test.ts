@@ -155,7 +155,9 @@ describe("the comparison of a verdict with the simulation's truth", () => {
       const select = { namespace: "shop", owner: "deployment/web", pick: 1 };
       const { lived, ...rest } = await ran([{ id: "f", kind: "pod-kill", select }]);
       const promotions = [{ name: "worker-2", atMs: 0 }];
-      killed = { ...rest, lived: { ...lived, tookMs: lived.tookMs + 60_000, promotions } };
+      const [first] = lived.requests;
+      const requests = [{ ...first!, outcome: "refused" }, ...lived.requests.slice(1), { ...first!, fromMs: 60_000 }];
+      killed = { ...rest, lived: { ...lived, tookMs: lived.tookMs + 60_000, promotions, requests } };
     });
     const lies: Record<keyof typeof claims, (fault: string) => string> = {
       targets: (fault) => fault.replace(/pod \S+/, "4 pods of web"),
@@ -166,6 +168,7 @@ describe("the comparison of a verdict with the simulation's truth", () => {
       "failed requests": () => "500 of 600 requests failed",
       recovered: () => "everything had recovered 20 ms after the fault",
       "not recovered": () => "not recovered when the run ended: requests were still failing",
+      "served again": () => "users were served again for the last 10 min of the measurement",
       "until the undo": () => "requests were still failing when firedrill undid the fault",
       failover: () => "worker-2 became the primary after 50 s",
       "no failover": () => "nobody else was seen to take over from worker-1 as the primary",

@@ -28,10 +28,11 @@ export const claims: Record<string, readonly [field: keyof VerdictFields, says: 
   ],
   recovered: [
     "recovery",
-    pattern("^(?:apart from .*, )?everything (else )?had recovered (<time>) after"),
+    pattern("^(?:apart from .*, )?everything (else )?had recovered (?:at most )?(<time>) after"),
     hadRecovered,
   ],
   "not recovered": ["recovery", /^not recovered/, hadNotRecovered],
+  "served again": ["recovery", pattern("^users were served again for the last (<time>)"), wereServedThatLong],
   "until the undo": ["recovery", / when firedrill undid/, lastedUntilUndo],
   failover: [
     "recovery",
@@ -286,6 +287,16 @@ function wasSoAtEnd(how: RegExp): Check {
 function refusedLaunch(_said: RegExpExecArray, lived: Lived): string | false {
   const isBlocked = damagesOf(lived).some(({ how }) => how === "unable to launch");
   return !isBlocked && !lived.life.platform.sabotage?.includes("no-replacement") && "nothing hindered launches";
+}
+
+function wereServedThatLong([, text]: RegExpExecArray, { requests }: Lived): string | false {
+  const lastMs = Math.max(...requests.map(({ fromMs }) => fromMs));
+  // The last requests may have been sent after the last result that was recorded.
+  const failed = requests.find(
+    ({ outcome, fromMs }) =>
+      outcome !== "ok" && fromMs > lastMs - msOf(text!) + roundingOf(0) && fromMs < lastMs - lagMs,
+  );
+  return failed !== undefined && `a request failed ${seconds(lastMs - failed.fromMs)} before the last one`;
 }
 
 function lastedUntilUndo(_said: RegExpExecArray, lived: Lived): string | false {

@@ -3,7 +3,7 @@ import { count } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts, SloFacts, WriteFacts } from "../../../runner/judging/index.ts";
 import { countOf, stored } from "../nouns.ts";
-import { traitsOf } from "../../data/probes.ts";
+import { total, traitsOf } from "../../data/probes.ts";
 import { said, was } from "../sentences.ts";
 import { partOf } from "../slos.ts";
 import { originOf } from "../times.ts";
@@ -39,9 +39,7 @@ export function dataOf(run: RunFacts): DataClause[] {
     const { verdict, measure, noun } = slo;
     if (verdict === "broken" || noun || (measure.code !== "lost" && measure.code !== "time-lost")) return [];
     if (verdict === "inconclusive" && (measure.events > 0 || !endedTooSoon(slo))) return [];
-    // The line about failed events only counts those since the fault.
-    const baseline = harmOf(slo.probe, run).probe.publishes ? `, including those from before ${originOf(run)}` : "";
-    return `${measure.events || "none"} of ${count(measure.of, "acknowledged event")} ${verdict === "held" ? `${was(measure.events || 1)} lost` : notYetLost}${partOf(slo)}${baseline}`;
+    return `${measure.events || "none"} of ${count(measure.of, "acknowledged event")} ${verdict === "held" ? `${was(measure.events || 1)} lost` : notYetLost}${partOf(slo)}${withBaseline(slo.probe, measure.of, run)}`;
   });
   return [
     ...(run.writes ?? []).flatMap((writes) => writesOf(writes, run)),
@@ -52,6 +50,13 @@ export function dataOf(run: RunFacts): DataClause[] {
         : isDurableSoFar && "no acknowledged etcd write was seen to be lost before the run ended",
     ).map((text) => ({ text, isHarm: false })),
   ];
+}
+
+/** The line about failures only counts from the fault on, so more would seem to be acknowledged than were sent. */
+function withBaseline(name: string, acknowledged: number, run: RunFacts): string {
+  const { probe, bad } = harmOf(name, run);
+  const isMore = probe.publishes !== undefined || (bad > 0 && acknowledged > total(probe, "good"));
+  return isMore ? `, including those from before ${originOf(run)}` : "";
 }
 
 /** Harm is always stated. That there was none is only certain if every write was read back from a platform at rest. */
@@ -79,7 +84,7 @@ function writesOf(writes: WriteFacts, run: RunFacts): DataClause[] {
         acknowledged > 0 &&
         lost.count === 0 &&
         undecided.every(endedTooSoon) &&
-        `${whose}none of ${ofAll} ${isSure ? `was lost${twice}` : notYetLost}`,
+        `${whose}none of ${ofAll} ${isSure ? `was lost${twice}` : notYetLost}${withBaseline(probe, acknowledged, run)}`,
     ).map((text) => ({ text, isHarm: false })),
   ];
 }

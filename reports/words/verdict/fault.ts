@@ -6,7 +6,9 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { Target } from "../../../runner/core/index.ts";
 import { faultTraits } from "../../../runner/core/recorded-traits.ts";
 import type { FaultFacts, RunFacts } from "../../../runner/judging/index.ts";
-import { cleanedUpBy, plannedAct, wasReversed, mayHaveEnded, wasLeader } from "../../data/faults.ts";
+import { cleanedUpBy, commandName, plannedAct, wasReversed, mayHaveEnded, isStillCutOff } from "../../data/faults.ts";
+import { endedWithUndo } from "../../data/recovery.ts";
+import { roleOfTargets } from "../../data/roles.ts";
 import { countOf, plural } from "../nouns.ts";
 import { aside, calledOf, clauses, firstLabel, said, was, type Maybe } from "../sentences.ts";
 import { clock } from "../times.ts";
@@ -69,9 +71,10 @@ function workInWords({ of, says, fromMs, toMs, exitCode }: NonNullable<RunFacts[
   );
 }
 
-/** `fault “zone” (zone-partition)`. The kind is left out if the line quotes a command. */
+/** `fault “zone” (zone-partition)`. A command of the user's own goes by its name instead of its kind. */
 function genericName(id: string, fault: FaultFacts, run: RunFacts): string {
-  return `${"to" in fault ? "step" : "fault"} “${id}”${plannedAct(fault, run)?.runs === undefined ? aside(fault.kind) : ""}`;
+  const called = commandName(fault, run) ?? fault.kind;
+  return `${"to" in fault ? "step" : "fault"} “${id}”${aside(called === id ? "" : called)}`;
 }
 
 function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string {
@@ -192,7 +195,8 @@ function whenOf(steps: readonly FaultFacts[], at: string, run: RunFacts): string
     return `${start}; it was undone within ${roughTime(undoneMs, "up")}`;
   // It was also in force for an unknown part of its injection and of its undo.
   const toleranceMs = Math.max(500, Math.min(exactWithinMs, lastedMs / 5));
-  const isExact = undoneMs - lastedMs <= Math.max(toleranceMs, lastedMs / 10);
+  const hasOutlasted = isStillCutOff(run) && !endedWithUndo(run);
+  const isExact = undoneMs - lastedMs <= Math.max(toleranceMs, lastedMs / 10) && !hasOutlasted;
   const shortestMs = Math.min(...steps.map((step) => step.lastedMs ?? lastedMs));
   if (isRepeat(steps[0]!, run.scenario) && lastedMs - shortestMs > toleranceMs)
     return `for between ${roughTime(shortestMs, "down")} and ${roughTime(undoneMs, "up")}, starting ${at}`;
@@ -241,10 +245,12 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   if (!first) return { who: "", isOne: true };
   const shared = <T>(of: (target: Target) => T): T | undefined =>
     targets.every((target) => of(target) === of(first)) ? of(first) : undefined;
+  const role = roleOfTargets(targets, fault, run);
   const isMember =
     first.kind !== "process" &&
     first.kind !== "node" &&
-    targets.every(({ etcdMember, ports, holds }) => etcdMember !== undefined && !ports && holds === undefined);
+    !role?.isLookedUp &&
+    targets.every(({ etcdMember, ports }) => etcdMember !== undefined && !ports);
   const noun = isMember ? nouns.member : nounOf(targets);
   const all = isMember ? run.plan?.quorum?.voters : (fault.among ?? shared(({ managed }) => managed?.service?.serving));
   const n = targets.length;
@@ -259,8 +265,6 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const ref = first.kind === "pod" && shared((target) => target.workload);
   const workload = ref && parseRef(ref).name;
   const zone = (n > 2 || (n > 1 && first.kind !== "pod")) && shared((target) => target.zone);
-  const hasLeader = targets.some((target) => wasLeader(target, fault, run));
-  const role = shared(({ holds }) => holds) ?? (n === 1 && hasLeader ? "leader" : undefined);
   // A DaemonSet's pod serves its node, which is what users of that node lose.
   const node = n === 1 && hasKind(first.workload, "daemonset") && first.node && ` on node ${firstLabel(first.node)}`;
   const container = shared((target) => target.container);
@@ -273,12 +277,12 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
       clauses(
         ...more,
         voters ? `${members.size} of ${voters} etcd members` : "",
-        n > 1 && hasLeader && "including the leader",
+        role && `${{ all: "", some: "including ", none: "not " }[role.heldBy]}the ${role.name}`,
       ),
     );
   const who =
     names.length === n && n <= maxNames
-      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${node || ""}${zone ? ` in ${zone}` : ""}${notes(role ? `the ${role}` : share)}`
+      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${node || ""}${zone ? ` in ${zone}` : ""}${notes(role?.heldBy !== "all" && share)}`
       : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}${notes(example)}`;
   return container === undefined ? { who, isOne: n === 1 } : { who: `container ${container} in ${who}`, isOne: true };
 }

@@ -8,7 +8,7 @@ import { lastFaultBefore } from "../../data/faults.ts";
 import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
-import { subjectOf } from "../probes.ts";
+import { isVague, subjectOf } from "../probes.ts";
 import { pathOf, total, traitsOf } from "../../data/probes.ts";
 import { aside, clauses, said, was, type Maybe } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
@@ -80,7 +80,7 @@ export function userImpact(run: RunFacts): string | undefined {
     if (consistent && worst?.fine === undefined) return sloClause(consistent, run);
     if (!worst) return undefined;
     const since = worst.probe.streams.some(({ badBefore }) => badBefore) ? ` after ${originOf(run)}` : "";
-    return `${fineOf(worst, run)}${since}${aside(failedLoad(run) && worst.label)}`;
+    return `${fineOf(worst, run)}${since}${aside(failedLoad(run) || isNameless(worst, run) ? worst.label : "")}`;
   }
   const { longest, isScattered, probe, label } = worst;
   const [closest] = run.slos
@@ -89,6 +89,8 @@ export function userImpact(run: RunFacts): string | undefined {
   const allowed = closest
     ? `, which the SLO allows (${label && `${label}: `}${closest.measure.code === "budget" ? `error budget ${time(closest.measure.allowedMs)}` : objectiveOf(closest, false)})`
     : `, but no SLO limits that${aside(label)}`;
+  // A lasting slowdown is also measured as one stall, which would understate it.
+  if (worst.bad === 0 && slownessInWords(worst)) return `answers were slow, but none failed${allowed}`;
   if (!longest || isScattered) return `${failuresInWords(worst)}${allowed}`;
   // An SLO's figure also covers gaps in the data.
   const limit = run.slos.find(
@@ -128,6 +130,11 @@ export function usersOf(run: RunFacts): Harm[] {
 
 const labelled = ({ label }: Harm, text: string): string => (label ? `${label}: ${text}` : text);
 
+function isNameless({ probe }: Harm, run: RunFacts): boolean {
+  const { wording } = traitsOf(probe.name, run);
+  return wording !== undefined && isVague(wording);
+}
+
 function fineOf({ fine, probe }: Harm, { consistency = [] }: RunFacts): string {
   // The checks of a consistency probe only show that etcd answers, and not that its answers are right.
   const isOfConsistency = consistency.some((one) => one.probe === probe.name);
@@ -158,7 +165,7 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
     (harm) => fineOf(harm, run),
   );
   return [...groups].map(([fine, same]) => {
-    const names = same.flatMap(({ label, probe }) => (label && hasFailures ? probe.name : []));
+    const names = same.flatMap((one) => (one.label && (hasFailures || isNameless(one, run)) ? one.probe.name : []));
     const sent = same.reduce((sum, { probe }) => sum + total(probe, "good"), 0);
     const own = haveCallersFailed(run) ? "firedrill's own probes: " : "";
     const whose = names.length > 0 ? `${names.length > 1 ? "probes" : "probe"} ${listedInProse(names)}: ` : own;

@@ -15,7 +15,7 @@ import { scalingInWords } from "../scaling.ts";
 import { aside, said, type Maybe } from "../sentences.ts";
 import { sparedByZone } from "../spared.ts";
 import { longestEarlyOutage } from "../../data/outages.ts";
-import { slowSpells } from "../../data/slowdowns.ts";
+import { wasSlowed } from "../../data/slowdowns.ts";
 import { distinctDoubts, doubtInWords } from "./doubts.ts";
 import { harmOf } from "./harm.ts";
 import type { Result } from "./result.ts";
@@ -190,7 +190,7 @@ export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): s
   const each = verdict.unchecked.flatMap((one) => {
     const { code, names, key } = one;
     // Answers that got slower show that a probe did notice the fault.
-    if (code === "callers" || (code === "reach" && probes.some((probe) => slowSpells(probe).length > 0))) return [];
+    if (code === "callers" || (code === "reach" && probes.some(wasSlowed))) return [];
     if (code === "ways") return untestedWaysInWords(one);
     if (code === "slos") {
       const quoted = names.map((name) => `“${name}”`);

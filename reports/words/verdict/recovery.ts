@@ -8,7 +8,7 @@ import type { RunFacts } from "../../../runner/judging/index.ts";
 import { failuresIn } from "../callers.ts";
 import { absenceInWords, noteInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
-import { actsOf, cleanedUpBy, plannedAct, wasReversed } from "../../data/faults.ts";
+import { actsOf, cleanedUpBy, isStillCutOff, plannedAct, wasReversed } from "../../data/faults.ts";
 import { slowestOfRepeats, withKeyRepeats } from "../../data/repeats.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { watchedBy } from "../probes.ts";
@@ -27,6 +27,7 @@ import {
   staleMember,
   hasLostData,
   endedWithUndo,
+  passedAgainForMs,
 } from "../../data/recovery.ts";
 
 const maxMissing = 2;
@@ -36,10 +37,10 @@ export function recoveryField(run: RunFacts): string[] {
   // An injection that the run died in may have been carried out.
   const mayHaveHit = run.run.outcome === null && run.faults.length > 0;
   if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open))
-    return said(
-      run.faults.some((fault) => fault.error !== null && wasReversed(fault, run)) &&
-        `firedrill undid whatever the failed injection had changed${wereUsersServed(run) ? ", and users were being served when the run ended" : ""}`,
-    );
+    return run.faults.some((fault) => fault.error !== null && wasReversed(fault, run))
+      ? said("firedrill undid whatever the failed injection had changed", servedAgain(run))
+      : [];
+  const unrecovered = whyNotRecovered(run);
   const after = recoveredAfter(run);
   const stale = staleMember(run);
   const differences = said(
@@ -53,7 +54,7 @@ export function recoveryField(run: RunFacts): string[] {
     keptPods(run),
   );
   return said(
-    stateOf(run, after, differences.length > 0),
+    ...(unrecovered ? [unrecovered, servedAgain(run)] : [recoveredInWords(run, after, differences.length > 0)]),
     ...differences,
     undoOf(run),
     withoutUndo(run),
@@ -79,7 +80,7 @@ function undoOf(run: RunFacts): Maybe {
   const hasResponded = run.responses?.given.some((response) => !response.open && wasReversed(response, run));
   return (
     (hasResponded || reversed.some(({ tookMs }) => tookMs !== undefined) || (reversed.length > 0 && isSeenDown(run))) &&
-    !run.slos.some(({ causedBy }) => causedBy?.code === "still-cut-off") &&
+    !isStillCutOff(run) &&
     `firedrill had undone ${undoneNames(run)}, and verified the undo`
   );
 }
@@ -106,7 +107,8 @@ function undoneNames(run: RunFacts): string {
   return listedInProse([...new Set(names)]);
 }
 
-function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
+/** Undefined if everything was seen to recover. */
+function whyNotRecovered(run: RunFacts): Maybe {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
     return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;
@@ -115,17 +117,21 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
   if (run.run.outcome === null)
     return cleaner === undefined
       ? "unknown, as the run has not ended"
-      : `not confirmed: ${cleaner} left no fault in force, but nobody watched the recovery`;
+      : `not confirmed: the run stopped before it saw a full recovery, but ${cleaner} has made sure that no fault is left`;
   const [missing, unseen] = [missingAtEnd(run), unconfirmed(run)];
   if (missing.length > 0 && endedWithUndo(run) && !isSeenDown(run))
-    return `not confirmed: firedrill undid ${undoneNames(run)}${wereUsersServed(run) ? " and users were being served" : ""}, but the run ended before it could see ${unseen.length > 0 ? `${listedInProse(unseen)} recover` : "a full recovery"}`;
+    return `not confirmed: firedrill undid ${undoneNames(run)}, but the run ended before it could see ${unseen.length > 0 ? `${listedInProse(unseen)} recover` : "a full recovery"}`;
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
     return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
   }
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
-  if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
-    return "not confirmed, as it could not be checked";
+  return (
+    run.verdict.doubts.some(({ code }) => code === "return-unknown") && "not confirmed, as it could not be checked"
+  );
+}
+
+function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
   const hasDuplicates = run.writes?.some(({ duplicated }) => duplicated.count > 0);
   const exception = hasDifferences
     ? "what follows"
@@ -142,21 +148,16 @@ function stateOf(run: RunFacts, after: Bar | undefined, hasDifferences: boolean)
     return `no outage was seen${wasUndone ? ", and the fault was undone" : wereBack ? ", and all that was hit is working" : ""}`;
   }
   const isUnchecked = run.verdict.unchecked.some(({ code }) => code === "health");
-  // A target is often only checked once the probes are steady, long after it recovered.
-  const isBound = after.max - after.min > Math.max(1_000, after.max / 10);
+  // A target is often only checked once the probes are steady, or once its fault was due to end.
+  const isBound =
+    after.max - after.min > Math.max(1_000, after.max / 10) || run.faults.some(({ effect }) => effect?.over);
   return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${isUnchecked ? ", as far as could be checked" : ""}`;
 }
 
-/** Whether the last answers of all probes that stand in for users were good. */
-function wereUsersServed(run: RunFacts): boolean {
-  const streams = usersOf(run).flatMap(({ probe }) => probe.streams);
-  return (
-    streams.length > 0 &&
-    streams.every(
-      ({ segments, outages }) =>
-        segments.findLast(({ value }) => value !== "unknown")?.value === "good" && outages.every(({ end }) => end),
-    )
-  );
+/** The outage can be over for users, although something else has not recovered. */
+function servedAgain(run: RunFacts): Maybe {
+  const forMs = passedAgainForMs(usersOf(run).map(({ probe }) => probe));
+  return forMs !== undefined && `users were served again for the last ${roughTime(forMs, "down")} of the measurement`;
 }
 
 /** The moment from which the times of a recovery are counted. */

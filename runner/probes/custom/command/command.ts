@@ -57,10 +57,10 @@ export default defineProbe<Settings>({
   defaults: { everyMs: 1000, timeoutMs: 5000 },
   traits: {
     wording: {
-      failed: "the check command failed",
-      stalled: "the check command stalled",
-      still: "the check command was still failing",
-      fine: "the check command passed",
+      failed: "checks failed",
+      stalled: "checks stalled",
+      still: "checks were still failing",
+      fine: "no check failed",
     },
   },
 

@@ -21,7 +21,7 @@ export default defineProbe<{ behind: number }>({
       .describe("How many log entries a member may be behind and still count as caught up"),
   }),
   traits: {
-    wording: { failed: "members were down", still: "not every etcd member had rejoined" },
+    wording: { failed: "members were down", still: "not every etcd member had recovered" },
     layer: "etcd",
     recoverySteps: ["member caught up"],
     countsMembers: true,

@@ -17,23 +17,23 @@ describe("endpoints", () => {
       slice({ uid: "a" }, { uid: "b" }),
       "good",
       slice({ uid: "a" }, { uid: "b", ready: false }),
-      "web: 1 of 2 ready",
+      "web: 1 ready (2 needed)",
       slice(),
-      "web: 0 of 2 ready",
+      "web: 0 ready (2 needed)",
     ],
     "doesn't count an address that is only ready because the Service publishes all": [
       published({ serving: false }),
-      "web: 1 of 2 ready",
+      "web: 1 ready (2 needed)",
       published({ serving: true, terminating: false }),
       "good",
       published({ serving: true, terminating: true }),
-      "web: 1 of 2 ready",
+      "web: 1 ready (2 needed)",
     ],
     "counts neither a killed pod's address nor those on a lost node": [
       hit("web-1"),
       "good",
       hit("node-2", { kind: "node" }),
-      "web: 1 of 2 ready",
+      "web: 1 ready (2 needed)",
     ],
   });
 
@@ -42,15 +42,15 @@ describe("endpoints", () => {
   const everywhere = { select: { names: ["web"] } };
 
   walks(() => openOnCluster(endpoints, everywhere, { before: (api) => api.put("endpointslices", inBank) }), {
-    "judges each namespace's Service by itself": ["good", slice(), "web in shop: 0 of 1 ready"],
-    "misses a Service that is deleted in one namespace": [remove("in-bank"), "web in bank: 0 of 1 ready"],
+    "judges each namespace's Service by itself": ["good", slice(), "web in shop: 0 ready (1 needed)"],
+    "misses a Service that is deleted in one namespace": [remove("in-bank"), "web in bank: 0 ready (1 needed)"],
   });
 
   walks(() => openOnCluster(endpoints, everywhere), {
     "doesn't count a Service that another namespace gets later": [
       put("endpointslices", inBank),
       slice(),
-      "web: 0 of 1 ready",
+      "web: 0 ready (1 needed)",
     ],
   });
 
