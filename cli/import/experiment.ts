@@ -104,7 +104,7 @@ export function drawnRounds(step: Step, everyMs: number, times: number): Step {
   if (times <= 1) return step;
   const repeat = Math.min(times, maxRepeats);
   step.source.differs(
-    `the original runs at most ${times} rounds, ${formatDuration(everyMs)} or more apart; the drill runs ${repeat} rounds, and waits between them until the targets have recovered and the probes have been good for ${formatDuration(stableForMs)}`,
+    `the original runs up to ${times} rounds, ${formatDuration(everyMs)} or more apart; the drill instead waits for a full recovery between its ${repeat} rounds`,
   );
   return { ...step, repeat };
 }

@@ -45,6 +45,6 @@ export async function trustCommand(
     throw new ExpectedError(
       `your agreement can't be kept, as your home folder can't be written; set XDG_STATE_HOME to a folder of yours, or name the file each time: --env ${file}`,
     );
-  say("agreed, until one of them changes");
+  say("trusted; you will have to agree again if any of this changes");
   return exitCodes.held;
 }

@@ -1,6 +1,7 @@
 // How much slower a probe was answered than before the first fault.
 import { sum } from "../../runner/core/counts.ts";
-import type { LatencySlice, JudgedProbe } from "../../runner/judging/index.ts";
+import type { LatencySlice, JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
+import { watchedProbes } from "./probes.ts";
 
 /** The judge's shortest slice, used as the length of an isolated one. */
 const shortestSliceMs = 1_000;
@@ -65,6 +66,12 @@ export function slowSpells({ streams }: JudgedProbe) {
       hasEnded: last !== slices.at(-1),
     };
   });
+}
+
+/** Undefined for a run that ended early, since it didn't wait for a slowdown to end. */
+export function lastSlowSpell(run: RunFacts): ReturnType<typeof slowSpells>[number] | undefined {
+  const spells = run.run.outcome === "finished" ? watchedProbes(run).flatMap(slowSpells) : [];
+  return spells.toSorted((a, b) => b.end.max - a.end.max)[0];
 }
 
 /** Users notice a single request that takes this long. */

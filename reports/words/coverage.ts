@@ -54,7 +54,7 @@ export function coverageTally({ services }: Coverage): [label: string, cells: nu
   const { unchanged = [], changed = [], unknown = [], broken = [], inconclusive = [], never = [] } = byState;
   return [
     ["held and unchanged", unchanged.length],
-    ["held before a change", changed.length],
+    ["held, but changed since", changed.length],
     ["held, changes unknown", unknown.length],
     ["broken", broken.length],
     ["without a verdict", inconclusive.length],

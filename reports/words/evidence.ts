@@ -108,7 +108,7 @@ function recordFinding(found: RecordFinding): string {
     case "no-hashes":
       return `it has no hashes: ${early} it, or somebody removed them`;
     case "unsigned":
-      return "it is not signed: whoever can write to its folder can change it and make new hashes, or cut off its end";
+      return "the record is not signed, so anybody who can write to its folder could alter it unnoticed";
     case "owner-unchecked":
       return "the key's owner was not checked: name the file of allowed signers with --signers";
   }

@@ -167,7 +167,7 @@ function basisOf(slo: SloFacts, run: RunFacts): string {
     case "not-recovered": {
       const { last, stableForMs, isLost } = basis;
       const state = !last
-        ? `not yet good for ${time(stableForMs)} in a row`
+        ? `the checks had not yet passed for ${time(stableForMs)} in a row`
         : `${last.value === "bad" ? "still bad" : "no data"}${aside(last.why)}`;
       return clauses(
         `${whose}${state} when the ${basis.untilSurgeEnd ? "surge" : "run"} ended`,

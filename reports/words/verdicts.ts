@@ -58,7 +58,7 @@ export function streamInWords(stream: JudgedStream): string {
 }
 
 export const scoreLegend =
-  "score: how much of its tightest SLO's limit a run left unused, in percent; it is negative if the limit was exceeded";
+  "score: how far a run stayed within its closest SLO limit, in percent of that limit; it is negative if the limit was exceeded";
 
 /** A score as it is shown: `37%`, `−4%`, or that it is not known. */
 export function scoreText(value: number | null): string {

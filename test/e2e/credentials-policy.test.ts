@@ -71,7 +71,7 @@ describe("the environment's rules for a login", function () {
     const all = [...output, ...files, ...service.posted.map(({ body }) => body)].join("\n");
     assert.ok(service.posted.length > 0);
     assert.equal(/.{0,200}TEST/.exec(all)?.[0], undefined);
-    assert.match(output[0]!, /does not contain expect.body: “\[hidden, see quoteResponses\]”/);
+    assert.match(output[0]!, /does not contain expect.body; it was “\[hidden, see quoteResponses\]”/);
     assert.match(all, /the JSON field iban is \[hidden, see quoteResponses\], expected/);
     assert.match(all, /body from character \d+ on/);
   });

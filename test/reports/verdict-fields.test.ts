@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { total } from "../../reports/data/probes.ts";
 import { faultField } from "../../reports/words/verdict/fault.ts";
 import { impactField, userImpact } from "../../reports/words/verdict/impact.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
@@ -97,5 +98,20 @@ describe("the fields of a verdict", () => {
     assert.match(servedIn("aborted") ?? "", /^users were served again for the last [\d.]+ s/);
     assert.equal(servedIn("interrupted while a probe is failing"), undefined);
     assert.equal(servedIn("held: nobody noticed"), undefined);
+  });
+
+  it("name the way through which checks failed, if others succeeded", () => {
+    const failing = judge(verdictJournals["held: a short outage"]);
+    const [probe, ...others] = failing.probes.toSorted((a, b) => total(b, "bad") - total(a, "bad"));
+    const [stream] = probe!.streams;
+    const impactWith = (other: typeof stream): string => {
+      const streams = [
+        { ...stream!, name: "writes/node-1" },
+        { ...other!, name: "writes/node-2" },
+      ];
+      return impactField({ ...failing, probes: [{ ...probe!, streams }, ...others] }, undefined).join("\n");
+    };
+    assert.match(impactWith({ ...stream!, bad: 0, outages: [] }), /; only the checks through node-1 failed/);
+    assert.doesNotMatch(impactWith(stream), /only the checks/);
   });
 });

@@ -69,7 +69,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
       return {
         says: `there is no sign that ${name} had any effect`,
         why: `${doubt.why}, and no probe noticed it`,
-        next: "add a probe for what it hits",
+        next: "check that it hits something that your service uses, and add a probe for what it hits",
       };
     case "not-together":
     case "back-too-soon":
@@ -149,8 +149,11 @@ function tooShort({ reason, neededMs = 0 }: Extract<Doubt, { code: "too-short" }
   const longer = `make the fault last longer than ${time(neededMs, "up")}`;
   return {
     "no-duration": { why: "nothing in the drill keeps it in force", next: "give the fault a duration with “for”" },
-    "within-rpo": { why: "even losing every write meanwhile would have met the limit", next: longer },
-    "within-outage-limit": { why: "even an outage throughout would have met the limit", next: longer },
+    "within-rpo": { why: "such a short fault can't exceed the limit, even if every write is lost", next: longer },
+    "within-outage-limit": {
+      why: "such a short fault can't exceed the limit, even if the service is down",
+      next: longer,
+    },
     "no-check": { why: "no check fell into that time", next: `${longer}, or lower the probe's “every”` },
   }[reason];
 }

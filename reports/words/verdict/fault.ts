@@ -41,8 +41,7 @@ export function faultField(run: RunFacts): string[] {
 function attemptOf(fault: FaultFacts, run: RunFacts): string {
   const { who } = subjectOf(mainTargets([fault]), fault, run);
   const end = fault.error === null ? "was being injected when the run ended" : "could not be injected";
-  // The field Recovery says so for a run that lived to undo it.
-  const undone = fault.error === null && !fault.open && wasReversed(fault, run) ? ", and was undone later" : "";
+  const undone = !fault.open && wasReversed(fault, run) ? ", and was undone later" : "";
   return `${genericName(fault.id, fault, run)} ${end}; it may have ${who ? `hit ${who}` : "taken effect"}${undone}`;
 }
 

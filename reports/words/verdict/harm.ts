@@ -5,6 +5,7 @@ import type { JudgedProbe, RunFacts } from "../../../runner/judging/index.ts";
 import { fractionInWords } from "../affected.ts";
 import { observerName } from "../observers.ts";
 import { subjectOf, watchedBy, type Subject } from "../probes.ts";
+import { parseStreamName } from "../../data/stream-name.ts";
 import { total } from "../../data/probes.ts";
 import { lengthInWords } from "../times.ts";
 import { slowSpells } from "../../data/slowdowns.ts";
@@ -74,6 +75,11 @@ export function affectedInWords({ probe, longest, subject }: Harm, { observers }
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
   // Others may have been affected for a part of that time.
   if (clients) return `that outage mainly affected ${listedInProse(clients)}`;
+  const harmed = probe.streams.flatMap(({ name, bad, badBefore = 0 }) =>
+    bad > badBefore ? parseStreamName(name).path.join("/") : [],
+  );
+  if (!observers && harmed.length > 0 && harmed.length < probe.streams.length && !harmed.includes(""))
+    return `only the checks through ${listedInProse(harmed)} failed`;
   const seenBy = new Set(
     observers?.outages.flatMap((one) => (one.probe === probe.name && one.length.min > 0 ? one.by : [])),
   );

@@ -240,7 +240,7 @@ export function callerInWords({ service, finding, verdict }: CallerFacts, run: R
   const rule =
     finding?.code === "over-limit"
       ? `more often than the SLO “${finding.slo}” allows`
-      : "in a way that the drill did not ask for";
+      : "with errors that the drill did not inject";
   return `${calls} failed ${rule}${verdict === "broken" ? "" : ", although that may be chance"}`;
 }
 

@@ -22,6 +22,7 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
     value !== "held" && run.run.firstFaultAt !== null && whatToCheck(run),
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
     stale && `stop sending clients to member ${stale} until you know why it was stale`,
+    run.writes?.some(({ lost }) => lost.count > 0) && "find out why writes were lost; the report lists their ids",
     ...next,
     qualifications.some(({ code }) => code === "command-failed") &&
       "find out why your command failed, and whether it left its work unfinished",

@@ -97,14 +97,15 @@ function rolesNotTested({ failovers = [], elections = [], roles = [], faults, ve
       return (
         names.length > 0 &&
         segments.every(({ holders }) => holders.length <= 1) &&
-        `whether ${names.join(" or ")} acted as a second ${role} during the ${roughTime(totalMs, "up")} in which it gave no clear answer`
+        `whether ${names.join(" or ")} acted as a second ${role} during the ${roughTime(totalMs, "up")} in which its role could not be read`
       );
     }),
   ];
 }
 
-function writesNotTested({ writes = [] }: RunFacts): Maybe[] {
-  return writes.map(({ noun, readBack, missing, error }) => {
+function writesNotTested({ writes = [], slos }: RunFacts): Maybe[] {
+  const hasUnreadEvents = slos.some(({ noun, basis }) => !noun && basis.code === "not-read-back");
+  const lines = writes.map(({ noun, readBack, missing, error }) => {
     if (missing.count > 0)
       return `whether the last ${count(missing.count, noun, plural(noun))} survived: they were not found, but the reads may lag`;
     return (
@@ -112,6 +113,7 @@ function writesNotTested({ writes = [] }: RunFacts): Maybe[] {
       `whether ${plural(noun)} were lost, as ${readBack === "none" ? "none was" : "not all were"} read back${aside(error)}`
     );
   });
+  return [...lines, hasUnreadEvents && "whether events were lost, as not all were read back"];
 }
 
 /** A database often goes on answering reads while it can't take writes. */
@@ -197,7 +199,7 @@ export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): s
       return `${listedInProse(quoted)}, as no fault hit what ${names.length > 1 ? "these SLOs watch" : "this SLO watches"}`;
     }
     const subject = subjects[code](listedInProse(names));
-    if (code === "reach") return `${subject} at all, as none of their checks failed`;
+    if (code === "reach") return `${subject} at all: either the service coped with the fault, or they missed it`;
     if (code === "leader") return `${subject} (${one.why ?? `grant ${one.right!}`})`;
     return `${subject} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
   });

@@ -19,7 +19,7 @@ import { aside, calledOf, clauses, said, was, type Maybe } from "../sentences.ts
 import { stillFailingAtUndo } from "../slo-results.ts";
 import { lengthInWords, originOf } from "../times.ts";
 import { usersOf } from "./impact.ts";
-import { slowSpells } from "../../data/slowdowns.ts";
+import { lastSlowSpell } from "../../data/slowdowns.ts";
 import {
   recoveredAfter,
   unconfirmed,
@@ -126,9 +126,9 @@ function whyNotRecovered(run: RunFacts): Maybe {
     return `not ${isSeenDown(run) ? "recovered" : "confirmed"} when the run ended: ${clauses(...(more ? missing.slice(0, maxMissing) : missing))}${more}`;
   }
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
-  return (
-    run.verdict.doubts.some(({ code }) => code === "return-unknown") && "not confirmed, as it could not be checked"
-  );
+  if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
+    return "not confirmed, as it could not be checked";
+  return lastSlowSpell(run)?.hasEnded === false && "not everything was back to normal";
 }
 
 function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
@@ -138,7 +138,7 @@ function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences:
     : hasLostData(run)
       ? "the lost data"
       : hasDuplicates && "the duplicates";
-  const everything = exception ? `apart from ${exception}, everything else` : "everything";
+  const everything = exception ? `apart from ${exception}, everything` : "everything";
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
   if (!after) {
@@ -156,7 +156,9 @@ function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences:
 
 /** The outage can be over for users, although something else has not recovered. */
 function servedAgain(run: RunFacts): Maybe {
-  const forMs = passedAgainForMs(usersOf(run).map(({ probe }) => probe));
+  const users = usersOf(run);
+  const hadOutage = users.some(({ bad, longest }) => bad > 0 && longest !== undefined && longest.length.min > 0);
+  const forMs = hadOutage ? passedAgainForMs(users.map(({ probe }) => probe)) : undefined;
   return forMs !== undefined && `users were served again for the last ${roughTime(forMs, "down")} of the measurement`;
 }
 
@@ -237,12 +239,13 @@ function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
 
 /** Slow answers are no outage, but users notice them, so it is not over while they go on. */
 function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
-  const spells = watchedProbes(run).flatMap(slowSpells);
-  const [last] = spells.toSorted((a, b) => b.end.max - a.end.max);
-  if (!last || run.run.outcome !== "finished" || last.end.min <= (recovered?.max ?? 0)) return undefined;
-  return last.hasEnded
-    ? `answers were as fast as before ${roughTime(last.end.max, "up")} after ${countedFrom(run)}`
-    : "answers were still slow when the run ended";
+  const last = lastSlowSpell(run);
+  if (!last) return undefined;
+  if (!last.hasEnded) return "answers were still slow when the run ended";
+  return (
+    last.end.min > (recovered?.max ?? 0) &&
+    `answers were as fast as before ${roughTime(last.end.max, "up")} after ${countedFrom(run)}`
+  );
 }
 
 /** Such a check is how a drill asks whether the data is intact. */

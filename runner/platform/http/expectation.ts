@@ -59,7 +59,7 @@ export function expectationOf(
     const { isTruncated } = body;
     const text = login.redact(body.text);
     const instead = (problem: string): string =>
-      `${isTruncated ? "the first MiB of the body, which is all that is read," : "the body"} ${problem}: “${quote(excerpt(text, mask))}”`;
+      `${isTruncated ? "the first MiB of the body, which is all that is read," : "the body"} ${problem}; it was “${quote(excerpt(text, mask))}”`;
     if (expect.body !== undefined && !text.includes(expect.body))
       return wrong(() => instead("does not contain expect.body"));
     if (fields.length > 0) {

@@ -53,10 +53,7 @@ describe("verifying a run", () => {
   it("passes an unchanged journal, and says that hashes alone prove little", async () => {
     const verified = await verifyRun(folder).then(verifiedInWords);
     assert.deepEqual([verified.changes, verified.proof, verified.lines, verified.signature], [[], "hashes", 7, null]);
-    assert.match(
-      verified.notes.join(),
-      /not signed: whoever can write to its folder can change it and make new hashes/,
-    );
+    assert.match(verified.notes.join(), /not signed, so anybody who can write to its folder could alter it/);
     assert.equal(verified.sha256, createHash("sha256").update(readFileSync(path)).digest("hex"));
   });
 

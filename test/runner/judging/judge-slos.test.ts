@@ -128,7 +128,7 @@ describe("an SLO on recovery", () => {
     const justBack = timeline(0, "g", 100, "b", 19_000, "g", endMs);
     says(judged({ recoversWithin: "1m" }, justBack), {
       verdict: "inconclusive",
-      reason: "not yet good for 2 s in a row when the run ended",
+      reason: "the checks had not yet passed for 2 s in a row when the run ended",
     });
   });
 

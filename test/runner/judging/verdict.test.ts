@@ -76,8 +76,8 @@ describe("a run whose objectives were met", () => {
       entries.map((entry) => (entry.type === "run.ended" ? { ...entry, because } : entry)),
     );
     assert.deepEqual(
-      [slos[0]!.verdict, verdict.value, verdict.fields?.recovery],
-      ["held", "inconclusive", ["not confirmed when the run ended: the probes had not passed for long enough"]],
+      [slos[0]!.verdict, verdict.value, verdict.fields?.recovery?.[0]],
+      ["held", "inconclusive", "not confirmed when the run ended: the probes had not passed for long enough"],
     );
   });
 

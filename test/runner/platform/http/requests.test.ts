@@ -87,7 +87,10 @@ describe("checks on responses", () => {
   }
 
   it("quote a page that is not JSON", async () =>
-    assert.equal(await checked({ json: { a: 1 } }, "<h1>Log in</h1>"), "wrong answer: the body is not JSON: “Log in”"));
+    assert.equal(
+      await checked({ json: { a: 1 } }, "<h1>Log in</h1>"),
+      "wrong answer: the body is not JSON; it was “Log in”",
+    ));
 
   it("compare headers by whole items", async () => {
     const sent = { "Content-Type": "application/json; charset=utf-8", State: "unhealthy" };

@@ -10,7 +10,7 @@ describe("role-holders", () => {
   it("holds if the primary is silent while it is hit, and says what that leaves open", async () => {
     const { text, run } = await drill({ 2_000: "-nn", 9_000: "-yn", 22_000: "nyn" });
     assert.match(text, /^Held.*machine db-1 \(the primary\) was cut off for 20 s/s);
-    assert.match(text, /whether db-1 acted as a second primary during the 2[01] s in which it gave no clear answer/);
+    assert.match(text, /whether db-1 acted as a second primary during the 2[01] s in which its role could not be read/);
     assert.deepEqual(
       run.roles![0]!.segments.map(({ holders, silent }) => `${holders.join()}/${silent.join()}`),
       ["db-1/", "/db-1", "db-2/db-1", "db-2/"],
