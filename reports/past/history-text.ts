@@ -13,7 +13,7 @@ const runningWord = "… running";
 /** The columns that move below each run on a narrow terminal. */
 const spare = [
   [9, "run"],
-  [8, "against"],
+  [8, "label"],
   [2, "in"],
   [4, "exit"],
   [5, "took"],
@@ -33,7 +33,7 @@ export function historyText({ runs, areas, campaigns, odd }: Listing, style: Sty
   ]);
   const [head, ...lines] = tableLines(
     {
-      heads: ["began (UTC)", "drill", "in", "verdict", "exit", "took", "recovered after", "score", "against", "run"],
+      heads: ["began (UTC)", "drill", "in", "verdict", "exit", "took", "recovered after", "score", "label", "run"],
       rows,
       spare,
     },

@@ -68,7 +68,9 @@ export function askedLines(service: SurveyService, cells: readonly Cell[]): stri
 function answersOf(all: readonly { sent: number; statuses: Statuses }[]): string {
   const answered = ({ statuses }: (typeof all)[0]): number => Object.values(statuses).reduce((a, b) => a + b, 0);
   const codes = codesOf(all.map(({ statuses }) => statuses));
-  const answers = all.some((one) => one.sent > answered(one)) ? [...codes, "no response"] : codes;
+  const answers = all.some((one) => one.sent > answered(one))
+    ? [...codes, codes.length > 0 ? "and sometimes no response" : "no response"]
+    : codes;
   return answers.length > 0 ? ` → ${answers.join(", ")}` : "";
 }
 

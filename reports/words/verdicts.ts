@@ -58,7 +58,7 @@ export function streamInWords(stream: JudgedStream): string {
 }
 
 export const scoreLegend =
-  "score: how far a run stayed within its closest SLO limit, in percent of that limit; it is negative if the limit was exceeded";
+  "score: the room left in the tightest SLO; an outage of 8 s against a limit of 10 s scores 20%, and a missed SLO less than 0";
 
 /** A score as it is shown: `37%`, `−4%`, or that it is not known. */
 export function scoreText(value: number | null): string {

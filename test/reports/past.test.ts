@@ -52,9 +52,9 @@ describe("reports on many runs", () => {
     );
     assert.match(
       text,
-      /^began \(UTC\) +drill +in +verdict +exit +took +recovered after +score +against +run\n2026-11-03 10:00 +etcd-zone-plus-one +lab +✗ broken +1 .*−25%.*\n2026-11-02 10:00 .*✓ held +0 /,
+      /^began \(UTC\) +drill +in +verdict +exit +took +recovered after +score +label +run\n2026-11-03 10:00 +etcd-zone-plus-one +lab +✗ broken +1 .*−25%.*\n2026-11-02 10:00 .*✓ held +0 /,
     );
-    assert.match(text, /^score: how far a run stayed within its closest SLO limit/m);
+    assert.match(text, /^score: the room left in the tightest SLO/m);
     assert.match(text, /Score by area.*\n +etcd +−25%/);
     assert.match(text, /Not listed\n {2}photos: it has no journal\n$/);
     assert.equal(historyText(listing([])), "no runs found\n");

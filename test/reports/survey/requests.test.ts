@@ -29,7 +29,12 @@ describe("a survey's row", () => {
     [{ statuses: undefined }, database, "○ TCP only", "TCP connections to port 5432 only"],
     [{ requests: undefined }, { measures: "replicas" }, "○ recovered", "replicas only"],
     [{ statuses: undefined, entryUrls: paid(0) }, database, "✓ 0 failed", "entry URL pay → 201"],
-    [{ statuses: undefined, entryUrls: paid(3), state: "broken" }, database, "✗ 3 failed", "pay → 201, no response"],
+    [
+      { statuses: undefined, entryUrls: paid(3), state: "broken" },
+      database,
+      "✗ 3 failed",
+      "pay → 201, and sometimes no response",
+    ],
   ];
   for (const [cell, service, label, asked] of cases)
     it(`is ${label} for ${asked}, in every format`, () => {
