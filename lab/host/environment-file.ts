@@ -18,8 +18,10 @@ export function writeEnvironmentFile(path: string, status: LabStatus, lab: Proce
   const text = `# The platform of a firedrill lab. "firedrill lab up" overwrites this file each time: to change something, copy it, and pass the copy with --env.\n${stringify(environment)}`;
   try {
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(`${path}.new`, text);
-    renameSync(`${path}.new`, path);
+    // Two commands may write it at once, so each has a temporary file of its own.
+    const temporary = `${path}.${process.pid}.new`;
+    writeFileSync(temporary, text);
+    renameSync(temporary, path);
   } catch (error) {
     throw new LabError(
       "taken",
