@@ -93,6 +93,9 @@ export function planText(
     ...(scenario.observe === undefined
       ? plan.faults.flatMap((fault) => faultLines(fault, columns))
       : [`no fault is injected: it measures what others do for ${formatDuration(scenario.observe)}`]),
+    ...(plan.faults.filter(({ repeat }) => repeat).length > 1
+      ? sentenceLines("the faults that repeat take turns, so only one of them is in force at a time", columns)
+      : []),
     ...(plan.responses
       ? ["", "responses:", ...plan.responses.flatMap((response) => faultLines(response, columns))]
       : []),

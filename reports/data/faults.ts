@@ -41,8 +41,11 @@ export function cleanedUpBy({ notes }: RunFacts): string | undefined {
 export function mayHaveEnded({ id, targets, undone, injectedMs, lastedMs = 0 }: FaultFacts, run: RunFacts): boolean {
   const silenced = new Set(targets.flatMap((target) => (target.silenced ? target.id : [])));
   const undoMs = (injectedMs ?? 0) + lastedMs;
+  // A response may have replaced a target that hung, and nobody asks the target before the undo.
+  const wasAnswered = run.responses?.given.some((one) => one.to === id && (one.injectedMs ?? Infinity) < undoMs);
   return (
     Boolean(undone?.notAsBefore?.length) ||
+    (silenced.size > 0 && wasAnswered === true) ||
     run.targets.some((one) => one.fault === id && silenced.has(one.id) && one.back && one.back.max < undoMs)
   );
 }

@@ -39,6 +39,8 @@ export interface ProbeFailures {
   readonly longest: Outage | undefined;
   /** Some of its failures were too short to be part of an outage. */
   readonly isScattered: boolean;
+  /** From its first bad answer to its last. */
+  readonly spanMs: number;
 }
 
 /** What failed in a part of the run; by default, from the first fault on. */
@@ -60,7 +62,12 @@ export function failuresOf(probe: JudgedProbe, part = { fromMs: 0, toMs: Infinit
         !stream.outages.some(({ start, end }) => start.min <= toMs && fromMs <= (end?.max ?? Infinity)),
     ),
   );
-  return { bad: total(probe, "bad"), outages, longest, isScattered };
+  const failing = probe.streams
+    .flatMap(({ segments }) => segments)
+    .filter(({ value, fromMs, toMs }) => value === "bad" && toMs > part.fromMs && fromMs < part.toMs);
+  const firstMs = failing.reduce((first, { fromMs }) => Math.min(first, fromMs), Infinity);
+  const spanMs = failing.reduce((span, { toMs }) => Math.max(span, toMs - Math.max(firstMs, part.fromMs)), 0);
+  return { bad: total(probe, "bad"), outages, longest, isScattered, spanMs };
 }
 
 export function isHarmed({ bad, longest }: ProbeFailures): boolean {

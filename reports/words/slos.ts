@@ -76,9 +76,8 @@ function marginOf(slo: SloFacts): string {
   if (timed) {
     const { length, limitMs } = timed;
     if (verdict === "held") return `${time(limitMs - length.max)} to spare`;
-    return length.min > limitMs
-      ? `over by ${length.max === Infinity ? "at least " : ""}${time(length.min - limitMs)}`
-      : "";
+    // It counts from the low end of the error bar, so it is less than the measured figure suggests.
+    return length.min > limitMs ? `over by at least ${time(length.min - limitMs)}` : "";
   }
   return wordsFor(measure).margin?.(measure, slo) ?? "";
 }

@@ -3,6 +3,7 @@ import { runsOnce } from "../../scenarios/once.ts";
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import {
   hasNoDuration,
+  isKill,
   needsFailover,
   outageLimitMs,
   shortfallOf,
@@ -112,7 +113,11 @@ function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned)
     return [
       `fault ${id} will be undone after ${formatDuration(lastsMs)}, within ${limit}, so the run will be inconclusive if the outage ends only with the undo; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
     ];
-  return hold && !movesTargets && !fault.surge && (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
+  return hold &&
+    !isKill(fault) &&
+    !movesTargets &&
+    !fault.surge &&
+    (specOf(fault, scenario).minDuration ?? 0) < longest.limitMs
     ? [`fault ${id} has no "for", so it stays in force for ${limit}, and at most ${formatDuration(hold.maxMs)}`]
     : [];
 }

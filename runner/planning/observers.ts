@@ -205,7 +205,7 @@ export function observersInWords({ probes }: Scenario, plan: Plan, environment: 
     const isHit = targets.some((one) =>
       group.in === "machine" ? one.id === group.machine.id : one.kind !== "pod" && one.zone === group.zone,
     );
-    const hit = isHit ? ", which may be hit itself" : "";
+    const hit = isHit ? "; a fault hits this place too, so it may affect the observer" : "";
     if (group.in === "machine") return `${names[0]}: a process on ${group.machine.name}${hit}`;
     const namespace = namespaceOf(group);
     if (group.node !== undefined) return `${names[0]}: a pod on that node, in namespace ${namespace}`;
@@ -223,11 +223,13 @@ export function observersInWords({ probes }: Scenario, plan: Plan, environment: 
     return length === 0 ? [] : [`probe ${name}: ${formatRate(perSecond)} in all, from ${count(length, "observer")}`];
   });
   const rights = [...observerRules.start, ...observerRules.remove].flatMap(
-    ({ verbs, resources }) => `${verbs.join(", ")} ${resources.join(", ")}`,
+    ({ verbs, resources }) => `${resources.join(" and ")} (${verbs.join(", ")})`,
   );
   return [
     ...places,
     ...sent,
-    ...[...namespaces].map((namespace) => `needs in namespace ${namespace}: ${rights.join("; ")}`),
+    ...[...namespaces].map(
+      (namespace) => `firedrill needs these rights in namespace ${namespace}: ${rights.join("; ")}`,
+    ),
   ];
 }

@@ -114,4 +114,38 @@ describe("the fields of a verdict", () => {
     assert.match(impactWith({ ...stream!, bad: 0, outages: [] }), /; only the checks through node-1 failed/);
     assert.doesNotMatch(impactWith(stream), /only the checks/);
   });
+
+  it("say over how long a time short outages were spread", () => {
+    const impactWith = (laterMs: number): string => {
+      const run = judge(verdictJournals["held: a short outage"]);
+      const again = { value: "bad", why: "refused", fromMs: laterMs, toMs: laterMs + 20 } as const;
+      const probes = run.probes.map((probe) => ({
+        ...probe,
+        streams: probe.streams.map((stream) => ({ ...stream, segments: [...stream.segments, again] })),
+      }));
+      return impactField({ ...run, probes }, undefined).join("\n");
+    };
+    assert.match(impactWith(9_000), /; the failures were spread over 9 s/);
+    assert.doesNotMatch(impactWith(1_500), /spread/);
+  });
+
+  it("say whose health is unknown, also if the run was interrupted", () => {
+    const verdict: RunFacts["verdict"] = { ...facts.verdict, unchecked: [{ code: "health", names: ["db-3"] }] };
+    assert.match(notTested({ ...facts, verdict, run: { ...facts.run, outcome: "interrupted" } }), /health of db-3/);
+  });
+
+  it("say that the responses were left out", () => {
+    const responses = { given: [], leftOut: true, well: [], counterparts: [] };
+    assert.match(notTested({ ...facts, responses }), /^the drill's responses/m);
+  });
+
+  it("don't give the length of a hang that a response may have ended", () => {
+    const undone = { atMs: 5_100, verified: true, said: "" };
+    const hang = { ...fault, targets: [{ ...pod, silenced: true as const }], lastedMs: 5_000, undone };
+    const given = [{ ...fault, id: "restart", to: fault.id, injectedMs: 1_500, inForce: null }];
+    const run = { ...facts, faults: [hang], targets: [] };
+    assert.match(faultField(run)[0]!, / for 5 s, /);
+    const responses = { given, leftOut: false, well: [], counterparts: [] };
+    assert.match(faultField({ ...run, responses })[0]!, /; it was undone within 5\.\d s$/);
+  });
 });

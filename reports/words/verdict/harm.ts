@@ -57,6 +57,12 @@ export function harmInWords(harm: Harm): string {
   return `${failuresInWords(harm)}; ${which} lasted ${length}`;
 }
 
+/** The longest of many short outages understates for how long users were affected. */
+export function spreadInWords({ longest, spanMs }: Harm): string | undefined {
+  const isSpread = longest !== undefined && spanMs > Math.max(1_000, 2 * longest.length.max);
+  return isSpread ? `the failures were spread over ${roughTime(spanMs)}` : undefined;
+}
+
 /** Undefined unless answers were noticeably slower than before the fault, and an outage does not account for it. */
 export function slownessInWords({ probe, bad, longest }: Harm): string | undefined {
   const [worst] = slowSpells(probe).toSorted((a, b) => b.peakMs - a.peakMs);

@@ -20,6 +20,7 @@ import {
   harmInWords,
   harmOf,
   slownessInWords,
+  spreadInWords,
   whoFailed,
   type Harm,
 } from "./harm.ts";
@@ -144,7 +145,8 @@ function fineOf({ fine, probe }: Harm, { consistency = [] }: RunFacts): string {
 function troubleOf(harm: Harm, run: RunFacts): string | undefined {
   const slowness = slownessInWords(harm);
   const isOnlySlow = slowness !== undefined && harm.bad === 0;
-  const failures = isHarmed(harm) && !isOnlySlow && [harmInWords(harm), affectedInWords(harm, run), onsetOf(harm, run)];
+  const failures = isHarmed(harm) &&
+    !isOnlySlow && [harmInWords(harm), affectedInWords(harm, run), onsetOf(harm, run), spreadInWords(harm)];
   const text = clauses(...(failures || []), slowness);
   return text ? labelled(harm, text) : undefined;
 }

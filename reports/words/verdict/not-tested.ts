@@ -45,6 +45,7 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
     onlyReads(run) && "writes, as the probes only sent GET requests",
     ...faultsNotTested(run),
     ...uncheckedInWords(run),
+    run.responses?.leftOut && "the drill's responses, which --without-responses left out",
     ...(run.plan && run.verdict.value !== "inconclusive" ? sparedByZone(run.plan, 2) : []).map(
       (what) => `what the fault spared ${what}`,
     ),
@@ -186,10 +187,12 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
   hits: "the command",
 };
 
-/** What was hit and nothing asked. Empty if the run never got as far as a recovery. */
+/** What was hit and nothing asked. A run that ended early may still say that it recovered, so health always counts. */
 export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): string[] {
-  if (verdict.unchecked.length === 0 || run.outcome !== "finished") return [];
-  const each = verdict.unchecked.flatMap((one) => {
+  const isFinished = run.outcome === "finished";
+  const unchecked = verdict.unchecked.filter(({ code }) => isFinished || (run.outcome !== null && code === "health"));
+  if (unchecked.length === 0) return [];
+  const each = unchecked.flatMap((one) => {
     const { code, names, key } = one;
     // Answers that got slower show that a probe did notice the fault.
     if (code === "callers" || (code === "reach" && probes.some(wasSlowed))) return [];
@@ -203,5 +206,5 @@ export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): s
     if (code === "leader") return `${subject} (${one.why ?? `grant ${one.right!}`})`;
     return `${subject} (${key ? `add ${key} to ${places[key]}` : "see firedrill doctor"})`;
   });
-  return [...each, ...(callers ? uncheckedCallers(callers) : [])];
+  return [...each, ...(callers && isFinished ? uncheckedCallers(callers) : [])];
 }

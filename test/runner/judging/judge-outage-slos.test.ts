@@ -25,7 +25,7 @@ describe("an SLO on the longest outage", () => {
     says(judged({ longestOutage: "1s" }, outOf(1_240)), {
       verdict: "broken",
       measured: "1.24 s ± 0.03 s",
-      margin: "over by 218 ms",
+      margin: "over by at least 218 ms",
       reason: "the only outage lasted at least 1.21 s: connection refused",
     });
   });

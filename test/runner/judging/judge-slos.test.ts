@@ -67,7 +67,7 @@ describe("an SLO on recovery", () => {
       margin: "3.66 s to spare",
       reason: "recovered, and stayed good for 2 s",
     });
-    says(judged({ recoversWithin: "1s" }, outOf(1_240)), { verdict: "broken", margin: "over by 312 ms" });
+    says(judged({ recoversWithin: "1s" }, outOf(1_240)), { verdict: "broken", margin: "over by at least 312 ms" });
     says(judged({ recoversWithin: "1330ms" }, outOf(1_240)), { verdict: "inconclusive" });
   });
 
@@ -169,7 +169,7 @@ describe("an SLO on recovery", () => {
       objective: "recovers within 4 s of fault each",
       reason: "the worst of 3 was each/peer-2: recovered, and stayed good for 1 s",
     });
-    says(rolling("2s"), { verdict: "broken", margin: "over by 977 ms" });
+    says(rolling("2s"), { verdict: "broken", margin: "over by at least 977 ms" });
   });
 
   it("counts the stream that recovers last", () => {
@@ -218,7 +218,7 @@ describe("an SLO on latency", () => {
     says(judged({ latency: { max: "100ms" } }, slow), {
       verdict: "broken",
       measured: "max 300 ms",
-      margin: "over by 200 ms",
+      margin: "over by at least 200 ms",
     });
   });
 
