@@ -14,12 +14,17 @@ export function searchManual(words: string, options?: SearchOptions): SearchResu
   return indexSections(manualSections(), options)(words, maxResults);
 }
 
-/** Each result with the command that prints its page. */
+/** These two pages are very long, and `explain` prints a single one of their sections. */
+function isAboutOneKind(topic: string, heading: string): boolean {
+  return ["reference/faults", "reference/probes"].includes(topic) && /^[a-z\d-]+$/.test(heading);
+}
+
+/** Each result with the command that prints its text. */
 export function searchResultsText(results: readonly SearchResult[], columns: number | undefined): string {
   const entries = results.map(({ topic, title, heading, excerpt }) => [
     heading === "" ? title : `${title}: ${heading}`,
     ...(excerpt === "" ? [] : sentenceLines(excerpt, columns && columns - 2)).map((line) => `  ${line}`),
-    `  firedrill help ${topic}`,
+    `  firedrill ${isAboutOneKind(topic, heading) ? `explain ${heading}` : `help ${topic}`}`,
   ]);
   return `${entries.map((lines) => lines.join("\n")).join("\n\n")}\n`;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { searchManual } from "../../cli/terminal/manual-search.ts";
+import { searchManual, searchResultsText } from "../../cli/terminal/manual-search.ts";
 import { findPage } from "../../cli/terminal/manual.ts";
 import { firedrill } from "../e2e/firedrill.ts";
 import { manualTasks } from "../manual-tasks.ts";
@@ -18,6 +18,10 @@ describe("the search of the manual", () => {
     const [first] = searchManual("stableFor");
     assert.equal(first?.topic, "reference/drill-files");
     assert.match(first.excerpt, /^`recovery.stableFor`: How long/);
+  });
+
+  it("leads to the explanation of one fault, and not to the page of all", () => {
+    assert.match(searchResultsText(searchManual("process-pause"), undefined), /^ +firedrill explain process-pause$/m);
   });
 
   it("tolerates a typo", () => {
