@@ -5,7 +5,9 @@ import { dirname, join } from "node:path";
 import type { V1Deployment, V1Namespace } from "@kubernetes/client-node";
 import { helmProgram } from "../../scripts/chart.ts";
 import { main } from "../e2e/firedrill.ts";
+import { followPage } from "../e2e/follow-page.ts";
 import { pack } from "../e2e/pack.ts";
+import { withoutBlocks } from "../how-to/adapt.ts";
 import { afterTest, tempFolder, textAt } from "../scratch.ts";
 import { apiText } from "./cluster/api.ts";
 import {
@@ -23,7 +25,8 @@ import {
   type Namespace,
   type User,
 } from "./cluster/index.ts";
-import { inPrograms } from "./cluster/layout.ts";
+import { clusterAdmin, inPrograms, programPath } from "./cluster/layout.ts";
+import { from } from "./cluster/processes.ts";
 
 const repository = "docker.io/test/firedrill";
 const slotWithinMs = 180_000;
@@ -159,6 +162,28 @@ describe("the Helm chart", function () {
     user.write("long.yaml", longDrill);
     afterTest(() => helm("uninstall firedrill --no-hooks --ignore-not-found"));
     afterTest(deleteClusterRoles);
+  });
+
+  it("is installed, given its rights and asked for its results, as the how-to says", async () => {
+    const chaos = await createNamespace("chaos");
+    await addVolume(chaos.name);
+    afterTest(deleteClusterRoles);
+    afterTest(() => shell(`helm --namespace ${chaos.name} uninstall firedrill --no-hooks --ignore-not-found --wait`));
+    const log = `kubectl -n ${chaos.name} logs deployment/firedrill`;
+    await followPage("docs/how-to/helm.md", {
+      shell: from("laptop", "bash"),
+      variables: { KUBECONFIG: clusterAdmin, PATH: `${programPath}:${dirname(helmProgram)}` },
+      replace: {
+        ...withoutBlocks("helm install"),
+        "\\\n": "",
+        "install firedrill deploy/": `install firedrill ${installed}/deploy/`,
+        "registry.example.com/firedrill": repository,
+        shop: shop.name,
+        chaos: chaos.name,
+        "30 10 * * tue": "* * * * *",
+        "reconcile -f -": `reconcile -f -\nuntil ${log} | grep 'ended with exit code 0'; do sleep 1; done`,
+      },
+    });
   });
 
   it("installs under restricted Pod Security, with no rights to any workload", async () => {

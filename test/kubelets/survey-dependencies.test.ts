@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { SurveyPlan, SurveyResult } from "../../runner/campaigns/index.ts";
+import { followPage } from "../e2e/follow-page.ts";
+import { typed, withoutLines } from "../how-to/adapt.ts";
 import { textAt } from "../scratch.ts";
 import { createNamespace, images, newUser, useCluster, workload } from "./cluster/index.ts";
+import { programPath } from "./cluster/layout.ts";
+import { from } from "./cluster/processes.ts";
 
 /** `/cart` needs payments, and waits two seconds for reviews. It polls flags, and only starts with payments. */
 const checkout = `
@@ -56,7 +60,7 @@ async function setUp(replicas: number, container: object = {}) {
   const user = newUser({ kubeconfig: await shop.admin() });
   await user.expectExit(0, "init", "--namespace", shop.name);
   const file = "environments/default.yaml";
-  user.write(file, textAt(join(user.folder, file)).replace(/podsOfWorkload: .?50%.?/, "podsOfWorkload: all"));
+  user.write(file, textAt(join(user.folder, file)).replace(/podsOfWorkload: ["']?50%["']?/, "podsOfWorkload: all"));
   const survey = (code: number, ...args: string[]) =>
     user.expectExit(code, "survey", "-n", shop.name, "--dependencies", ...args);
   return {
@@ -120,6 +124,26 @@ describe("a survey of dependencies on real kubelets", function () {
       ],
     );
     assert.ok((await client.stop()).failed > 0);
+  });
+
+  it("prints the table of the how-to", async () => {
+    const { shop, user } = await setUp(2);
+    await followPage("docs/how-to/dependencies.md", {
+      shell: from("laptop", "bash"),
+      variables: { PATH: programPath },
+      before: typed(`cp -r '${user.folder}/environments' . && firedrill trust --yes`),
+      replace: {
+        "shop --dependencies --set": `${shop.name} --dependencies --only checkout/dependencies --set`,
+        "path=/cart\n```\n\n```text": "path=/cart --yes   # exits with 4\n```\n\n```text",
+        // This repeats the survey above.
+        "firedrill survey --namespace shop --dependencies\n": "",
+        "shop --dependencies --only": `${shop.name} --dependencies --only`,
+        "firedrill gate": "firedrill gate --yes",
+        "run dependency-loss ": "run dependency-loss --yes ",
+        // These need the reader's own hosts.
+        ...withoutLines("firedrill run dependency-loss-at-start", "firedrill run host-dependency-loss"),
+      },
+    });
   });
 
   it("fails a gate once a soft one is hard, and doesn't pass it once that is unused", async () => {

@@ -70,7 +70,7 @@ async function setUp() {
     user,
     words,
     allowAllPods: () =>
-      user.write(file, textAt(join(user.folder, file)).replace(/podsOfWorkload: .?50%.?/, "podsOfWorkload: all")),
+      user.write(file, textAt(join(user.folder, file)).replace(/podsOfWorkload: ["']?50%["']?/, "podsOfWorkload: all")),
     policies: async () => (await shop.kubectl("get", "networkpolicies", "-o", "name")).trim(),
     async survey(code: number, ...cells: string[]) {
       const only = cells.flatMap((cell) => ["--only", `checkout/${cell}`]);

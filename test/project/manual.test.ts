@@ -37,9 +37,7 @@ describe("the manual", () => {
       .filter((page) => /^```sh$/m.test(textAt(root, page)))
       .filter((page) => !followers.some((text) => text.includes(`"${page}"`)));
     assert.deepEqual(notFollowed.sort(), [
-      "docs/how-to/dependencies.md", // not yet: test/kubelets/survey-dependencies.test.ts runs similar commands
       "docs/how-to/etcd.md", // test/e2e/etcd-how-to.test.ts types its commands on a terminal, to answer the prompt
-      "docs/how-to/helm.md", // not yet: test/kubelets/helm.test.ts runs similar commands
     ]);
   });
 
