@@ -100,7 +100,7 @@ describe("the fields of a verdict", () => {
     assert.equal(servedIn("held: nobody noticed"), undefined);
   });
 
-  it("name the way through which checks failed, if others succeeded", () => {
+  it("name the ways through which checks failed", () => {
     const failing = judge(verdictJournals["held: a short outage"]);
     const [probe, ...others] = failing.probes.toSorted((a, b) => total(b, "bad") - total(a, "bad"));
     const [stream] = probe!.streams;
@@ -112,7 +112,7 @@ describe("the fields of a verdict", () => {
       return impactField({ ...failing, probes: [{ ...probe!, streams }, ...others] }, undefined).join("\n");
     };
     assert.match(impactWith({ ...stream!, bad: 0, outages: [] }), /; only the checks through node-1 failed/);
-    assert.doesNotMatch(impactWith(stream), /only the checks/);
+    assert.match(impactWith(stream), /; its checks went through node-1 and node-2/);
   });
 
   it("say over how long a time short outages were spread", () => {
@@ -147,5 +147,24 @@ describe("the fields of a verdict", () => {
     assert.match(faultField(run)[0]!, / for 5 s, /);
     const responses = { given, leftOut: false, well: [], counterparts: [] };
     assert.match(faultField({ ...run, responses })[0]!, /; it was undone within 5\.\d s$/);
+  });
+
+  it("explain a recovery that took longer than a held SLO allows", () => {
+    const linesWith = (recoversWithin: number): string => {
+      const [slo] = facts.slos;
+      const measure = { code: "recovery", length: { min: 900, max: 1_000 }, bestMs: 950 } as const;
+      const held = { ...slo!, form: "recoversWithin" as const, slo: { ...slo!.slo, recoversWithin }, measure };
+      return recoveryField({ ...facts, slos: [held] }).join("\n");
+    };
+    assert.match(linesWith(2_000), /^the SLO only measures probe \S+, which passed again after 1 s$/m);
+    assert.doesNotMatch(linesWith(10_000), /SLO/);
+  });
+
+  it("don't call everything recovered if the writes can't be read", () => {
+    const none = { count: 0, ids: [] };
+    const writes = [{ error: "403", lost: none, duplicated: none }] as unknown as RunFacts["writes"];
+    const [state, exception] = recoveryField({ ...facts, writes });
+    assert.match(state!, /^apart from what follows/);
+    assert.equal(exception, "the writes could not be read back");
   });
 });

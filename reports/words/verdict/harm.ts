@@ -84,8 +84,10 @@ export function affectedInWords({ probe, longest, subject }: Harm, { observers }
   const harmed = probe.streams.flatMap(({ name, bad, badBefore = 0 }) =>
     bad > badBefore ? parseStreamName(name).path.join("/") : [],
   );
-  if (!observers && harmed.length > 0 && harmed.length < probe.streams.length && !harmed.includes(""))
-    return `only the checks through ${listedInProse(harmed)} failed`;
+  if (!observers && harmed.length > 0 && !harmed.includes(""))
+    return harmed.length < probe.streams.length
+      ? `only the checks through ${listedInProse(harmed)} failed`
+      : `its checks went through ${listedInProse(harmed)}`;
   const seenBy = new Set(
     observers?.outages.flatMap((one) => (one.probe === probe.name && one.length.min > 0 ? one.by : [])),
   );

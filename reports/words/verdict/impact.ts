@@ -36,7 +36,9 @@ import { sloClause } from "./slo.ts";
 export function impactField(run: RunFacts, decisive: SloFacts | undefined): string[] {
   const harms = usersOf(run);
   if (run.run.firstFaultAt === null && run.verdict.basis.code !== "held" && !decisive)
-    return harms.flatMap((harm) => (harm.bad > 0 ? labelled(harm, `${failuresInWords(harm)} beforehand`) : []));
+    return harms.some(({ bad }) => bad > 0)
+      ? harms.map((harm) => labelled(harm, `${harm.bad > 0 ? failuresInWords(harm) : fineOf(harm, run)} beforehand`))
+      : [];
   const { bad: losses = [], good: kept = [] } = Object.groupBy(dataOf(run), ({ isHarm }) => (isHarm ? "bad" : "good"));
   const others = run.slos.filter((slo) => slo !== decisive && isWorthALine(slo, harms, decisive));
   const slosThat = (verdict: SloFacts["verdict"]): string[] =>

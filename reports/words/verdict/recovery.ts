@@ -1,7 +1,7 @@
 // The field Recovery: whether it is over, and how the platform got there.
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
-import { entryOf, isRepeat, parseFaultId } from "../../../runner/core/fault-step.ts";
+import { entryOf } from "../../../runner/core/fault-step.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
 import type { Bar } from "../../../runner/core/index.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
@@ -9,15 +9,16 @@ import { failuresIn } from "../callers.ts";
 import { absenceInWords, noteInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
 import { actsOf, cleanedUpBy, isStillCutOff, plannedAct, wasReversed } from "../../data/faults.ts";
-import { slowestOfRepeats, withKeyRepeats } from "../../data/repeats.ts";
+import { withKeyRepeats } from "../../data/repeats.ts";
+import { limitOf } from "../../data/slos.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { watchedBy } from "../probes.ts";
 import { traitsOf, watchedProbes } from "../../data/probes.ts";
 import { whyNotReplaced } from "../recoveries.ts";
 import { scalingInWords, scalingLines } from "../scaling.ts";
-import { aside, calledOf, clauses, said, was, type Maybe } from "../sentences.ts";
+import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
 import { stillFailingAtUndo } from "../slo-results.ts";
-import { lengthInWords, originOf } from "../times.ts";
+import { originOf } from "../times.ts";
 import { usersOf } from "./impact.ts";
 import { lastSlowSpell } from "../../data/slowdowns.ts";
 import {
@@ -29,6 +30,7 @@ import {
   endedWithUndo,
   passedAgainForMs,
 } from "../../data/recovery.ts";
+import { successionOf } from "./succession.ts";
 
 const maxMissing = 2;
 
@@ -47,6 +49,9 @@ export function recoveryField(run: RunFacts): string[] {
     differentData(run),
     stale && `nothing shows that member ${stale} has stopped giving stale answers`,
     ...failedChecks(run),
+    run.run.outcome === "finished" &&
+      run.writes?.some(({ error }) => error !== undefined) &&
+      "the writes could not be read back",
     ...notRestored(run),
     slowAfterwards(run, after),
     ...goneForGood(run),
@@ -56,12 +61,11 @@ export function recoveryField(run: RunFacts): string[] {
   return said(
     ...(unrecovered ? [unrecovered, servedAgain(run)] : [recoveredInWords(run, after, differences.length > 0)]),
     ...differences,
+    !unrecovered && narrowerSlo(run, after),
     undoOf(run),
     withoutUndo(run),
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
-    ...takeovers(run),
-    ...successors(run),
-    newLeader(run),
+    ...successionOf(run),
     missingAtEnd(run).length === 0 && slowestStep(run),
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).did),
     ...scalingLines(run),
@@ -160,6 +164,16 @@ function servedAgain(run: RunFacts): Maybe {
   const hadOutage = users.some(({ bad, longest }) => bad > 0 && longest !== undefined && longest.length.min > 0);
   const forMs = hadOutage ? passedAgainForMs(users.map(({ probe }) => probe)) : undefined;
   return forMs !== undefined && `users were served again for the last ${roughTime(forMs, "down")} of the measurement`;
+}
+
+/** Otherwise a recovery that took longer than a held SLO allows looks like a contradiction. */
+function narrowerSlo({ slos, faults }: RunFacts, after: Bar | undefined): Maybe {
+  const slo = slos.find(
+    (one) => one.verdict === "held" && one.measure.code === "recovery" && limitOf(one) < (after?.max ?? 0),
+  );
+  if (slo?.measure.code !== "recovery" || faults.length > 1) return undefined;
+  const { max } = slo.measure.length;
+  return `the SLO only measures probe ${slo.probe}, which ${max > 0 ? `passed again after ${roughTime(max, "up")}` : "had no outage"}`;
 }
 
 /** The moment from which the times of a recovery are counted. */
@@ -283,63 +297,6 @@ function goneForGood({ targets, faults, measured }: RunFacts): string[] {
       ? `the run did not wait for ${who} to be replaced${aside(measured ? "" : whyNotReplaced[why])}`
       : `${who} ${some.length === 1 ? "is" : "are"} gone for good, as expected${aside(whyNotReplaced[why])}`;
   });
-}
-
-/** Where each role and each Lease went. The slowest takeover stands for those of a fault's repeats. */
-function takeovers(facts: RunFacts): Maybe[] {
-  const { failovers = [], elections = [], roles = [], faults, run } = facts;
-  const takeoverMs = ({ fault, at }: (typeof failovers)[number]): number =>
-    (at?.max ?? Infinity) - (faults.find(({ id }) => id === fault)?.intentMs ?? 0);
-  return [
-    ...slowestOfRepeats(failovers, facts, takeoverMs).map(({ fault, role, from, to, at, last }) => {
-      if (to === null || !at) {
-        const holders = roles.find((one) => one.role === role)?.segments.at(-1)?.holders ?? [];
-        const hasKept = run.outcome !== null && holders.join() === from;
-        const nobody = `nobody else was seen to take over from ${from} as the ${role}`;
-        return hasKept ? `${nobody}; it had that role when the run ended` : run.outcome === "finished" && nobody;
-      }
-      const { began, intentMs = 0 } = faults.find(({ id }) => id === fault) ?? {};
-      const startMs = Math.max(0, began?.min ?? intentMs);
-      const after = lengthInWords({ min: Math.max(0, at.min - (began?.max ?? startMs)), max: at.max - startMs });
-      const which = isRepeat(parseFaultId(fault), facts.scenario) ? `in the slowest repeat, ${fault}, ` : "";
-      return `${which}${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
-    }),
-    ...slowestOfRepeats(elections, facts, ({ leaderless }) => leaderless?.max ?? 0).map(
-      ({ workload, lease, leaderless }) => {
-        if (!leaderless || (leaderless.max === Infinity && leaderless.min <= 0)) return undefined;
-        return leaderless.max === Infinity
-          ? `${workload} still had no leader after ${roughTime(leaderless.min, "down")} (Lease ${lease})`
-          : `${workload} had no leader for ${lengthInWords(leaderless)} (Lease ${lease})`;
-      },
-    ),
-  ];
-}
-
-function newLeader({ leader: terms }: RunFacts): Maybe {
-  const before = terms.findLast(({ leader, fromMs }) => leader !== null && fromMs <= 0)?.leader;
-  const after = terms.at(-1)?.leader;
-  return before && after && after !== before && `${after} took over from ${before} as the leader of etcd`;
-}
-
-/** What took the place of the targets that were lost. Without this, it sounds as if they had come back. */
-function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
-  const replaced = (noun: string, step: string): Maybe => {
-    const all = waterfall.filter(({ steps, whole }) => whole && steps.some((one) => one.step === step && one.at));
-    const names = [...new Set(all.map(({ target }) => target))];
-    const whom = names.length < all.length && noun === "machine" ? "the lost ones" : listedInProse(names);
-    return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${whom}`;
-  };
-  const killed = new Set(faults.flatMap(({ id, undone, open }) => (undone === null && !open ? id : [])));
-  const processes = targets.filter(({ kind, fault }) => kind === "process" && killed.has(fault));
-  // A process that was killed several times has to have come back each time.
-  const restarted = [...Map.groupBy(processes, ({ name }) => name)].flatMap(([name, kills]) =>
-    kills.every(({ state }) => state === "back") ? name : [],
-  );
-  return [
-    replaced("machine", "new instance running"),
-    replaced("pod", "replacement created"),
-    restarted.length > 0 && `${listedInProse(restarted)} ${was(restarted.length)} restarted`,
-  ];
 }
 
 /** The time since the first fault says little about a fault that hit one target after the other. */

@@ -94,7 +94,8 @@ if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
-  how: packetsInWords,
+  how: (settings) =>
+    `${packetsInWords(settings)}${settings.peerNames === undefined ? "" : `, only with ${settings.peerNames}`}`,
   describe({ peerNames, ports, ...settings }, names) {
     return `slow down the network of ${names}${peerNames === undefined ? "" : ` with ${peerNames}`}${ports ? ` on port ${ports.join(", ")}` : ""}: ${packetsInWords(settings)} (undone by removing queues and rules, which the machine does itself if necessary)`;
   },
