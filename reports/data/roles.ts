@@ -35,6 +35,14 @@ export function roleOfTargets(targets: readonly Target[], fault: FaultFacts, run
   return missed && { name: missed.role, heldBy: "none", isLookedUp: true };
 }
 
+/** The roles that several servers held when they were last asked. */
+export function splitAtEnd({ roles = [] }: RunFacts): { role: string; holders: readonly string[] }[] {
+  return roles.flatMap(({ role, segments }) => {
+    const holders = segments.at(-1)?.holders ?? [];
+    return holders.length > 1 ? { role, holders } : [];
+  });
+}
+
 /** Whether an etcd member, or the holder of a Lease, was the leader when the fault hit it. */
 function wasLeader({ name }: Target, fault: FaultFacts, run: RunFacts): boolean {
   const { id, intentMs } = fault;

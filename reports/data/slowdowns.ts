@@ -25,7 +25,7 @@ export interface Slowdown {
   readonly factor: number;
 }
 
-/** Compares each slice with the median before the first fault (time 0); empty if there is too little baseline. */
+/** Compares each slice with the median before the first fault (time 0); undefined if there is too little baseline. */
 export function slowdowns(
   latencies: readonly LatencySlice[],
 ): { readonly usualMs: number; readonly slices: readonly Slowdown[] } | undefined {
@@ -54,8 +54,12 @@ export function slowSpells({ streams }: JudgedProbe) {
       slices.filter(({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= ms);
     const lengthOf = (some: readonly Slowdown[]): number => sum(some.map(({ fromMs, toMs }) => toMs - fromMs));
     if (lengthOf(slowerBy(noticeable.byMs)) < noticeable.forMs) return [];
-    // A slowdown that hovers around the threshold is counted in full.
-    const slow = slowerBy(noticeable.byMs / 2);
+    // A slowdown that hovers around the threshold is counted in full, but a stray slice below it is not.
+    const [clearly, nearly] = [new Set(slowerBy(noticeable.byMs)), new Set(slowerBy(noticeable.byMs / 2))];
+    const slow = slices.filter(
+      (slice, index) =>
+        clearly.has(slice) || (nearly.has(slice) && (nearly.has(slices[index - 1]!) || nearly.has(slices[index + 1]!))),
+    );
     const last = slow.at(-1)!;
     return {
       usualMs,

@@ -167,4 +167,18 @@ describe("the fields of a verdict", () => {
     assert.match(state!, /^apart from what follows/);
     assert.equal(exception, "the writes could not be read back");
   });
+
+  it("don't give a length to a split brain that an interrupted run left", () => {
+    const segments = [
+      { fromMs: -1_000, toMs: 9_000, holders: ["db-1"], silent: [] },
+      { fromMs: 9_000, toMs: 9_015, holders: ["db-1", "db-2"], silent: [] },
+    ];
+    const run: RunFacts = {
+      ...facts,
+      roles: [{ role: "primary", segments }],
+      run: { ...facts.run, outcome: "interrupted" },
+    };
+    assert.match(impactField(run, undefined).join("\n"), /each acted as the primary at once, and still did/);
+    assert.match(recoveryField(run)[0]!, /^not recovered when the run ended: db-1 and db-2 hold the role primary/);
+  });
 });

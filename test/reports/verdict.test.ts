@@ -113,6 +113,11 @@ describe("verdicts", () => {
       assert.match(told, /writes failed; the outage lasted .*; other answers were slow for about 5 s/);
     });
 
+    it("don't prolong a slowdown to a stray second that was a little slow", () => {
+      const later = [answers(3_000, 8_000), slow(8_000, 9_000, 70), answers(9_000, 10_000)];
+      assert.match(toldOf(slow(0, 3_000, 500), ...later), /slow for about 3 s/);
+    });
+
     it("don't give an end to one that went on", () => {
       assert.match(toldOf(slow(0, 10_000, 150)), /slow for at least 10 s.*still slow when the run ended/s);
     });

@@ -55,7 +55,9 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
       return {
         says: `${name} ended before firedrill undid it`,
         why: listed(fault!.effect?.over?.saw ?? fault!.undone?.hadEnded ?? [], 3),
-        next: "find out who or what ended it, and run the drill again",
+        next: run.responses?.given.some(({ to }) => to === doubt.fault)
+          ? "if its response is meant to end it, use a fault that has no undo; if not, find out what ended it"
+          : "find out who or what ended it, and run the drill again",
       };
     case "not-confirmed":
       return {

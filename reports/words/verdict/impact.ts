@@ -230,9 +230,11 @@ function splitRoles({ roles = [] }: RunFacts): string[] {
     const shared = segments.filter(({ holders }) => holders.length > 1);
     const names = [...new Set(shared.flatMap(({ holders }) => holders))];
     const totalMs = shared.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-    return shared.length > 0
-      ? `${listedInProse(names)} each acted as the ${role} for about ${roughTime(totalMs)} at once`
-      : [];
+    const lasted =
+      shared.at(-1) === segments.at(-1)
+        ? "at once, and still did when the run ended"
+        : `for about ${roughTime(totalMs)} at once`;
+    return shared.length > 0 ? `${listedInProse(names)} each acted as the ${role} ${lasted}` : [];
   });
 }
 

@@ -10,6 +10,7 @@ import { absenceInWords, noteInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
 import { actsOf, cleanedUpBy, isStillCutOff, plannedAct, wasReversed } from "../../data/faults.ts";
 import { withKeyRepeats } from "../../data/repeats.ts";
+import { splitAtEnd } from "../../data/roles.ts";
 import { limitOf } from "../../data/slos.ts";
 import { lostProxiesInWords } from "../lost-proxies.ts";
 import { watchedBy } from "../probes.ts";
@@ -216,6 +217,8 @@ function accountsOf(run: RunFacts, which: "all" | "seen"): (readonly string[])[]
   const absent = [
     ...(ending && "absent" in ending ? ending.absent : []),
     ...(doubt?.absent ?? []),
+    // A run that ended early did not wait for that to be resolved.
+    ...(run.run.outcome === "finished" ? [] : splitAtEnd(run)).map((split) => ({ code: "role" as const, ...split })),
     ...run.targets.flatMap((target) => (target.state === "not-proven" && wasHit(target) ? (target.absent ?? []) : [])),
   ];
   const troubles = !ending ? [] : ending.code === "recovered" ? ending.lost : "absent" in ending ? ending.troubles : [];
