@@ -2,6 +2,7 @@
 export const manualTasks: Readonly<Record<string, string>> = {
   "etcd member": "how-to/etcd",
   "lose a zone": "how-to/aws",
+  "etcd zone": "how-to/etcd",
   "kill a pod": "how-to/pods",
   linkerd: "how-to/meshes",
   autoscaler: "how-to/autoscaling",
