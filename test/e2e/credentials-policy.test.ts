@@ -6,7 +6,8 @@ import { startServer } from "../runner/platform/http/server.ts";
 import { afterTest, put, textAt } from "../scratch.ts";
 import { startSmallService } from "./small-service.ts";
 
-const data = "XX00TEST";
+/** The full stop keeps its end from appearing by chance in a hash, which is in Base64. */
+const data = "XX00TE.ST";
 
 /** A bank whose every response has an account number, and which also passes for Prometheus. */
 async function startBank(login: object = {}, sections: object = {}) {
@@ -70,7 +71,7 @@ describe("the environment's rules for a login", function () {
       .map((file) => String(file.endsWith(".gz") ? gunzipSync(readFileSync(file)) : readFileSync(file)));
     const all = [...output, ...files, ...service.posted.map(({ body }) => body)].join("\n");
     assert.ok(service.posted.length > 0);
-    assert.equal(/.{0,200}TEST/.exec(all)?.[0], undefined);
+    assert.equal(/.{0,200}TE\.ST/.exec(all)?.[0], undefined);
     assert.match(output[0]!, /does not contain expect.body; it was “\[hidden, see quoteResponses\]”/);
     assert.match(all, /the JSON field iban is \[hidden, see quoteResponses\], expected/);
     assert.match(all, /body from character \d+ on/);
