@@ -70,7 +70,7 @@ async function addFiredrillImage(): Promise<string> {
   return app;
 }
 
-/** The cluster has no provisioner, so this volume waits for the chart's claim. */
+/** The cluster has no provisioner, so this volume is reserved for the chart's claim in the namespace of that name. */
 async function addVolume(name: string): Promise<void> {
   const [node, path] = [nodes[0]!.name, `/run/volumes/${name}`];
   await run(onNode(node, "mkdir", "-p", "-m", "777", path));
@@ -79,6 +79,7 @@ async function addVolume(name: string): Promise<void> {
     capacity: { storage: "5Gi" },
     accessModes: ["ReadWriteOnce"],
     hostPath: { path },
+    claimRef: { namespace: name, name: "firedrill" },
     nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
   };
   await apply([{ apiVersion: "v1", kind: "PersistentVolume", metadata: { name }, spec }]);
