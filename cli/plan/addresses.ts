@@ -40,7 +40,7 @@ export async function resolveNames(scenario: Scenario, kinds: Kinds, world: Worl
 export function addressLines(names: readonly ResolvedName[], hasObservers: boolean): string[] {
   const lines = names.map(({ name, addresses, error }) => {
     if (error !== undefined) return `${name} can't be resolved: ${error}`;
-    return addresses.length === 0 ? `${name} has no address` : `${name} is ${addresses.join(", ")}`;
+    return addresses.length === 0 ? `${name} is unknown to this machine's DNS` : `${name} is ${addresses.join(", ")}`;
   });
   return hasObservers && lines.length > 0 ? [...lines, "observers resolve names themselves, where they run"] : lines;
 }

@@ -2,9 +2,9 @@ import { howToSet } from "../../scenarios/given-by.ts";
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
 import { count, hasKind, type BlastRadius, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { matchPods } from "../kinds/index.ts";
-import { ownerKey, ownerKeyOf, type Unproven } from "../targets/index.ts";
+import { ownerKey, type Unproven } from "../targets/index.ts";
 import { mostDown, workloadSums } from "./blast-radius.ts";
+import { namedWorkloads } from "./other-workloads.ts";
 import { already } from "./quorum.ts";
 
 type Shared = Exclude<keyof Environment["limits"], "quorumLoss">;
@@ -60,11 +60,7 @@ export function tooManyPodsOfWorkload(
   const targets = input.faults.flatMap(takenBy);
   const cluster = inventory.kubernetes;
   if (!cluster) return [];
-  const named = new Set(
-    [...scenario.faults, ...Object.values(scenario.probes)].flatMap(({ select: { namespace, owner, labels } = {} }) =>
-      (owner ?? labels) === undefined ? [] : matchPods(cluster, { namespace, owner, labels }).map(ownerKeyOf),
-    ),
-  );
+  const named = namedWorkloads(scenario, cluster);
   const takesNodes = targets.some(({ kind }) => kind === "node" || kind === "instance");
   const aimedAt = workloadSums(
     input.faults.flatMap((fault) => (fault.isMaintenance ? [] : takenBy(fault))),

@@ -160,14 +160,15 @@ export function linksInWords({ links = [] }: Pick<Plan, "links">): string[] {
         ? ` (through ${through.slice(0, maxLinkNames).join(", ")}${through.length > maxLinkNames ? " and more" : ""})`
         : reach,
     );
-    const rank = (key: string): number => ["unknown", "no"].indexOf(key);
-    const parts = [...phrases]
+    const rank = (key: string): number => ["no", "unknown"].indexOf(key);
+    return [...phrases]
       .sort(([a], [b]) => rank(a) - rank(b))
-      .map(([key, some]) => {
+      .map(([key, some], index) => {
+        const it = index === 0 ? `fault "${fault}"` : "it";
         const probes = `${some.length > 1 ? "probes" : "probe"} ${some.map(({ probe }) => probe).join(", ")}`;
-        if (key === "unknown") return `may affect ${probes}`;
-        return key === "no" ? `does not affect ${probes}` : `affects ${probes}${key === "yes" ? "" : key}`;
-      });
-    return `fault ${fault} ${parts.join("; ")}`;
+        if (key === "unknown") return `only the run can show whether ${it} affects ${probes}`;
+        return key === "no" ? `${it} does not affect ${probes}` : `${it} affects ${probes}${key === "yes" ? "" : key}`;
+      })
+      .join("; ");
   });
 }

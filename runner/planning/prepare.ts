@@ -59,6 +59,7 @@ import { preflightLookups } from "./lookup-preflight.ts";
 import { meshedPortCaveats } from "./meshed-ports.ts";
 import { namespacedWarnings } from "./namespaced.ts";
 import { notReplacedWarnings } from "./not-replaced.ts";
+import { otherWorkloadCaveats } from "./other-workloads.ts";
 import { withSpared } from "./spared.ts";
 import { vantageWarnings } from "./predict.ts";
 import { untriedOf } from "./untried.ts";
@@ -246,6 +247,7 @@ export async function prepare(input: {
   const lookups = await preflightLookups(allowed, inventory, input);
   refusals.push(...asRefusals("other", lookups.refusals));
   caveats.push(...plan.faults.flatMap((fault) => fault.caveats ?? []));
+  caveats.push(...otherWorkloadCaveats(scenario, plan, inventory));
   caveats.push(...lookups.caveats, ...(await brokerCaveats(allowed, inventory, { ...input, scenario })));
   const warnings = [
     ...plan.faults.flatMap((fault) => fault.warnings ?? []),

@@ -168,7 +168,7 @@ recovery: { timeout: 1m, stableFor: 2s }`,
     };
     configure({ hosts });
     const text = await plan();
-    assert.match(text, /^addresses +shop\.test is 127\.0\.0\.2\n +proxy\.test has no address$/m);
+    assert.match(text, /^addresses +shop\.test is 127\.0\.0\.2\n +proxy\.test is unknown to this machine's DNS$/m);
     configure({});
     const { hash, addresses } = JSON.parse(await plan("--json")) as { hash: string; addresses: object[] };
     assert.deepEqual(addresses[0], { name: "shop.test", addresses: ["127.0.0.9"] });

@@ -62,7 +62,7 @@ describe("node-drain, where only some nodes run the workload", function () {
       const { stdout } = await user.expectExit(0, "plan", ...drill, "--seed", seed);
       const plan = stdout.replaceAll(/\s+/g, " ");
       assert.match(plan, /drain node-b: cordon/);
-      assert.match(plan, /fault drain affects probes pods, workload, served \(through deployment\/plain\)/);
+      assert.match(plan, /fault "drain" affects probes pods, workload, served \(through deployment\/plain\)/);
     }
 
     await user.expectExit(0, "run", ...drill, "--seed", "1", "--yes");

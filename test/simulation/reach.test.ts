@@ -89,7 +89,7 @@ describe("what a fault reaches, in simulated time", () => {
   it("drains that node for a drill that requires the workload to be unaffected", async () => {
     const { plan, run } = await tried(custom({ select: { node: without } }, { always: true }));
     assert.equal(run!.verdict.value, "held");
-    assert.deepEqual(linksInWords(plan!), ["fault fault does not affect probe cards"]);
+    assert.deepEqual(linksInWords(plan!), ['fault "fault" does not affect probe cards']);
     assert.equal(run!.verdict.qualifications![0]!.code, "not-reached");
     assert.match(
       verdictText(run!.verdict),
@@ -101,7 +101,7 @@ describe("what a fault reaches, in simulated time", () => {
     const fault = { kind: "pod-kill", select: { namespace: "bank", owner: "deployment/accounts", pick: 1 } };
     const { plan, run } = await tried(custom(fault, { recoversWithin: "1m" }));
     assert.equal(run!.verdict.value, "held");
-    assert.deepEqual(linksInWords(plan!), ["fault fault may affect probe cards"]);
+    assert.deepEqual(linksInWords(plan!), ['only the run can show whether fault "fault" affects probe cards']);
   });
 
   for (const [limit, to, qualified] of [
@@ -156,6 +156,16 @@ describe("the limits that init writes, in simulated time", () => {
         refusal,
       );
     });
+
+  it("say that a drain also takes down a workload whose only pod is on the node", async () => {
+    const addPod = ({ platform: { aws } }: Scene): void =>
+      void aws.kubernetes.pod("single-0", {}, 1, { kind: "Cache", name: "single" });
+    const limits = { ...released, podsOfOtherWorkloads: "all" } as const;
+    const caveat = /Not tested: .*also takes down cache\/single in \w+, as it hits all its pods/s;
+    const drain = builtIn("node-drain", { node: "node-1" });
+    assert.match(verdictText((await tried(drain, 1, addPod, { limits })).run!.verdict), caveat);
+    assert.doesNotMatch(verdictText((await tried(drain, 1)).run!.verdict), /also takes down/);
+  });
 });
 
 describe("requireRequests: services, in simulated time", () => {

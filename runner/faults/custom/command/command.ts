@@ -85,13 +85,11 @@ export default defineFault({
     const command = commandNamed({ kind: "fault", id: fault }, run, world.environment);
     const { targets: given, undo } = states[0]!;
     return [
-      `run ${run}: ${textOf(command.run, given)}`,
-      targets.length > 0
-        ? ` on ${targets.map(({ name }) => name).join(", ")}`
-        : isResponse
-          ? ""
-          : "; no limit applies to it, because the environment file does not say what it hits (hits)",
-      undo === "" ? " (not undone)" : ` (undone: ${undo})`,
+      `run ${run}${targets.length > 0 ? ` on ${targets.map(({ name }) => name).join(", ")}` : ""}`,
+      `: ${textOf(command.run, given)} (${undo === "" ? "it has no undo" : `undo: ${undo}`})`,
+      targets.length > 0 || isResponse
+        ? ""
+        : "; no limit applies to it, because the environment file does not say what it hits (hits)",
       given.length > 1 && command.inForce && !takesTargets(command.inForce)
         ? "; its inForce check can't tell the targets apart, so give it $names or $ids"
         : "",

@@ -41,7 +41,7 @@ export default defineFault({
       addsVoter: true as const,
     }));
     const { record, command, text } = await prepareChore(spec, "etcd-member-add", [], context);
-    context.plan({ targets, says: `add a member to etcd by running ${text} (undone: ${textOf(command.undo!, [])})` });
+    context.plan({ targets, says: `add a member to etcd by running ${text} (undo: ${textOf(command.undo!, [])})` });
     return record;
   },
 

@@ -22,7 +22,7 @@ describe("command", () => {
     const [one, plan] = await planned(command, power);
     assert.equal(
       plan.says,
-      "run power-off: /ops/power.sh off i-2 i-3 on peer-2, peer-3 (undone: /ops/power.sh on i-2 i-3)",
+      "run power-off on peer-2, peer-3: /ops/power.sh off i-2 i-3 (undo: /ops/power.sh on i-2 i-3)",
     );
     assert.deepEqual(
       plan.targets.map(({ id, etcdMember }) => [id, etcdMember]),
@@ -107,7 +107,7 @@ describe("command", () => {
       plan.targets.map(({ name, survives }) => [name, survives]),
       [["peer-1", undefined]],
     );
-    assert.match(plan.says, /^run a: x on peer-1 \(not undone\)$/);
+    assert.match(plan.says, /^run a on peer-1: x \(it has no undo\)$/);
     assert.match(plan.unobservable!, /cannot tell whether a took effect: the environment file has no inForce/);
     const pods = await named({ a: { run: ["x"], hits: { namespace: "shop", owner: "statefulset/db" } } }).plan({
       run: "a",
