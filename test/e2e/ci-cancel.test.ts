@@ -1,5 +1,6 @@
-// Each system's sequence is that of the table in docs/reference/ci.md. Instead of waiting for a grace period to run out, the
-// undo is held up until the system has done its worst.
+// On a cancel, GitHub sends SIGINT, SIGTERM after 7.5 s and SIGKILL after 10 s. The others send SIGTERM and wait: GitLab 10
+// minutes (shell), 10 s (Docker) or not at all (Kubernetes), Jenkins 20 s, Argo for the pod's grace period, and Tekton 30 s.
+// Instead of waiting for a grace period to run out, the undo is held up until the system has done its worst.
 //
 // The sequences come from these sources. GitHub: the runner's ProcessInvoker.cs and JobExtension.cs; GitLab, shell:
 // helpers/process/killer.go; GitLab, Docker: shells/bash.go, executors/docker/; GitLab, Kubernetes:
