@@ -155,7 +155,10 @@ export function defineWritesProbe<Schema extends z.ZodObject, Connection = undef
 /** A target that a fault lists itself, such as a container. A drill selects it by `names`, `labels` and `zone`. */
 export interface OwnTarget {
   readonly name: string;
-  /** Unique among the fault's targets; by default the name. */
+  /**
+   * Unique among the fault's targets; by default the name. For a kill, use what changes when the target is replaced,
+   * such as a pid: it has recovered once its name is listed with a new id, for which `isActive` is false.
+   */
   readonly id?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly zone?: string | undefined;
