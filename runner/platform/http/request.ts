@@ -134,7 +134,10 @@ export interface KeyAttempt {
 
 /** Sends requests that are all alike. */
 export interface Sender {
-  /** Set if each request has a new key, and failed ones can be followed. */
+  /**
+   * Set if each request has a new key, and failed ones can be followed. A probe with `observers`, `perPod` or
+   * `via: node-local` follows none.
+   */
   readonly keys?: KeyPolicy;
   /**
    * Waits for its first token, if it logs in.
