@@ -25,9 +25,14 @@ export interface Slowdown {
   readonly factor: number;
 }
 
-/** Compares each slice with the median before the first fault (time 0); undefined if there is too little baseline. */
+/**
+ * Compares each slice with the median before the first fault (time 0).
+ *
+ * @param minBefore with fewer slices before the fault, the result is undefined
+ */
 export function slowdowns(
   latencies: readonly LatencySlice[],
+  minBefore = 2,
 ): { readonly usualMs: number; readonly slices: readonly Slowdown[] } | undefined {
   const known = latencies.filter(({ atMs, p50 }) => Number.isFinite(atMs) && p50 > 0);
   const halfMs = usualGapMs(known) / 2;
@@ -35,7 +40,7 @@ export function slowdowns(
     .filter(({ atMs }) => atMs + halfMs <= 0)
     .map(({ p50 }) => p50)
     .sort((a, b) => a - b);
-  if (before.length < 2) return undefined;
+  if (before.length < minBefore) return undefined;
   const usualMs = Math.max(leastMs, before[Math.floor(before.length / 2)]!);
   return {
     usualMs,
@@ -49,7 +54,8 @@ const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
 /** The slices of each stream in which answers were noticeably slower than before the fault. */
 export function slowSpells({ streams }: JudgedProbe) {
   return streams.flatMap(({ latency }) => {
-    const { usualMs = 0, slices = [] } = slowdowns(latency) ?? {};
+    // One slice is too noisy a baseline for a chart of factors, but enough for a difference this large.
+    const { usualMs = 0, slices = [] } = slowdowns(latency, 1) ?? {};
     const slowerBy = (ms: number): Slowdown[] =>
       slices.filter(({ toMs, factor, p50 }) => toMs > 0 && factor >= noticeable.factor && p50 - usualMs >= ms);
     const lengthOf = (some: readonly Slowdown[]): number => sum(some.map(({ fromMs, toMs }) => toMs - fromMs));

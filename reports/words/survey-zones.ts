@@ -37,6 +37,7 @@ function planned({ zoneOutage, services, cells }: SurveyPlan): string {
   return said(
     `The zone outage takes ${listedInProse(zones)} away${zones.length > 1 ? " in turn" : ""}, for ${roughTime(awayMs)}, from all services of that column together.`,
     has("workload") && "The zone's nodes are cordoned for everybody, and these services' pods there are killed.",
-    has("group") && "These groups' machines there are stopped, and the groups can't launch there.",
+    has("group") &&
+      "These groups can't launch there, and their machines there are stopped, or terminated if they are Spot or instance-store machines.",
   ).join(" ");
 }

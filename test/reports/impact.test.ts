@@ -64,7 +64,7 @@ describe("a verdict that says that everything has recovered", () => {
       .fault(0, "zone", [{ ...instance(3), group: undefined, etcdMember: undefined }])
       .observe("writes", answers(-5_000, 10_000))
       .end(1_000, 10_000, "interrupted", "Ctrl-C");
-    assert.match(recoveryOf(checked(judge(entries))), /^no outage was seen\npeer-3 is gone for good/);
+    assert.match(recoveryOf(checked(judge(entries))), /^peer-3 is gone for good.*\nno outage was seen/);
   });
 });
 

@@ -163,8 +163,8 @@ describe("the fields of a verdict", () => {
   it("don't call everything recovered if the writes can't be read", () => {
     const none = { count: 0, ids: [] };
     const writes = [{ error: "403", lost: none, duplicated: none }] as unknown as RunFacts["writes"];
-    const [state, exception] = recoveryField({ ...facts, writes });
-    assert.match(state!, /^apart from what follows/);
+    const [exception, state] = recoveryField({ ...facts, writes });
+    assert.match(state!, /^everything else had recovered/);
     assert.equal(exception, "the writes could not be read back");
   });
 

@@ -60,16 +60,16 @@ describe("verdicts", () => {
     it("make an exception of a check that failed", () => {
       const smoke = { ...facts.slos[0]!, probe: "smoke", measure: { code: "check", passed: false } } as const;
       assert.deepEqual(recoveryField({ ...facts, slos: [...facts.slos, smoke] }).slice(0, 2), [
-        "apart from what follows, everything had recovered 2.3 s after the fault",
         "probe smoke failed its check",
+        "everything else had recovered 2.3 s after the fault",
       ]);
     });
 
     it("don't claim that a member has stopped giving stale answers", () => {
       const causedBy = { code: "wrong-member", member: "peer-5", answer: "get k" } as const;
       assert.deepEqual(recoveryField({ ...facts, slos: [{ ...facts.slos[0]!, causedBy }] }).slice(0, 2), [
-        "apart from what follows, everything had recovered 2.3 s after the fault",
         "nothing shows that member peer-5 has stopped giving stale answers",
+        "everything else had recovered 2.3 s after the fault",
       ]);
     });
 
@@ -232,8 +232,8 @@ describe("verdicts", () => {
     const kept = { ...entries[created]!, subject: "web-86d77fdf8f-hmppf", state: "waiting", detail } as Entry;
     const journal = entries.toSpliced(created, 0, kept).map((entry, seq) => ({ ...entry, seq }));
     assert.deepEqual(judge(journal).verdict.fields?.recovery, [
-      "apart from what follows, everything had recovered 2.3 s after the fault",
       "the finalizer backup still kept the deleted pod web-86d77fdf8f-hmppf",
+      "everything else had recovered 2.3 s after the fault",
       "1 new pod replaced web-86d77fdf8f-hmppf",
     ]);
   });

@@ -87,7 +87,7 @@ describe("a group in three zones that loses one", () => {
   it("says in every report that the run ended before it rebalanced", async () => {
     const run = await ran({});
     assert.match(verdictText(run.verdict), /^Recovery: group worker was not yet balanced across zones/m);
-    assert.doesNotMatch(verdictText(run.verdict), /(?<!apart from what follows, )everything had recovered/);
+    assert.doesNotMatch(verdictText(run.verdict), /everything had recovered/);
     for (const format of [text, markdown, html])
       assert.match(format.render(run), /2 \/ 2 \/ 2.*0 \/ 2 \/ 2.*0 \/ 3 \/ 3.*the run ended before it rebalanced/);
   });

@@ -28,7 +28,9 @@ export const claims: Record<string, readonly [field: keyof VerdictFields, says: 
   ],
   recovered: [
     "recovery",
-    pattern("^(apart from .*, )?everything had recovered (?:at most )?(<time>) after"),
+    pattern(
+      "^(?:everything|(apart from .*, everything(?: else)?|everything else)) had recovered (?:at most )?(<time>) after",
+    ),
     hadRecovered,
   ],
   "not recovered": ["recovery", /^not recovered/, hadNotRecovered],

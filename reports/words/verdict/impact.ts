@@ -89,9 +89,7 @@ export function userImpact(run: RunFacts): string | undefined {
   const [closest] = run.slos
     .filter((slo) => slo.probe === probe.name && slo.form !== "latency" && !slo.noun && !("events" in slo.measure))
     .toSorted((a, b) => (b.used ?? 0) - (a.used ?? 0));
-  const allowed = closest
-    ? `, which the SLO allows (${label && `${label}: `}${closest.measure.code === "budget" ? `error budget ${time(closest.measure.allowedMs)}` : objectiveOf(closest, false)})`
-    : `, but no SLO limits that${aside(label)}`;
+  const allowed = allowedBy(closest, label);
   // A lasting slowdown is also measured as one stall, which would understate it.
   if (worst.bad === 0 && slownessInWords(worst)) return `answers were slow, but none failed${allowed}`;
   if (!longest || isScattered) return `${failuresInWords(worst)}${allowed}`;
@@ -104,6 +102,15 @@ export function userImpact(run: RunFacts): string | undefined {
   const [{ length, bestMs }, limitMs] = [limit.measure, limitOf(limit)];
   const lasted = lengthInWords(length.min < 0.9 * longest.length.min ? { ...length, min: 0 } : length, bestMs, limitMs);
   return `${whoFailed(worst)} for ${lasted}, within the limit of ${time(limitMs)}${aside(label)}`;
+}
+
+/** Ends the sentence of a run that held although users were harmed. */
+function allowedBy(slo: SloFacts | undefined, label: string | undefined): string {
+  if (!slo) return `, but no SLO limits that${aside(label)}`;
+  if (slo.form === "recoversWithin")
+    return `; the service recovered within the limit of ${time(limitOf(slo))}${aside(label)}`;
+  const limit = slo.measure.code === "budget" ? `error budget ${time(slo.measure.allowedMs)}` : objectiveOf(slo, false);
+  return `, which the SLO allows (${label && `${label}: `}${limit})`;
 }
 
 /** The probes that ask a service as its users do, the worst first. */

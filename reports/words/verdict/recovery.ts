@@ -35,7 +35,7 @@ import { successionOf } from "./succession.ts";
 
 const maxMissing = 2;
 
-/** The first line says whether it is over. */
+/** It begins with whatever is not over, if anything. */
 export function recoveryField(run: RunFacts): string[] {
   // An injection that the run died in may have been carried out.
   const mayHaveHit = run.run.outcome === null && run.faults.length > 0;
@@ -60,8 +60,9 @@ export function recoveryField(run: RunFacts): string[] {
     keptPods(run),
   );
   return said(
-    ...(unrecovered ? [unrecovered, servedAgain(run)] : [recoveredInWords(run, after, differences.length > 0)]),
-    ...differences,
+    ...(unrecovered
+      ? [unrecovered, servedAgain(run), ...differences]
+      : [...differences, recoveredInWords(run, after, differences.length > 0)]),
     !unrecovered && narrowerSlo(run, after),
     undoOf(run),
     withoutUndo(run),
@@ -138,12 +139,9 @@ function whyNotRecovered(run: RunFacts): Maybe {
 
 function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
   const hasDuplicates = run.writes?.some(({ duplicated }) => duplicated.count > 0);
-  const exception = hasDifferences
-    ? "what follows"
-    : hasLostData(run)
-      ? "the lost data"
-      : hasDuplicates && "the duplicates";
-  const everything = exception ? `apart from ${exception}, everything` : "everything";
+  const harmToData = hasLostData(run) ? "the lost data" : hasDuplicates && "the duplicates";
+  const exception = hasDifferences || harmToData;
+  const everything = `${harmToData ? `apart from ${harmToData}, ` : ""}everything${hasDifferences ? " else" : ""}`;
   if (!after && run.callers?.calls.some((one) => failuresIn(one) > 0 && one.finding?.code !== "failing-before"))
     return "the real calls had stopped failing when the run ended";
   if (!after) {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { timeAxis, type View } from "../../../reports/page/lanes.ts";
 import { percentileStairs } from "../../../reports/page/latency.ts";
-import { slowdowns } from "../../../reports/data/slowdowns.ts";
+import { slowdowns, slowSpells } from "../../../reports/data/slowdowns.ts";
+import type { JudgedProbe } from "../../../runner/judging/index.ts";
 
 describe("how much slower each second was", () => {
   const second = (atMs: number, p50: number) => ({ atMs, p50, p99: 2 * p50, max: 3 * p50 });
@@ -18,6 +19,14 @@ describe("how much slower each second was", () => {
   it("is omitted if the baseline is too thin, or its answers took no time", () => {
     assert.equal(factors(second(-500, 10), second(500, 400)), undefined);
     assert.deepEqual(factors(second(-2_500, 0.01), second(-1_500, 0.01), second(500, 0.5)), [0.01, 0.01, 0.5]);
+  });
+});
+
+describe("a lasting slowdown", () => {
+  it("is found after a baseline of a single second", () => {
+    const latency = [-500, 500, 1_500, 2_500].map((atMs) => ({ atMs, p50: atMs < 0 ? 10 : 400, p99: 500, max: 500 }));
+    const [spell] = slowSpells({ streams: [{ latency }] } as unknown as JudgedProbe);
+    assert.deepEqual([spell?.usualMs, spell?.peakMs, spell?.forMs], [10, 400, 3_000]);
   });
 });
 
