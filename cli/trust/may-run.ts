@@ -20,7 +20,7 @@ export interface Unnamed {
 }
 
 /**
- * Every environment that the user hasn't named passes here before its platform is contacted; see the table in
+ * Every environment that the user hasn't named passes here before its platform is contacted; see
  * docs/reference/trust.md.
  * @throws ExpectedError saying how to allow it
  */

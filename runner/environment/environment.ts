@@ -143,7 +143,7 @@ export const environmentSchema = z
     walls: wallsSchema
       .optional()
       .describe(
-        "What must stay separated whatever a drill breaks: every run watches it, and a connection that gets through is a breach, as with the `separated` probe",
+        "What must stay separated whatever a drill breaks: every run watches it, and a connection that gets through is a breach, as with the `separated` probe. To stop at the first breach, give the drill `abort: [{ probe: wall <name>, badFor: 1ms }]`",
       )
       .register(keys, { is: "plain" }),
     dns: z
@@ -247,7 +247,7 @@ export const environmentSchema = z
     store: storeSchema
       .optional()
       .describe(
-        "Where all machines share the lock, the hold and finished runs: `s3://bucket/prefix`, or the absolute path of a shared folder",
+        "Where all machines share the lock, the hold and finished runs: `s3://bucket/prefix`, or the absolute path of a shared folder. A bucket can also be a map of `url`, `region`, `endpoint`, `profile`, `credentials`, `encryption` and `kmsKeyId`. If your own KMS key encrypts it, also grant `kms:Decrypt` and `kms:GenerateDataKey`",
       )
       .register(keys, { is: "path", orUrl: true, literal: true, personal: true }),
     lock: z

@@ -55,7 +55,7 @@ export const sshLockSchema = z.strictObject({
     .string()
     .regex(/^\//, { error: "give an absolute path" })
     .default("/var/lib/firedrill")
-    .describe("The folder on that host")
+    .describe("The folder on that host. Users without passwordless `sudo` there need it to be writable for their group")
     .register(keys, { is: "plain" }),
   user: optionalText
     .describe("The login user; by default that of `reach.ssh`")
