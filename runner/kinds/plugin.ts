@@ -179,7 +179,7 @@ export interface FaultTarget extends OwnTarget {
 export interface FaultContext {
   /** The fault's `id` in the drill. A step of a fault that rolls or repeats has `<id>/<target>` or `<id>/<number>`. */
   readonly fault: string;
-  /** Aborts when the call has timed out. */
+  /** Aborts when the call has timed out. The plugin's process is then killed. */
   readonly signal: AbortSignal;
 }
 
@@ -188,7 +188,10 @@ type Targeted<Together> = Together extends true
   : { readonly target: FaultTarget };
 
 export interface PrepareContext extends FaultContext {
-  /** Refuses the drill before anything is injected. The reason should name the target, and say what to do. */
+  /**
+   * Refuses the drill before anything is injected. The reason should name the target, and say what to do. It doesn't
+   * throw, so `prepare` still has to return a state.
+   */
   refuse(why: string): void;
 }
 
@@ -218,7 +221,7 @@ export interface UndoContext<State> extends StateContext<State> {
 export interface InjectContext<State> extends UndoContext<State> {
   /** Replaces the state, as with the id of what was just created. Resolves once `undo` would get it after a crash. */
   save(state: State): Promise<void>;
-  /** Says that nothing was changed after all, as when the target is gone. It then counts as not hit. */
+  /** Says that nothing was changed after all, as when the target is gone. It counts as not hit, and isn't undone. */
   spare(why: string): void;
 }
 

@@ -29,7 +29,7 @@ export interface ProxyOptions extends AttemptTimeouts {
   readonly delayOf: (service: string) => number;
 }
 
-/** What may be sent twice: as with linkerd's `io.l5d.http.retryableRead5XX`. */
+/** What may be sent twice: as with linkerd's `io.l5d.http.retryableRead5XX`, which is not linkerd's default. */
 const reads = new Set(["GET", "HEAD", "OPTIONS", "TRACE"]);
 /** However much budget there is. */
 const mostAttempts = 6;
