@@ -65,7 +65,7 @@ export const sloSchema = z
       .union([z.enum(["all", "any"]), share], { error: "give all, any, or a percentage such as 90%" })
       .optional()
       .describe(
-        "Judges each observer of the probe separately, and says for how many it has to hold; by default their answers are judged together",
+        "Judges each observer of the probe separately, and says for how many it has to hold; by default their answers are judged together. For `longestOutage`, the observer that saw the longest outage then decides",
       ),
     ...otherForms,
     consistent,
@@ -218,7 +218,7 @@ export const scenarioSchema = z.strictObject({
     .array(responseBase.loose())
     .optional()
     .describe(
-      "How people or automation would respond to the faults. A response breaks nothing, and is undone like a fault",
+      "How people or automation would respond to the faults. A response breaks nothing, and doesn't count towards `limits`. It is undone like a fault",
     ),
   observe: positiveDuration
     .optional()

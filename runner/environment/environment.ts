@@ -46,7 +46,7 @@ export const environmentSchema = z
       .literal([true, false, "services"])
       .optional()
       .describe(
-        "Refuses drills that would measure no requests; with `services`, only those that hit pods behind a Service",
+        "Refuses drills that would measure no requests; with `services`, only those that hit pods behind a Service, and not those of a survey",
       )
       .register(keys, { is: "plain" }),
     timeZone: calendarShape.timeZone.register(keys, { is: "plain" }),

@@ -135,8 +135,8 @@ export interface KeyAttempt {
 /** Sends requests that are all alike. */
 export interface Sender {
   /**
-   * Set if each request has a new key, and failed ones can be followed. A probe with `observers`, `perPod` or
-   * `via: node-local` follows none.
+   * Set if each request has a new key, and failed ones can be followed. An `http` probe follows none with `perPod` or
+   * `via: node-local`, or if it runs in an observer, as one with `service` may without the key `observers`.
    */
   readonly keys?: KeyPolicy;
   /**

@@ -47,7 +47,9 @@ export default changesMachines({
   schema: z.strictObject({
     delay: positiveDuration
       .optional()
-      .describe("How long each outgoing packet is delayed; `200ms` if no other effect is given"),
+      .describe(
+        "How long each outgoing packet is delayed; `200ms` if no other effect is given. A request is delayed once for every round trip, including the TCP and TLS handshakes",
+      ),
     jitter: positiveDuration.optional().describe("How much the delay varies, up and down"),
     loss: share.optional().describe("The share of packets to drop, in each direction"),
     duplicates: share.optional().describe("The share of packets to send twice"),
