@@ -77,7 +77,8 @@ export function adviceFor(slo: SloFacts): string | undefined {
     case "recovered":
     case "never-bad":
     case "fired":
-      if (measure.code !== "time-lost") return lag ? undefined : "probe more often";
+      if (measure.code !== "time-lost")
+        return lag ? "measure it with a probe that has no lag, such as an http probe" : "probe more often";
       return measure.length.max === Infinity ? `give a baseline of more than ${time(limitOf(slo))}` : "raise the rate";
     default:
       return undefined;

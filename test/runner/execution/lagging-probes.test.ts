@@ -70,7 +70,7 @@ describe("a run with a lagging probe", () => {
       found.slos.map(({ verdict }) => verdict),
       ["held", "held", "inconclusive"],
     );
-    assert.match(found.slos[2]!.reason, /p lags by up to 4\smin$/);
+    assert.match(found.slos[2]!.reason, /p lags by up to 4\smin; measure it with a probe that has no lag/);
   });
 
   it("is stopped by the alarm, and undoes the fault", async () => {
