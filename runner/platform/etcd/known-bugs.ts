@@ -38,7 +38,7 @@ function fixFor(version: string, { since = "0", fixedIn }: KnownBug): string | u
   return fix !== undefined && byVersion(since, version) <= 0 && byVersion(version, fix) < 0 ? fix : undefined;
 }
 
-/** One warning for each affected release that a member runs. */
+/** One warning for each affected release that a member runs. A build with a backported fix gets it too. */
 export function releaseWarnings(etcd: Pick<EtcdState, "members"> | undefined, hasAuth: boolean): string[] {
   const members = etcd?.members ?? [];
   const applies = { "one-member": members.filter(({ learner }) => !learner).length === 1, auth: hasAuth };
