@@ -48,7 +48,7 @@ export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan):
 
 export function abortLines({ abort }: Scenario, { faults }: Plan): string[] {
   const then = faults.every(isKill) ? "the run then stops" : "all faults are then undone at once";
-  return abort.map(({ probe, badFor }) => `if probe ${probe} fails for ${time(badFor)}; ${then}`);
+  return abort.map(({ probe, badFor }) => `if probe "${probe}" fails for ${time(badFor)}; ${then}`);
 }
 
 export function earlyUndoLines(scenario: Scenario): string[] {

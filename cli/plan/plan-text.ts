@@ -146,7 +146,7 @@ export function factLines(what: string, says: string, columns: number | undefine
 function verification(by: string | undefined, unobservable: string | undefined): string[] {
   if (unobservable === undefined) return by === undefined ? [] : [`its effect will be verified by ${by}`];
   const first = by === undefined ? "its effect can't be verified, so" : `its effect may be seen by ${by}; if not,`;
-  return [`${first} a probe has to notice it: ${unobservable}`];
+  return [`${first} the run is inconclusive unless a probe notices it: ${unobservable}`];
 }
 
 function faultLines(

@@ -44,13 +44,15 @@ export function splitAtEnd({ roles = [] }: RunFacts): { role: string; holders: r
 }
 
 /** Whether an etcd member, or the holder of a Lease, was the leader when the fault hit it. */
-function wasLeader({ name }: Target, fault: FaultFacts, run: RunFacts): boolean {
+function wasLeader({ name, etcdName }: Target, fault: FaultFacts, run: RunFacts): boolean {
   const { id, intentMs } = fault;
   const { waterfall, elections = [] } = run;
   return (
     // The selection is made again right before the injection.
     run.scenario.faults.some((spec) => spec.id === idInDrill(fault) && spec.select?.leader === true) ||
-    run.leader.some(({ leader, fromMs, toMs }) => leader === name && fromMs <= intentMs && intentMs <= toMs) ||
+    run.leader.some(
+      ({ leader, fromMs, toMs }) => leader === (etcdName ?? name) && fromMs <= intentMs && intentMs <= toMs,
+    ) ||
     elections.some(({ fault, from }) => fault === id && from === name) ||
     waterfall.some(
       ({ fault, target, steps }) =>

@@ -52,7 +52,7 @@ function mainCause(cause: Cause): string {
     case "volume-gone":
       return `EC2 reports the ${by("volume", "volumes")} of ${who} as “${cause.state}”, not attached`;
     case "still-cut-off":
-      return `${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer firedrill's checks` : `zone ${cause.zone} is still cut off`} after the undo`;
+      return `${cause.zone === undefined ? `${who} still ${by("does", "do")} not answer firedrill's checks` : `zone ${cause.zone} is still cut off`}, although firedrill has removed its own change`;
     case "member-down":
       return `etcd does not come up on ${who}: ${cause.keepsCrashing ? "it exits after every start" : cause.why}`;
     case "stuck": {

@@ -1,6 +1,7 @@
 import { count, truncated } from "../../runner/core/counts.ts";
 import type { ProbeError, RunFacts } from "../../runner/judging/index.ts";
 import { traitsOf } from "../data/probes.ts";
+import { sentBy } from "./probes.ts";
 import { was } from "./sentences.ts";
 
 const maxQuoted = 100;
@@ -10,13 +11,11 @@ const minShareOfSecond = 1 / 4;
 
 /** The most frequent errors of a probe since the first fault: `70 connections were refused; 20 requests timed out`. */
 export function commonErrorInWords(run: RunFacts, probe: string): string | undefined {
-  const { errors: [first, second] = [], streams = [] } = run.probes.find(({ name }) => name === probe) ?? {};
+  const { errors: [first, second] = [] } = run.probes.find(({ name }) => name === probe) ?? {};
   if (!first) return undefined;
-  const { recordsWrites, measuresEtcdWrites } = traitsOf(probe, run);
-  const noun =
-    recordsWrites || measuresEtcdWrites ? "write" : streams.some((one) => one.requests) ? "request" : "check";
+  const { recordsWrites } = traitsOf(probe, run);
   const shown = second && second.count >= minShareOfSecond * first.count ? [first, second] : [first];
-  return shown.map((error) => errorInWords(error, noun, recordsWrites === true)).join("; ");
+  return shown.map((error) => errorInWords(error, sentBy(probe, run), recordsWrites === true)).join("; ");
 }
 
 function errorInWords(error: ProbeError, noun: string, recordsWrites: boolean): string {

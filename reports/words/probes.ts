@@ -43,6 +43,14 @@ export function watchedBy(
   return { ...late, label: words.stalled === undefined ? `probe ${name}` : label };
 }
 
+/** What each of a probe's checks is called. */
+export function sentBy(name: string, run: RunFacts): string {
+  const { recordsWrites, measuresEtcdWrites } = traitsOf(name, run);
+  if (recordsWrites || measuresEtcdWrites) return measuresEtcdWrites ? "etcd write" : "write";
+  const streams = run.probes.find((one) => one.name === name)?.streams ?? [];
+  return streams.some(({ requests }) => requests) ? "request" : "check";
+}
+
 export function latencyOf(percentile: string): string {
   return percentile === "max"
     ? "the highest latency"

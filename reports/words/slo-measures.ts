@@ -15,6 +15,8 @@ interface ClauseParts {
   /** What it means that the probe failed, and that it still does. */
   readonly failed: string;
   readonly still: string;
+  /** What each of the probe's checks is called, such as `write`. */
+  readonly sent: string;
   /** The time that was measured, if the SLO limits one. */
   readonly length: string;
   /** Such as ` during the fault`. */
@@ -80,8 +82,8 @@ const measureWords: { readonly [Code in Measure["code"]]: MeasureWords<MeasureOf
       slo.verdict === "held"
         ? `${percent(share.min - limitOf(slo))} to spare`
         : `short by ${percent(limitOf(slo) - share.max)}`,
-    clause: (measure, { slo, part, limit }) =>
-      `${shareOfGood(measure, limitOf(slo))}${part}${limit(`${percent(limitOf(slo))} required`)}`,
+    clause: (measure, { slo, sent, part, limit }) =>
+      `${shareOfGood(measure, limitOf(slo), sent)}${part}${limit(`${percent(limitOf(slo))} required`)}`,
   },
   outage: {
     measured: ({ length, bestMs }) => measuredTime(length, bestMs),
@@ -220,8 +222,8 @@ export function countOutages({ certain, possible }: OutageCount): string {
 }
 
 /** Whole percentages, unless the share is close to its limit. */
-function shareOfGood({ share: { min, max }, counts }: MeasureOf<"share">, limit: number): string {
-  const what = `of the ${counts === "requests" ? "requests" : "checks"} succeeded`;
+function shareOfGood({ share: { min, max } }: MeasureOf<"share">, limit: number, sent: string): string {
+  const what = `of the ${plural(sent)} succeeded`;
   if (max === 0) return `none ${what}`;
   const isBound = max - min > 0.01;
   const isRough = limit - max > 0.02 && max >= 0.01;

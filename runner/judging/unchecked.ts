@@ -22,8 +22,10 @@ export function uncheckedOf(
   const injected = history.faults.filter(({ injectedMs }) => injectedMs !== null);
   const planned = injected.flatMap((fault) => planOf(fault, history) ?? []);
   const knowsRoles = history.milestones.some(({ facet }) => facet === "holder");
-  const ways = history.notes.flatMap(({ fact }): Unchecked[] =>
-    fact.code === "ways-untested" ? [{ ...fact, code: "ways" }] : [],
+  const untested = history.notes.flatMap(({ fact }) => (fact.code === "ways-untested" ? [fact] : []));
+  // Several probes may have found the same.
+  const ways = [...Map.groupBy(untested, ({ service, why }) => `${service} ${why}`).values()].map(
+    (same): Unchecked => ({ ...same[0]!, code: "ways", names: [...new Set(same.flatMap(({ names }) => names))] }),
   );
   const all: Unchecked[] = [
     { code: "health", key: "healthChecks", names: named(lacksHealthCheck) },
@@ -38,8 +40,7 @@ export function uncheckedOf(
       key: "roleLookups",
       names: named((one) => history.writes.size > 0 && !knowsRoles && has(one, "undo", "peers") && !has(one, "role")),
     },
-    // Several probes may have found the same.
-    ...new Map(ways.map((one) => [JSON.stringify(one), one])).values(),
+    ...ways,
     ...history.notes.flatMap(({ fact }): Unchecked[] =>
       fact.code === "leaders-unchecked"
         ? [

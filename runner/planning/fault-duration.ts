@@ -111,7 +111,7 @@ function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned)
   const limit = `the ${formatDuration(longest.limitMs)} that SLO "${longest.slo}" allows`;
   if (lastsMs < longest.limitMs)
     return [
-      `fault ${id} will be undone after ${formatDuration(lastsMs)}, within ${limit}, so the run will be inconclusive if the outage ends only with the undo; make the fault last longer, or add outageUntilUndo: expected to the SLO`,
+      `fault ${id} will be undone after ${formatDuration(lastsMs)}, sooner than ${limit}. If that undo is what ends an outage, the run is inconclusive, because the platform did not recover by itself. Make the fault last longer, or add "outageUntilUndo: expected" to the SLO`,
     ];
   return hold &&
     !isKill(fault) &&

@@ -85,7 +85,7 @@ commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e
   it("goes on until a stop condition with --no-undo-early, and is then watched until it ends", async () => {
     const abort = [{ probe: "shop", badFor: "1500ms" }];
     const plan = await expectAnswer(0, ["plan", drill("5m", { abort }), "--env", env, "--skip-probes"], folder);
-    assert.match(plan.stdout, /^abort +if probe shop fails for 1\.5 s/m);
+    assert.match(plan.stdout, /^abort +if probe "shop" fails for 1\.5 s/m);
     const { stdout } = await expectExit(5, "run", drill("5m", { abort }), ...flags(), "--no-undo-early");
     assert.match(stdout, /Recovery +everything had recovered .* after the fault began/);
     const { basis } = runs.report().verdict;

@@ -137,7 +137,7 @@ describe("the most frequent error of a probe", () => {
   it("quotes etcd, and what a command printed", () => {
     assert.equal(
       checked("etcd-write", () => ["etcdserver: no leader"]),
-      "the server refused 20 writes: “etcdserver: no leader”",
+      "the server refused 20 etcd writes: “etcdserver: no leader”",
     );
     assert.equal(
       checked("command", (atMs) => ["exit code 1", { printed: atMs < 500 ? "LOADING" : "CLUSTERDOWN" }]),

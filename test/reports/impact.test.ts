@@ -87,7 +87,7 @@ describe("what a verdict says that users noticed", () => {
   it("is no failure if there only was a gap in the data", () => {
     assert.match(
       verdictText(runWith("http", []).verdict),
-      /^Held: No request failed\..*\nNot tested: outages of up to 1\.1 s, which probe p could have missed/s,
+      /^Held: No request failed\..*\nNot tested: outages of up to 1\.1 s, which could have been missed \(probe p\)/s,
     );
   });
 

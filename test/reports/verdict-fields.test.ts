@@ -5,6 +5,7 @@ import { impactField, userImpact } from "../../reports/words/verdict/impact.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
 import commandProbe from "../../runner/probes/custom/command/command.ts";
+import type { Target } from "../../runner/core/index.ts";
 import type { RunFacts } from "../../runner/judging/index.ts";
 import { judge } from "../../runner/judging/judge.ts";
 import { verdictJournals } from "./verdict-journals.ts";
@@ -18,6 +19,42 @@ describe("the fields of a verdict", () => {
   it("name the node of a DaemonSet's pod", () => {
     const targets = [{ ...pod, name: "mesh-1", workload: "daemonset/mesh", node: "node-2.internal" }];
     assert.match(faultField({ ...facts, faults: [{ ...fault, targets }] })[0]!, /^pod mesh-1 on node node-2 /);
+  });
+
+  it("tell processes apart by their port, name up to six, and say if one was etcd's leader", () => {
+    const etcd = (n: number): Target => ({
+      kind: "process",
+      id: `m${n}/:2379`,
+      name: `etcd on m${n}`,
+      zone: "",
+      roles: [],
+      port: 2379,
+      etcdName: `m${n}`,
+    });
+    const leader = [{ leader: "m4", term: 2, fromMs: -5_000, toMs: 900 }];
+    const lineFor = (...numbers: number[]): string =>
+      faultField({ ...facts, leader, faults: [{ ...fault, among: undefined, targets: numbers.map(etcd) }] })[0]!;
+    assert.match(lineFor(1), /^process etcd on m1 \(port 2379\) was /);
+    assert.match(lineFor(1, 2, 3, 4), /^4 processes \(etcd on m1, .*, etcd on m4; including the leader\) were /);
+  });
+
+  it("say that a stopped machine was started again", () => {
+    const [way] = facts.waterfall;
+    const steps = [{ ...way!.steps[0]!, step: "machine running again" }];
+    const lines = recoveryField({ ...facts, waterfall: [{ ...way!, target: "app-2", steps }] });
+    assert.ok(lines.includes("app-2 was started again"), lines.join("\n"));
+  });
+
+  it("don't blame the probes if the run timed out waiting for a fault's effect", () => {
+    const linesWith = (doubts: RunFacts["verdict"]["doubts"]): string =>
+      recoveryField({
+        ...facts,
+        probes: facts.probes.map((probe) => ({ ...probe, streams: [{ ...probe.streams[0]!, outages: [] }] })),
+        run: { ...facts.run, ending: { code: "recovery-timeout", timeoutMs: 6_000, troubles: [], absent: [] } },
+        verdict: { ...facts.verdict, value: "inconclusive", doubts },
+      }).join("\n");
+    assert.match(linesWith([]), /had not passed for long enough/);
+    assert.doesNotMatch(linesWith([{ code: "no-effect", fault: fault.id }]), /had not passed/);
   });
 
   it("give a short fault's length as a bound if its injection and undo were slow", () => {

@@ -67,7 +67,7 @@ describe("a fault without for", () => {
 describe("a fault that is shorter than an SLO's limit", () => {
   it("gets a warning, and is inconclusive if nothing takes over", async () => {
     const run = await ran({ ...scale, for: "10s" }, served, { longestOutage: "1m" });
-    assert.match(warningsOf(run), /fault f will be undone after 10s, within the 1m that SLO "it works" allows/);
+    assert.match(warningsOf(run), /fault f will be undone after 10s, sooner than the 1m that SLO "it works" allows/);
     assert.match(run.verdict.headline, /^Inconclusive: .* when firedrill undid/);
   });
 

@@ -268,7 +268,9 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
   const node = n === 1 && hasKind(first.workload, "daemonset") && first.node && ` on node ${firstLabel(first.node)}`;
   const container = shared((target) => target.container);
   // A number of processes doesn't say which program they are.
-  const example = first.kind === "process" && listed(names, 1);
+  const programs = first.kind === "process" && listed(names, 2 * maxNames);
+  // A machine may run a program several times.
+  const port = first.kind === "process" && shared((target) => target.port);
   const members = new Set(targets.map(({ etcdMember }) => etcdMember));
   const voters = first.kind === "process" && n > 1 && !members.has(undefined) && run.plan?.quorum?.voters;
   const notes = (...more: Maybe[]): string =>
@@ -281,8 +283,8 @@ function subjectOf(targets: readonly Target[], fault: FaultFacts, run: RunFacts)
     );
   const who =
     names.length === n && n <= maxNames
-      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${node || ""}${zone ? ` in ${zone}` : ""}${notes(role?.heldBy !== "all" && share)}`
-      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}${notes(example)}`;
+      ? `${n === 1 ? noun : plural(noun)} ${listedInProse(names)}${node || ""}${zone ? ` in ${zone}` : ""}${notes(port ? `port ${port}` : "", role?.heldBy !== "all" && share)}`
+      : `${n === all ? `all ${countOf(n, noun)}` : share ? `${share} ${plural(noun)}` : countOf(n, noun)}${workload ? ` of ${workload}` : ""}${zone ? ` in ${zone}` : ""}${notes(programs)}`;
   return container === undefined ? { who, isOne: n === 1 } : { who: `container ${container} in ${who}`, isOne: true };
 }
 

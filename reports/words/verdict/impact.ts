@@ -8,7 +8,7 @@ import { lastFaultBefore } from "../../data/faults.ts";
 import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
-import { isVague, subjectOf } from "../probes.ts";
+import { isVague, sentBy, subjectOf } from "../probes.ts";
 import { pathOf, total, traitsOf } from "../../data/probes.ts";
 import { aside, clauses, said, was, type Maybe } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
@@ -309,6 +309,6 @@ function failingBefore(run: RunFacts): string | undefined {
   const before = ({ probe }: Harm): number => probe.streams.reduce((sum, { badBefore = 0 }) => sum + badBefore, 0);
   const [worst] = usersOf(run).toSorted((a, b) => before(b) - before(a));
   if (!worst || before(worst) === 0) return undefined;
-  const what = count(before(worst), worst.probe.streams.some(({ requests }) => requests) ? "request" : "check");
+  const what = count(before(worst), sentBy(worst.probe.name, run));
   return labelled(worst, `${what} had already failed before ${originOf(run)}`);
 }

@@ -15,7 +15,7 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
   if (basis.code === "unfinished" && cleanedUpBy(run) === undefined)
     return [`unless it is still running, undo what it left with:${recover}`];
   if (actsOf(run).some(({ open, undone }) => open && undone))
-    return [`find out why the undo failed, and then repeat it with:${recover}`];
+    return [`correct what made the undo fail, and then repeat it with:${recover}`];
   if (basis.code === "not-undone" || actsOf(run).some(({ open }) => open)) return [`undo it now with:${recover}`];
   const stale = staleMember(run);
   return said(

@@ -164,7 +164,9 @@ function blindSpots(run: RunFacts): Maybe[] {
     )
     .filter(({ probe, ms }) => ms > 1.1 * (harmOf(probe, run).longest?.length.max ?? 0))
     .toSorted((a, b) => b.ms - a.ms);
-  return [longest && `outages of up to ${roughTime(longest.ms, "up")}, which probe ${longest.probe} could have missed`];
+  return [
+    longest && `outages of up to ${roughTime(longest.ms, "up")}, which could have been missed (probe ${longest.probe})`,
+  ];
 }
 
 const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | "slos">, (names: string) => string>> = {
@@ -176,7 +178,7 @@ const subjects: Readonly<Record<Exclude<Unchecked["code"], "callers" | "ways" | 
   command: (names) => `which targets the command ${names} hit`,
   leader: (names) => `whether ${names} needs a leader`,
   replicas: (names) => `whether the replicas of ${names} are in sync`,
-  controllers: (names) => `whether ${names} rejoined the controllers' quorum`,
+  controllers: (names) => `whether ${names} rejoined the controllers' quorum, as only the replicas could be checked`,
   reach: (names) => `whether the probes use ${names}`,
 };
 

@@ -245,8 +245,11 @@ function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
     const open = streams.flatMap(({ outages }) => outages).find(({ end, late }) => !end && !late);
     if (open) return `${still} (probe ${name} reported “${open.why}”)`;
     if (streams.some((one) => stillBad.includes(one.name))) return `${still}${aside(label)}`;
+    // A run also times out while it waits for a fault's effect.
+    const isUnaffected =
+      verdict.doubts.some(({ code }) => code === "no-effect") && streams.every(({ outages }) => outages.length === 0);
     const isUnsteady =
-      about.ending?.code === "recovery-timeout" ||
+      (about.ending?.code === "recovery-timeout" && !isUnaffected) ||
       slos.some(({ probe, basis }) => probe === name && basis.code === "not-recovered" && !basis.untilSurgeEnd);
     return isUnsteady && which === "all" && "the probes had not passed for long enough";
   });

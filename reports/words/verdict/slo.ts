@@ -2,7 +2,7 @@
 import { time } from "../../../runner/core/durations.ts";
 import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { againstLimit } from "../../data/slos.ts";
-import { watchedBy } from "../probes.ts";
+import { sentBy, watchedBy } from "../probes.ts";
 import { aside } from "../sentences.ts";
 import { wordsFor } from "../slo-measures.ts";
 import { partOf } from "../slos.ts";
@@ -27,7 +27,18 @@ export function sloClause(slo: SloFacts, run: RunFacts): string {
     ({ id, surge }) => surge?.probe === slo.probe && (run.faults.length === 1 || slo.slo.from === id),
   );
   const whoFailedIn = (window?: SloFacts["part"]): string => whoFailed(harmOf(slo.probe, run, window));
-  const parts = { slo, failed, still, length, part: partOf(slo), since, isSurge, whoFailedIn, limit };
+  const parts = {
+    slo,
+    failed,
+    still,
+    sent: sentBy(slo.probe, run),
+    length,
+    part: partOf(slo),
+    since,
+    isSurge,
+    whoFailedIn,
+    limit,
+  };
   return (
     wordsFor(measure).clause?.(measure, parts) ??
     `the SLO “${slo.name}” ${slo.verdict === "held" ? "held" : "was broken"}`

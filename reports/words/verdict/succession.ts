@@ -49,8 +49,10 @@ function newLeader({ leader: terms }: RunFacts): Maybe {
 
 /** What took the place of the targets that were lost. Without this, it sounds as if they had come back. */
 function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
+  const through = (step: string) =>
+    waterfall.filter(({ steps, whole }) => whole && steps.some((one) => one.step === step && one.at));
   const replaced = (noun: string, step: string): Maybe => {
-    const all = waterfall.filter(({ steps, whole }) => whole && steps.some((one) => one.step === step && one.at));
+    const all = through(step);
     const names = [...new Set(all.map(({ target }) => target))];
     const whom = names.length < all.length && noun === "machine" ? "the lost ones" : listedInProse(names);
     return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${whom}`;
@@ -61,7 +63,9 @@ function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
   const restarted = [...Map.groupBy(processes, ({ name }) => name)].flatMap(([name, kills]) =>
     kills.every(({ state }) => state === "back") ? name : [],
   );
+  const started = [...new Set(through("machine running again").map(({ target }) => target))];
   return [
+    started.length > 0 && `${listedInProse(started)} ${was(started.length)} started again`,
     replaced("machine", "new instance running"),
     replaced("pod", "replacement created"),
     restarted.length > 0 && `${listedInProse(restarted)} ${was(restarted.length)} restarted`,

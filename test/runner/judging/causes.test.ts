@@ -140,12 +140,12 @@ describe("the cause of a broken SLO", () => {
 
   it("is a zone that is still cut off after the undo", () => {
     const told: Told[] = [["member", "down", 300, { why: "no answer" }]];
-    expectCause("zone eu-west-1c is still cut off after the undo", {
+    expectCause("zone eu-west-1c is still cut off, although firedrill has removed its own change", {
       targets: cutOff,
       told,
       undone: true,
     });
-    expectCause("peer-7 still does not answer firedrill's checks after the undo", {
+    expectCause("peer-7 still does not answer firedrill's checks, although firedrill has removed its own change", {
       targets: cutOff.slice(0, 1),
       told,
       undone: true,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { positiveDuration, rate } from "../../../../scenarios/values.ts";
+import { formatRate, positiveDuration, rate } from "../../../../scenarios/values.ts";
 import { ExpectedError, matchesPattern, time } from "../../../core/index.ts";
 import { defineProbe } from "../../../kinds/index.ts";
 import { valueOfWindow, type EventLog, type World } from "../../../platform/index.ts";
@@ -81,6 +81,8 @@ export default defineProbe<Spec>({
   },
   followsEvents: true,
   sideEffect: () => "publishes events",
+  footprint: (spec, _environment, takesMs) =>
+    `up to ${Math.ceil((spec.rate * takesMs) / 1_000)} events at ${formatRate(spec.rate)}, to ${spec.topic}; its consumers get them, and firedrill does not remove them`,
   defaults,
   streamRate: (spec) => spec.rate,
 
