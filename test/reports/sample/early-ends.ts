@@ -244,7 +244,7 @@ export const unfinishedRun: JudgedRun = {
     fields: {
       recovery: ["not confirmed: the fault may still be in force"],
       next: [
-        "unless it is still running, undo what it left with:\n\tfiredrill recover 20261123T130501Z-etcd-zone-plus-one-55aa\n",
+        "see with firedrill status whether it is still running; if not, undo what it left with:\n\tfiredrill recover 20261123T130501Z-etcd-zone-plus-one-55aa\n",
       ],
     },
   },
