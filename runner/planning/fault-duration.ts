@@ -59,7 +59,7 @@ export function withHolds(plan: Planned, scenario: Scenario, environment: Enviro
 /** Warns of faults that are too short to test an SLO, and says how long those without `for` last. */
 export function durationWarnings(scenario: Scenario, plan: Planned, kinds: Kinds): string[] {
   return plan.faults.flatMap((fault) => [
-    ...(shortfallWarning(fault, scenario, plan, kinds) ?? failoverWarning(fault, scenario, plan)),
+    ...(shortfallWarning(fault, scenario, plan, kinds) ?? failoverWarning(fault, scenario, plan, kinds)),
     ...alertWarning(fault, scenario),
   ]);
 }
@@ -98,7 +98,7 @@ function alertWarning(fault: PlannedFault, scenario: Scenario): string[] {
   ];
 }
 
-function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned): string[] {
+function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned, kinds: Kinds): string[] {
   const { id, undo, hold, movesTargets } = fault;
   if (undo === null || fault.undoOnlyCleansUp) return [];
   const lastsMs = specOf(fault, scenario).for ?? hold?.maxMs;
@@ -106,7 +106,11 @@ function failoverWarning(fault: PlannedFault, scenario: Scenario, plan: Planned)
     return hasNoDuration(fault, scenario)
       ? [`fault ${id} has no "for", so it is undone as soon as it has taken effect; add "for" to keep it in force`]
       : [];
-  const [longest] = failoverLimits(id, scenario, plan);
+  // A ledger's limit is the time to read it back, so no fault is expected to outlast it.
+  const isLedger = ({ probe }: FailoverLimit): boolean =>
+    kinds.probes[scenario.probes[probe]?.kind ?? ""]?.traits?.provesDurability === true;
+  const limits = failoverLimits(id, scenario, plan);
+  const longest = hold ? limits[0] : limits.find((one) => !isLedger(one));
   if (!longest) return [];
   const limit = `the ${formatDuration(longest.limitMs)} that SLO "${longest.slo}" allows`;
   if (lastsMs < longest.limitMs)

@@ -71,6 +71,11 @@ describe("a fault that is shorter than an SLO's limit", () => {
     assert.match(run.verdict.headline, /^Inconclusive: .* when firedrill undid/);
   });
 
+  it("gets no warning about the time to read a ledger back", async () => {
+    const run = await ran({ ...pause, for: "10s" }, { kind: "etcd-durability" }, { recoversWithin: "1m" });
+    assert.doesNotMatch(warningsOf(run), /will be undone after/);
+  });
+
   it("is held, without a warning, by a probe that needs the very targets", async () => {
     for (const probe of [{ kind: "etcd-members" }, { ...writes, via: "each" }]) {
       const run = await ran({ ...pause, for: "10s" }, probe, { recoversWithin: "1m" });
