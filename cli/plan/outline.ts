@@ -2,6 +2,7 @@
 import { expectationText } from "../../reports/words/expectations.ts";
 import { objectiveOf } from "../../reports/words/slos.ts";
 import { isKill, listed, roughTime, time, type Expectation, type Plan } from "../../runner/core/index.ts";
+import type { Environment } from "../../runner/environment/index.ts";
 import { longestDrillMs, shortestDrillMs, withLag, type Prepared } from "../../runner/planning/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import { actsOf, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
@@ -14,6 +15,11 @@ export function sloLines({ slos, probes }: Scenario): string[] {
     const isTimedFromFault = form === "recoversWithin" && !slo.from && !runsOnce(probes[slo.probe]);
     return `"${slo.name}": ${limit}${isTimedFromFault ? " of a fault's start" : ""} (probe ${slo.probe})`;
   });
+}
+
+/** Every run checks the environment's walls, whatever its drill says. */
+export function wallLines({ walls = {} }: Environment): string[] {
+  return Object.keys(walls).map((name) => `no connection gets through the environment's wall "${name}"`);
 }
 
 export function failoverLines(failovers: Prepared["failovers"] = []): string[] {

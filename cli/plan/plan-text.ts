@@ -23,6 +23,7 @@ import {
   failoverLines,
   sloLines,
   undoLines,
+  wallLines,
 } from "./outline.ts";
 import { warningsOf } from "./plan-json.ts";
 import { trialLines } from "./probe-trials.ts";
@@ -105,7 +106,7 @@ export function planText(
       "not hit": sparedByZone(plan, 12),
       "left out": (plan.skipped ?? []).map(({ id, why }) => `fault ${id}: ${why}`),
       quorum: quorum && etcdDown.length > 0 ? [quorumLine(quorum, plan)] : [],
-      SLOs: sloLines(resolved),
+      SLOs: [...sloLines(resolved), ...wallLines(environment)],
       failover: failoverLines(failovers),
       undo: undoLines(resolved, plan),
       "early undo": earlyUndoLines(resolved),

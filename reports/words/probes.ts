@@ -47,7 +47,8 @@ export function watchedBy(
 export function sentBy(name: string, run: RunFacts): string {
   const { recordsWrites, measuresEtcdWrites } = traitsOf(name, run);
   if (recordsWrites || measuresEtcdWrites) return measuresEtcdWrites ? "etcd write" : "write";
-  const streams = run.probes.find((one) => one.name === name)?.streams ?? [];
+  const { publishes, streams = [] } = run.probes.find((one) => one.name === name) ?? {};
+  if (publishes) return "event";
   return streams.some(({ requests }) => requests) ? "request" : "check";
 }
 

@@ -288,6 +288,9 @@ export interface Pod extends Ownership {
   readonly addresses?: readonly string[];
   /** The termination grace period from its spec. */
   readonly graceSeconds?: number | undefined;
+  /** Set if any of its containers has one, not counting a mesh's proxy. */
+  readonly hasPreStop?: true;
+  readonly hasReadinessProbe?: true;
   /** One for each container or sidecar that has a port; absent if none has. */
   readonly healthChecks?: readonly HealthCheck[];
 }

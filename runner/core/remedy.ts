@@ -7,6 +7,10 @@ export const remedySchema = z.object({
     .enum(["failed", "slow"])
     .optional()
     .describe("It is a retry of such requests, which doesn't help with other failures or with an outage"),
+  isBrief: z
+    .literal(true)
+    .optional()
+    .describe("It only explains failures of a few seconds, and none that a pod is known to have caused"),
   cause: z.string().describe("Why the platform probably behaved like that"),
   change: z.string().describe("What to set, and what to consider first"),
   command: z.string().optional().describe("The shell commands that set it, one per line"),

@@ -33,8 +33,8 @@ export function remediesOf(history: History, slos: readonly SloFacts[], callers?
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];
 }
 
-function fits({ symptom, retries }: Remedy, { failure, isBeyondRetries, ...seen }: Evidence): boolean {
-  if (symptom !== seen.symptom || (retries && isBeyondRetries)) return false;
+function fits({ symptom, retries, isBrief }: Remedy, { failure, isBeyondRetries, ...seen }: Evidence): boolean {
+  if (symptom !== seen.symptom || ((retries ?? isBrief) && isBeyondRetries)) return false;
   if (symptom !== "failed-requests") return true;
   const { http = Infinity, httpClass } = statusOfFailure(failure);
   // A service that answers, but not as expected, is not missing.

@@ -5,6 +5,7 @@ import type { Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "../targets/index.ts";
 import { eventRightsOf } from "./event-rights.ts";
+import { takenAtOnce } from "./plan.ts";
 
 /** What limits the meaning of a drill that hits brokers. */
 export async function brokerCaveats(
@@ -31,9 +32,17 @@ export async function brokerCaveats(
         ]
       : [];
   });
-  if (behind.length === 0) return ofRoles;
-  return [
-    `replicas on ${listed(behind, 3)} are already out of sync: losing another broker may stop writes, and the recovery doesn't wait for them`,
-    ...ofRoles,
+  // The faults of a drill may take turns, so each is looked at by itself.
+  const unreplicated = [
+    ...new Set(
+      faults.flatMap((fault) => checks.topicsOnlyOn(takenAtOnce(fault).filter((one) => targets.includes(one)))),
+    ),
   ];
+  return [
+    behind.length > 0 &&
+      `replicas on ${listed(behind, 3)} are already out of sync: losing another broker may stop writes, and the recovery doesn't wait for them`,
+    unreplicated.length > 0 &&
+      `no failover is possible for ${listed(unreplicated, 3)}, because the fault hits every replica of some partitions; more replicas would keep them available`,
+    ...ofRoles,
+  ].filter((caveat) => caveat !== false);
 }

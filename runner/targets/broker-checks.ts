@@ -59,6 +59,16 @@ export class BrokerChecks {
     return this.#baseline ? replicationAbsences(this.#baseline) : [];
   }
 
+  /** The topics with a partition that has all its replicas on these targets. */
+  topicsOnlyOn(targets: readonly Target[]): string[] {
+    const members = this.membersOn(targets);
+    const partitions = [...(this.#baseline?.partitions.values() ?? [])];
+    const lost = partitions.filter(
+      ({ replicas }) => replicas.length > 0 && replicas.every((one) => members.includes(one)),
+    );
+    return [...new Set(lost.map(({ topic }) => topic))];
+  }
+
   /** The members that go down with these targets. */
   membersOn(targets: readonly Target[]): string[] {
     return [...new Set(this.#places.flatMap(({ member, place }) => (wasHit(place, targets) ? [member] : [])))];

@@ -219,7 +219,10 @@ describe("what commands print", () => {
       { plan: { ...plan!, faults }, refusals: [] },
       { columns: undefined },
     );
-    assert.match(told, /^ +its effect can't be verified, so the run is inconclusive unless a probe notices it: no pod there has a shell$/m);
+    assert.match(
+      told,
+      /^ +its effect can't be verified, so the run is inconclusive unless a probe notices it: no pod there has a shell$/m,
+    );
   });
 
   it("says which etcd and which API server a lab runs", () => {

@@ -15,6 +15,7 @@ describe("the built-in node-drain", () => {
       verdictText(verdict),
       /^Broken: Node node-\d could not be drained\..*was attempted on node .*, but did not finish\n.*\nCause: the eviction of pod web-\S+ in shop was refused/s,
     );
+    assert.match(verdictText(verdict), /Recovery: firedrill had undone the fault, and verified the undo/);
   });
 
   it("is broken if an evicted pod never goes away", async () => {

@@ -96,10 +96,13 @@ describe("the verdict of a fault on processes", () => {
     assert.match((await ran([stutter])).fields.fault![0]!, /was paused \(for 400ms every 1s\) for/);
   });
 
-  it("names the program if there are too many to list", async () => {
+  it("names each of them, and how many etcd members they are", async () => {
     const select = { names: ["peer-1", "peer-2", "peer-3", "peer-4"] };
     const { fields } = await ran([{ id: "hang", kind: "process-pause", for: "5s", select }]);
-    assert.match(fields.fault![0]!, /^4 processes \(etcd on peer-1 and 3 more; 4 of 9 etcd members\) were paused/);
+    assert.match(
+      fields.fault![0]!,
+      /^4 processes \(etcd on peer-1, .*, etcd on peer-4; 4 of 9 etcd members\) were paused/,
+    );
   });
 
   it("says that a killed one was restarted", async () => {

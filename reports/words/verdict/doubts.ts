@@ -71,7 +71,7 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
       return {
         says: `there is no sign that ${name} had any effect`,
         why: `${doubt.why}, and no probe noticed it`,
-        next: "check that it hits something that your service uses, and add a probe for what it hits",
+        next: "check by hand that the fault works here; if it does, add a probe for what it hits",
       };
     case "not-together":
     case "back-too-soon":

@@ -1,18 +1,22 @@
 import { listed, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { RunFacts } from "../../../runner/judging/index.ts";
-import { aside } from "../sentences.ts";
+import { aside, type Maybe } from "../sentences.ts";
 
 type FailedDrain = Extract<RunFacts["verdict"]["basis"], { code: "not-drained" }>;
 type StayedPod = FailedDrain["pods"][number];
 
 /** The nodes that could not be drained, and what kept their pods there. */
-export function failedDrain({ pods }: FailedDrain): { says: string; why: string[] } {
+export function failedDrain({ pods }: FailedDrain): { says: string; why: string[]; next: Maybe[] } {
   const nodes = [...new Set(pods.map(({ target }) => target.node ?? ""))];
   const alike = Map.groupBy(pods, ({ by, names, target }) => [by, target.namespace, ...names].join(" "));
   return {
     says: `${nodes.length === 1 ? "node" : "nodes"} ${listedInProse(nodes)} could not be drained`,
     why: [...alike.values()].map(whatKept),
+    next: [
+      pods.some(({ by, names }) => by !== "termination" && names.length > 0) &&
+        "let the budget allow one eviction, or add a replica",
+    ],
   };
 }
 

@@ -94,6 +94,8 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const isUnseen = steps.some(({ effect }) => effect?.value === "not-seen");
   if (isUnseen && run.run.outcome !== null)
     return `${attempt(who)}, but ${run.run.outcome === "interrupted" ? "the run was interrupted before it could see an effect" : "its effect was not seen"}`;
+  const isUnnoticed = run.verdict.doubts.some((one) => one.code === "unnoticed" && one.fault === first.id);
+  if (isUnnoticed && planned?.runs === undefined) return `${attempt(who)}, but nothing shows that it took effect`;
   if (run.verdict.basis.code === "not-drained" && first.spared.length > 0) return `${attempt(who)}, but did not finish`;
   if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
 

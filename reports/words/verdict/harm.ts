@@ -58,8 +58,8 @@ export function harmInWords(harm: Harm): string {
 }
 
 /** The longest of many short outages understates for how long users were affected. */
-export function spreadInWords({ longest, spanMs }: Harm): string | undefined {
-  const isSpread = longest !== undefined && spanMs > Math.max(1_000, 2 * longest.length.max);
+export function spreadInWords({ longest, spanMs, bad }: Harm): string | undefined {
+  const isSpread = bad > 1 && spanMs > Math.max(1_000, 2 * (longest?.length.max ?? 0));
   return isSpread ? `the failures were spread over ${roughTime(spanMs)}` : undefined;
 }
 

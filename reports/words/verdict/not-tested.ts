@@ -138,7 +138,7 @@ function faultsNotTested(run: RunFacts): Maybe[] {
   return actsOf(withKeyRepeats(run)).flatMap((fault) => {
     const { value, saw = [], partly: [first, ...more] = [] } = fault.effect ?? {};
     return [
-      sparedInPart(fault),
+      run.verdict.basis.code !== "not-drained" && sparedInPart(fault),
       value === "unobservable" &&
         !run.verdict.doubts.some(({ code }) => code === "unnoticed") &&
         `whether ${faultName(fault, run)} took effect: ${saw.join(", ")}`,

@@ -83,9 +83,10 @@ function undoOf(run: RunFacts): Maybe {
   const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
   if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified the undo";
   if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
+  const isInDoubt = isSeenDown(run) || run.verdict.basis.code === "not-drained";
   const hasResponded = run.responses?.given.some((response) => !response.open && wasReversed(response, run));
   return (
-    (hasResponded || reversed.some(({ tookMs }) => tookMs !== undefined) || (reversed.length > 0 && isSeenDown(run))) &&
+    (hasResponded || reversed.some(({ tookMs }) => tookMs !== undefined) || (reversed.length > 0 && isInDoubt)) &&
     !isStillCutOff(run) &&
     `firedrill had undone ${undoneNames(run)}, and verified the undo`
   );
@@ -160,8 +161,7 @@ function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences:
 /** The outage can be over for users, although something else has not recovered. */
 function servedAgain(run: RunFacts): Maybe {
   const users = usersOf(run);
-  const hadOutage = users.some(({ bad, longest }) => bad > 0 && longest !== undefined && longest.length.min > 0);
-  const forMs = hadOutage ? passedAgainForMs(users.map(({ probe }) => probe)) : undefined;
+  const forMs = users.some(({ bad }) => bad > 0) ? passedAgainForMs(users.map(({ probe }) => probe)) : undefined;
   return forMs !== undefined && `users were served again for the last ${roughTime(forMs, "down")} of the measurement`;
 }
 
@@ -261,7 +261,7 @@ function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
   if (!last) return undefined;
   if (!last.hasEnded) return "answers were still slow when the run ended";
   return (
-    last.end.min > (recovered?.max ?? 0) &&
+    last.end.min > (recovered?.max ?? 0) + (recovered ? 1_000 : 0) &&
     `answers were as fast as before ${roughTime(last.end.max, "up")} after ${countedFrom(run)}`
   );
 }

@@ -169,7 +169,7 @@ function endedEarly(run: RunFacts): Result {
         why: [
           `the drill has a stop condition on probe ${ending.trouble.stream}${ending.trouble.why ? `, which reported “${ending.trouble.why}”` : ""}`,
         ],
-        next: [investigate],
+        next: [`find out why ${wordingOf(ending.trouble).failed}, before you run the drill again`],
       };
     default:
       return { says: outcome === "aborted" ? "the run was aborted" : "the run failed", why: [gist] };

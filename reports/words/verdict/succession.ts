@@ -28,7 +28,9 @@ function takeovers(facts: RunFacts): Maybe[] {
       const startMs = Math.max(0, began?.min ?? intentMs);
       const after = lengthInWords({ min: Math.max(0, at.min - (began?.max ?? startMs)), max: at.max - startMs });
       const which = isRepeat(parseFaultId(fault), facts.scenario) ? `in the slowest repeat, ${fault}, ` : "";
-      return `${which}${to} became the ${role} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
+      const { topic } = facts.environment.roleLookups?.[role] ?? {};
+      const title = topic === undefined ? role : `${role} of ${topic}`;
+      return `${which}${to} became the ${title} after ${after}${last ? `; later, ${last} took ${last === from ? "the role back" : "over"}` : ""}`;
     }),
     ...slowestOfRepeats(elections, facts, ({ leaderless }) => leaderless?.max ?? 0).map(
       ({ workload, lease, leaderless }) => {

@@ -22,7 +22,7 @@ import {
   type WorkloadKind,
 } from "../../core/index.ts";
 import { isMarkedForRemoval, isReady, releaseOf, replicaCountsOf } from "../../kubernetes-model/index.ts";
-import { defaultContainerOf, podMeshOf } from "./mesh.ts";
+import { defaultContainerOf, isProxyContainer, podMeshOf } from "./mesh.ts";
 import { isOfDeployment, ownershipOf, podOwnershipOf, replicaSetIdentity } from "./owners.ts";
 
 /**
@@ -54,6 +54,7 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
   const sidecars = sidecarsOf(spec).map(({ name }) => name);
   const application = defaultContainerOf({ metadata, spec });
   const mesh = podMeshOf({ metadata, spec });
+  const own = containersOf(spec).filter(({ name }) => !isProxyContainer(name));
   const endsByItself = (spec?.restartPolicy ?? "Always") !== "Always";
   return {
     namespace: metadata?.namespace ?? "",
@@ -77,6 +78,8 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
     address: status?.podIP || undefined,
     ...(addresses.length > 1 ? { addresses } : {}),
     graceSeconds: spec?.terminationGracePeriodSeconds,
+    ...(own.some(({ lifecycle }) => lifecycle?.preStop) && { hasPreStop: true }),
+    ...(own.some(({ readinessProbe }) => readinessProbe) && { hasReadinessProbe: true }),
     ...(healthChecks && { healthChecks }),
   };
 }

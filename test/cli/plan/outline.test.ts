@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { chooseDrill } from "../../../cli/drills/drill.ts";
 import { prepareForLab } from "../../../cli/plan/described-lab.ts";
+import { wallLines } from "../../../cli/plan/outline.ts";
 import { planText } from "../../../cli/plan/plan-text.ts";
 import type { PlannedFault } from "../../../runner/core/index.ts";
+import type { Environment } from "../../../runner/environment/index.ts";
 import { loadKinds } from "../../../runner/kinds/index.ts";
 import { shortestDrillMs } from "../../../runner/planning/index.ts";
 import { untriedOf } from "../../../runner/planning/untried.ts";
@@ -21,6 +23,13 @@ describe("a printed plan", () => {
     assert.match(plan, /^ +"writes are back within 10 s": longest outage at most 10 s \(probe writes\)$/m);
     assert.match(plan, /^undo +disk: after 20 s$/m);
     assert.match(plan, /^duration +about 26 s, plus the time to recover; up to 6 min 30 s if every wait times out$/m);
+  });
+
+  it("lists the environment's walls among what has to hold", () => {
+    const wall = { from: { role: "web" }, to: { role: "vault" }, ports: [22] };
+    assert.deepEqual(wallLines({ walls: { vault: wall } } as unknown as Environment), [
+      'no connection gets through the environment\'s wall "vault"',
+    ]);
   });
 
   it("says that a kill has no undo", async () => {

@@ -255,7 +255,7 @@ describe("a verdict of held", () => {
         if (value === "inconclusive")
           assert.match(
             verdictText(verdict),
-            /^Inconclusive: There is no sign that (the fault|fault “one”) had any effect\..*^Next: .* add a probe for what it hits$/ms,
+            /^Inconclusive: There is no sign that (the fault|fault “one”) had any effect\..*but nothing shows that it took effect.*^Next: .* add a probe for what it hits$/ms,
           );
       });
     }

@@ -8,9 +8,9 @@ const remedies = [
   { symptom: "not-ready", cause: "a strict probe", change: "a lenient probe" },
 ];
 
-function changesFor(traits: object, stream: object = {}, slo: object = {}): string[] {
+function changesFor(traits: object, stream: object = {}, slo: object = {}, known: object[] = remedies): string[] {
   const history = {
-    plan: { faults: [{ id: "kill", remedies }] },
+    plan: { faults: [{ id: "kill", remedies: known }] },
     faults: [{ id: "kill", injectedMs: 0 }],
     notes: [],
     probes: [{ name: "web", traits, streams: [{ outages: [], ...stream }] }],
@@ -36,6 +36,13 @@ describe("the remedies of a broken run", () => {
       "more pods",
     ]);
     assert.deepEqual(changesFor(http, errors, { causedBy: { code: "pod-not-created" } }), ["more pods"]);
+  });
+
+  it("leave out one for brief failures after a long outage", () => {
+    const brief = [{ symptom: "failed-requests", isBrief: true, cause: "no preStop", change: "a sleep" }];
+    const after = (lengthMs: number): string[] =>
+      changesFor(http, { ...failing({ refused: 9 }), outages: [{ start: { max: 0 }, lengthMs }] }, {}, brief);
+    assert.deepEqual([after(2_000), after(20_000)], [["a sleep"], []]);
   });
 
   it("are no HTTP retries if a probe such as grpc failed", () => {

@@ -5,6 +5,7 @@ import { loadKinds, targetOf } from "../../../runner/kinds/index.ts";
 import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 import { listedMachines } from "../../../runner/platform/index.ts";
 import nodesReady from "../../../runner/probes/kubernetes/nodes-ready/nodes-ready.ts";
+import { brokerCaveats } from "../../../runner/planning/broker-caveats.ts";
 import { BrokerChecks } from "../../../runner/targets/broker-checks.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
@@ -72,5 +73,22 @@ describe("outside AWS, where the file calls the machine of node-1 m1,", () => {
       requirements.map(({ code }) => code),
       ["in-sync"],
     );
+  });
+
+  it("a plan says which topics have no replica outside m1", async () => {
+    const environment = sampleEnvironment({ machines, events: { kafka: { brokers: ["m1:9092"] } } });
+    const topic = (name: string, ...replicas: string[]) => ({ name, partitions: [{ replicas, inSync: replicas }] });
+    const log = {
+      quorum: async () => ({ unknown: "not asked" }),
+      state: async () => ({
+        brokers: [{ name: "b1", hosts: [whole.address] }],
+        topics: [topic("audit", "b1"), topic("orders", "b1", "b2")],
+      }),
+    };
+    const world = { environment, events: async () => log, dns: async () => ({}) };
+    const input = { world, kinds: await loadKinds(), scenario: { probes: {}, faults: [] } };
+    const [caveat, ...others] = await brokerCaveats([{ targets: [whole] }] as never, inventory, input as never);
+    assert.match(caveat!, /^no failover is possible for audit, because the fault hits every replica/);
+    assert.deepEqual(others, []);
   });
 });

@@ -13,6 +13,7 @@ import {
 } from "../../../kinds/index.ts";
 import { applicationOf, isConflict, isGone, resources, type V1Pod } from "../../../platform/index.ts";
 import { annotationMarks, retry, withoutMarks } from "../../../undoing/index.ts";
+import { hangRemedies, othersServe } from "../objects/pod-remedies.ts";
 import { runtimeIdOf } from "./container-cgroup.ts";
 import {
   containerId,
@@ -90,6 +91,7 @@ export async function planSignals(
       `${containerNames(same.map(({ target }) => target))}${all.length === 1 ? where : ""}${how}`,
   );
   const stops = signal === "STOP";
+  const isApplication = picked.every((pod, index) => pods[index]!.container === applicationOf(pod));
   const unobservable = unseenSignal(signal);
   const plan: PlanDetails & { readonly says: string } = {
     targets: picked.map((pod, index) => ({
@@ -102,6 +104,7 @@ export async function planSignals(
     ...(pods.some(({ via }) => via === "ephemeral-container") && { waitsMs: helperStartMs }),
     ...(signal === "KILL" ? { participle: "killed" } : !stops && { how: `SIG${signal}` }),
     ...(!stops && { isIrreversible: true }),
+    ...(stops && isApplication && othersServe(picked, context.inventory) && { remedies: hangRemedies(picked) }),
     ...(unobservable === undefined ? { effectWithinMs: goneWithinMs(picked) } : { unobservable }),
     objections: looks.flatMap((one) => ("refused" in one ? [one.refused] : [])),
   };

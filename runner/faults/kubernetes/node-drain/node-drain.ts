@@ -29,6 +29,7 @@ import { kubectl, resources, type V1Node, type V1Pod, type World } from "../../.
 import { annotationMarks, ifUnchanged } from "../../../undoing/index.ts";
 import { askBudgets, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, podKilling, podNames, seenToEnd } from "../objects/pods.ts";
+import { othersServe, shutdownRemedies } from "../objects/pod-remedies.ts";
 import { preflightDeletions, preflightEvictions, preflightPatch } from "../objects/dry-runs.ts";
 import { budgetRule, drain } from "./drain.ts";
 
@@ -130,6 +131,7 @@ export default defineFault({
         (spec.force && alone.length > 0 ? `; nothing replaces ${podNames(alone)}` : "") +
         (losing.length === 0 ? "" : `; the emptyDir volumes of ${podNames(losing)} are lost`),
       movesTargets: true,
+      ...(!kill && othersServe(pods, inventory) && { remedies: shutdownRemedies(pods) }),
       ...(!kill && !workloads && { isMaintenance: true }),
       ...(!kill && { waitsMs: spec.within + goneWithinMs(pods) }),
       effectWithinMs: goneWithinMs(pods, kill ? 0 : undefined),

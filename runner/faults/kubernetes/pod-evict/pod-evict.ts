@@ -4,6 +4,7 @@ import { positiveDuration } from "../../../../scenarios/values.ts";
 import { defineFault, inventoryRules, pickPods, podSelects, podTarget } from "../../../kinds/index.ts";
 import { askBudgets, evict, evictionRules } from "../objects/eviction.ts";
 import { goneWithinMs, mirrorObjections, podKilling, podNames, replacedBy, seenToEnd } from "../objects/pods.ts";
+import { othersServe, shutdownRemedies } from "../objects/pod-remedies.ts";
 import { preflightEvictions } from "../objects/dry-runs.ts";
 
 export default defineFault({
@@ -33,6 +34,7 @@ export default defineFault({
       says: `evict ${podNames(picked)} (not undone: ${replacedBy(picked)}); evictions that a disruption budget refuses are retried for ${formatDuration(spec.within)}, then skipped${budgets.says}`,
       waitsMs: spec.within,
       effectWithinMs: goneWithinMs(picked, spec.graceSeconds),
+      ...(othersServe(picked, context.inventory) && { remedies: shutdownRemedies(picked) }),
       objections: [...mirrorObjections(picked), ...budgets.objections],
     };
   },

@@ -16,6 +16,7 @@ import { retry } from "../../../undoing/index.ts";
 import { withAdvice } from "../../mesh/control-plane/advice.ts";
 import { withWholeMesh } from "../../mesh/control-plane/blast-radius.ts";
 import { waitUntilRestarted } from "../../mesh/control-plane/control-plane-outage.ts";
+import { shutdownRemedies } from "../objects/pod-remedies.ts";
 import { isRollout, pickRollouts, refuseCustomOwner, restartProgress, rolloutRules } from "../workloads/rollouts.ts";
 import { takenAtOnce, whyNothingRestarts, type Live } from "../workloads/update-strategy.ts";
 import { requireAdmitted } from "../../undo-records.ts";
@@ -60,10 +61,10 @@ export default defineFault({
       );
     const client = await world.kubernetes();
     const live = await Promise.all(picked.map((one) => client.find<Live>(refOf({ ...one, workload: one.ref }))));
-    const isMeshed = context.inventory.kubernetes!.pods.some(
-      ({ mesh, namespace, workload }) =>
-        mesh && picked.some((one) => one.namespace === namespace && one.ref === workload),
+    const pods = context.inventory.kubernetes!.pods.filter(({ namespace, workload }) =>
+      picked.some((one) => one.namespace === namespace && one.ref === workload),
     );
+    const isMeshed = pods.some(({ mesh }) => mesh);
     const plan = {
       // No new pod may appear until another fault has brought the injector back.
       ...(isMeshed && { effectWithinMs: context.lastsMs }),
@@ -76,7 +77,8 @@ export default defineFault({
         `strategy allows (not undone); the drill continues once ${controlPlane ? "the old pods are gone" : "the rollout has started"}`,
       objections: picked.flatMap((one, index) => whyNothingRestarts(one, live[index]) ?? []),
     };
-    if (!controlPlane) return context.plan(plan);
+    const keepsServing = picked.every((one, index) => takenAtOnce(one, live[index]) < one.desired);
+    if (!controlPlane) return context.plan({ ...plan, ...(keepsServing && { remedies: shutdownRemedies(pods) }) });
     const inMesh = withWholeMesh({ ...plan, waitsMs: context.lastsMs }, controlPlane, context);
     context.plan(await withAdvice(inMesh, "control-plane", controlPlane.selected, context));
   },
