@@ -22,7 +22,8 @@ export interface PlatformSearch {
   /** Omitted if no platform was searched. */
   readonly environment?: Environment;
   readonly marked: readonly MarkedFault[];
-  readonly broken: readonly Broken[];
+  /** With `mark`, it is the mark of a fault. */
+  readonly broken: readonly (Broken & { readonly mark?: MarkedFault })[];
   /** The parts that could not be searched. */
   readonly unknown: readonly string[];
   /** The parts that the search leaves out on purpose. */
@@ -42,9 +43,9 @@ export function searchPlatform(environment: Environment, underWay: readonly stri
       environment,
       marked,
       broken: [
-        ...marked.filter(isLeft).map((one) => statusWords.tagsLeft(one, one.things.map(nameOf))),
-        ...observers.left.filter(isLeft).map(statusWords.observersLeft),
-      ].map((what) => ({ what, todo: advice("recover --sweep") })),
+        ...marked.filter(isLeft).map((mark) => ({ what: statusWords.tagsLeft(mark, mark.things.map(nameOf)), mark })),
+        ...observers.left.filter(isLeft).map((one) => ({ what: statusWords.observersLeft(one) })),
+      ].map((found) => ({ ...found, todo: advice("recover --sweep") })),
       unknown: [...unseen, ...observers.unseen].map(statusWords.notSearched),
       notChecked: [...(only ? [statusWords.otherNamespaces(only)] : []), ...skipped.map(statusWords.skipped)],
     };

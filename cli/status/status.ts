@@ -76,7 +76,12 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
         what: statusWords.lost(record),
         todo: advice("recover --sweep"),
       })),
-    ...search.broken,
+    // Recovering a dead run also removes the marks of its faults.
+    ...search.broken.flatMap(({ mark, ...found }) =>
+      dead.some(({ started, open }) => started.run === mark?.run && open.some(({ id }) => id === mark.fault))
+        ? []
+        : found,
+    ),
   ];
   const campaigns = running.flatMap(({ run, campaign }) =>
     campaign

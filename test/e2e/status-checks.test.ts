@@ -43,6 +43,13 @@ describe("firedrill status without --env", function () {
     assert.match(await status(6), /^active faults +fault away of run \S+ has left its ownership tags/m);
   });
 
+  it("gives one command for a dead run's fault, although it also finds its mark", async () => {
+    await killRun("env.json");
+    const { stdout } = await service.expect(6, "status", "--env", "env.json");
+    assert.match(stdout, /checked just now/);
+    assert.deepEqual(stdout.match(/firedrill recover (--sweep)?/g), ["firedrill recover "]);
+  });
+
   it("asks a dead run's own check whether its fault is in force, whatever the file says now", async () => {
     await killRun("env.json");
     service.environment({ commands: { down: { run: ["true"], undo: ["true"], inForce: ["false"] } } });
