@@ -289,7 +289,7 @@ describe("a reference in an environment file", () => {
     [
       "a variable that is not set",
       password("${env:NOT_SET}"),
-      /staging\.yaml:6:13 etcd\.password is \$\{env:NOT_SET\}, but the variable NOT_SET is not set; set it, or use another$/,
+      /staging\.yaml:6:13 etcd\.password is \$\{env:NOT_SET\}, but the variable NOT_SET is not set; set it, or name another variable$/,
     ],
     ["a variable that every object has", password("${env:constructor}"), /the variable constructor is not set/],
     ["an empty variable", password("${env:EMPTY}"), /the variable EMPTY is empty$/],
