@@ -40,7 +40,9 @@ export function recoveredAfter(run: RunFacts): Bar | undefined {
   const undos = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
     undone && !surge && healedWithinMs === undefined && !effect?.over ? exactly(undone.atMs) : [],
   );
-  return [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
+  const last = [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
+  // The end of a partial outage is an estimate, whose bound can lie beyond all that the run saw.
+  return { min: last.min, max: Math.max(last.min, Math.min(last.max, run.run.endMs)) };
 }
 
 /** The targets that were not seen to recover. */

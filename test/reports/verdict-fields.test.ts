@@ -38,6 +38,12 @@ describe("the fields of a verdict", () => {
     assert.match(lineFor(1, 2, 3, 4), /^4 processes \(etcd on m1, .*, etcd on m4; including the leader\) were /);
   });
 
+  it("never put a recovery after the end of the run", () => {
+    const targets = [{ ...facts.targets[0]!, back: { min: 2_000, max: 29_000 } }];
+    const lines = recoveryField({ ...facts, targets, run: { ...facts.run, endMs: 22_000 } });
+    assert.equal(lines[0], "everything had recovered at most 22 s after the fault");
+  });
+
   it("say that a stopped machine was started again", () => {
     const [way] = facts.waterfall;
     const steps = [{ ...way!.steps[0]!, step: "machine running again" }];
