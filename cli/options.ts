@@ -123,6 +123,11 @@ export const withoutResponses = {
 export const requireRequests = {
   help: "refuse a drill that would measure no requests",
 } as const;
+export const recoveryTimeout = {
+  value: "<duration>",
+  help: "override the drill's recovery timeout, such as 90s",
+} as const;
+
 export const undoEarly = {
   default: true,
   help: "keep the faults for their full time, even once an outage has broken an SLO; stop conditions still apply",

@@ -169,6 +169,7 @@ async function planForLab(
     "firedrill",
     "run",
     ...drillWords({ drill, set: options.set, seed, undoEarly: options.undoEarly }, [], undefined),
+    ...optionWords("--recovery-timeout", options.recoveryTimeout),
   ]);
   const next = [
     ...factLines("next", `nothing was started; to run it in a lab, with the same seed: ${run}`, columns),

@@ -13,6 +13,7 @@ interface Options {
   readonly set?: readonly string[];
   readonly resume?: string | boolean;
   readonly withoutResponses?: boolean;
+  readonly recoveryTimeout?: string;
   readonly allowProtected?: string;
   readonly errorFile?: string;
 }
@@ -68,6 +69,7 @@ export function adviseFor(given: Options, command: AnyCommand, args: readonly un
     out: out === runs.default ? undefined : out,
     drill: drills.length > 0 ? [...drills, ...optionWords("--set", ...(given.set ?? []))] : undefined,
     withoutResponses: given.withoutResponses,
+    recoveryTimeout: given.recoveryTimeout,
     allowProtected: given.allowProtected,
   };
   adviseWith(typed, inputsOf(command, given));

@@ -17,6 +17,7 @@ interface Typed extends TypedPlatform {
   /** The drills, followed by their `--set` options. */
   readonly drill?: readonly string[] | undefined;
   readonly withoutResponses?: boolean | undefined;
+  readonly recoveryTimeout?: string | undefined;
   readonly allowProtected?: string | undefined;
 }
 
@@ -34,7 +35,7 @@ export const advisedCommands = {
   "status --break-lock": ["platform"],
   recover: ["platform", "envFrom", "out"],
   "recover --sweep": ["needsPlatform", "envFrom"],
-  plan: ["drill", "withoutResponses", "platform", "envFrom", "out", "allowProtected"],
+  plan: ["drill", "withoutResponses", "recoveryTimeout", "platform", "envFrom", "out", "allowProtected"],
   approve: ["needsDrill", "platform", "allowProtected"],
   run: ["platform", "envFrom", "out"],
   "during --for": ["platform", "envFrom", "out"],
@@ -63,7 +64,10 @@ export function adviseOn<T>(platform: TypedPlatform | undefined, work: () => T):
 
 /** @param words its arguments, which are quoted here. A placeholder, as in `--env <file>`, gives way to what is known */
 export function advice(command: keyof typeof advisedCommands, ...words: readonly string[]): string {
-  const { env, lab, envFrom, out, drill, withoutResponses, allowProtected } = { ...typed, ...current.getStore() };
+  const { env, lab, envFrom, out, drill, withoutResponses, recoveryTimeout, allowProtected } = {
+    ...typed,
+    ...current.getStore(),
+  };
   const option = (flag: string, value: string | undefined): string[] => (value === undefined ? [] : [flag, value]);
   const platform = [...option("--env", env), ...option("--lab", lab)];
   const given = platform.length > 0 && words.at(-1) === "<file>" ? words.slice(0, -2) : words;
@@ -77,6 +81,7 @@ export function advice(command: keyof typeof advisedCommands, ...words: readonly
     envFrom: option("--env-from", env && envFrom),
     out: option("--out", out),
     withoutResponses: withoutResponses ? ["--without-responses"] : [],
+    recoveryTimeout: option("--recovery-timeout", recoveryTimeout),
     allowProtected: option("--allow-protected", allowProtected),
   };
   const all = [...given, ...advisedCommands[command].flatMap((part) => known[part])];

@@ -155,9 +155,11 @@ export function hostsToConnectTo(
     .flatMap(([name, one]) => partsOf(name, one))
     .flatMap(({ spec, copy }) => (copy ? [spec, copy] : [spec]));
   return [
-    // The route to a Service is already known.
+    // The route to a Service is already known, and a node's proxy resolves the name itself.
     ...Object.values(probes)
-      .filter((spec) => !routeOf(spec) && !serviceNamedBy(spec, kinds.probes[spec.kind]))
+      .filter(
+        (spec) => spec["via"] !== "node-local" && !routeOf(spec) && !serviceNamedBy(spec, kinds.probes[spec.kind]),
+      )
       .flatMap((spec) => firstHop(spec, kinds.probes[spec.kind]?.traffic?.(spec)?.hosts)),
     ...requests.flatMap((spec) => firstHop(spec, hostsOfRequest(spec))),
   ].filter((host) => traffic?.hosts.some((pattern) => matchesHost(host, pattern)));

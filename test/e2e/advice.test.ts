@@ -89,6 +89,14 @@ describe("printed advice, pasted into a shell as it stands", function () {
     assert.match(await paste(laptop, changed, "look again:"), /in small, seed 7/);
   });
 
+  it("plans again with the recovery timeout of the run, which then accepts that plan", async () => {
+    const laptop = await machine({});
+    const given = ["short.json", ...named, "--recovery-timeout", "77s", "--yes"];
+    const changed = await laptop.expect(3, "run", ...given, "--plan", `7-${"0".repeat(64)}`);
+    const [, hash] = /--plan (\S+)/.exec(await paste(laptop, changed, "look again:"))!;
+    await laptop.expect(0, "run", ...given, "--plan", hash!);
+  });
+
   it("uploads a run once the store is back", async () => {
     const store = tempFolder();
     const laptop = await machine({ store, lock: { file: join(tempFolder(), "lock") } });

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { environmentSchema } from "../../../runner/environment/environment.ts";
 import { loadKinds, type TrafficDemand } from "../../../runner/kinds/index.ts";
-import { demandsOf, etcdDemandsOf, etcdRateRefusal, trafficRefusals } from "../../../runner/planning/traffic.ts";
+import {
+  demandsOf,
+  etcdDemandsOf,
+  etcdRateRefusal,
+  hostsToConnectTo,
+  trafficRefusals,
+} from "../../../runner/planning/traffic.ts";
 import { vantageWarnings } from "../../../runner/planning/predict.ts";
 import { loadScenario } from "../../../scenarios/load.ts";
 import { samplePlatform } from "../sample-platform.ts";
@@ -14,6 +20,18 @@ const environment = environmentSchema.parse({ name: "staging", traffic });
 function demand(host: string, perSecond = 10): TrafficDemand {
   return { who: "probe pay", hosts: [host], perSecond };
 }
+
+describe("the hosts whose addresses a plan shows", () => {
+  it("leave out a name that only the proxy of a node resolves", () => {
+    const hostsOf = (more: object): string[] =>
+      hostsToConnectTo(
+        { probes: { pay: { kind: "http", url: "http://payments/", rate: 1, ...more } } },
+        kinds,
+        environment,
+      );
+    assert.deepEqual([hostsOf({}), hostsOf({ via: "node-local" })], [["payments:80"], []]);
+  });
+});
 
 describe("the requests that an environment allows", () => {
   for (const host of ["payments:80", "payments:8080", "api.example.com:443", "10.200.1.20:4140"]) {
