@@ -260,10 +260,9 @@ function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
   const last = lastSlowSpell(run);
   if (!last) return undefined;
   if (!last.hasEnded) return "answers were still slow when the run ended";
-  return (
-    last.end.min > (recovered?.max ?? 0) + (recovered ? 1_000 : 0) &&
-    `answers were as fast as before ${roughTime(last.end.max, "up")} after ${countedFrom(run)}`
-  );
+  const [after, recoveredMs] = [roughTime(last.end.max, "up"), recovered?.max ?? 0];
+  const isLater = last.end.min > recoveredMs + (recovered ? 1_000 : 0) && after !== roughTime(recoveredMs, "up");
+  return isLater && `answers were as fast as before ${after} after ${countedFrom(run)}`;
 }
 
 /** Such a check is how a drill asks whether the data is intact. */
