@@ -4,7 +4,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import type { JudgedProbe, RunFacts } from "../../../runner/judging/index.ts";
 import { fractionInWords } from "../affected.ts";
 import { observerName } from "../observers.ts";
-import { subjectOf, watchedBy, type Subject } from "../probes.ts";
+import { sentBy, subjectOf, watchedBy, type Subject } from "../probes.ts";
 import { parseStreamName } from "../../data/stream-name.ts";
 import { total } from "../../data/probes.ts";
 import { lengthInWords } from "../times.ts";
@@ -75,9 +75,12 @@ export function slownessInWords({ probe, bad, longest }: Harm): string | undefin
 }
 
 /** Who had the longest outage, if others were served meanwhile. */
-export function affectedInWords({ probe, longest, subject }: Harm, { observers }: RunFacts): string | undefined {
+export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts): string | undefined {
+  const { observers } = run;
   const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
-  if (totalMs !== undefined) return `nobody was served for about ${roughTime(totalMs)} of that time`;
+  // An outage belongs to one stream, and other streams or probes may have been served meanwhile.
+  if (totalMs !== undefined && probe.streams.length === 1)
+    return `every ${sentBy(probe.name, run)} failed for about ${roughTime(totalMs)} of that time`;
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
   // Others may have been affected for a part of that time.
   if (clients) return `that outage mainly affected ${listedInProse(clients)}`;
