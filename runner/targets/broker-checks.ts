@@ -61,7 +61,10 @@ export class BrokerChecks {
 
   /** The topics with a partition that has all its replicas on these targets. */
   topicsOnlyOn(targets: readonly Target[]): string[] {
-    const members = this.membersOn(targets);
+    // A machine may run several brokers, of which a process is only one.
+    const members = targets.flatMap((target) =>
+      this.membersOn([target]).filter((name) => target.kind !== "process" || this.#listens([name], [target.port ?? 0])),
+    );
     const partitions = [...(this.#baseline?.partitions.values() ?? [])];
     const lost = partitions.filter(
       ({ replicas }) => replicas.length > 0 && replicas.every((one) => members.includes(one)),

@@ -37,8 +37,11 @@ describe("the how-tos for etcd and AWS, in a lab", function () {
       )),
       replace: {
         // The steps that the page's text describes.
+        "init --aws staging": "init --aws staging --etcd ${ETCDCTL_ENDPOINTS%%,*}",
+        "for: 1m": "for: 10s",
+        "run zone-and-etcd.yaml": "run zone-and-etcd.yaml --yes",
         "firedrill plan aws-zone-loss --set zone=eu-west-1a": [
-          "sed -i 's/instances: 1/instances: 3/' environments/default.yaml",
+          "sed -i 's/instances: 1/instances: 3/; s/etcdMembersDown: 1/etcdMembersDown: 3/' environments/default.yaml",
           "firedrill plan aws-zone-loss --set zone=eu-west-1a >refusal 2>&1   # exits with 2",
           `cat refusal; grep -o 'aws .*create.*tags .*' refusal | sed "s|^aws|aws --endpoint-url $AWS_ENDPOINT_URL|" | sh -ex && sleep 3`,
           "firedrill plan aws-zone-loss --set zone=eu-west-1a",

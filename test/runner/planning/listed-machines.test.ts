@@ -81,7 +81,7 @@ describe("outside AWS, where the file calls the machine of node-1 m1,", () => {
     const log = {
       quorum: async () => ({ unknown: "not asked" }),
       state: async () => ({
-        brokers: [{ name: "b1", hosts: [whole.address] }],
+        brokers: [{ name: "b1", hosts: [whole.address], port: 9092 }],
         topics: [topic("audit", "b1"), topic("orders", "b1", "b2")],
       }),
     };
@@ -90,5 +90,7 @@ describe("outside AWS, where the file calls the machine of node-1 m1,", () => {
     const [caveat, ...others] = await brokerCaveats([{ targets: [whole] }] as never, inventory, input as never);
     assert.match(caveat!, /^no failover is possible for audit, because the fault hits every replica/);
     assert.deepEqual(others, []);
+    const other = { ...whole, kind: "process", machine: whole.id, port: 9093 };
+    assert.deepEqual(await brokerCaveats([{ targets: [other] }] as never, inventory, input as never), []);
   });
 });
