@@ -11,6 +11,7 @@ export const remedySchema = z.object({
     .literal(true)
     .optional()
     .describe("It only explains failures of a few seconds, and none that a pod is known to have caused"),
+  isLasting: z.literal(true).optional().describe("It only explains failures that go on until the fault is undone"),
   cause: z.string().describe("Why the platform probably behaved like that"),
   change: z.string().describe("What to set, and what to consider first"),
   command: z.string().optional().describe("The shell commands that set it, one per line"),

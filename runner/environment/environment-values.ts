@@ -129,7 +129,8 @@ export async function resolveValues(
     const lacks: Lacks = (why) => (mayLack?.(where, why) ? { value: lacking, from: text } : fail(why));
     if (source === "file") return fromFile(name, lacks, text);
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
-    if (value === undefined) return lacks(`is ${text}, but the variable ${name} is not set; set it, or name another variable`);
+    if (value === undefined)
+      return lacks(`is ${text}, but the variable ${name} is not set; set it, or name another variable`);
     if (value.trim() === "") return lacks(`is ${text}, but the variable ${name} is empty`);
     return { value, from: text };
   };

@@ -12,6 +12,8 @@ interface Evidence {
   readonly failure?: string | undefined;
   /** The service was down, or a pod is known to be the cause: no retry setting explains that. */
   readonly isBeyondRetries?: boolean;
+  /** Requests were still failing when the fault was undone. */
+  readonly isUntilUndo?: boolean;
 }
 
 /** A proxy's retries take little more than a second. */
@@ -29,12 +31,18 @@ export function remediesOf(history: History, slos: readonly SloFacts[], callers?
   const fitting = (plan?.faults ?? [])
     .filter(({ id }) => injectionsOf(id, faults).some(({ injectedMs }) => injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)
+    // With several faults, the timing of the failures may be that of another one.
+    .filter(({ isBrief, isLasting }) => !(isBrief ?? isLasting) || plan?.faults.length === 1)
     .filter((remedy) => seen.some((evidence) => fits(remedy, evidence)));
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];
 }
 
-function fits({ symptom, retries, isBrief }: Remedy, { failure, isBeyondRetries, ...seen }: Evidence): boolean {
+function fits(
+  { symptom, retries, isBrief, isLasting }: Remedy,
+  { failure, isBeyondRetries, ...seen }: Evidence,
+): boolean {
   if (symptom !== seen.symptom || ((retries ?? isBrief) && isBeyondRetries)) return false;
+  if (isLasting && !seen.isUntilUndo) return false;
   if (symptom !== "failed-requests") return true;
   const { http = Infinity, httpClass } = statusOfFailure(failure);
   // A service that answers, but not as expected, is not missing.
@@ -44,7 +52,7 @@ function fits({ symptom, retries, isBrief }: Remedy, { failure, isBeyondRetries,
   return httpClass === 5 || (retries === "slow" && isTimeout);
 }
 
-function evidenceOf({ form, probe: name, causedBy }: SloFacts, { probes }: History): Evidence | undefined {
+function evidenceOf({ form, probe: name, causedBy, untilUndo }: SloFacts, { probes }: History): Evidence | undefined {
   const probe = probes.find((one) => one.name === name);
   if (probe?.traits.recoverySteps !== undefined) return { symptom: "not-ready" };
   // An alert, a metric or a command says nothing about how requests fared.
@@ -57,6 +65,7 @@ function evidenceOf({ form, probe: name, causedBy }: SloFacts, { probes }: Histo
   return {
     symptom: "failed-requests",
     failure: mostFailed(failuresOf(windows)),
+    isUntilUndo: untilUndo !== undefined,
     isBeyondRetries: wasDown || ["pod-waits", "pod-not-created", "pod-fails"].includes(causedBy?.code ?? ""),
   };
 }

@@ -26,10 +26,13 @@ export function otherWorkloadCaveats(
   if (!cluster) return [];
   const named = namedWorkloads(scenario, cluster);
   const watched = new Set(links.flatMap(({ through = [] }) => through));
-  const targets = faults.flatMap((fault) =>
-    !fault.rolling && fault.targets.some(({ kind }) => kind === "node" || kind === "instance") ? fault.targets : [],
+  // The faults of a drill may take turns, so each is looked at by itself.
+  const sums = faults.flatMap(({ rolling, targets }) =>
+    !rolling && targets.some(({ kind }) => kind === "node" || kind === "instance")
+      ? workloadSums(targets, cluster)
+      : [],
   );
-  const emptied = workloadSums(targets, cluster).filter(
+  const emptied = sums.filter(
     ({ namespace, ref, desired, down, taken }) =>
       taken > 0 &&
       down + taken >= desired &&
@@ -38,7 +41,8 @@ export function otherWorkloadCaveats(
       !watched.has(ref),
   );
   if (emptied.length === 0) return [];
-  const who = listedInProse(emptied.map(({ namespace, ref }) => `${ref} in ${namespace}`));
-  const [its, it] = emptied.length === 1 ? ["its", "it"] : ["their", "them"];
-  return [`the fault also takes down ${who}, as it hits all ${its} pods, but no probe selects ${it}`];
+  const names = [...new Set(emptied.map(({ namespace, ref }) => `${ref} in ${namespace}`))];
+  return [
+    `the fault also takes down ${listedInProse(names)}, as it hits all ${names.length === 1 ? "its" : "their"} pods`,
+  ];
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { total } from "../../reports/data/probes.ts";
+import { failedDrain } from "../../reports/words/verdict/drain.ts";
 import { faultField } from "../../reports/words/verdict/fault.ts";
 import { impactField, userImpact } from "../../reports/words/verdict/impact.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
@@ -36,6 +37,13 @@ describe("the fields of a verdict", () => {
       faultField({ ...facts, leader, faults: [{ ...fault, among: undefined, targets: numbers.map(etcd) }] })[0]!;
     assert.match(lineFor(1), /^process etcd on m1 \(port 2379\) was /);
     assert.match(lineFor(1, 2, 3, 4), /^4 processes \(etcd on m1, .*, etcd on m4; including the leader\) were /);
+  });
+
+  it("advise on a failed drain by the number of budgets that cover the pod", () => {
+    const adviceFor = (...names: string[]): unknown =>
+      failedDrain({ code: "not-drained", pods: [{ target: pod, by: "budget", names, afterMs: 8_000 }] } as never).next;
+    assert.deepEqual(adviceFor("a"), ["let the budget allow one eviction, or add a replica"]);
+    assert.deepEqual(adviceFor("a", "b"), ["keep only one disruption budget for these pods"]);
   });
 
   it("never put a recovery after the end of the run", () => {

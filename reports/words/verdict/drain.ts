@@ -13,10 +13,14 @@ export function failedDrain({ pods }: FailedDrain): { says: string; why: string[
   return {
     says: `${nodes.length === 1 ? "node" : "nodes"} ${listedInProse(nodes)} could not be drained`,
     why: [...alike.values()].map(whatKept),
-    next: [
-      pods.some(({ by, names }) => by !== "termination" && names.length > 0) &&
-        "let the budget allow one eviction, or add a replica",
-    ],
+    next: pods.map(
+      ({ by, names: { length } }) =>
+        by !== "termination" &&
+        length > 0 &&
+        (length === 1
+          ? "let the budget allow one eviction, or add a replica"
+          : "keep only one disruption budget for these pods"),
+    ),
   };
 }
 

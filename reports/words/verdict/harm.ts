@@ -3,6 +3,7 @@ import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
 import type { JudgedProbe, RunFacts } from "../../../runner/judging/index.ts";
 import { fractionInWords } from "../affected.ts";
+import { plural } from "../nouns.ts";
 import { observerName } from "../observers.ts";
 import { sentBy, subjectOf, watchedBy, type Subject } from "../probes.ts";
 import { parseStreamName } from "../../data/stream-name.ts";
@@ -80,7 +81,7 @@ export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts
   const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
   // An outage belongs to one stream, and other streams or probes may have been served meanwhile.
   if (totalMs !== undefined && probe.streams.length === 1)
-    return `every ${sentBy(probe.name, run)} failed for about ${roughTime(totalMs)} of that time`;
+    return `at least 90% of the ${plural(sentBy(probe.name, run))} failed for about ${roughTime(totalMs)} of that time`;
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
   // Others may have been affected for a part of that time.
   if (clients) return `that outage mainly affected ${listedInProse(clients)}`;

@@ -89,7 +89,7 @@ export function userImpact(run: RunFacts): string | undefined {
   const [closest] = run.slos
     .filter((slo) => slo.probe === probe.name && slo.form !== "latency" && !slo.noun && !("events" in slo.measure))
     .toSorted((a, b) => (b.used ?? 0) - (a.used ?? 0));
-  const allowed = allowedBy(closest, label);
+  const allowed = allowedBy(closest, label, run);
   // A lasting slowdown is also measured as one stall, which would understate it.
   if (worst.bad === 0 && slownessInWords(worst)) return `answers were slow, but none failed${allowed}`;
   if (!longest || isScattered) return `${failuresInWords(worst)}${allowed}`;
@@ -105,9 +105,10 @@ export function userImpact(run: RunFacts): string | undefined {
 }
 
 /** Ends the sentence of a run that held although users were harmed. */
-function allowedBy(slo: SloFacts | undefined, label: string | undefined): string {
+function allowedBy(slo: SloFacts | undefined, label: string | undefined, { faults }: RunFacts): string {
   if (!slo) return `, but no SLO limits that${aside(label)}`;
-  if (slo.form === "recoversWithin")
+  // With several faults, the limit may not be about the one that caused the outage.
+  if (slo.form === "recoversWithin" && faults.length === 1)
     return `; the service recovered within the limit of ${time(limitOf(slo))}${aside(label)}`;
   const limit = slo.measure.code === "budget" ? `error budget ${time(slo.measure.allowedMs)}` : objectiveOf(slo, false);
   return `, which the SLO allows (${label && `${label}: `}${limit})`;

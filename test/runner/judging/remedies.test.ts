@@ -45,6 +45,23 @@ describe("the remedies of a broken run", () => {
     assert.deepEqual([after(2_000), after(20_000)], [["a sleep"], []]);
   });
 
+  it("leave out one for lasting failures if they ended before the undo", () => {
+    const lasting = [{ symptom: "failed-requests", isLasting: true, cause: "no readiness probe", change: "a probe" }];
+    const changesWith = (slo: object): string[] => changesFor(http, failing({ timeout: 9 }), slo, lasting);
+    assert.deepEqual([changesWith({ untilUndo: { fault: "kill" } }), changesWith({})], [["a probe"], []]);
+  });
+
+  it("leave out those that rest on timing if the drill has another fault", () => {
+    const brief = { symptom: "failed-requests", isBrief: true, cause: "no preStop", change: "a sleep" };
+    const history = {
+      plan: { faults: [{ id: "evict", remedies: [brief] }, { id: "kill" }] },
+      faults: [{ id: "evict", injectedMs: 0 }],
+      notes: [],
+      probes: [{ name: "web", traits: http, streams: [{ outages: [], ...failing({ refused: 9 }) }] }],
+    };
+    assert.deepEqual(remediesOf(history as never, [{ probe: "web", verdict: "broken" }] as never), []);
+  });
+
   it("are no HTTP retries if a probe such as grpc failed", () => {
     assert.deepEqual(changesFor({ sendsRequests: true }), ["more pods"]);
   });

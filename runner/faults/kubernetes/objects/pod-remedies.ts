@@ -22,6 +22,7 @@ export function hangRemedies(pods: readonly Pod[]): Remedy[] {
   return [
     {
       symptom: "failed-requests",
+      isLasting: true,
       cause: `${workload} has no readiness probe, so a pod that hangs goes on getting requests`,
       change: `a readiness probe in ${workload} that makes a request to the application`,
     },

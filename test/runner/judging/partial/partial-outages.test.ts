@@ -49,7 +49,10 @@ describe("an outage of some users", () => {
       fails: (one) => isBetween(one, 0, 14_000) || (isBetween(one, 0, 22_000) && one.chance < 0.5),
     });
     assertOneOutage(run, 22_000);
-    assert.match(verdictText(run.verdict), /the outage lasted 22 s; every request failed for about 14 s of that time/);
+    assert.match(
+      verdictText(run.verdict),
+      /the outage lasted 22 s; at least 90% of the requests failed for about 14 s of that time/,
+    );
   });
 
   it("holds if it is within the limit", async () => {
